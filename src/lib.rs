@@ -105,7 +105,9 @@ pub use zctor_runtime::{
     WaitInHandler, WeakHandle, WeakRecipient, doubles, queue, wait,
 };
 
+pub use zctor_runtime::EventKinds;
 pub use zctor_runtime::StartArguments;
+pub use zctor_runtime::observe;
 #[cfg(feature = "proptest")]
 pub use zctor_runtime::proptest;
 pub use zctor_runtime::{TimedOut, Timeout};

@@ -28,6 +28,13 @@ impl ActorId {
         ActorId(number)
     }
 
+    /// Returns the id with this number, the inverse of [`get`](ActorId::get). No actor needs to
+    /// have it.
+    #[must_use]
+    pub fn from_number(number: u64) -> ActorId {
+        ActorId(number)
+    }
+
     /// Returns the number itself.
     #[must_use]
     pub fn get(self) -> u64 {

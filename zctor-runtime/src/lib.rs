@@ -47,6 +47,7 @@ mod lifecycle;
 mod mailbox;
 mod memory;
 mod messaging;
+pub mod observe;
 #[doc(hidden)]
 pub mod private;
 mod protocol;
@@ -81,6 +82,7 @@ pub use crate::exit::{Crash, Exit, ExitKind, ExitReason, Place, ShutdownReason};
 pub use crate::failure::{Failure, Result};
 pub use crate::id::{ActorId, ActorLabel};
 pub use crate::lifecycle::event::{DropReason, Event, EventKind};
+pub use crate::lifecycle::event_kinds::EventKinds;
 pub use crate::lifecycle::stats::Stats;
 pub use crate::mailbox::batch::Batch;
 pub use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};

@@ -11,11 +11,13 @@ use crate::cell::Cell;
 use crate::cell::core::Core;
 use crate::cell::flags::{ENDING, GIVEN_UP, KILLED, KILLED_BELOW, SHUTDOWN, WAITED};
 use crate::children::parent_link::ParentLink;
+use crate::deadlock::cycle::WaitCycle;
 use crate::deadlock::{Wait, Waiter, Waits};
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use crate::exit::ExitReason;
 use crate::id::ActorLabel;
 use crate::lifecycle::event::EventKind;
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::signals::Signal;
 use crate::lifecycle::stats::Stats;
 use crate::mailbox::send_waiters::SendWaiters;
@@ -42,6 +44,10 @@ impl<P: Protocol> Waiter for Cell<P> {
 
     fn wake(&self) {
         Core::wake(self);
+    }
+
+    fn record_deadlock(&self, cycle: &WaitCycle) {
+        Core::record_deadlock(self, cycle);
     }
 
     fn may_wait_by_state(&self) -> bool {
@@ -79,6 +85,10 @@ impl<P: Protocol> AnyActor for Cell<P> {
 
     fn room(&self) -> Option<&SendWaiters> {
         self.mailbox.room.as_deref()
+    }
+
+    fn is_closed(&self) -> bool {
+        self.mailbox.state.is_closed()
     }
 
     fn close(&self) {
@@ -211,7 +221,7 @@ impl dyn AnyActor + '_ {
             child_table.abandon();
         }
         if first {
-            core.record(|| EventKind::GivenUp {
+            core.record(EventKinds::BLOCKED, || EventKind::GivenUp {
                 place: core.place(),
             });
         }
@@ -226,6 +236,9 @@ impl dyn AnyActor + '_ {
     pub(crate) fn record_blocked(&self, so_long: Duration) {
         let core = self.core();
         let place = core.place();
-        core.record(|| EventKind::Blocked { place, so_long });
+        core.record(EventKinds::BLOCKED, || EventKind::Blocked {
+            place,
+            so_long,
+        });
     }
 }

@@ -15,6 +15,7 @@ use crate::deadlock::Waiter;
 use crate::exit::{Exit, ExitKind, ExitReason};
 use crate::id::ActorLabel;
 use crate::lifecycle::event::EventKind;
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::MessageLoop;
 use crate::lifecycle::watchers::Scope;
 use crate::protocol::Protocol;
@@ -87,7 +88,9 @@ impl Core {
             table.forget_passing();
         }
         let exit = Exit::new(self.label(), link.incarnation(), reason.clone());
-        self.record(|| EventKind::Exited(reason.clone()));
+        lock(&rare.links.children).forget_stopped();
+        let sets = EventKinds::RESTARTS | EventKinds::of_reason(reason);
+        self.record(sets, || EventKind::Exited(reason.clone()));
         rare.links.announce(Scope::Incarnation, self.peer(), &exit);
         link.report_pause(exit, || self.signal(PAUSED));
         true
@@ -121,7 +124,7 @@ impl Core {
 
     /// Reports that `on_start` has returned, and all children have started.
     pub(crate) fn set_started(&self) {
-        self.record(|| EventKind::Started);
+        self.record(EventKinds::STARTS, || EventKind::Started);
         self.stage.set_started();
         if let Some(link) = self.parent_link() {
             link.set_started();

@@ -11,6 +11,7 @@ use crate::cell::Cell;
 use crate::cell::sim_hooks::hash;
 use crate::executor::message_hooks;
 use crate::lifecycle::event::{DropReason, EventKind};
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::refused::Refused;
 use crate::protocol::variant::used_options;
@@ -90,7 +91,7 @@ impl<P: Protocol> Cell<P> {
             self.observe_replaced(kind, key);
         }
         self.count_dropped();
-        self.record(|| EventKind::Dropped {
+        self.record(EventKinds::DROPS, || EventKind::Dropped {
             message: kind.name(),
             reason: DropReason::Replaced,
             count: 1,

@@ -6,7 +6,9 @@ use std::sync::{Arc, OnceLock, Weak};
 
 use super::{Cell, Core};
 use crate::lifecycle::event::EventKind;
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::protocol::{Kind, Protocol, Variant};
+use crate::resilience::breaker_state::CircuitState;
 use crate::resilience::circuit_breaker::CircuitBreaker;
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::registry::AnyActor;
@@ -40,11 +42,28 @@ impl Core {
             breaker.on_change(move |change| {
                 if let Some(actor) = actor.upgrade() {
                     let core = actor.core();
-                    core.record(|| EventKind::Circuit { message, change });
+                    core.record(EventKinds::CIRCUITS, || EventKind::Circuit {
+                        message,
+                        change,
+                    });
                 }
             });
             breaker
         }))
+    }
+
+    /// Returns the states of all breakers without making one: an unused breaker is closed.
+    pub(crate) fn breaker_states(&self) -> Vec<(&'static str, CircuitState)> {
+        let rows = self.rare.get().and_then(|rare| rare.flow.get());
+        let mut states = Vec::new();
+        for (index, variant) in self.profile.variants.iter().enumerate() {
+            if variant.breaker().is_some() {
+                let breaker = rows.and_then(|rows| rows.get(index)?.breaker.get());
+                let state = breaker.map_or(CircuitState::Closed, CircuitBreaker::state);
+                states.push((variant.name(), state));
+            }
+        }
+        states
     }
 
     pub(crate) fn limiter(&self, kind: impl Kind) -> Option<&RateLimiter> {

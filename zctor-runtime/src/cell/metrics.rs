@@ -1,13 +1,13 @@
-//! Counts the messages of an actor, and records its events.
+//! Counts the messages of an actor.
 
 use std::sync::atomic::AtomicU64;
-use std::sync::atomic::Ordering::{AcqRel, Relaxed};
+use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::core::Core;
-use crate::cell::flags::END_RECORDED;
+use crate::exit::Place;
 use crate::exit::poll_errors::FailedAsk;
-use crate::exit::{Crash, ExitReason, Place};
-use crate::lifecycle::event::{DropReason, EventKind, Source};
+use crate::lifecycle::event::{DropReason, EventKind};
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::stats::{Stats, Tally};
 use crate::protocol::Fault;
 
@@ -40,7 +40,7 @@ impl Core {
     /// Counts and records that the current ask is skipped, as its caller has gone.
     pub(crate) fn count_skipped(&self) {
         self.tally().skipped.fetch_add(1, Relaxed);
-        self.record(|| EventKind::Skipped {
+        self.record(EventKinds::DROPS, || EventKind::Skipped {
             message: match self.place() {
                 Place::Message(name) => name,
                 _ => "?",
@@ -52,7 +52,7 @@ impl Core {
     /// Counts and records a dropped message.
     pub(crate) fn record_dropped(&self, message: &'static str, fault: Fault) {
         self.count_dropped();
-        self.record(|| EventKind::Dropped {
+        self.record(EventKinds::DROPS, || EventKind::Dropped {
             message,
             reason: match fault {
                 Fault::Full => DropReason::Overflow,
@@ -94,43 +94,6 @@ impl Core {
             skipped,
             returned,
             age: self.age(),
-        }
-    }
-
-    /// Records an event of this actor. Returns false if the events are not read.
-    #[inline]
-    pub(crate) fn record(&self, kind: impl FnOnce() -> EventKind) -> bool {
-        self.is_recording() && self.add_event(kind())
-    }
-
-    /// Returns whether an event of this actor is read: there is none after its end.
-    fn is_recording(&self) -> bool {
-        !self.has_signal(END_RECORDED) && self.system.events.is_recording()
-    }
-
-    fn add_event(&self, kind: EventKind) -> bool {
-        let source = Source {
-            actor: self.label(),
-            incarnation: self.incarnation(),
-        };
-        self.system.events.record(Some(source), kind)
-    }
-
-    /// Records a crash, or reports it on stderr if the events are not read.
-    pub(crate) fn record_crash(&self, crash: &Crash) {
-        if let Place::Message(_) = crash.place() {
-            self.count_failed();
-        }
-        if !self.record(|| EventKind::Crashed(crash.clone())) {
-            self.system.report_crash(crash);
-        }
-    }
-
-    /// Records the end, once.
-    pub(crate) fn record_end(&self, reason: &ExitReason) {
-        let first = self.signals.fetch_or(END_RECORDED, AcqRel) & END_RECORDED == 0;
-        if first && self.system.events.is_recording() {
-            self.add_event(EventKind::Stopped(reason.clone()));
         }
     }
 }

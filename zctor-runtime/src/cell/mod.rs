@@ -14,6 +14,7 @@ pub(crate) mod core;
 pub(crate) mod current_activity;
 pub(crate) mod deliver;
 pub(crate) mod deliver_latest;
+pub(crate) mod events;
 pub(crate) mod flags;
 pub(crate) mod flow_control;
 pub(crate) mod links;

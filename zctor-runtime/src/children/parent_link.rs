@@ -33,7 +33,7 @@ pub(crate) struct ExitReport {
 
 pub(crate) struct ParentLink {
     pub(crate) supervisor: Weak<dyn AnyActor>,
-    key: Key,
+    pub(crate) key: Key,
     pub(crate) restart: Restart,
     name: Option<ChildName>,
     /// The number of incarnations that have begun. Written under the lock of `current`.
@@ -126,6 +126,11 @@ impl ParentLink {
     pub(crate) fn phase(&self, start: u64) -> Option<Phase> {
         let current = lock(&self.current);
         (current.start == start).then_some(current.phase)
+    }
+
+    /// Returns true if the current incarnation has started and not ended.
+    pub(crate) fn is_started(&self) -> bool {
+        lock(&self.current).phase == Phase::Started
     }
 
     /// Marks the start as succeeded, and wakes the supervisor, which waits for that.

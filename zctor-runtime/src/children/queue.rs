@@ -27,6 +27,11 @@ pub(crate) type Answer = Result<Option<Arc<dyn Any + Send + Sync>>, ChildError>;
 
 pub(crate) enum Request {
     Restart,
+    /// Stops a child that still runs with this start, and starts it again.
+    Renew {
+        child: Key,
+        start: u64,
+    },
     Terminate,
     Delete,
     /// Starts a child that is in the table already.
@@ -39,7 +44,7 @@ impl Request {
     /// Returns the name of the request for error messages.
     pub(crate) fn text(&self) -> &'static str {
         match self {
-            Request::Restart => "restart a child",
+            Request::Restart | Request::Renew { .. } => "restart a child",
             Request::Terminate => "stop a child",
             Request::Delete => "delete a child",
             Request::Start(_) => "start a child",

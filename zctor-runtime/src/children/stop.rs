@@ -41,42 +41,69 @@ impl Drop for Entry {
 /// The children that an actor has spawned, in the order of their ids. Those that have ended are
 /// forgotten when the list has doubled: they need no memory for that.
 #[derive(Default)]
-pub(crate) struct SpawnedChildren {
+pub(crate) struct SpawnedChildren(Option<Box<Spawned>>);
+
+#[derive(Default)]
+struct Spawned {
     all: OrderedMap<u64, Entry>,
     /// The number of children from which on those that have ended are forgotten.
     sweep_at: usize,
+    /// The children that were taken to be stopped: a snapshot still shows their parent.
+    stopping: Vec<ActorId>,
 }
 
 impl SpawnedChildren {
     /// Adds a child. Returns children that have ended, to be dropped without the lock.
     #[must_use]
     pub(crate) fn add(&mut self, entry: Entry) -> Vec<Entry> {
+        let Spawned { all, sweep_at, .. } = &mut **self.0.get_or_insert_default();
         let mut ended = Vec::new();
-        if self.all.len() >= self.sweep_at.max(FEW) {
-            ended = self.all.take_if(|_, entry| entry.child.has_ended());
-            self.sweep_at = 2 * self.all.len();
+        if all.len() >= FEW.max(*sweep_at) {
+            ended = all.take_if(|_, entry| entry.child.has_ended());
+            *sweep_at = 2 * all.len();
         }
-        self.all.insert(entry.child.id.get(), entry);
+        all.insert(entry.child.id.get(), entry);
         ended
     }
 
     /// Forgets a child, and returns it to be dropped without the lock.
     #[must_use]
     pub(crate) fn remove(&mut self, id: ActorId) -> Option<Entry> {
-        self.all.remove(&id.get())
+        self.0.as_mut()?.all.remove(&id.get())
     }
 
     pub(crate) fn all(&self) -> Vec<Arc<dyn AnyActor>> {
-        self.all.pick(|entry| Some(Arc::clone(&entry.child)))
+        match &self.0 {
+            Some(spawned) => spawned.all.pick(|entry| Some(Arc::clone(&entry.child))),
+            None => Vec::new(),
+        }
+    }
+
+    /// Returns the next child after this id, also of those that are being stopped.
+    pub(crate) fn after(&self, id: ActorId) -> Option<ActorId> {
+        let Spawned { all, stopping, .. } = self.0.as_deref()?;
+        let next = stopping.get(stopping.partition_point(|child| *child <= id));
+        next.copied()
+            .or_else(|| all.key_after(id.get()).map(ActorId::new))
     }
 
     /// Takes all children, to be stopped one by one.
     pub(crate) fn take(&mut self) -> Vec<Vec<Entry>> {
         let mut batches = Vec::new();
-        for (_, entry) in self.all.take_all() {
-            batches.push(vec![entry]);
+        if let Some(spawned) = &mut self.0 {
+            for (id, entry) in spawned.all.take_all() {
+                spawned.stopping.push(ActorId::new(id));
+                batches.push(vec![entry]);
+            }
         }
         batches
+    }
+
+    /// Forgets the children that were taken, when they have stopped.
+    pub(crate) fn forget_stopped(&mut self) {
+        if let Some(spawned) = &mut self.0 {
+            spawned.stopping = Vec::new();
+        }
     }
 }
 

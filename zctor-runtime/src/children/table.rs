@@ -15,6 +15,7 @@ use crate::children::info::{ChildInfo, ChildState};
 use crate::children::parent_link::{Key, ParentLink};
 use crate::children::queue::{Stage, SupervisorQueue};
 use crate::children::record::{ChildRecord, Origin};
+use crate::children::restart_times::RestartTimes;
 use crate::children::spec::{ChildSpec, Supervision};
 use crate::children::stop::Entry;
 use crate::deadlock::{Wait, Waiter};
@@ -34,6 +35,7 @@ pub(crate) struct ChildTable {
     pub(crate) queue: SupervisorQueue,
     pub(crate) supervisor: Weak<dyn AnyActor>,
     records: Mutex<Records>,
+    pub(crate) restart_times: RestartTimes,
     /// The engine of the supervisor, between two polls.
     engine: Mutex<Option<Box<dyn AnyEngine>>>,
     /// The supervisor starts all children before it stops: see
@@ -119,6 +121,7 @@ impl ChildTable {
             queue: SupervisorQueue::default(),
             supervisor,
             records: Mutex::default(),
+            restart_times: RestartTimes::default(),
             engine: Mutex::new(None),
             starts_before_stop: AtomicBool::new(false),
             changes: AtomicU64::new(1),

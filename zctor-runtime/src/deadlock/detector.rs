@@ -185,6 +185,17 @@ fn polls<W: Borrow<Wait>>(waits: &[W]) -> Vec<u64> {
     polls
 }
 
+/// Returns true once for a circle, which several of its members may confirm at the same time, each
+/// beginning with itself.
+fn is_first_report(path: &[(Arc<dyn Waiter>, Wait)]) -> bool {
+    let fingerprint = path
+        .iter()
+        .fold(0, |sum, (_, wait)| wait.id.wrapping_add(sum));
+    let in_handlers = path.iter().filter(|(_, wait)| !wait.is_by_state());
+    let keeper = in_handlers.min_by_key(|(_, wait)| wait.id);
+    keeper.is_some_and(|(waiter, _)| waiter.waits().claim_event(fingerprint))
+}
+
 /// Ends waits of a deadlock with an error.
 fn report(suspicion: &Suspicion) {
     let path = &suspicion.path;
@@ -206,6 +217,9 @@ fn report(suspicion: &Suspicion) {
         }
     }
     let cycle = WaitCycle::new(steps);
+    if is_first_report(path) {
+        path[first].0.record_deadlock(&cycle);
+    }
     for (place, (waiter, wait)) in path.iter().enumerate() {
         if place != first && (by_kill || wait.what != Awaited::Capacity) {
             continue;

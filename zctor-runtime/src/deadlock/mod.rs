@@ -80,6 +80,9 @@ pub(crate) trait Waiter: Send + Sync {
 
     fn wake(&self) {}
 
+    /// Records the event of a deadlock that ends a wait of this actor.
+    fn record_deadlock(&self, _cycle: &WaitCycle) {}
+
     /// Returns the identity of the node.
     fn key(&self) -> u64 {
         std::ptr::from_ref(self.waits()).addr() as u64
@@ -235,6 +238,8 @@ pub(crate) struct Waiting {
     /// Circles that the actor may be on, or wait for.
     pub(crate) suspicions: Vec<Arc<Suspicion>>,
     verdict: Option<Verdict>,
+    /// The fingerprint of the last circle that was [claimed](Waits::claim_event) here.
+    claimed: u64,
     /// Set while the actor blocks its own thread, when its task cannot be polled.
     waker: Option<Waker>,
 }
@@ -354,6 +359,28 @@ impl Waits {
         let waiting = guard.as_deref_mut()?;
         self.for_poll.store(true, Release);
         waiting.verdict.replace(verdict)
+    }
+
+    /// Returns true for the first caller with this fingerprint of a circle.
+    pub(crate) fn claim_event(&self, circle: u64) -> bool {
+        let mut guard = lock(&self.waiting);
+        let waiting = guard.as_deref_mut();
+        waiting.is_some_and(|waiting| std::mem::replace(&mut waiting.claimed, circle) != circle)
+    }
+
+    /// Returns the first published waits, also those that a search leaves out since the handler
+    /// has a time limit or too many subtasks.
+    pub(crate) fn first(&self, most: usize) -> Vec<Wait> {
+        let mut list = Vec::new();
+        self.while_resting(|waiting| match &waiting.subtasks {
+            Some(subtasks) if waiting.waits.is_empty() => {
+                for (_, wait) in subtasks.iter().take(most) {
+                    list.push(wait.clone());
+                }
+            }
+            _ => list.extend_from_slice(&waiting.waits[..most.min(waiting.waits.len())]),
+        });
+        list
     }
 
     /// Sets the waker of an actor that blocks its own thread.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crate::child_name::ChildName;
+use crate::deadlock::cycle::WaitCycle;
 use crate::exit::{Crash, ExitReason, Fate, Place};
 use crate::id::ActorLabel;
 use crate::resilience::breaker_state::CircuitChange;
@@ -163,6 +164,12 @@ pub enum EventKind {
     /// This reader was too slow, and has missed this number of events. Other readers may have
     /// got them.
     Missed(u64),
+    /// The actor waited in a circle with others, and its wait ends with an error.
+    #[non_exhaustive]
+    Deadlock {
+        /// The circle, which begins with this actor.
+        cycle: WaitCycle,
+    },
 }
 
 /// The reason why a message was dropped.
@@ -178,7 +185,7 @@ pub enum DropReason {
 }
 
 impl Event {
-    /// Returns the place in the order of all events of the system, from 1. For
+    /// Returns the place in the order of all events that any reader wanted, from 1. For
     /// [`EventKind::Missed`] it is that of the last one missed.
     #[must_use]
     pub fn number(&self) -> u64 {
@@ -296,6 +303,7 @@ impl fmt::Display for EventKind {
                 f.write_str("the system")?;
                 write_overdue(f, *limit, killed, stuck)
             }
+            EventKind::Deadlock { cycle } => write!(f, "was in a deadlock: {cycle}"),
             EventKind::Missed(1) => f.write_str("one event was missed"),
             EventKind::Missed(count) => write!(f, "{count} events were missed"),
         }

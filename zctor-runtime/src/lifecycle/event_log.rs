@@ -1,30 +1,25 @@
-//! The event log of a system: all events in one order, in a queue that all readers share.
+//! The event log of a system: all events in one order, with a queue for each set of kinds that is
+//! read.
 //!
-//! One lock makes the order: an event gets its number and its place in the queue in one step. The
-//! queue keeps the events that the slowest reader has not read, up to the capacity of the largest,
-//! so recording never waits. Without a reader nothing is recorded, and to see that is one relaxed
-//! load.
+//! One lock makes the order: an event gets its number and its places in the queues in one step. An
+//! event that no reader wants is not recorded, and to see that is one relaxed load.
 
-use std::collections::VecDeque;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::AtomicU16;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
 use std::time::{Duration, Instant};
 
 use crate::executor::Executor;
-use crate::lifecycle::event::{DropReason, Event, EventKind, Source};
+use crate::lifecycle::event::{Event, EventKind, Source};
+use crate::lifecycle::event_kinds::EventKinds;
+use crate::lifecycle::event_queue::{EventQueue, counted};
 use crate::util::catch_panic::wake_all;
 use crate::util::lock::lock;
-use crate::util::ordered_map::OrderedMap;
-use crate::util::shrink;
-
-/// A dropped or skipped message is added to one of this number of last events, if it can be.
-const MERGE_BACK: usize = 16;
 
 pub(crate) struct EventLog {
-    /// True while there is a reader and the system runs.
-    recording: AtomicBool,
+    /// The kinds that have a reader; none when the system has ended.
+    wanted: AtomicU16,
     began: Instant,
     executor: Arc<dyn Executor>,
     log: Mutex<Log>,
@@ -34,26 +29,18 @@ pub(crate) struct EventLog {
 struct Log {
     /// The number of the last event.
     last: u64,
-    /// The last events, up to that one.
-    kept: VecDeque<Event>,
-    readers: OrderedMap<ReaderId, Reader>,
+    /// Each queue has a reader.
+    queues: Vec<EventQueue>,
     readers_made: ReaderId,
     closed: bool,
 }
 
 pub(crate) type ReaderId = u64;
 
-struct Reader {
-    /// The number of the last event that was read, or missed.
-    read: u64,
-    capacity: usize,
-    waker: Option<Waker>,
-}
-
 impl EventLog {
     pub(crate) fn new(executor: Arc<dyn Executor>) -> EventLog {
         EventLog {
-            recording: AtomicBool::new(false),
+            wanted: AtomicU16::new(0),
             began: executor.now(),
             executor,
             log: Mutex::default(),
@@ -65,26 +52,18 @@ impl EventLog {
         self.executor.now().saturating_duration_since(self.began)
     }
 
-    /// Returns whether events are recorded.
+    /// Returns true if an event that is in these sets has a reader.
     #[inline]
-    pub(crate) fn is_recording(&self) -> bool {
-        self.recording.load(Relaxed)
+    pub(crate) fn wants(&self, sets: EventKinds) -> bool {
+        EventKinds(self.wanted.load(Relaxed)).intersects(sets)
     }
 
-    /// Returns whether there is a reader, which may also read the end of a system that has ended.
-    pub(crate) fn has_readers(&self) -> bool {
-        !lock(&self.log).readers.is_empty()
-    }
-
-    /// Adds an event. Returns false if there is no reader.
+    /// Adds an event for the readers of any of these sets.
     #[cold]
-    pub(crate) fn record(&self, source: Option<Source>, mut kind: EventKind) -> bool {
+    pub(crate) fn record(&self, sets: EventKinds, source: Option<Source>, mut kind: EventKind) {
         let mut log = lock(&self.log);
-        if log.closed || log.readers.is_empty() {
-            return false;
-        }
-        if log.merge(source.as_ref(), &mut kind) {
-            return true;
+        if !self.wants(sets) || log.merge(sets, source.as_ref(), &mut kind) {
+            return;
         }
         let at = self.executor.now();
         log.last += 1;
@@ -95,46 +74,53 @@ impl EventLog {
             source,
             kind,
         };
-        log.kept.push_back(event);
-        let forgotten = log.forget();
-        let wakers = log.take_wakers();
+        let (mut forgotten, mut wakers) = (Vec::new(), Vec::new());
+        for queue in log.queues_of(sets) {
+            queue.push(event.clone());
+            queue.forget(&mut forgotten);
+            queue.take_wakers(&mut wakers);
+        }
         drop(log);
-        drop(forgotten);
+        drop((event, forgotten));
         wake_all(wakers);
-        true
     }
 
-    pub(crate) fn add_reader(&self, capacity: usize) -> ReaderId {
+    pub(crate) fn add_reader(&self, kinds: EventKinds, capacity: usize) -> ReaderId {
         let mut log = lock(&self.log);
         log.readers_made += 1;
         let id = log.readers_made;
-        let reader = Reader {
-            read: log.last,
-            capacity,
-            waker: None,
-        };
-        log.readers.insert(id, reader);
-        self.recording.store(!log.closed, SeqCst);
+        let place = log.queues.iter().position(|queue| queue.kinds == kinds);
+        let place = place.unwrap_or_else(|| {
+            log.queues.push(EventQueue::new(kinds));
+            log.queues.len() - 1
+        });
+        log.queues[place].add_reader(id, capacity);
+        self.publish_wanted(&log);
         id
     }
 
     pub(crate) fn set_capacity(&self, id: ReaderId, capacity: usize) {
+        let mut forgotten = Vec::new();
         let mut log = lock(&self.log);
-        if let Some(reader) = log.readers.get_mut(&id) {
+        if let Some(queue) = log.queue_of(id)
+            && let Some(reader) = queue.readers.get_mut(&id)
+        {
             reader.capacity = capacity;
+            queue.forget(&mut forgotten);
         }
-        let forgotten = log.forget();
         drop(log);
-        drop(forgotten);
     }
 
     pub(crate) fn remove_reader(&self, id: ReaderId) {
+        let mut forgotten = Vec::new();
         let mut log = lock(&self.log);
-        let reader = log.readers.remove(&id);
-        if log.readers.is_empty() {
-            self.recording.store(false, SeqCst);
-        }
-        let forgotten = log.forget();
+        let Some(queue) = log.queue_of(id) else {
+            return;
+        };
+        let reader = queue.readers.remove(&id);
+        queue.forget(&mut forgotten);
+        log.queues.retain(|queue| !queue.readers.is_empty());
+        self.publish_wanted(&log);
         drop(log);
         drop((reader, forgotten));
     }
@@ -142,24 +128,23 @@ impl EventLog {
     /// Returns the next event for a reader; None when the system has ended and all are read. A
     /// waker is woken when there is another.
     pub(crate) fn read(&self, id: ReaderId, waker: Option<&Waker>) -> Poll<Option<Event>> {
-        let waker = waker.cloned();
+        // Declared before the guard, and so dropped without the lock.
+        let (mut waker, mut forgotten) = (waker.cloned(), Vec::new());
         let mut log = lock(&self.log);
-        let event = log.next_for(id);
-        if event.is_some() {
-            let forgotten = log.forget();
-            drop(log);
-            drop(forgotten);
+        let closed = log.closed;
+        let Some(queue) = log.queue_of(id) else {
+            return Poll::Ready(None);
+        };
+        let event = queue.next_for(id);
+        if event.is_some() || closed {
+            queue.forget(&mut forgotten);
             return Poll::Ready(event);
         }
-        if log.closed {
-            return Poll::Ready(None);
+        if waker.is_some()
+            && let Some(reader) = queue.readers.get_mut(&id)
+        {
+            std::mem::swap(&mut reader.waker, &mut waker);
         }
-        let replaced = match (log.readers.get_mut(&id), waker) {
-            (Some(reader), Some(waker)) => reader.waker.replace(waker),
-            _ => None,
-        };
-        drop(log);
-        drop(replaced);
         Poll::Pending
     }
 
@@ -167,100 +152,58 @@ impl EventLog {
     pub(crate) fn close(&self) {
         let mut log = lock(&self.log);
         log.closed = true;
-        self.recording.store(false, SeqCst);
-        let wakers = log.take_wakers();
+        self.publish_wanted(&log);
+        let mut wakers = Vec::new();
+        for queue in &mut log.queues {
+            queue.take_wakers(&mut wakers);
+        }
         drop(log);
         wake_all(wakers);
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        lock(&self.log).closed
+    }
+
+    fn publish_wanted(&self, log: &Log) {
+        let mut wanted = EventKinds::NONE;
+        if !log.closed {
+            for queue in &log.queues {
+                wanted |= queue.kinds;
+            }
+        }
+        self.wanted.store(wanted.0, SeqCst);
     }
 }
 
 impl Log {
-    /// Returns the number of the last event that is not kept any more.
-    fn forgotten(&self) -> u64 {
-        self.last - self.kept.len() as u64
+    fn queue_of(&mut self, reader: ReaderId) -> Option<&mut EventQueue> {
+        let mut queues = self.queues.iter_mut();
+        queues.find(|queue| queue.readers.get(&reader).is_some())
     }
 
-    fn next_for(&mut self, id: ReaderId) -> Option<Event> {
-        let (last, forgotten) = (self.last, self.forgotten());
-        let reader = self.readers.get_mut(&id)?;
-        let missed = forgotten.max(last.saturating_sub(reader.capacity as u64));
-        if let Some(count) = missed.checked_sub(reader.read).filter(|&count| count > 0) {
-            reader.read = missed;
-            let next = self.kept.get(usize::try_from(missed - forgotten).ok()?)?;
-            return Some(Event {
-                number: missed,
-                source: None,
-                kind: EventKind::Missed(count),
-                ..*next
-            });
-        }
-        let place = usize::try_from(reader.read - forgotten).ok()?;
-        let event = self.kept.get(place)?.clone();
-        reader.read += 1;
-        Some(event)
+    fn queues_of(&mut self, sets: EventKinds) -> impl Iterator<Item = &mut EventQueue> {
+        let queues = self.queues.iter_mut();
+        queues.filter(move |queue| queue.kinds.intersects(sets))
     }
 
-    fn take_wakers(&mut self) -> Vec<Waker> {
-        let mut wakers = Vec::new();
-        let readers = &mut self.readers;
-        readers.for_each_mut(|_, reader| wakers.extend(reader.waker.take()));
-        wakers
-    }
-
-    /// Removes the events that all readers have read or missed. The caller drops them without the
-    /// lock, as they contain errors of users.
-    #[must_use]
-    fn forget(&mut self) -> Vec<Event> {
-        let mut needed = 0;
-        for (_, reader) in self.readers.iter() {
-            needed = needed.max((self.last - reader.read).min(reader.capacity as u64));
-        }
-        let mut surplus = Vec::new();
-        while self.kept.len() as u64 > needed
-            && let Some(event) = self.kept.pop_front()
-        {
-            surplus.push(event);
-        }
-        shrink::trim(&mut self.kept);
-        surplus
-    }
-
-    /// Adds the count of a dropped or skipped message to one of the last events, if no reader has
-    /// read that, it is of the same actor and message, and the actor has had only such events
-    /// since.
-    fn merge(&mut self, source: Option<&Source>, kind: &mut EventKind) -> bool {
-        let Some((message, reason, &mut more)) = counted(kind) else {
+    /// Adds the count of a dropped or skipped message to one of the last events: in all queues or
+    /// in none, so that an event is the same for all readers.
+    fn merge(&mut self, sets: EventKinds, source: Option<&Source>, kind: &mut EventKind) -> bool {
+        let Some((loss, &mut more)) = counted(kind) else {
             return false;
         };
-        let mut read = 0;
-        for (_, reader) in self.readers.iter() {
-            read = read.max(reader.read);
+        if self
+            .queues_of(sets)
+            .any(|queue| queue.open_count(source, loss).is_none())
+        {
+            return false;
         }
-        let unread = usize::try_from(self.last - read).unwrap_or(usize::MAX);
-        let last = self.kept.iter_mut().rev().take(unread.min(MERGE_BACK));
-        for event in last.filter(|event| event.source.as_ref() == source) {
-            match counted(&mut event.kind) {
-                Some((same, why, count)) if same == message && why == reason => {
-                    *count += more;
-                    return true;
-                }
-                Some(_) => {}
-                None => return false,
+        for queue in self.queues_of(sets) {
+            if let Some(count) = queue.open_count(source, loss) {
+                *count += more;
             }
         }
-        false
-    }
-}
-
-/// Returns the message, the reason and the count of an event that counts messages.
-fn counted(kind: &mut EventKind) -> Option<(&'static str, Option<DropReason>, &mut u64)> {
-    match kind {
-        EventKind::Dropped {
-            message,
-            reason,
-            count,
-        } => Some((*message, Some(*reason), count)),
-        EventKind::Skipped { message, count } => Some((*message, None, count)),
-        _ => None,
+        true
     }
 }

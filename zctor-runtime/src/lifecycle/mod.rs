@@ -1,10 +1,13 @@
 //! The life of an actor as others see it: its state, the signals and notices that it gets, the
 //! event log of a system, counters of messages.
 //!
-//! Begin with `state.rs`. The folder uses `util`, `id`, `exit`, `resilience` and `executor`.
+//! Begin with `state.rs`. The folder uses `util`, `id`, `exit`, `deadlock`, `resilience` and
+//! `executor`.
 
 pub(crate) mod event;
+pub(crate) mod event_kinds;
 pub(crate) mod event_log;
+pub(crate) mod event_queue;
 pub(crate) mod signals;
 pub(crate) mod state;
 pub(crate) mod stats;

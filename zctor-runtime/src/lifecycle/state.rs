@@ -86,6 +86,10 @@ impl Stage {
         });
     }
 
+    pub(crate) fn has_started(&self) -> bool {
+        lock(&self.0).started
+    }
+
     pub(crate) fn has_ended(&self) -> bool {
         lock(&self.0).ended
     }

@@ -16,6 +16,7 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Wake, Waker};
 
 use crate::lifecycle::event::EventKind;
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::watchers::{Monitor, Scope, Ticket, Watcher};
 use crate::mailbox::refused::Refused;
 use crate::messaging::recipient::{Recipient, WeakRecipient};
@@ -165,10 +166,12 @@ impl<T: 'static> Subscriber<T> {
         }
         if let Some(actor) = self.to.actor() {
             let topic = self.topic.upgrade();
-            actor.core().record(|| EventKind::Unsubscribed {
-                topic: topic.and_then(|topic| topic.name().cloned()),
-                carries: type_name::<T>(),
-            });
+            actor
+                .core()
+                .record(EventKinds::DROPS, || EventKind::Unsubscribed {
+                    topic: topic.and_then(|topic| topic.name().cloned()),
+                    carries: type_name::<T>(),
+                });
         }
         Outcome::Unsubscribed
     }

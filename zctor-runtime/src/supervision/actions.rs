@@ -22,6 +22,7 @@ use crate::exit::{Cause, Crash, ExitReason, Place, ShutdownReason};
 use crate::failure::Failure;
 use crate::id::ActorLabel;
 use crate::lifecycle::event::EventKind;
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::End;
 use crate::mailbox::state::MOST;
 use crate::resilience::backoff::delay;
@@ -120,7 +121,8 @@ impl Engine {
         let error = self.not_started(supervisor.label());
         self.table.system.report_child(|| error.to_string());
         if let Some(last) = &self.last {
-            supervisor.record(|| EventKind::ChildNotStarted {
+            let sets = EventKinds::CRASHES | EventKinds::RESTARTS;
+            supervisor.record(sets, || EventKind::ChildNotStarted {
                 child: last.name.clone(),
                 actor: last.actor.clone(),
                 reason: last.reason.clone(),

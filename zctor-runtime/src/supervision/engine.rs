@@ -36,6 +36,7 @@ use crate::executor::timer_queue::TimerId;
 use crate::exit::ExitReason;
 use crate::id::ActorLabel;
 use crate::lifecycle::event::EventKind;
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::End;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
@@ -266,17 +267,18 @@ impl Engine {
         let started = self.table.record(child, |child| {
             has_started(child).then(|| {
                 let listed = std::mem::replace(&mut child.listed, true);
-                (listed, child.name.clone(), child.actor.label())
+                let sets = EventKinds::of_child_start(child.restarts);
+                (listed, sets, child.name.clone(), child.actor.label())
             })
         });
-        let Some((listed, child, actor)) = started.flatten() else {
+        let Some((listed, sets, child, actor)) = started.flatten() else {
             return false;
         };
         if !listed {
             self.table.changed();
         }
         self.step = Step::Next;
-        supervisor.record(|| EventKind::ChildStarted { child, actor });
+        supervisor.record(sets, || EventKind::ChildStarted { child, actor });
         true
     }
 
@@ -294,7 +296,8 @@ impl Engine {
             self.end_start(child, supervisor, |_| true);
             starting = false;
         }
-        supervisor.record(|| EventKind::ChildExited {
+        let sets = EventKinds::of_child_exit(&last.reason);
+        supervisor.record(sets, || EventKind::ChildExited {
             child: last.name.clone(),
             actor: last.actor.clone(),
             reason: last.reason.clone(),
@@ -355,6 +358,9 @@ impl Engine {
     pub(crate) fn plan(&mut self, event: Event) {
         let now = self.table.system.events.since_start();
         self.plan = self.planner.handle(event, now).into_iter();
+        self.table
+            .restart_times
+            .follow(self.planner.restart_times());
     }
 
     /// Returns the event of a command, None if there is no such child.
@@ -368,6 +374,10 @@ impl Engine {
                 rules,
             }),
             Request::Restart => child().map(Event::Restart),
+            &Request::Renew { child, start } => Some(Event::Renew {
+                child,
+                incarnation: start,
+            }),
             Request::Terminate => child().map(Event::Terminate),
             Request::Delete => child().map(Event::Delete),
             Request::Resize(size) => {

@@ -36,6 +36,11 @@ pub(crate) enum Event {
     /// All children from this one on are to be stopped at once, and forgotten.
     RemoveFrom(Key),
     Restart(Key),
+    /// A child that still runs with this start is to be stopped and started again.
+    Renew {
+        child: Key,
+        incarnation: u64,
+    },
     Terminate(Key),
     Delete(Key),
 }

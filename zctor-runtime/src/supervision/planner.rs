@@ -36,7 +36,7 @@ pub(crate) struct Child {
     pub(crate) rules: ChildRules,
     pub(crate) state: State,
     /// The number of the last start.
-    incarnation: u64,
+    pub(crate) incarnation: u64,
     /// The token of the last retry.
     token: u64,
     /// The number of restarts in a row.
@@ -121,6 +121,7 @@ impl Planner {
             }
             Event::RemoveFrom(child) => self.command_remove_from(child),
             Event::Restart(child) => self.command_restart(child),
+            Event::Renew { child, incarnation } => self.command_renew(child, incarnation),
             Event::Terminate(child) => self.command_terminate(child),
             Event::Delete(child) => self.command_delete(child),
         }
@@ -341,6 +342,11 @@ impl Planner {
 
     pub(crate) fn forget(&mut self, key: Key) {
         self.children.remove(&key);
+    }
+
+    /// Returns the times of the restarts that counted for the intensity at the last restart.
+    pub(crate) fn restart_times(&self) -> &VecDeque<Duration> {
+        &self.intensity.restarts
     }
 
     pub(crate) fn state(&self, key: Key) -> Option<State> {

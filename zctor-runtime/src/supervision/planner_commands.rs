@@ -44,6 +44,23 @@ impl Planner {
         self.plan.push(Action::Answer(answer));
     }
 
+    /// Restarts a running child without its group, a delay or a charge. A start that fails is
+    /// retried and charged like that of any restart.
+    pub(crate) fn command_renew(&mut self, key: Key, incarnation: u64) {
+        // Answered first, since a failed start drops the rest of the plan.
+        self.plan.push(Action::Answer(Ok(())));
+        let runs =
+            |child: &Child| child.state == State::Running && child.incarnation == incarnation;
+        if self.children.get(&key).is_some_and(runs) {
+            self.plan.push(Action::Stop {
+                children: vec![key],
+                keep: true,
+            });
+            self.purpose = Purpose::Restarts;
+            self.start(&[key]);
+        }
+    }
+
     pub(crate) fn command_delete(&mut self, key: Key) {
         let answer = self.check_stopped(key);
         if answer.is_ok() {

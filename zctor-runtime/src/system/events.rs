@@ -10,6 +10,7 @@ use futures_core::Stream;
 
 use crate::executor::block_on::{WaitInHandler, wait};
 use crate::lifecycle::event::Event;
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::event_log::{EventLog, ReaderId};
 
 /// The number of events that are kept for a reader unless it sets another.
@@ -55,10 +56,10 @@ pub struct Events {
 }
 
 impl Events {
-    pub(crate) fn new(log: &Arc<EventLog>) -> Events {
+    pub(crate) fn new(log: &Arc<EventLog>, kinds: EventKinds) -> Events {
         Events {
             log: Arc::clone(log),
-            id: log.add_reader(CAPACITY),
+            id: log.add_reader(kinds, CAPACITY),
         }
     }
 

@@ -73,7 +73,7 @@ impl StallHandler for SystemInner {
         let Some(actor) = self.registry.find(actor) else {
             return;
         };
-        if self.must_report(self.events.has_readers()) {
+        if self.must_report() {
             self.report(format_args!(
                 "actor {} was killed, but blocks its thread {}: it counts as dead",
                 actor.label(),
@@ -93,9 +93,7 @@ impl StallHandler for SystemInner {
         if let Some(actor) = &actor {
             actor.record_blocked(so_long);
         }
-        // There is no event for a thread that could not be replaced.
-        let replaced = matches!(relief, Replacement::Replaced);
-        if self.must_report(replaced && self.events.has_readers()) {
+        if self.must_report() {
             let holder = match actor {
                 Some(actor) => describe(&*actor),
                 None => "an actor that has ended".to_owned(),

@@ -9,6 +9,7 @@ pub(crate) mod builder;
 pub(crate) mod clock;
 pub(crate) mod events;
 pub(crate) mod forward_order;
+pub(crate) mod id_map;
 pub(crate) mod inner;
 pub(crate) mod registry;
 pub(crate) mod shutdown;
@@ -20,11 +21,11 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::system::actor_list::{ActorInfo, Actors};
 use crate::system::blocking::Blocking;
 use crate::system::events::Events;
 use crate::system::inner::SystemInner;
-use crate::system::registry::AnyActor;
 use crate::system::shutdown::{Shutdown, shut_down_unowned};
 
 pub(crate) const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
@@ -136,11 +137,36 @@ impl System {
     /// Returns the live actors with their message counts.
     #[must_use]
     pub fn actors(&self) -> Actors {
-        let info = |actor: Arc<dyn AnyActor>| ActorInfo {
-            label: actor.label(),
-            stats: actor.stats(),
-        };
-        Actors(self.inner.registry.all().into_iter().map(info).collect())
+        let mut actors = Vec::new();
+        self.inner.registry.visit(&mut |actor| {
+            actors.push(ActorInfo {
+                label: actor.label(),
+                stats: actor.stats(),
+            });
+        });
+        Actors(actors)
+    }
+
+    /// Returns a clone that does not keep the system running, for a thread that only observes it.
+    ///
+    /// ```
+    /// # fn main() -> zctor::Result<()> {
+    /// let system = zctor::System::new()?;
+    /// let observer = system.unowned();
+    /// assert!(!observer.has_ended());
+    /// drop(system);
+    /// assert!(observer.has_ended());
+    /// # Ok(()) }
+    /// ```
+    #[must_use]
+    pub fn unowned(&self) -> System {
+        System::of(&self.inner)
+    }
+
+    /// Returns true if the shutdown of the system is complete, and its last event recorded.
+    #[must_use]
+    pub fn has_ended(&self) -> bool {
+        self.inner.events.is_closed()
     }
 
     /// Runs `work` on a thread where it may block, and returns a future of the result. The work
@@ -182,7 +208,7 @@ impl System {
     }
 
     /// Returns a reader of the events of this system from now on. All readers get them in the same
-    /// order. While there is a reader, crashes are not written to stderr.
+    /// order. [`events_of`](System::events_of) selects some kinds.
     ///
     /// An event is recorded before its effect can be seen: the event `Stopped`, for example, before
     /// [`stopped`](crate::Handle::stopped) returns. There is one exception: if a tell drops a
@@ -192,11 +218,12 @@ impl System {
     /// Without a reader events cost nothing, and otherwise little, since a message that is sent and
     /// handled has no event.
     ///
-    /// Without a reader, stderr gets a line for each crash, for each child that was killed, could
-    /// not be made or did not stop in time, and for each supervisor that gives up. Lines about
-    /// children are limited to 20 in a second; the number of omitted ones is written later. There
-    /// is no line for what the program does itself: the kill of an actor without a supervisor, a
-    /// stop, a shutdown.
+    /// A reader changes nothing on stderr. Unless the system is
+    /// [`quiet`](crate::SystemBuilder::quiet), stderr gets a line for each crash, for each child
+    /// that was killed, could not be made or did not stop in time, and for each supervisor that
+    /// gives up. Lines about children are limited to 20 in a second; the number of omitted ones is
+    /// written later. There is no line for what the program does itself: the kill of an actor
+    /// without a supervisor, a stop, a shutdown.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -220,7 +247,7 @@ impl System {
     /// # use zctor::prelude::*;
     /// # use zctor::EventKind;
     /// # fn main() -> zctor::Result<()> {
-    /// # let system = System::new()?;
+    /// let system = System::builder().quiet().build()?;
     /// let mut events = system.events();
     /// let log = std::thread::spawn(move || {
     ///     while let Ok(Some(event)) = events.next().wait() {
@@ -238,7 +265,32 @@ impl System {
     /// [tracing]: https://docs.rs/tracing
     #[doc(alias = "subscribe")]
     pub fn events(&self) -> Events {
-        Events::new(&self.inner.events)
+        self.events_of(EventKinds::ALL)
+    }
+
+    /// Like [`events`](System::events), but only for some kinds. An event that no reader wants
+    /// costs one load of an atomic. The capacity of the reader and its
+    /// [`Missed`](crate::EventKind::Missed) count only its own kinds; the
+    /// [numbers](crate::Event::number) have gaps where other readers got other events.
+    ///
+    /// ```
+    /// # use zctor::prelude::*;
+    /// use zctor::{EventKind, EventKinds};
+    /// # #[actor] enum Lamp { On }
+    /// # struct Bulb;
+    /// # #[handlers] impl LampActor for Bulb {
+    /// #     fn on(&mut self) -> Result<(), Failure> { Err(Failure::msg("burnt out")) }
+    /// # }
+    /// # fn main() -> zctor::Result<()> {
+    /// # let system = System::new()?;
+    /// let mut events = system.events_of(EventKinds::CRASHES | EventKinds::BLOCKED);
+    /// Lamp::spawn(&system, Bulb).on()?;
+    /// let first = events.next().wait()?.unwrap();
+    /// assert!(matches!(first.kind(), EventKind::Crashed(_)));
+    /// # system.shutdown().wait() }
+    /// ```
+    pub fn events_of(&self, kinds: EventKinds) -> Events {
+        Events::new(&self.inner.events, kinds)
     }
 
     /// Shuts the system down. From now on no actor can be spawned. All actors are stopped at once:

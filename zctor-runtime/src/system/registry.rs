@@ -6,7 +6,6 @@
 
 use std::any::{Any, TypeId};
 use std::collections::HashMap;
-use std::hash::{BuildHasherDefault, Hasher};
 use std::io;
 use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll};
@@ -15,6 +14,7 @@ use crate::cell::core::Core;
 use crate::deadlock::Waiter;
 use crate::id::ActorId;
 use crate::mailbox::send_waiters::SendWaiters;
+use crate::system::id_map::IdMap;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 use crate::util::wait_queue::{Ticket, WaitQueue, Wakers};
@@ -28,6 +28,7 @@ pub(crate) trait AnyActor: Waiter {
     fn mail(&self) -> usize;
     /// Returns the senders that wait for capacity in the mailbox.
     fn room(&self) -> Option<&SendWaiters>;
+    fn is_closed(&self) -> bool;
     /// Closes the mailbox: queued messages stay, none is added.
     fn close(&self);
     /// Opens the mailbox again, for the next incarnation.
@@ -57,7 +58,7 @@ pub(crate) struct Registry(Mutex<Members>);
 #[derive(Default)]
 struct Members {
     closed: bool,
-    actors: HashMap<ActorId, Arc<dyn AnyActor>, BuildHasherDefault<IdHasher>>,
+    actors: IdMap<Arc<dyn AnyActor>>,
     names: HashMap<Arc<str>, u64>,
     /// Indexed when a message is first sent by protocol. Until then a spawn only looks whether
     /// this is empty.
@@ -95,9 +96,9 @@ impl Members {
         let place = indexes.position(|index| index.protocol == protocol);
         let place = place.unwrap_or_else(|| {
             let mut index = ProtocolIndex::new(protocol);
-            for (id, actor) in &self.actors {
+            for actor in self.actors.values() {
                 if actor.protocol() == protocol {
-                    index.actors.insert(id.get(), ());
+                    index.actors.insert(actor.id().get(), ());
                 }
             }
             self.protocols.push(index);
@@ -136,26 +137,7 @@ impl ProtocolIndex {
     }
 }
 
-/// The hash of a unique number: only its bits are spread.
-#[derive(Default)]
-struct IdHasher(u64);
-
-impl Hasher for IdHasher {
-    fn write(&mut self, bytes: &[u8]) {
-        bytes.iter().for_each(|&byte| self.write_u64(byte.into()));
-    }
-
-    fn write_u64(&mut self, number: u64) {
-        const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
-        self.0 = (self.0 ^ number).wrapping_mul(GOLDEN);
-    }
-
-    fn finish(&self) -> u64 {
-        self.0
-    }
-}
-
-/// Memory for this number of actors is never given back.
+/// The least number of actors by which the census grows.
 const MIN_CAPACITY: usize = 1024;
 
 impl Registry {
@@ -182,16 +164,12 @@ impl Registry {
     /// Removes an actor and frees its name.
     pub(crate) fn remove(&self, id: ActorId, name: Option<&Arc<str>>) {
         let mut members = lock(&self.0);
-        let removed = members.actors.remove(&id);
+        let removed = members.actors.remove(id);
         if let Some(actor) = &removed {
             if let Some(index) = members.index_of(&**actor) {
                 index.actors.remove(&id.get());
             }
             name.map(|name| members.names.remove(name));
-        }
-        let capacity = members.actors.len().max(MIN_CAPACITY);
-        if members.actors.capacity() / 8 > capacity {
-            members.actors.shrink_to(2 * capacity);
         }
         let waiters = match members.actors.is_empty() {
             true => members.await_empty.take_all(),
@@ -203,27 +181,27 @@ impl Registry {
     }
 
     pub(crate) fn find(&self, id: ActorId) -> Option<Arc<dyn AnyActor>> {
-        lock(&self.0).actors.get(&id).cloned()
+        lock(&self.0).actors.get(id).cloned()
     }
 
     pub(crate) fn named(&self, name: &str) -> Option<Arc<dyn AnyActor>> {
         let members = lock(&self.0);
         let id = ActorId::new(*members.names.get(name)?);
-        members.actors.get(&id).cloned()
+        members.actors.get(id).cloned()
     }
 
     /// Returns the next actor of a protocol: they take turns.
     pub(crate) fn turn(&self, protocol: TypeId) -> Option<Arc<dyn AnyActor>> {
         let mut members = lock(&self.0);
         let id = members.index(protocol).turn()?;
-        members.actors.get(&id).cloned()
+        members.actors.get(id).cloned()
     }
 
     /// Returns the actor of a protocol that comes after this one, or the first.
     pub(crate) fn after(&self, protocol: TypeId, actor: ActorId) -> Option<Arc<dyn AnyActor>> {
         let mut members = lock(&self.0);
         let id = members.index(protocol).after(Some(actor))?;
-        members.actors.get(&id).cloned()
+        members.actors.get(id).cloned()
     }
 
     /// Records that `other` has taken the turn of `actor`, so that the next turn is that of the
@@ -241,7 +219,7 @@ impl Registry {
         let mut members = lock(&self.0);
         let mut all = Vec::new();
         for id in members.index(protocol).actors.keys() {
-            all.extend(members.actors.get(&ActorId::new(id)).cloned());
+            all.extend(members.actors.get(ActorId::new(id)).cloned());
         }
         all
     }
@@ -273,6 +251,21 @@ impl Registry {
         let mut all: Vec<_> = lock(&self.0).actors.values().cloned().collect();
         all.sort_unstable_by_key(|actor| actor.id());
         all
+    }
+
+    /// Calls `look` without the lock for each actor, in the order of their numbers. Unlike
+    /// [`all`](Registry::all) it holds the lock for a bounded piece at a time, so actors that come
+    /// or go meanwhile may be left out. It ends however fast actors are spawned.
+    pub(crate) fn visit(&self, look: &mut dyn FnMut(&Arc<dyn AnyActor>)) {
+        let last = lock(&self.0).actors.highest();
+        let (mut next, mut piece) = (Some(0), Vec::new());
+        while let Some(first) = next.filter(|first| *first <= last) {
+            next = lock(&self.0).actors.copy_piece(first..=last, &mut piece);
+            piece.sort_unstable_by_key(|(id, _)| *id);
+            for (_, actor) in piece.drain(..) {
+                look(&actor);
+            }
+        }
     }
 
     /// Ready when there is no actor.

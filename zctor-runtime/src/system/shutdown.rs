@@ -20,6 +20,7 @@ use crate::executor::deadline::Deadline;
 use crate::executor::{Executor, in_real_time};
 use crate::failure::Failure;
 use crate::lifecycle::event::EventKind;
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::system::inner::SystemInner;
 use crate::system::shutdown_result::ShutdownError;
 
@@ -175,7 +176,7 @@ fn report(system: &SystemInner) -> Result<(), ShutdownError> {
                 killed: error.killed().into(),
                 stuck: error.stuck().into(),
             };
-            system.events.record(None, failed);
+            system.events.record(EventKinds::BLOCKED, None, failed);
         }
         system.report_left_out(system.stderr_limit.take_left_out());
         system.events.close();

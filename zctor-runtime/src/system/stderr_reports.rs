@@ -1,4 +1,4 @@
-//! Reports on stderr, for systems whose events are not read.
+//! Reports on stderr, which do not depend on readers of the events.
 
 use std::fmt;
 use std::io::{self, Write};
@@ -21,7 +21,7 @@ impl SystemInner {
         }
     }
 
-    /// Reports a crash that is not among the events.
+    /// Reports a crash.
     pub(crate) fn report_crash(&self, crash: &Crash) {
         if self.quiet {
             return;
@@ -36,7 +36,7 @@ impl SystemInner {
 
     /// Reports a supervisor that gave up.
     pub(crate) fn report_gave_up(&self, supervisor: &ActorLabel, why: &ShutdownReason) {
-        if self.quiet || self.events.is_recording() {
+        if self.quiet {
             return;
         }
         let text = catch_panic::catch(|| why.to_string());
@@ -59,18 +59,15 @@ impl SystemInner {
         ));
     }
 
-    /// Returns whether a blocked thread has to be reported: its event is not `read`, and the
-    /// system has not shut down, whose error names the actors that are left behind.
-    pub(crate) fn must_report(&self, read: bool) -> bool {
-        // Checked last: a reader that has read until the end is gone only after it.
-        !read && !self.executor.is_terminated()
+    /// Returns whether a blocked thread has to be reported: not after the shutdown, whose error
+    /// names the actors that are left behind.
+    pub(crate) fn must_report(&self) -> bool {
+        !self.executor.is_terminated()
     }
 
     /// Reports a shutdown that failed.
     pub(crate) fn report_failure(&self, failure: &Failure) {
-        if !self.events.has_readers() {
-            self.report(format_args!("{failure}"));
-        }
+        self.report(format_args!("{failure}"));
     }
 
     /// Reports a child that was killed, and not by its supervisor.
@@ -103,7 +100,7 @@ impl SystemInner {
     /// Reports an event of a child. There is a limit, as thousands may be killed at once.
     #[cold]
     pub(crate) fn report_child(&self, line: impl FnOnce() -> String) {
-        if self.quiet || self.events.is_recording() {
+        if self.quiet {
             return;
         }
         let Some(left_out) = self.stderr_limit.admit(self.events.since_start()) else {

@@ -16,6 +16,7 @@ use crate::executor::task::{Runnable, TaskTag};
 use crate::executor::timer_queue::{TimerAction, TimerId};
 use crate::executor::{Executor, Job};
 use crate::id::{ActorId, ActorLabel};
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::system::inner::SystemInner;
 use crate::testing::sim::fault::FaultKind;
 use crate::testing::sim::invariants::{Finding, Invariant};
@@ -64,7 +65,9 @@ impl SimExecutor {
 
     /// Sets the system that it runs.
     pub(crate) fn set_system(&self, system: &Arc<SystemInner>) {
-        self.change_trace(|all| all.reader = Some(system.events.add_reader(usize::MAX)));
+        // A trace shows a deadlock by its error.
+        let kinds = EventKinds::ALL.without(EventKinds::DEADLOCKS);
+        self.change_trace(|all| all.reader = Some(system.events.add_reader(kinds, usize::MAX)));
         let _ = self.system.set(Arc::downgrade(system));
     }
 

@@ -111,6 +111,12 @@ impl SimBuilder {
         self
     }
 
+    /// Writes no reports to stderr, like [`SystemBuilder::quiet`](crate::SystemBuilder::quiet).
+    pub fn quiet(mut self) -> Self {
+        self.0.quiet = true;
+        self
+    }
+
     /// Records a [`Trace`]. Crashes are in it, and not on stderr.
     pub fn trace(mut self, trace: bool) -> SimBuilder {
         self.0.traces = trace;
@@ -154,7 +160,7 @@ impl Sim {
     }
 
     pub(crate) fn of(setup: Setup) -> Sim {
-        let quiet = setup.quiet;
+        let quiet = setup.quiet || setup.traces;
         let executor = SimExecutor::new(setup);
         let system = Arc::new(SystemInner {
             quiet,

@@ -1,0 +1,135 @@
+//! Reads one actor for a snapshot, from any thread.
+//!
+//! Nothing here wakes the actor, or calls `Core::rare`, which would allocate.
+
+use std::sync::Arc;
+
+use crate::cell::Core;
+use crate::child_name::ChildName;
+use crate::children::options::Restart;
+use crate::children::parent_link::ParentLink;
+use crate::children::queue::Stage;
+use crate::children::table::ChildTable;
+use crate::deadlock::Waiter;
+use crate::deadlock::cycle::Awaited;
+use crate::exit::Place;
+use crate::id::ActorId;
+use crate::observe::actor_snapshot::{
+    ActorSnapshot, ActorState, RestartBudget, Role, WaitKind, WaitsFor,
+};
+use crate::system::registry::AnyActor;
+use crate::util::catch_panic;
+
+/// The most waits of one handler that are listed.
+const MAX_WAITS: usize = 64;
+
+/// Reads an actor. `earlier` finds the actors with lower ids, and so its supervisor.
+pub(super) fn read<'a>(
+    actor: &Arc<dyn AnyActor>,
+    earlier: impl FnOnce(ActorId) -> Option<&'a ActorSnapshot>,
+) -> ActorSnapshot {
+    let core = actor.core();
+    let table = core.child_table();
+    let link = core.parent_link();
+    let supervisor = link.and_then(|link| link.supervisor.upgrade());
+    let (child_name, restarts) = supervisor.as_ref().and_then(|by| record(core, by)).unzip();
+    let parent = supervisor.and_then(|supervisor| earlier(supervisor.id));
+    let is_restarted = link.is_some_and(|link| link.restart != Restart::Temporary);
+    let parent_budget = parent.and_then(|parent| parent.restart_budget);
+    ActorSnapshot {
+        label: core.label(),
+        parent: parent.map(|parent| parent.label.id()),
+        child_name,
+        role: match table {
+            None => Role::Worker,
+            Some(table) if table.supervision().is_of_a_pool() => Role::Pool,
+            Some(_) => Role::Supervisor,
+        },
+        state: state(&**actor),
+        dedicated: core.is_dedicated(),
+        capacity: actor.room().map(|room| room.capacity),
+        stats: actor.stats(),
+        restarts: restarts.unwrap_or(0),
+        restart_budget: table.map(|table| budget(table)),
+        restarts_left: parent_budget
+            .filter(|_| is_restarted)
+            .map(|budget| budget.left),
+        waits_for: waits(actor),
+        breakers: core.breaker_states(),
+    }
+}
+
+/// Returns the name and the restarts of a child, which its supervisor keeps.
+fn record(child: &Core, supervisor: &Core) -> Option<(ChildName, u64)> {
+    let (table, key) = (supervisor.child_table()?, child.parent_link()?.key);
+    table.record(key, |record| (record.name.clone(), record.restarts))
+}
+
+fn budget(table: &ChildTable) -> RestartBudget {
+    let rules = table.supervision().rules;
+    let start = table
+        .system
+        .events
+        .since_start()
+        .saturating_sub(rules.within);
+    let used = u32::try_from(table.restart_times.count_since(start)).unwrap_or(u32::MAX);
+    RestartBudget {
+        left: rules.max_restarts.saturating_sub(used),
+        max: rules.max_restarts,
+        within: rules.within,
+    }
+}
+
+fn state(actor: &dyn AnyActor) -> ActorState {
+    let core = actor.core();
+    let link = core.parent_link();
+    let started = link.map_or_else(|| core.stage.has_started(), ParentLink::is_started);
+    let table = core.child_table();
+    let between_states = core.is_paused()
+        || core.is_suspended()
+        || table.is_some_and(|table| table.queue.stage() == Stage::Restarting);
+    if between_states && !core.is_final() {
+        ActorState::Restarting
+    } else if actor.is_closed() || core.is_ending() || started && core.place() == Place::Stop {
+        ActorState::Stopping
+    } else if started {
+        ActorState::Running
+    } else if core.incarnation() > 1 {
+        ActorState::Restarting
+    } else {
+        ActorState::Starting
+    }
+}
+
+fn waits(actor: &Arc<dyn AnyActor>) -> Vec<WaitsFor> {
+    let Some(rare) = actor.rare.get() else {
+        return Vec::new();
+    };
+    let waiter = Arc::clone(actor) as Arc<dyn Waiter>;
+    let mut waits = rare.waits.first(MAX_WAITS);
+    waits.append(&mut waiter.by_state(&waiter));
+    if let Some(table) = rare.child_table.get() {
+        waits.append(&mut table.plan_waits(&waiter));
+    }
+    let mut listed = Vec::new();
+    for wait in &waits {
+        let kind = match wait.what {
+            Awaited::Answer => WaitKind::Answer,
+            Awaited::Capacity => WaitKind::Capacity,
+            Awaited::Start => WaitKind::Start,
+            Awaited::End => WaitKind::End,
+            Awaited::Command => WaitKind::Command,
+            Awaited::Begin => WaitKind::Supervisor,
+            // These are not for another actor.
+            Awaited::Shutdown | Awaited::Turn => continue,
+        };
+        listed.push(WaitsFor {
+            actor: wait.target.label(),
+            message: wait.message,
+            kind,
+        });
+    }
+    // The waker of a subtask is the user's, and this may be its last owner.
+    catch_panic::drop_each(waits);
+    listed
+}

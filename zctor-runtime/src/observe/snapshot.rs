@@ -1,0 +1,166 @@
+//! The snapshot of all actors of a system, and their tree.
+
+use std::fmt;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use crate::id::ActorId;
+use crate::observe::actor_snapshot::ActorSnapshot;
+use crate::observe::read_actor::read;
+use crate::system::System;
+use crate::system::registry::AnyActor;
+use crate::util::lock::lock;
+
+/// The deepest level that is indented further, so that the text is linear in the number of actors.
+const MAX_INDENT: usize = 32;
+
+/// The live actors of a system: see [`System::snapshot`].
+///
+/// It displays as a tree with a line for each actor. Below level 32, a line has the number of its
+/// level in place of more indentation.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Snapshot {
+    /// The name of the system.
+    pub name: String,
+    /// The time from the start of the system to the end of the snapshot.
+    pub uptime: Duration,
+    /// The actors in the order of their ids, on which the methods rely.
+    pub actors: Vec<ActorSnapshot>,
+    /// Sorted pairs of parent and child.
+    edges: Vec<(ActorId, ActorId)>,
+}
+
+impl System {
+    /// Returns all live actors, with their parents, states, counts and waits.
+    ///
+    /// It sends no message and waits for no handler, so it also works in a handler, and on a system
+    /// whose actors are blocked. The system goes on meanwhile, spawns included: each actor is read
+    /// at its own moment, and one that is spawned or ends during the call may be missing, or lack
+    /// its parent. A snapshot keeps no actor alive.
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor] enum Lamp { On }
+    /// struct Bulb;
+    /// #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// #[supervisor] enum House { #[child] Hall(Lamp) }
+    /// struct Plan;
+    /// impl HouseChildren for Plan {
+    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(Bulb) }
+    /// }
+    /// # fn main() -> zctor::Result<()> {
+    /// let system = System::new()?;
+    /// let house = House::start(&system, Plan).wait()?;
+    ///
+    /// let snapshot = system.snapshot();
+    /// let hall = snapshot.children(house.id()).next().unwrap();
+    /// assert_eq!(hall.restarts_left, Some(3));
+    /// assert_eq!(snapshot.to_string(), "\
+    /// House#1: running, 3 of 3 restarts left
+    /// └── Lamp#2 \"hall\": running
+    /// ");
+    /// # system.shutdown().wait() }
+    /// ```
+    #[must_use]
+    pub fn snapshot(&self) -> Snapshot {
+        let registry = &self.inner().registry;
+        let mut actors: Vec<ActorSnapshot> = Vec::with_capacity(registry.len());
+        let mut edges = Vec::new();
+        registry.visit(&mut |actor| {
+            actors.push(read(actor, |id| actors.get(position(&actors, id)?)));
+            add_spawned(&**actor, &mut edges);
+        });
+        for (parent, child) in edges.drain(..) {
+            if let Some(child) = position(&actors, child) {
+                actors[child].parent = Some(parent);
+            }
+        }
+        for actor in &actors {
+            edges.extend(actor.parent.map(|parent| (parent, actor.label.id())));
+        }
+        edges.sort_unstable();
+        Snapshot {
+            name: self.name().to_owned(),
+            uptime: self.inner().events.since_start(),
+            actors,
+            edges,
+        }
+    }
+}
+
+/// Adds the edges to the children of `spawn_child`, which do not store their parent. The parent
+/// needs the lock for each spawn, so it is taken anew for each child.
+fn add_spawned(parent: &dyn AnyActor, edges: &mut Vec<(ActorId, ActorId)>) {
+    let Some(links) = parent.links_if_any() else {
+        return;
+    };
+    let newest = parent.system.spawned.load(Relaxed);
+    let after = |id| lock(&links.children).after(id);
+    let mut last = parent.id;
+    while let Some(child) = after(last).filter(|child| child.get() <= newest) {
+        edges.push((parent.id, child));
+        last = child;
+    }
+}
+
+fn position(actors: &[ActorSnapshot], id: ActorId) -> Option<usize> {
+    actors
+        .binary_search_by_key(&id, |actor| actor.label.id())
+        .ok()
+}
+
+impl Snapshot {
+    /// Returns the actor with this id.
+    #[must_use]
+    pub fn get(&self, id: ActorId) -> Option<&ActorSnapshot> {
+        self.actors.get(position(&self.actors, id)?)
+    }
+
+    /// Returns the actors without a parent, in the order of their ids.
+    pub fn roots(&self) -> impl DoubleEndedIterator<Item = &ActorSnapshot> {
+        self.actors.iter().filter(|actor| actor.parent.is_none())
+    }
+
+    /// Returns the children of an actor, in the order of their ids. It does not look at all actors.
+    pub fn children(&self, id: ActorId) -> impl DoubleEndedIterator<Item = &ActorSnapshot> {
+        let first = self.edges.partition_point(|(parent, _)| *parent < id);
+        let end = self.edges.partition_point(|(parent, _)| *parent <= id);
+        self.edges[first..end]
+            .iter()
+            .filter_map(|(_, child)| self.get(*child))
+    }
+}
+
+impl fmt::Display for Snapshot {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // The indentation that each level above the current actor adds.
+        let mut indents = [""; MAX_INDENT];
+        let mut stack = Vec::new();
+        for root in self.roots() {
+            stack.push((root, 0, true));
+            while let Some((actor, level, is_last)) = stack.pop() {
+                let (branch, indent) = match (level, is_last) {
+                    (0, _) => ("", ""),
+                    (_, true) => ("└── ", "    "),
+                    (_, false) => ("├── ", "│   "),
+                };
+                for above in indents.iter().take(level) {
+                    f.write_str(above)?;
+                }
+                if let Some(own) = indents.get_mut(level) {
+                    *own = indent;
+                }
+                match level > MAX_INDENT {
+                    true => writeln!(f, "(level {level}) {actor}")?,
+                    false => writeln!(f, "{branch}{actor}")?,
+                }
+                for (from_end, child) in self.children(actor.label.id()).rev().enumerate() {
+                    stack.push((child, level + 1, from_end == 0));
+                }
+            }
+        }
+        Ok(())
+    }
+}
