@@ -57,6 +57,7 @@ mod routing;
 mod supervision;
 mod system;
 mod testing;
+mod trace;
 mod util;
 
 pub use crate::actor::background::PipeKey;

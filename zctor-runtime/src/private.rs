@@ -68,6 +68,7 @@ pub use crate::supervision::handle_calls::StartChild;
 pub use crate::supervision::supervisor::Supervisor;
 pub use crate::system::System;
 pub use crate::testing::doubles::{Double, Script, Verify};
+pub use crate::trace::Trace;
 pub use crate::util::ready::{Holds, Once, Ready, ready};
 
 /// Returns the option `thread = dedicated`.

@@ -75,7 +75,8 @@ fn pattern(actor: &Actor, variant: &Variant) -> TokenStream {
     let (envelope, ident) = (&actor.names.envelope, &variant.ident);
     let fields = slots(&variant.fields, |field| &field.slot);
     let port = variant.ask.as_ref().map(|_| local("port"));
-    quote!(#envelope::#ident { #fields #port })
+    let rest = super::trace::rest(variant);
+    quote!(#envelope::#ident { #fields #port #rest })
 }
 
 /// Returns the enum of all batches, with a variant for each kind of message.

@@ -182,6 +182,7 @@ fn arm(actor: &Actor, variant: &Variant) -> TokenStream {
     let (context, port, result) = (local("ctx"), local("port"), local("result"));
     let (cfg, ident, method) = (&variant.cfg, &variant.ident, &variant.method);
     let fields = slots(&variant.fields, |field| &field.slot);
+    let rest = super::trace::rest(variant);
     let values = tokens::each(&variant.fields, |field| {
         let (cfg, slot) = (&field.cfg, &field.slot);
         quote!(#cfg #slot,)
@@ -194,7 +195,7 @@ fn arm(actor: &Actor, variant: &Variant) -> TokenStream {
     let call = call(actor, method, &quote!(#values #reply #context));
     let call = quote!(#call.await);
     let Some(ask) = &variant.ask else {
-        return quote!(#cfg #envelope::#ident { #fields } => #zp::Output::<()>::into_result(#call),);
+        return quote!(#cfg #envelope::#ident { #fields #rest } => #zp::Output::<()>::into_result(#call),);
     };
     let ty = output(actor, variant);
     let handled = quote!(#zp::Output::<#ty>::into_result(#call));
@@ -211,7 +212,7 @@ fn arm(actor: &Actor, variant: &Variant) -> TokenStream {
     };
     let kind = port_name(ask);
     quote! {
-        #cfg #envelope::#ident { #fields #port } => if #zp::#kind::claim(&#port, #context) {
+        #cfg #envelope::#ident { #fields #port #rest } => if #zp::#kind::claim(&#port, #context) {
             #answered
         } else {
             #zp::Ok(())

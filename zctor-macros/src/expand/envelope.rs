@@ -17,6 +17,7 @@ pub(super) fn envelope(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
         actor.generics.arguments(),
         actor.generics.clause(),
     );
+    let trace = super::trace::field(actor);
     let variants = tokens::each(&actor.variants, |variant| {
         let (cfg, ident) = (&variant.cfg, &variant.ident);
         let fields = tokens::each(&variant.fields, |field| {
@@ -27,7 +28,7 @@ pub(super) fn envelope(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
             let port = local("port");
             quote!(#port: #ty,)
         });
-        quote!(#cfg #ident { #fields #port },)
+        quote!(#cfg #ident { #trace #fields #port },)
     });
     let protocol = &actor.generics.actor;
     let sound = vouching.clause();

@@ -127,7 +127,8 @@ fn method(actor: &Actor, variant: &Variant, vouching: &Vouching<'_>) -> TokenStr
     let (cfg, docs, deprecated) = (&variant.cfg, &variant.docs, &variant.deprecated);
     let (method, ident, parameters) = (&variant.method, &variant.ident, parameters(variant));
     let kind = &actor.names.kind;
-    let fields = slots(&variant.fields, |field| &field.parameter);
+    let mut fields = slots(&variant.fields, |field| &field.parameter);
+    fields.extend(super::trace::value(actor));
     let verb = if variant.ask.is_some() {
         "Asks"
     } else {

@@ -20,6 +20,7 @@ mod probes;
 mod protocol;
 mod seal;
 mod supervisor;
+mod trace;
 mod vouch;
 
 pub(crate) use documented::documented;

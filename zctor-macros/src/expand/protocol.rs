@@ -63,11 +63,12 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
         let (cfg, ident, message) = (&variant.cfg, &variant.ident, message(actor, variant));
         let fields = slots(&variant.fields, |field| &field.slot);
         let port = variant.ask.as_ref().map(|_| local("port"));
+        let rest = super::trace::rest(variant);
         let taken = super::envelope::port(actor, variant).map(|ty| {
             let ports = local("ports");
             quote!((&&#zp::PortBy::<#ty>::new()).zctor_take(#port, #ports);)
         });
-        quote!(#cfg #envelope::#ident { #fields #port } => { #taken #message })
+        quote!(#cfg #envelope::#ident { #fields #port #rest } => { #taken #message })
     });
     let kinds = tokens::each(&actor.variants, |variant| {
         let (cfg, ident) = (&variant.cfg, &variant.ident);
@@ -100,6 +101,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     let latest = super::latest::key(actor, vouching);
     let gather = super::batches::gather(actor);
     let constants = super::flow::constants(actor);
+    let trace = super::trace::accessor(actor);
     let content = super::content::content(actor);
     quote! {
         #room
@@ -137,6 +139,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
                 match #value { #refuse #phantom }
             }
             #content
+            #trace
         }
     }
 }

@@ -22,7 +22,8 @@ pub(super) fn seal(actor: &Actor, variant: &Variant) -> TokenStream {
         quote!(#port: (&&#zp::PortBy::<#ty>::new()).zctor_make(#ports),)
     });
     let slots = slots(&variant.fields, |field| &field.slot);
-    let sealed = quote!(#envelope::#ident { #slots #port });
+    let trace = super::trace::value(actor);
+    let sealed = quote!(#envelope::#ident { #trace #slots #port });
     match variant.style {
         Style::Unit => quote!(#cfg #name::#ident => #sealed,),
         Style::Struct => {

@@ -26,6 +26,8 @@ impl<T, E> Port<T, E> {
         ctx: &Context<P>,
     ) -> Result<(), Failure> {
         if let Ok(Err(_)) = &result {
+            #[cfg(feature = "tracing")]
+            crate::trace::scope::mark_failed();
             ctx.cell().count_failed();
         }
         self.finish(result)

@@ -168,6 +168,14 @@ impl<P: Protocol> Context<P> {
         work: impl FnOnce() -> T + Send + 'static,
         done: impl FnOnce(Result<T, BlockingError>) -> P + Send + 'static,
     ) -> PipeKey {
+        #[cfg(feature = "tracing")]
+        let work = {
+            let mut scope = crate::trace::scope::Scope::current();
+            move || {
+                let _entered = scope.enter();
+                work()
+            }
+        };
         let blocking = self.system().spawn_blocking(work);
         self.pipe(blocking, done)
     }

@@ -26,6 +26,8 @@ use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll};
 
 use crate::cell::Cell;
+#[cfg(feature = "tracing")]
+use crate::cell::traces::BatchCauses;
 use crate::executor::deadline::Deadline;
 use crate::executor::message_hooks;
 use crate::mailbox::batch_gathered::Gathered;
@@ -50,7 +52,14 @@ pub(crate) enum Work<P: Protocol> {
     One(P::Envelope),
     /// The counts are returned by [`Collecting::handed_over`]: here they would make this larger for
     /// protocols without batches.
-    Batch(P::Batch),
+    Batch(Batched<P>),
+}
+
+/// A batch on its way to its handler.
+pub(crate) struct Batched<P: Protocol> {
+    pub(crate) items: P::Batch,
+    #[cfg(feature = "tracing")]
+    pub(crate) causes: BatchCauses,
 }
 
 /// The numbers of messages in a batch: all, those from the mailbox, and skipped asks.
@@ -324,6 +333,8 @@ impl<P: Protocol> Collecting<P> {
         if message_hooks::is_on() {
             self.cell.observe_items(&self.items);
         }
+        #[cfg(feature = "tracing")]
+        let causes = BatchCauses::take::<P>(open.kind, &mut self.items);
         let mut gathered = Gathered::new(&mut self.items, slot);
         let batch = P::gather(open.kind, &mut gathered);
         self.counts = Some(Counts {
@@ -344,7 +355,11 @@ impl<P: Protocol> Collecting<P> {
             }
         }
         self.count();
-        batch.map(Work::Batch)
+        Some(Work::Batch(Batched {
+            items: batch?,
+            #[cfg(feature = "tracing")]
+            causes,
+        }))
     }
 
     fn count(&self) {

@@ -3,6 +3,7 @@
 
 use std::future::{Future, ready};
 
+use crate::actor::batching::Batched;
 use crate::actor::context::Context;
 use crate::actor::handler::HandledBy;
 use crate::children::arguments::Arguments;
@@ -11,6 +12,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
+use crate::trace::scoped;
 
 /// The future of a handler or a hook.
 pub(crate) trait HookFuture: Future<Output = Result<(), Failure>> + Send {}
@@ -67,7 +69,7 @@ pub(crate) trait Behavior<P: Protocol>: Send + 'static {
 
     fn dispatch_batch<'a>(
         &'a mut self,
-        _batch: P::Batch,
+        _batch: Batched<P>,
         _ctx: &'a mut Context<P>,
     ) -> impl HookFuture + 'a {
         ready(Ok(()))
@@ -97,7 +99,7 @@ where
 
     #[inline]
     fn on_start<'a>(&'a mut self, ctx: &'a mut Context<P>) -> impl HookFuture + 'a {
-        P::on_start(&mut self.0, ctx)
+        scoped!(ctx.cell().hook_scope(), P::on_start(&mut self.0, ctx))
     }
 
     #[inline]
@@ -106,7 +108,10 @@ where
         previous: Exit,
         ctx: &'a mut Context<P>,
     ) -> impl HookFuture + 'a {
-        P::on_restart(&mut self.0, previous, ctx)
+        scoped!(
+            ctx.cell().hook_scope(),
+            P::on_restart(&mut self.0, previous, ctx)
+        )
     }
 
     #[inline]
@@ -122,24 +127,31 @@ where
 
     #[inline]
     fn on_stop<'a>(&'a mut self, ctx: &'a mut Context<P>) -> impl HookFuture + 'a {
-        P::on_stop(&mut self.0, ctx)
+        scoped!(ctx.cell().hook_scope(), P::on_stop(&mut self.0, ctx))
     }
 
     #[inline]
     fn dispatch_batch<'a>(
         &'a mut self,
-        batch: P::Batch,
+        batch: Batched<P>,
         ctx: &'a mut Context<P>,
     ) -> impl HookFuture + 'a {
-        P::dispatch_batch(&mut self.0, batch, ctx)
+        scoped!(
+            ctx.cell().batch_scope(batch.causes),
+            P::dispatch_batch(&mut self.0, batch.items, ctx)
+        )
     }
 
     #[inline]
+    #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
     fn dispatch<'a>(
         &'a mut self,
-        envelope: P::Envelope,
+        mut envelope: P::Envelope,
         ctx: &'a mut Context<P>,
     ) -> impl HookFuture + 'a {
-        P::dispatch(&mut self.0, envelope, ctx)
+        scoped!(
+            ctx.cell().message_scope(&mut envelope),
+            P::dispatch(&mut self.0, envelope, ctx)
+        )
     }
 }

@@ -15,6 +15,8 @@ use crate::messaging::handle::Handle;
 use crate::messaging::tell_error::TellError;
 use crate::protocol::Protocol;
 use crate::system::System;
+#[cfg(feature = "tracing")]
+use crate::trace::scope;
 
 /// An actor's access to itself and its system. Handlers and hooks may have it as their last
 /// parameter. Functions that they call, async ones too, may take a `&Context<P>`, or a
@@ -180,6 +182,8 @@ impl<P: Protocol> Context<P> {
         let error = error.into();
         self.parts().1.failure.get_or_insert(error);
         self.cell.set_failed();
+        #[cfg(feature = "tracing")]
+        scope::mark_failed();
     }
 
     /// Sends `message` to this actor. So an actor can split long work into steps, such as
@@ -216,10 +220,14 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().wait() }
     /// ```
     pub fn send(&mut self, message: P) -> Result<(), TellError<P>> {
-        let envelope = message.seal();
+        #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
+        let mut envelope = message.seal();
         if self.cell.mailbox.is_closed() {
             return Err(TellError::new(&self.cell, Refused::Closed, envelope));
         }
+        #[cfg(feature = "tracing")]
+        self.cell
+            .stamp_own(&mut envelope, scope::current_trace().linked());
         self.parts().1.sent.push(envelope);
         Ok(())
     }

@@ -19,6 +19,8 @@ use crate::lifecycle::signals::{Signal, Tag};
 use crate::lifecycle::watchers::Ticket;
 use crate::protocol::{Fault, Protocol};
 use crate::system::registry::AnyActor;
+#[cfg(feature = "tracing")]
+use crate::trace::Trace;
 use crate::util::catch_panic;
 use crate::util::ordered_map::OrderedMap;
 use crate::util::shrink;
@@ -48,6 +50,9 @@ pub(crate) struct LocalEvents<P: Protocol> {
     /// The last local event was a signal, so a message to itself is next: an endless stream cannot
     /// delay those.
     signal_last: bool,
+    /// The cause of the signal whose message was made last, until that message is sealed.
+    #[cfg(feature = "tracing")]
+    cause: Trace,
 }
 
 /// Asks the hook `ready` for a kind of message.
@@ -101,6 +106,11 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
             };
             self.signal_last = message.is_some();
             next = message.map(P::seal);
+            #[cfg(feature = "tracing")]
+            match (&mut next, std::mem::take(&mut self.cause)) {
+                (Some(envelope), cause) => cell.stamp_own(envelope, cause),
+                (None, cause) => drop(cause),
+            }
         }
         let next = next.or_else(|| self.sent.next(&mut ready))?;
         self.active = true;
@@ -154,6 +164,8 @@ impl<P: Protocol> LocalEvents<P> {
             mails: 0,
             active: false,
             signal_last: false,
+            #[cfg(feature = "tracing")]
+            cause: Trace::NONE,
         })
     }
 
@@ -194,7 +206,11 @@ impl<P: Protocol> LocalEvents<P> {
     ) -> Option<P> {
         // The message of a notice is made once, and then stashed like one to itself.
         while let Some(message) = self.next_notice(cell, &mut no_mail) {
-            self.sent.stash(message.seal());
+            #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
+            let mut envelope = message.seal();
+            #[cfg(feature = "tracing")]
+            cell.stamp_own(&mut envelope, Trace::NONE);
+            self.sent.stash(envelope);
         }
         let mut at = 0;
         while let Some(signal) = self.signals.remove(at) {
@@ -278,6 +294,8 @@ impl<P: Protocol> LocalEvents<P> {
         if message_hooks::is_on() {
             cell.observe_own(&signal);
         }
+        #[cfg(feature = "tracing")]
+        self.keep_cause(&signal);
         match signal {
             Signal::TimerFired(timer) => self.timers.fire(cell, timer),
             Signal::PipeDone(tag) => self.pipes.take_piped(tag),
@@ -302,6 +320,19 @@ impl<P: Protocol> LocalEvents<P> {
                 Some(make(exit))
             }
         }
+    }
+
+    /// Copies the cause of a signal, since its timer or pipe is removed when the message is taken.
+    #[cfg(feature = "tracing")]
+    fn keep_cause(&mut self, signal: &Signal) {
+        let cause = match signal {
+            Signal::TimerFired(timer) => self.timers.cause_of(*timer),
+            Signal::PipeDone(tag) | Signal::StreamItem(tag, _) | Signal::StreamEnded(tag) => {
+                self.pipes.cause_of(*tag)
+            }
+            Signal::Panicked(..) | Signal::ActorEnded(..) | Signal::LinkEnded(..) => None,
+        };
+        self.cause = cause.cloned().unwrap_or_default();
     }
 
     pub(crate) fn demonitor(&mut self, tag: Tag) -> bool {

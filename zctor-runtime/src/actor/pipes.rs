@@ -18,6 +18,8 @@ use crate::executor::background::{BackgroundTask, spawn_background};
 use crate::executor::task::TaskTag;
 use crate::lifecycle::signals::{Signal, Tag};
 use crate::protocol::{Protocol, with_kind};
+#[cfg(feature = "tracing")]
+use crate::trace::{Trace, scope::current_trace, spans::Source};
 use crate::util::catch_panic::{self, Contained};
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
@@ -36,6 +38,9 @@ struct Running<P> {
     results: Arc<Results<P>>,
     /// The message at the end of a stream.
     then: Option<P>,
+    /// The cause of its messages.
+    #[cfg(feature = "tracing")]
+    cause: Trace,
 }
 
 impl<P: Protocol> Pipes<P> {
@@ -55,7 +60,7 @@ impl<P: Protocol> Pipes<P> {
         let out = Arc::clone(&results);
         // Contained one by one, since the drops of both may panic.
         let (future, make) = (Contained::new(future), Contained::new(make));
-        self.run(cell, tag, results, None, async move {
+        let work = async move {
             let message = caught(async move {
                 let result = future.await;
                 make.into_inner()(result)
@@ -65,7 +70,12 @@ impl<P: Protocol> Pipes<P> {
                 Ok(message) => out.put(message).map(|_| Signal::PipeDone(tag)),
                 Err(panic) => Some(Signal::Panicked(tag, panic)),
             }
-        });
+        };
+        #[cfg(feature = "tracing")]
+        let work = cell.scope_with(current_trace()).around(work);
+        self.run(cell, tag, results, None, work);
+        #[cfg(feature = "tracing")]
+        self.set_cause(tag, current_trace());
     }
 
     /// Runs a future in the background that has no result but its panic.
@@ -75,6 +85,10 @@ impl<P: Protocol> Pipes<P> {
     {
         let results = Arc::new(Results::new());
         let future = Contained::new(future);
+        #[cfg(feature = "tracing")]
+        let future = cell
+            .scope_with(current_trace().without_span())
+            .around(future);
         self.run(cell, tag, results, None, finished(tag, future));
     }
 
@@ -111,7 +125,26 @@ impl<P: Protocol> Pipes<P> {
                 }
             }
         };
+        #[cfg(feature = "tracing")]
+        let items = cell
+            .scope_with(current_trace().without_span().unfollowed())
+            .around(items);
         self.run(cell, tag, results, then, finished(tag, items));
+        #[cfg(feature = "tracing")]
+        self.set_cause(tag, cell.source_trace(Source::Stream, None));
+    }
+
+    #[cfg(feature = "tracing")]
+    fn set_cause(&mut self, tag: Tag, cause: Trace) {
+        if let Some(running) = self.running.get_mut(&tag) {
+            running.cause = cause;
+        }
+    }
+
+    /// Returns the cause of the messages of a pipe or a stream.
+    #[cfg(feature = "tracing")]
+    pub(crate) fn cause_of(&self, tag: Tag) -> Option<&Trace> {
+        Some(&self.running.get(&tag)?.cause)
     }
 
     /// Starts a background task, which tells the actor of its end by a signal.
@@ -133,6 +166,8 @@ impl<P: Protocol> Pipes<P> {
             task,
             results,
             then,
+            #[cfg(feature = "tracing")]
+            cause: Trace::NONE,
         };
         self.running.insert(tag, running);
     }

@@ -15,6 +15,8 @@ use std::time::{Duration, Instant};
 use crate::cell::Cell;
 use crate::executor::timer_queue::{TimerId, never};
 use crate::protocol::{Fault, Protocol, with_kind};
+#[cfg(feature = "tracing")]
+use crate::trace::{Trace, spans::Source};
 use crate::util::catch_panic;
 use crate::util::ordered_map::OrderedMap;
 
@@ -81,6 +83,8 @@ struct Timer<P> {
     /// next time is set when it is handled.
     message: Option<P>,
     repeat: Option<Repeat<P>>,
+    #[cfg(feature = "tracing")]
+    cause: Trace,
 }
 
 struct Repeat<P> {
@@ -92,6 +96,8 @@ struct Repeat<P> {
 
 /// The timer is not moved at each message: if it fires too early it is set again.
 struct ReceiveTimeout<P> {
+    #[cfg(feature = "tracing")]
+    cause: Trace,
     timer: TimerId,
     limit: Duration,
     /// The time when a message was handled last.
@@ -129,6 +135,8 @@ impl<P: Protocol> Timers<P> {
         let timer = Timer {
             name,
             message: Some(message),
+            #[cfg(feature = "tracing")]
+            cause: cell.source_trace(Source::Timer, Some(delay)),
             repeat: None,
         };
         self.insert(cell, id, timer)
@@ -146,6 +154,8 @@ impl<P: Protocol> Timers<P> {
         let timer = Timer {
             name,
             message: None,
+            #[cfg(feature = "tracing")]
+            cause: cell.source_trace(Source::Timer, None),
             repeat: Some(Repeat {
                 key: TimerKey(id),
                 period,
@@ -186,6 +196,14 @@ impl<P: Protocol> Timers<P> {
 
     pub(crate) fn is_set(&self, name: TimerName) -> bool {
         self.named.contains_key(&name)
+    }
+
+    /// Returns the cause of the messages of a timer.
+    #[cfg(feature = "tracing")]
+    pub(crate) fn cause_of(&self, id: TimerId) -> Option<&Trace> {
+        let timeout = self.receive_timeout.as_ref().filter(|it| it.timer == id);
+        let timer = self.set.get(&id).map(|timer| &timer.cause);
+        timer.or(timeout.map(|timeout| &timeout.cause))
     }
 
     /// Returns the message of a timer that was due, and sets a repeating timer again. None if the
@@ -229,6 +247,8 @@ impl<P: Protocol> Timers<P> {
         self.clear_receive_timeout(cell);
         let since = cell.system.executor.now();
         self.receive_timeout = Some(ReceiveTimeout {
+            #[cfg(feature = "tracing")]
+            cause: cell.source_trace(Source::Timer, None),
             timer: cell.set_timer(later(since, limit)),
             limit,
             since,

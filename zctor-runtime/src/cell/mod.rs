@@ -19,8 +19,11 @@ pub(crate) mod flags;
 pub(crate) mod flow_control;
 pub(crate) mod links;
 pub(crate) mod metrics;
+pub(crate) mod post;
 pub(crate) mod sim_hooks;
 pub(crate) mod terminate;
+#[cfg(feature = "tracing")]
+pub(crate) mod traces;
 
 use std::ops::Deref;
 use std::sync::{Arc, Weak};

@@ -194,7 +194,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             Poll::Ready(Err(_)) => return,
             Poll::Pending => Some(system.forwarded.enter(route)),
         };
-        spawn_detached(Arc::clone(&system.executor), async move {
+        let forwarded = async move {
             let answer = poll_fn(|cx| {
                 if let Some(turn) = &turn
                     && turn.poll(cx).is_pending()
@@ -213,7 +213,10 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
                 Err(AskError::Failed(error)) => reply.fail(error),
                 Err(_) => drop(reply),
             }
-        });
+        };
+        #[cfg(feature = "tracing")]
+        let forwarded = crate::trace::scope::Scope::current().around(forwarded);
+        spawn_detached(Arc::clone(&system.executor), forwarded);
     }
 
     /// Queues the message now, without waiting for the reply. If there is no

@@ -302,7 +302,7 @@ impl<P: Protocol> Handle<P> {
 #[inline]
 pub fn tell<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Result<(), TellError<P>> {
     let cell = handle.cell();
-    cell.deliver(envelope)
+    cell.post(envelope)
         .map_err(|(refused, envelope)| TellError::new(cell, refused, envelope))
 }
 

@@ -116,7 +116,7 @@ fn deliver<P: Protocol>(cell: &Cell<P>, slot: &mut Option<P::Envelope>) -> Resul
     let Some(envelope) = slot.take() else {
         return Ok(());
     };
-    cell.deliver(envelope).map_err(|(refused, envelope)| {
+    cell.post(envelope).map_err(|(refused, envelope)| {
         *slot = Some(envelope);
         refused
     })

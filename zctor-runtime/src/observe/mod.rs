@@ -5,6 +5,8 @@
 
 mod actor_snapshot;
 mod control;
+mod flows;
+mod follow;
 mod read_actor;
 mod snapshot;
 
@@ -13,4 +15,7 @@ pub use crate::observe::actor_snapshot::{
     ActorSnapshot, ActorState, RestartBudget, Role, WaitKind, WaitsFor,
 };
 pub use crate::observe::control::RestartError;
+pub use crate::observe::flows::Flows;
+pub use crate::observe::follow::Follow;
 pub use crate::observe::snapshot::Snapshot;
+pub use crate::trace::records::{Flow, FlowCounts, Followed, Step};

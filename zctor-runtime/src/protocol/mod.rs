@@ -25,6 +25,7 @@ pub use crate::protocol::actor_options::{Mailbox, Overflow, Thread};
 pub use crate::protocol::any_reply::Fault;
 use crate::protocol::any_reply::{Discarded, PortMaker, PortTaker};
 pub use crate::protocol::variant::{Style, Variant};
+use crate::trace::Trace;
 
 /// A message enum, as `#[actor]` describes it. Not implemented by hand.
 ///
@@ -110,6 +111,11 @@ pub trait Protocol: Sized + Send + 'static {
     #[cfg(feature = "test")]
     #[doc(hidden)]
     fn content(_envelope: &Self::Envelope, _show: &mut dyn FnMut(Option<&dyn Debug>)) {}
+    /// Returns the field for the cause of a message. None without the feature `tracing`.
+    #[doc(hidden)]
+    fn trace(_envelope: &mut Self::Envelope) -> Option<&mut Trace> {
+        None
+    }
     /// Returns the key of a message with `#[latest]`.
     #[doc(hidden)]
     fn latest(_envelope: &Self::Envelope) -> Option<Self::Latest> {

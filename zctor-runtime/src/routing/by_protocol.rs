@@ -64,7 +64,7 @@ impl System {
                 break;
             }
             if let Some(cell) = cell_of::<P>(actor) {
-                envelope = match cell.deliver(envelope) {
+                envelope = match cell.post(envelope) {
                     Ok(()) => {
                         if let Some((first, _)) = tried {
                             registry.had_turn_of(protocol, first, id);

@@ -30,6 +30,10 @@ pub(crate) struct SystemInner {
     pub(crate) topics: Arc<Names>,
     /// Forwarded asks that wait.
     pub(crate) forwarded: Arc<ForwardQueues>,
+    #[cfg(feature = "tracing")]
+    pub(crate) flows: crate::trace::flow_tables::FlowTables,
+    #[cfg(feature = "tracing")]
+    pub(crate) follows: Arc<crate::trace::follow_logs::FollowLogs>,
     /// Nothing is written to stderr.
     pub(crate) quiet: bool,
     pub(crate) stderr_limit: LineLimit,
@@ -50,6 +54,10 @@ impl SystemInner {
             registry: Registry::default(),
             topics: Arc::default(),
             forwarded: Arc::default(),
+            #[cfg(feature = "tracing")]
+            flows: Default::default(),
+            #[cfg(feature = "tracing")]
+            follows: Arc::default(),
             shutdown_limit,
             grace: DEFAULT_GRACE,
             quiet: false,

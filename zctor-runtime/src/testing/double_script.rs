@@ -12,6 +12,7 @@ use crate::actor::handler::HandledBy;
 use crate::failure::Failure;
 use crate::protocol::{Kind, Protocol, Variant};
 use crate::testing::waitable::Waitable;
+use crate::trace::scoped;
 use crate::util::catch_panic::{self, Contained};
 use crate::util::lock::lock;
 
@@ -206,11 +207,16 @@ pub(crate) struct Playing<P: Protocol>(pub(crate) Script<P>);
 impl<P: HandledBy<Script<P>>> Behavior<P> for Playing<P> {
     const WHOLE: bool = true;
 
+    #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
     async fn dispatch(
         &mut self,
-        envelope: P::Envelope,
+        mut envelope: P::Envelope,
         ctx: &mut Context<P>,
     ) -> Result<(), Failure> {
-        P::dispatch(&mut self.0, envelope, ctx).await
+        scoped!(
+            ctx.cell().message_scope(&mut envelope),
+            P::dispatch(&mut self.0, envelope, ctx)
+        )
+        .await
     }
 }

@@ -21,6 +21,7 @@ use crate::messaging::tell_error::TellError;
 use crate::protocol::any_reply::{AnyPort, Apart};
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::testing::waitable::Waitable;
+use crate::trace::scoped;
 
 /// The messages that a probe has received.
 pub(crate) struct Log<P: Protocol> {
@@ -164,11 +165,23 @@ impl<P: Protocol> Behavior<P> for Keeping<P> {
     const WHOLE: bool = true;
     const SUPERVISES: bool = false;
 
+    #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
     async fn dispatch(
         &mut self,
-        envelope: P::Envelope,
+        mut envelope: P::Envelope,
         ctx: &mut Context<P>,
     ) -> Result<(), Failure> {
+        scoped!(
+            ctx.cell().message_scope(&mut envelope),
+            self.keep(envelope, ctx)
+        )
+        .await
+    }
+}
+
+impl<P: Protocol> Keeping<P> {
+    /// Adds a message to the log, and forwards it if the probe is a spy.
+    async fn keep(&mut self, envelope: P::Envelope, ctx: &mut Context<P>) -> Result<(), Failure> {
         let Some(mut delivery) = self.receive(envelope, ctx) else {
             return Ok(());
         };
@@ -182,9 +195,7 @@ impl<P: Protocol> Behavior<P> for Keeping<P> {
         }
         Ok(())
     }
-}
 
-impl<P: Protocol> Keeping<P> {
     /// Adds a message to the log. Returns it if it is to be forwarded.
     fn receive(&self, envelope: P::Envelope, ctx: &Context<P>) -> Option<Delivery<P>> {
         let kind = P::kind(&envelope);

@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use crate::actor::batching::Batched;
 use crate::actor::behavior::Behavior;
 use crate::actor::builder::ActorBuilder;
 use crate::actor::child::Child;
@@ -12,6 +13,8 @@ use crate::actor::context::Context;
 use crate::actor::handler::HandledBy;
 use crate::actor::message_loop::boxed;
 use crate::actor::spawn::Spawn;
+#[cfg(feature = "tracing")]
+use crate::cell::traces::{put_trace, take_trace};
 use crate::children::arguments::Arguments;
 use crate::children::factory::AnyChild;
 use crate::exit::Exit;
@@ -22,6 +25,7 @@ use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol, with_kind};
 use crate::testing::handled::Handled;
 use crate::testing::handler_harness::{HandlerHarness, without_waiting};
+use crate::trace::scoped;
 use crate::util::lock::lock;
 
 /// Copies of the messages that an actor handles, in their order, to be inspected
@@ -267,7 +271,9 @@ struct Recorder<P: Protocol, S> {
 
 impl<P: Protocol + Clone, S> Recorder<P, S> {
     /// Records a message. Returns it with the same reply channel.
-    fn record(&self, envelope: P::Envelope, ctx: &Context<P>) -> P::Envelope {
+    fn record(&self, mut envelope: P::Envelope, ctx: &Context<P>) -> P::Envelope {
+        #[cfg(feature = "tracing")]
+        let trace = take_trace::<P>(&mut envelope);
         let kind = P::kind(&envelope);
         let mut port = Apart::default();
         let message = P::open_with(envelope, &mut port);
@@ -277,7 +283,10 @@ impl<P: Protocol + Clone, S> Recorder<P, S> {
             self.recording
                 .push(message.clone(), kind, ctx.now(), incarnation);
         }
-        message.seal_with(&mut port)
+        envelope = message.seal_with(&mut port);
+        #[cfg(feature = "tracing")]
+        put_trace::<P>(&mut envelope, trace);
+        envelope
     }
 }
 
@@ -294,11 +303,15 @@ where
 
     async fn on_start(&mut self, ctx: &mut Context<P>) -> Result<(), Failure> {
         lock(&self.recording.0).began.get_or_insert(ctx.now());
-        P::on_start(&mut self.state, ctx).await
+        scoped!(ctx.cell().hook_scope(), P::on_start(&mut self.state, ctx)).await
     }
 
     async fn on_restart(&mut self, previous: Exit, ctx: &mut Context<P>) -> Result<(), Failure> {
-        P::on_restart(&mut self.state, previous, ctx).await
+        scoped!(
+            ctx.cell().hook_scope(),
+            P::on_restart(&mut self.state, previous, ctx)
+        )
+        .await
     }
 
     fn child(
@@ -312,7 +325,7 @@ where
     }
 
     async fn on_stop(&mut self, ctx: &mut Context<P>) -> Result<(), Failure> {
-        P::on_stop(&mut self.state, ctx).await
+        scoped!(ctx.cell().hook_scope(), P::on_stop(&mut self.state, ctx)).await
     }
 
     fn collects(&mut self, envelope: P::Envelope, ctx: &Context<P>) -> P::Envelope {
@@ -321,10 +334,14 @@ where
 
     async fn dispatch_batch(
         &mut self,
-        batch: P::Batch,
+        batch: Batched<P>,
         ctx: &mut Context<P>,
     ) -> Result<(), Failure> {
-        P::dispatch_batch(&mut self.state, batch, ctx).await
+        scoped!(
+            ctx.cell().batch_scope(batch.causes),
+            P::dispatch_batch(&mut self.state, batch.items, ctx)
+        )
+        .await
     }
 
     async fn dispatch(
@@ -336,7 +353,11 @@ where
         if const { !used_options(P::VARIANTS).batch } {
             envelope = self.record(envelope, ctx);
         }
-        P::dispatch(&mut self.state, envelope, ctx).await
+        scoped!(
+            ctx.cell().message_scope(&mut envelope),
+            P::dispatch(&mut self.state, envelope, ctx)
+        )
+        .await
     }
 }
 
