@@ -1,1 +1,100 @@
-document.body.textContent = "zctor inspector";
+// The inspector's page: puts the views together and starts them.
+//
+// Data comes from poll.js or saved.js into state.js. Each change calls `draw`, whose views are functions from the state
+// to descriptions of elements (dom.js). src/page/join.rs says which forms of import and export a module may use.
+
+import { actorPanel } from "./actor.js";
+import { hasToken, takeTokenFromAddress, useToken } from "./client.js";
+import { drawDialog } from "./dialogs.js";
+import { byId, h, patch } from "./dom.js";
+import { figures } from "./figures.js";
+import { header, notices, verdict } from "./header.js";
+import { onPageKey } from "./keys.js";
+import { lists } from "./lists.js";
+import { empty } from "./parts.js";
+import { poll } from "./poll.js";
+import { problems } from "./problems.js";
+import { openSaved, saved } from "./saved.js";
+import { onUpdate, state } from "./state.js";
+import { strip } from "./strip.js";
+import { tabs } from "./tabs.js";
+
+const ICON_COLOURS = { well: "#16a06a", wrong: "#e5484d", unknown: "#8b93a5" };
+
+function draw() {
+  const focused = /** @type {HTMLElement | null} */ (document.activeElement);
+  const graphWidth = () => state.tab === "Graph" && byId("tabs")?.clientWidth;
+  const before = graphWidth();
+  drawPage();
+  // The graph is laid out for the width of its card, which the side panel changes.
+  if (graphWidth() !== before) drawPage();
+  // An element loses the focus when it moves in a list.
+  if (focused?.isConnected && focused !== document.activeElement) focused.focus({ preventScroll: true });
+  drawDialog();
+  drawBrowserTab();
+}
+
+function drawPage() {
+  patch(/** @type {HTMLElement} */ (byId("page")), [header(), body(), h("div.toast", { role: "status" }, state.toast)]);
+}
+
+function body() {
+  const { frame, selected, connection } = state;
+  if (connection === "token") return tokenForm();
+  if (!frame) return connection === "lost" && empty(state.failure, "Trying again.");
+  const side = selected ? actorPanel(selected, frame) : state.tab === "Tree" && lists(frame);
+  return [strip(frame), notices(frame), problems(frame), figures(frame), h("main", {}, tabs(frame), side)];
+}
+
+function tokenForm() {
+  /** @param {Event} event */
+  function onsubmit(event) {
+    event.preventDefault();
+    useToken(/** @type {HTMLInputElement} */ (byId("token")).value.trim());
+    void poll();
+  }
+  return h(
+    "form.token.card",
+    { onsubmit },
+    h("label", { for: "token" }, "Enter the token that the program gave to its inspector."),
+    h("input", { id: "token", type: "password", autofocus: true, required: true, autocomplete: "off" }),
+    hasToken() && h("p.bad", { role: "alert" }, "This token was refused."),
+    h("button.button.primary", {}, "Connect"),
+  );
+}
+
+/** Shows the first line in the title and the icon, but not in a hidden tab, which gets no news. */
+function drawBrowserTab() {
+  const { status, text } = verdict();
+  const colour = ICON_COLOURS[document.hidden ? "unknown" : status];
+  const image = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 2 2"><circle cx="1" cy="1" r=".8" fill="${colour}"/></svg>`;
+  const href = `data:image/svg+xml,${encodeURIComponent(image)}`;
+  const title = `${state.info?.system ?? "zctor"} · ${document.hidden ? "inspector" : text}`;
+  if (document.title !== title) document.title = title;
+  if (byId("icon")?.getAttribute("href") !== href) byId("icon")?.setAttribute("href", href);
+}
+
+async function connect() {
+  takeTokenFromAddress();
+  drawBrowserTab();
+  await poll();
+}
+
+async function start() {
+  onUpdate(draw);
+  addEventListener("keydown", onPageKey);
+  addEventListener("resize", draw);
+  draw();
+  if (saved) {
+    openSaved(saved);
+  } else {
+    addEventListener("hashchange", connect);
+    document.addEventListener("visibilitychange", connect);
+    // The age in the first line grows also while no answer comes.
+    setInterval(() => !document.hidden && Date.now() - state.arrived > 1500 && draw(), 1000);
+    await connect();
+  }
+  byId("view")?.focus({ preventScroll: true });
+}
+
+void start();

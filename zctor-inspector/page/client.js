@@ -1,0 +1,57 @@
+// Requests to the inspector, with the token.
+
+const TOKEN_KEY = `zctor-token ${location.pathname}`;
+const TIME_LIMIT_MS = 15_000;
+
+let token = "";
+
+export class RequestError extends Error {
+  /** @param {number} status 0 if no answer came @param {string} text */
+  constructor(status, text) {
+    super(text);
+    this.status = status;
+  }
+}
+
+/** Sets the token, or without one restores that of this tab. @param {string} [given] */
+export function useToken(given) {
+  token = given ?? token;
+  try {
+    if (given) sessionStorage.setItem(TOKEN_KEY, given);
+    else token = sessionStorage.getItem(TOKEN_KEY) ?? "";
+  } catch {
+    // Without storage the token lasts until the next reload.
+  }
+}
+
+/** Takes the token out of the address, where screenshots and copied links would show it. */
+export function takeTokenFromAddress() {
+  const given = /^#token=(.+)/.exec(location.hash)?.[1];
+  useToken(given);
+  if (given) history.replaceState(null, "", location.pathname + location.search);
+}
+
+export function hasToken() {
+  return token !== "";
+}
+
+/** @param {string} path below `api/` @param {string} method */
+export async function request(path, method = "GET") {
+  if (/[^ -~]/.test(token)) throw new RequestError(401, "A token has only ASCII characters.");
+  const response = await fetch(`api/${path}`, {
+    method,
+    cache: "no-store",
+    headers: token ? { Authorization: `Bearer ${token}` } : {},
+    signal: AbortSignal.timeout(path === "save" ? 10 * TIME_LIMIT_MS : TIME_LIMIT_MS),
+  }).catch(() => {
+    throw new RequestError(0, "The inspector does not answer.");
+  });
+  if (response.ok) return response;
+  const body = await response.json().catch(() => null);
+  throw new RequestError(response.status, body?.text ?? `The server answers with status ${response.status}.`);
+}
+
+/** @template T @param {string} path @param {string} [method] @returns {Promise<T>} */
+export async function json(path, method) {
+  return (await request(path, method)).json();
+}

@@ -1,0 +1,119 @@
+// The modal dialog: checks, workers, keys, one event, or the confirmation of a control.
+
+/** @import { Content } from "./dom.js" */
+/** @import { Dialog } from "./state.js" */
+import { control, select } from "./actions.js";
+import { byId, h, patch } from "./dom.js";
+import { duration, number, percent } from "./format.js";
+import { travel } from "./history.js";
+import { KEY_HELP } from "./keys.js";
+import { badge, iconButton, meter, sampledTag, sentence, table } from "./parts.js";
+import { clock, state, update } from "./state.js";
+
+/** @type {Record<string, [string, string]>} */
+const CONTROLS = {
+  restart: ["Restart", "It gets a new state. Its handles and its mail stay."],
+  stop: ["Stop", "It stops in order, with its children. A supervisor may start it again."],
+  kill: ["Kill", "It ends at once, with its children, and loses the message in hand. A supervisor may start it again."],
+};
+
+const close = () => update({ dialog: null });
+
+/** Opens, fills or closes the dialog, as the state says. */
+export function drawDialog() {
+  const element = /** @type {HTMLDialogElement} */ (byId("dialog"));
+  if (!state.dialog) return element.close();
+  const [title, body] = content(state.dialog);
+  patch(
+    element,
+    h("div", {}, h("header", {}, h("h2", { id: "dialog-title" }, title), iconButton("close", "Close", close)), body),
+  );
+  element.className = `of-${state.dialog.kind}`;
+  element.oncancel = close;
+  element.onpointerdown = (event) => void (event.target === element && close());
+  if (!element.open) element.showModal();
+}
+
+/** @param {Dialog} dialog @returns {[string, Content]} */
+function content(dialog) {
+  switch (dialog.kind) {
+    case "checks":
+      return ["Checks", state.frame?.health.checks.map(check)];
+    case "workers":
+      return ["Workers", state.frame && workers(state.frame)];
+    case "keys":
+      return ["Keys", h("dl.facts", {}, KEY_HELP.map(keyLine))];
+    case "event":
+      return [`${dialog.event.actor?.name ?? "The system"} at ${clock(dialog.event.at)}`, eventBody(dialog.event)];
+    case "confirm": {
+      const [verb, effect] = CONTROLS[dialog.control];
+      const confirm = h("button.button.danger", { onclick: () => control(dialog.actor, dialog.control) }, verb);
+      const cancel = h("button.button", { autofocus: true, onclick: close }, "Cancel");
+      return [`${verb} ${dialog.actor.name}?`, [h("p", {}, effect), h("div.tools", {}, cancel, confirm)]];
+    }
+  }
+}
+
+/** @param {string[]} help */
+function keyLine([keys, effect]) {
+  return [
+    h(
+      "dt",
+      {},
+      keys.split(" ").map((key) => h("kbd", {}, key)),
+    ),
+    h("dd", {}, effect),
+  ];
+}
+
+/** @param {Check} check */
+function check({ title, status, rule, why_not }) {
+  return h(
+    "div.check",
+    {},
+    badge(status === "not_checked" ? "unknown" : status),
+    h("div", {}, h("strong", {}, title), h("p.dim", {}, sentence(why_not ?? `Rule: ${rule}`))),
+    h("span", { class: status === "wrong" ? "bad" : "dim" }, status.replace("_", " ")),
+  );
+}
+
+/** @param {Frame} frame */
+function workers(frame) {
+  if (frame.workers.length === 0) return h("p.dim", {}, "Not measured.");
+  const wait = frame.totals.ready_wait;
+  const rows = frame.workers.map(({ index, busy, steals }) => [
+    `Worker ${index}`,
+    [percent(busy), " ", meter(busy)],
+    number(steals),
+  ]);
+  return [
+    table(["", "Busy", "Steals"], rows),
+    wait &&
+      h(
+        "p",
+        {},
+        `A ready actor waits ${duration(wait.mean)} for a thread on average, 99 % at most ${duration(wait.p99)}. `,
+        sampledTag(wait.sampled),
+      ),
+  ];
+}
+
+/** @param {LogEvent} event */
+function eventBody({ actor, text, location, has_backtrace, backtrace, frame }) {
+  function goThere() {
+    close();
+    travel(frame);
+  }
+  const missing = backtrace === null ? "The backtrace is no longer kept." : "Loading the backtrace…";
+  return [
+    h("p", {}, sentence(text)),
+    location && h("p.dim", {}, h("code", {}, location)),
+    has_backtrace && (backtrace ? h("pre", { tabindex: 0 }, backtrace) : h("p.dim", {}, missing)),
+    h(
+      "div.tools",
+      {},
+      frame >= state.points[0]?.n && h("button.button", { onclick: goThere }, "Go to this moment"),
+      actor && h("button.button", { onclick: () => select(actor) }, "Inspect the actor"),
+    ),
+  ];
+}

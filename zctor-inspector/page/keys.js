@@ -1,0 +1,61 @@
+// The keys that work anywhere on the page.
+
+import { deselect } from "./actions.js";
+import { byId, onKey } from "./dom.js";
+import { toggleTheme } from "./header.js";
+import { step, toggleFreeze, travel } from "./history.js";
+import { save } from "./saved.js";
+import { state, TABS, update } from "./state.js";
+
+export const KEY_HELP = [
+  ["/", "Search; Enter opens the first actor found"],
+  ["1 2 3 4 5", TABS.join(", ")],
+  ["↑ ↓ j k", "Move in the tree"],
+  ["← →", "Close or open a branch"],
+  ["Enter", "Open an actor, or a node of the graph"],
+  ["Tab", "Go to the next button, link or node"],
+  [", .", "One moment back, or forward"],
+  ["< >", "Ten moments back, or forward"],
+  ["f", "Freeze the page, or go back to live"],
+  ["c", "Show the checks"],
+  ["s", "Save the page with its data"],
+  ["t", "Light or dark"],
+  ["Esc", "Close the actor, clear the search, go back to live"],
+];
+
+/** @param {KeyboardEvent} event */
+export function onPageKey(event) {
+  if (state.dialog || event.target instanceof HTMLInputElement || event.target instanceof HTMLSelectElement) return;
+  onKey(event, {
+    ...Object.fromEntries(TABS.map((tab, index) => [index + 1, () => openTab(tab)])),
+    "/": focusSearch,
+    "?": () => update({ dialog: { kind: "keys" } }),
+    ",": () => step(-1),
+    ".": () => step(1),
+    "<": () => step(-10),
+    ">": () => step(10),
+    f: toggleFreeze,
+    c: () => update({ dialog: { kind: "checks" } }),
+    s: save,
+    t: toggleTheme,
+    Escape: back,
+  });
+}
+
+function focusSearch() {
+  const field = /** @type {HTMLInputElement | null} */ (byId("search"));
+  field?.focus();
+  field?.select();
+}
+
+/** @param {string} tab */
+function openTab(tab) {
+  update({ tab });
+  byId("view")?.focus();
+}
+
+function back() {
+  if (state.selected) deselect();
+  else if (state.query) update({ query: "" });
+  else travel(null);
+}

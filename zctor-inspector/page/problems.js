@@ -1,0 +1,79 @@
+// The problems of a frame: the cause, the actors that it hurts, its beginning and its rule.
+
+import { select, showEvent } from "./actions.js";
+import { h } from "./dom.js";
+import { number } from "./format.js";
+import { travel } from "./history.js";
+import { actorLink, sentence } from "./parts.js";
+import { clock, state, update } from "./state.js";
+
+const AT_FIRST = 2;
+
+/** @param {Frame} frame */
+export function problems({ health }) {
+  if (health.problems.length === 0) return null;
+  const { allProblems } = state;
+  const shown = allProblems ? health.problems : health.problems.slice(0, AT_FIRST);
+  const label = allProblems ? "Show fewer" : `Show ${health.problems.length - AT_FIRST} more`;
+  return h(
+    "section.problems.card",
+    { id: "problems", "aria-label": "Problems" },
+    shown.map(problem),
+    health.problems.length > AT_FIRST &&
+      h("button.more", { onclick: () => update({ allProblems: !allProblems }) }, label),
+  );
+}
+
+/** @param {Problem} found */
+function problem(found) {
+  const { who, since } = found;
+  const event = state.events.find((each) => each.n === found.event);
+  const toBeginning = () => travel(state.points.find((point) => point.at >= since)?.n ?? null);
+  return h(
+    "article.problem",
+    { key: `${found.check} ${who?.id}` },
+    h(
+      "div.words",
+      {},
+      h("p", {}, h("strong", {}, sentence(found.text)), " ", h("span", {}, sentence(found.detail))),
+      h(
+        "p.dim",
+        {},
+        "Since ",
+        h("button.link", { title: "Go to this moment", onclick: toBeginning }, clock(since)),
+        hurts(found),
+        " · Rule: ",
+        sentence(found.rule),
+      ),
+    ),
+    chain(found),
+    h(
+      "div.tools",
+      {},
+      event &&
+        h(
+          "button.button",
+          { key: "event", onclick: () => showEvent(event) },
+          event.has_backtrace ? "Backtrace" : "Event",
+        ),
+      who && h("button.button", { onclick: () => select(who) }, "Inspect"),
+    ),
+  );
+}
+
+/** @param {Problem} found */
+function hurts(found) {
+  const named = found.hurts.slice(0, 3);
+  const others = found.hurt_count - named.length;
+  const links = named.map((actor, index) => [index > 0 && ", ", actorLink(actor)]);
+  return named.length > 0 && [" · Hurts ", links, others > 0 && ` and ${number(others)} more`];
+}
+
+/** Shows the waits that lead to the cause. @param {Problem} found */
+function chain(found) {
+  const links = found.chain.map(({ actor, waits, message }) => [
+    h("span.chip", { class: actor.id === found.who?.id && "cause" }, actorLink(actor)),
+    waits && h("span.arrow", { title: `waits for: ${waits}` }, message || waits),
+  ]);
+  return links.length > 1 && h("div.chain", { role: "group", "aria-label": "Chain of waits" }, links);
+}

@@ -1,0 +1,17 @@
+// The rule by which the search finds actors, messages and events.
+
+/**
+ * Returns a test for texts that contain each word of the query, in any case.
+ * @param {string} query
+ * @returns {(text: string) => boolean}
+ */
+export function matcher(query) {
+  const words = query.toLowerCase().split(/\s+/).filter(Boolean);
+  return (text) => words.every((word) => text.toLowerCase().includes(word));
+}
+
+/** Returns the text by which an actor is found. The id counts only after `#`. @param {Actor} actor @param {string} query */
+export function searchText(actor, query) {
+  const id = query.includes("#") ? `#${actor.id}` : "";
+  return `${actor.name} ${actor.child_name ?? ""} ${actor.protocol}${id} ${actor.state === "running" ? "" : actor.state}`;
+}

@@ -1,0 +1,91 @@
+// All that the page shows. Views read `state`; `update` changes it and draws the page again.
+
+/**
+ * @typedef {"connecting" | "live" | "lost" | "ended" | "token" | "saved"} Connection
+ * @typedef {"mail" | "rate" | "mean" | "max" | "restarts"} Column
+ * @typedef {{ kind: "checks" | "keys" | "workers" } | { kind: "event", event: LogEvent }
+ *   | { kind: "confirm", actor: Actor, control: Control }} Dialog
+ */
+
+export const TABS = ["Tree", "Graph", "Messages", "Follow", "Events"];
+
+/** Returns the part of the state that holds for one run of the program. */
+export function emptyRun() {
+  return {
+    info: /** @type {Info | null} */ (null),
+    points: /** @type {Point[]} */ ([]),
+    events: /** @type {LogEvent[]} */ ([]),
+    newest: /** @type {Frame | null} */ (null),
+    /** The frame on the page. */
+    frame: /** @type {Frame | null} */ (null),
+    /** The number of the chosen frame, or null to show each new one. */
+    moment: /** @type {number | null} */ (null),
+    /** The actor in the side panel. */
+    selected: /** @type {Ref | null} */ (null),
+    detail: /** @type {Detail | null} */ (null),
+    actorState: /** @type {ActorState | null} */ (null),
+    /** The actor under the keyboard's cursor in the tree. */
+    cursor: /** @type {number | null} */ (null),
+    /** Branches of the tree that the user has opened (true) or closed (false). */
+    branches: /** @type {Map<number, boolean>} */ (new Map()),
+    openGroups: /** @type {string[]} */ ([]),
+    follow: /** @type {Follow | null} */ (null),
+    /** The choice on the tab Follow, as `Protocol.Message`. */
+    followKind: "",
+    dialog: /** @type {Dialog | null} */ (null),
+  };
+}
+
+export const state = {
+  ...emptyRun(),
+  connection: /** @type {Connection} */ ("connecting"),
+  /** The reason for a lost connection. */
+  failure: "",
+  /** The arrival of the newest frame by the browser's clock, which may differ from the server's. */
+  arrived: 0,
+  tab: TABS[0],
+  query: "",
+  sort: /** @type {Column | null} */ (null),
+  /** The point of the strip under the mouse. */
+  hover: /** @type {Point | null} */ (null),
+  allProblems: false,
+  allEvents: false,
+  longLists: false,
+  toast: "",
+};
+
+let draw = () => {};
+let toastTimer = 0;
+
+/** @param {() => void} listener */
+export function onUpdate(listener) {
+  draw = listener;
+}
+
+/** @param {Partial<typeof state>} changes */
+export function update(changes = {}) {
+  Object.assign(state, changes);
+  draw();
+}
+
+/** Shows a sentence or an error for some seconds. @param {unknown} news */
+export function toast(news) {
+  clearTimeout(toastTimer);
+  toastTimer = setTimeout(() => update({ toast: "" }), 5000);
+  update({ toast: news instanceof Error ? news.message : String(news) });
+}
+
+/** Returns true if the page shows the present of a running system. */
+export function isLive() {
+  return state.connection === "live" && state.moment === null;
+}
+
+/** Converts seconds since the start of the system. @param {number} at */
+export function dateOf(at) {
+  return new Date(((state.info?.started ?? 0) + at) * 1000);
+}
+
+/** Returns the local time of day. @param {number} at seconds since the start of the system */
+export function clock(at) {
+  return dateOf(at).toTimeString().slice(0, 8);
+}

@@ -1,0 +1,75 @@
+// The main card: its tabs, and the search that filters the open one.
+
+import { byId, h, onKey, valueOf } from "./dom.js";
+import { events } from "./events.js";
+import { followView } from "./follow.js";
+import { graph } from "./graph.js";
+import { messages } from "./messages.js";
+import { icon } from "./parts.js";
+import { state, TABS, update } from "./state.js";
+import { goToMatch, tree } from "./tree.js";
+
+/** In the order of `TABS`. */
+const VIEWS = [tree, graph, messages, followView, events];
+
+/** @param {Frame} frame */
+export function tabs(frame) {
+  const index = TABS.indexOf(state.tab);
+  /** @param {number} by */
+  function move(by) {
+    update({ tab: TABS[(index + by + TABS.length) % TABS.length] });
+    byId(`tab-${state.tab}`)?.focus();
+  }
+  const keys = { ArrowLeft: () => move(-1), ArrowRight: () => move(1) };
+  return h(
+    "section.tabs.card",
+    { id: "tabs" },
+    h(
+      "nav",
+      {},
+      h("div", { role: "tablist", onkeydown: (event) => onKey(event, keys) }, TABS.map(tabButton)),
+      searchField(),
+    ),
+    h("div.panel", { key: state.tab, role: "tabpanel", "aria-labelledby": `tab-${state.tab}` }, VIEWS[index](frame)),
+  );
+}
+
+/** @param {string} tab */
+function tabButton(tab) {
+  const open = tab === state.tab;
+  return h(
+    "button.tab",
+    { id: `tab-${tab}`, role: "tab", "aria-selected": open, tabindex: open ? 0 : -1, onclick: () => update({ tab }) },
+    tab,
+  );
+}
+
+function searchField() {
+  /** @param {string} query */
+  function search(query) {
+    byId("view")?.scrollTo(0, 0);
+    update({ query, tab: query && state.tab === "Follow" ? "Tree" : state.tab });
+  }
+  /** @param {boolean} open */
+  function toResults(open) {
+    byId("view")?.focus();
+    if (state.tab === "Tree") goToMatch(open);
+  }
+  function leave() {
+    search("");
+    byId("view")?.focus();
+  }
+  const keys = { Enter: () => toResults(true), ArrowDown: () => toResults(false), Escape: leave };
+  const field = h("input", {
+    id: "search",
+    type: "search",
+    placeholder: "Search",
+    "aria-label": "Search",
+    autocomplete: "off",
+    spellcheck: "false",
+    value: state.query,
+    oninput: (event) => search(valueOf(event)),
+    onkeydown: (event) => onKey(event, keys),
+  });
+  return h("label.search", {}, icon("search"), field, !state.query && h("kbd.wide-only", {}, "/"));
+}
