@@ -381,6 +381,10 @@ pub fn __documented(_: TokenStream, item: TokenStream) -> TokenStream {
 /// | none | the actor of `impl CounterActor for State` is `Counter` |
 /// | `#[handlers(Counter)]` | names the actor's enum, if the trait has another name |
 /// | `#[handlers(crate = path)]` | the path to zctor, if it is renamed or re-exported |
+/// | `#[handlers(inspect)]` | lets `System::state_of` and the inspector read the state, by `{:#?}` |
+/// | `#[handlers(inspect = path)]` | likewise, by a `fn(&State, &mut dyn fmt::Write) -> fmt::Result`, which can leave secrets out |
+///
+/// Arguments combine in any order: `#[handlers(Counter, inspect)]`.
 #[proc_macro_attribute]
 pub fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
     pipeline::handlers(arguments.into(), item.into()).into()

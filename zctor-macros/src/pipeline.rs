@@ -71,8 +71,10 @@ fn supervisor_of(options: TokenStream, item: TokenStream) -> TokenStream {
 
 /// `#[handlers(arguments)] item`
 pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
+    let mut all = hints::handlers(&arguments);
     // One level: the bodies of handlers are not searched.
-    with_constants(arguments, item, 1, handlers_of)
+    all.extend(with_constants(arguments, item, 1, handlers_of));
+    all
 }
 
 fn handlers_of(arguments: TokenStream, item: TokenStream) -> TokenStream {

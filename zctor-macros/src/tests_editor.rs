@@ -512,3 +512,13 @@ fn trait_in_rust_analyzer_names_the_standard_result() {
     let meant = ":: zctor :: __private :: Result < u8 , Closed > ;";
     assert!(text.contains(&format!("-> {meant}")), "{text}");
 }
+
+#[test]
+fn handlers_complete_inspect_and_leave_the_enum_to_the_editor() {
+    let item = "impl Counting for Tally {}";
+    let expand = || pipeline::handlers(tokens("Counter, insp"), tokens(item)).to_string();
+    let edited = in_an_editor(expand);
+    assert!(edited.contains("use self :: { insp as _ , }"), "{edited}");
+    assert!(edited.contains("pub struct inspect"), "{edited}");
+    assert!(!expand().contains("hints_"));
+}

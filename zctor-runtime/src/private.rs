@@ -69,7 +69,7 @@ pub use crate::supervision::supervisor::Supervisor;
 pub use crate::system::System;
 pub use crate::testing::doubles::{Double, Script, Verify};
 pub use crate::trace::Trace;
-pub use crate::util::ready::{Holds, Once, Ready, ready};
+pub use crate::util::ready::{Holds, Inspect, Once, Ready, inspect_by_debug, ready};
 
 /// Returns the option `thread = dedicated`.
 #[must_use]

@@ -282,7 +282,14 @@ pub struct Last {
     last: Option<u32>,
 }
 
-#[handlers(Desk)]
+impl Last {
+    /// Writes the state for an inspector.
+    fn show(&self, out: &mut dyn fmt::Write) -> fmt::Result {
+        write!(out, "{}", self.last.unwrap_or_default())
+    }
+}
+
+#[handlers(Desk, inspect)]
 impl Clerk for Last {
     fn call(&mut self, number: u32) {
         self.last = Some(number);
@@ -292,7 +299,7 @@ impl Clerk for Last {
     }
 }
 
-#[handlers]
+#[handlers(inspect = Self::show)]
 impl RingActor for Last {
     fn put(&mut self, value: u8) {
         self.last = Some(u32::from(value));

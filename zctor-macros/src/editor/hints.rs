@@ -12,7 +12,7 @@ use proc_macro2::{Delimiter, Group, Ident, Spacing, Span, TokenStream, TokenTree
 use quote::{ToTokens, quote};
 
 use super::rust_analyzer;
-use super::words::{ACTOR, MARKS, OTHERS, SUPERVISOR, Word};
+use super::words::{ACTOR, HANDLERS, MARKS, OTHERS, SUPERVISOR, Word};
 use crate::parse::list::{Entry, Form, entries, split_missing_comma};
 use crate::tokens;
 
@@ -24,6 +24,25 @@ pub(crate) fn actor(options: &TokenStream, item: &TokenStream) -> TokenStream {
 /// Returns the hints for `#[supervisor(options)] item`.
 pub(crate) fn supervisor(options: &TokenStream, item: &TokenStream) -> TokenStream {
     hints(SUPERVISOR, options, item)
+}
+
+/// Returns the hints for `#[handlers(arguments)]`. A path, or a name with a capital letter, is the
+/// actor's enum, which the editor resolves where the impl uses it.
+pub(crate) fn handlers(arguments: &TokenStream) -> TokenStream {
+    if !rust_analyzer::is_expanding() {
+        return TokenStream::new();
+    }
+    let mut found = Vec::new();
+    for entry in entries(arguments.clone()) {
+        let is_word = |key: &Ident| !key.to_string().starts_with(char::is_uppercase);
+        if !matches!(entry.form, Form::Other) {
+            found.extend(entry.key.filter(is_word));
+        }
+    }
+    let mut hints = Hints::default();
+    hints.place(HANDLERS, found, &[]);
+    let modules = hints.modules;
+    quote!(const _: () = { #modules };)
 }
 
 fn hints(words: &'static [Word], options: &TokenStream, item: &TokenStream) -> TokenStream {

@@ -124,6 +124,12 @@ pub(crate) const SUPERVISOR: &[Word] = &[
     HANDLE,
 ];
 
+/// The arguments of `#[handlers(…)]`, without keywords and the actor's enum.
+pub(crate) const HANDLERS: &[Word] = &[word(
+    "inspect",
+    "Lets tools read the state: `inspect` by `Debug`, or `inspect = path` by a `fn(&State, &mut dyn fmt::Write) -> fmt::Result`.",
+)];
+
 /// Attributes of the language that variants often have.
 pub(crate) const OTHERS: &[&str] = &["allow", "cfg", "cfg_attr", "deprecated", "doc", "expect"];
 

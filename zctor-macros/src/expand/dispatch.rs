@@ -66,6 +66,7 @@ pub(super) fn handled_by(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream 
     let hooks = handled.then(|| {
         quote! {
             const HOLDS: #zp::bool = <__ZctorState as #interface #arguments>::#holds.ever();
+            const INSPECT: #zp::Option<#zp::Inspect<__ZctorState>> = <__ZctorState as #interface #arguments>::#holds.inspector();
             fn ready(#state: &__ZctorState, #next: #kind) -> #zp::bool {
                 #seen
                 #asked

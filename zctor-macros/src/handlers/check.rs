@@ -89,6 +89,7 @@ pub(crate) fn check(mut head: ItemImpl, arguments: Arguments, report: &mut Repor
         head,
         protocol,
         concrete,
+        inspect: arguments.inspect.and_then(|(_, inspect)| inspect),
         items,
         inherent,
     }

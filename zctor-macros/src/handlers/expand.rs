@@ -8,6 +8,7 @@ use syn::{ReturnType, Token, Type};
 
 use super::check::conditions;
 use super::hooks::HOOKS;
+use super::inspect;
 use super::model::{Broken, Handler, Handlers, Item};
 use super::names;
 use super::panics::panic;
@@ -30,9 +31,9 @@ pub(crate) fn expand(handlers: &Handlers) -> TokenStream {
         Item::Broken(broken) => stub(handlers, broken),
         Item::Other(item) => item.to_token_stream(),
     });
-    let never_holds = never_holds(handlers);
+    let constant = constant(handlers);
     let head = handlers.head.head();
-    let mut body = Group::new(Delimiter::Brace, quote!(#items #never_holds));
+    let mut body = Group::new(Delimiter::Brace, quote!(#items #constant));
     body.set_span(handlers.head.brace_token.span.join());
     let inherent = inherent_impl(handlers);
     quote!(#first #head #body #checks #inherent)
@@ -48,8 +49,9 @@ fn inherent_impl(handlers: &Handlers) -> Option<TokenStream> {
 }
 
 /// Sets the trait's constant to "never holds messages" if there is no hook `ready`, so that the
-/// actor need not call it. A macro call among the items may expand to one.
-fn never_holds(handlers: &Handlers) -> Option<TokenStream> {
+/// actor need not call it. A macro call among the items may expand to one. The constant also has
+/// the function of `inspect`.
+fn constant(handlers: &Handlers) -> Option<TokenStream> {
     let mut items = handlers.items.iter();
     let may_hold = items.any(|item| match item {
         Item::Ready(_) => true,
@@ -57,7 +59,16 @@ fn never_holds(handlers: &Handlers) -> Option<TokenStream> {
         _ => false,
     });
     let (zp, holds) = (&handlers.private, holds());
-    (!may_hold).then(|| quote!(const #holds: #zp::Holds<Self> = #zp::Holds::NEVER;))
+    let inspect = handlers
+        .inspect
+        .as_ref()
+        .map(|how| inspect::expand(how, zp));
+    let base = match (may_hold, &inspect) {
+        (true, None) => return None,
+        (true, Some(_)) => quote!(MAYBE),
+        (false, _) => quote!(NEVER),
+    };
+    Some(quote!(const #holds: #zp::Holds<Self> = #zp::Holds::<Self>::#base #inspect;))
 }
 
 fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> TokenStream {

@@ -15,6 +15,7 @@ mod context;
 mod escaping_self;
 mod expand;
 mod hooks;
+mod inspect;
 mod lifetimes;
 mod model;
 mod names;

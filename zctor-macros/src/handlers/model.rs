@@ -3,6 +3,7 @@
 use proc_macro2::{Span, TokenStream};
 use syn::{Path, Type};
 
+use super::inspect::Inspect;
 use crate::model::attributes::Attributes;
 use crate::syntax::{ImplItem, ImplItemFn, ItemImpl, Receiver};
 
@@ -11,6 +12,7 @@ use crate::syntax::{ImplItem, ImplItemFn, ItemImpl, Receiver};
 pub(crate) struct Arguments {
     pub(super) protocol: Option<(Span, Option<Type>)>,
     pub(super) root: Option<(Span, Option<Path>)>,
+    pub(super) inspect: Option<(Span, Option<Inspect>)>,
 }
 
 /// A validated impl.
@@ -23,6 +25,7 @@ pub(crate) struct Handlers {
     pub(super) protocol: Type,
     /// True if the protocol has no type parameter here, so that constants can check the handlers.
     pub(super) concrete: bool,
+    pub(super) inspect: Option<Inspect>,
     pub(super) items: Vec<Item>,
     /// Functions that were reported as no handlers, and move to an inherent impl.
     pub(super) inherent: Vec<ImplItemFn>,

@@ -5,6 +5,7 @@ use quote::ToTokens;
 use syn::Type;
 use syn::spanned::Spanned;
 
+use super::inspect;
 use super::model::Arguments;
 use crate::diag::Report;
 use crate::parse::list::{Entry, Form, entries, report_duplicate};
@@ -12,11 +13,15 @@ use crate::parse::value::{self, compact};
 use crate::syntax::{self, ItemImpl, Kind};
 use crate::wording::handlers as say;
 
-/// Reads the actor's enum, and `crate = path`.
+/// Reads the actor's enum, `inspect` and `crate = path`.
 pub(crate) fn arguments(tokens: TokenStream, report: &mut Report) -> Arguments {
     let mut arguments = Arguments::default();
     for entry in entries(tokens) {
         argument(&entry, &mut arguments, report);
+        if inspect::has_closure(&entry) {
+            // It is reported, and the comma between its parameters begins no argument.
+            break;
+        }
     }
     arguments
 }
@@ -45,7 +50,15 @@ fn argument(entry: &Entry, arguments: &mut Arguments, report: &mut Report) {
         arguments.root = Some((at, path));
         return;
     }
+    if inspect::is_argument(entry) {
+        if arguments.inspect.is_some() {
+            return report_duplicate(at, "inspect", report);
+        }
+        arguments.inspect = Some((at, inspect::parse(entry, at, report)));
+        return;
+    }
     let protocol = match entry.form {
+        Form::Word if say::means_inspect(&name) => None,
         Form::Word | Form::Other => match syn::parse2::<Type>(entry.tokens.clone()) {
             Ok(ty @ Type::Path(_)) => Some(ty),
             _ => None,

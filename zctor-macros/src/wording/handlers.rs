@@ -41,16 +41,44 @@ pub(crate) fn unknown_argument(text: &str, name: &str, value: Option<&str>) -> M
         (name, Some(value)) if names_the_protocol(name) => {
             Some(format!("write `#[handlers({value})]`"))
         }
-        _ => nearest(name, &["crate"]).map(|near| format!("did you mean `{near}`?")),
+        _ => {
+            let near = means_inspect(name).then_some("inspect");
+            let near = near.or_else(|| nearest(name, &["crate"]));
+            near.map(|near| format!("did you mean `{near}`?"))
+        }
     };
     message
         .maybe_help(help)
-        .help("the arguments of `#[handlers]` are the actor's enum, as in `#[handlers(Counter)]`, and `crate = path`")
+        .help("the arguments of `#[handlers]` are the actor's enum, as in `#[handlers(Counter)]`, `inspect` and `crate = path`")
 }
 
 /// Returns true if an argument of that name probably names the actor.
 pub(crate) fn names_the_protocol(name: &str) -> bool {
     matches!(name, "protocol" | "actor" | "for" | "message" | "enum")
+}
+
+/// Returns true if a word is probably meant as `inspect`, and not as the name of an enum.
+pub(crate) fn means_inspect(name: &str) -> bool {
+    let is_near = name != "inspect" && nearest(name, &["inspect"]).is_some();
+    name.starts_with(char::is_lowercase) && is_near || matches!(name, "debug" | "inspectable")
+}
+
+pub(crate) fn inspect_without_function(path: Option<&str>) -> Message {
+    let path = path.unwrap_or("path::to::function");
+    Message::new("`inspect` takes the path of a function, or no value")
+        .help(format!(
+            "write `inspect = {path}`, or `inspect` alone to use `Debug`"
+        ))
+        .note("the function is a `fn(&State, &mut dyn fmt::Write) -> fmt::Result`")
+}
+
+pub(crate) fn inspect_by_debug() -> Message {
+    Message::new("`inspect` needs no value to use `Debug`").help("write `inspect` alone")
+}
+
+pub(crate) fn inspect_by_serde() -> Message {
+    Message::new("`inspect` uses serde through a function")
+        .help("write `inspect = zctor_inspector::json`")
 }
 
 pub(crate) fn root_without_path() -> Message {

@@ -27,6 +27,10 @@ pub trait HandledBy<S>: Protocol {
     #[doc(hidden)]
     const HOLDS: bool = false;
 
+    /// Writes the state as text: see `#[handlers(inspect)]`.
+    #[doc(hidden)]
+    const INSPECT: Option<crate::util::ready::Inspect<S>> = None;
+
     #[doc(hidden)]
     fn ready(_state: &S, _next: Self::Kind) -> bool {
         true

@@ -95,6 +95,10 @@ pub(crate) trait Executor: MessageHooks + Send + Sync {
         true
     }
 
+    /// Returns true if the caller runs a task or a job of this executor. It waits for no lock,
+    /// since a panic hook calls it.
+    fn runs_this_thread(&self) -> bool;
+
     /// Returns an executor with the same threads and the monotonic clock, if this one has the
     /// manual clock of a test.
     fn real_time(&self) -> Option<Arc<dyn Executor>> {

@@ -1,9 +1,11 @@
 //! A crash: the actor, what it was doing, and the panic or error.
 
 use std::any::Any;
+use std::backtrace::Backtrace;
 use std::fmt;
 use std::sync::Arc;
 
+use crate::exit::panic_site::{self, PanicSite};
 use crate::failure::{Failure, WithCauses};
 use crate::id::ActorLabel;
 use crate::util::catch_panic::{self, Contained};
@@ -72,10 +74,9 @@ impl fmt::Display for Place {
     }
 }
 
-#[derive(Debug)]
 pub(crate) enum Cause {
-    /// The text of a panic.
-    Panic(String),
+    /// The text of a panic, and its site if backtraces are captured.
+    Panic(String, Option<Arc<PanicSite>>),
     Error(Failure),
     /// The error that an ask was answered with, and a text that names the ask.
     Ask(Failure, String),
@@ -101,17 +102,16 @@ impl Cause {
     }
 
     pub(crate) fn panic(payload: Box<dyn Any + Send>) -> Cause {
+        let (payload, site) = panic_site::take(payload);
         let text = Cause::text_of(&*payload);
         // The payload is the user's, and its drop may panic as well.
         catch_panic::dispose(payload);
-        Cause::Panic(text)
+        Cause::Panic(text, site.map(Arc::new))
     }
 
     /// Returns the text of a panic.
     pub(crate) fn text_of(payload: &(dyn Any + Send)) -> String {
-        let text = payload.downcast_ref::<&str>().copied();
-        let text = text.or_else(|| payload.downcast_ref::<String>().map(String::as_str));
-        let text = text.unwrap_or("a value that is not a text");
+        let text = panic_site::text(payload).unwrap_or("a value that is not a text");
         // Tokio says this of its timers, sockets and tasks alike.
         if text.starts_with("there is no reactor running") {
             return format!("{text}{NO_TOKIO}");
@@ -145,7 +145,7 @@ impl Crash {
     /// keep the errors of all of them in memory.
     pub(crate) fn truncated(&self) -> Crash {
         let cause = match &*self.0.cause {
-            Cause::Panic(text) => Cause::Panic(truncate(text)),
+            Cause::Panic(text, site) => Cause::Panic(truncate(text), site.clone()),
             Cause::Error(failure) => Cause::Error(Failure::msg(truncate(&WithCauses(failure)))),
             Cause::Ask(_, text) => Cause::Error(Failure::msg(truncate(text))),
         };
@@ -175,7 +175,7 @@ impl Crash {
     #[must_use]
     pub fn cause(&self) -> String {
         match &*self.0.cause {
-            Cause::Panic(text) | Cause::Ask(_, text) => text.clone(),
+            Cause::Panic(text, _) | Cause::Ask(_, text) => text.clone(),
             Cause::Error(failure) => failure.to_string(),
         }
     }
@@ -183,14 +183,38 @@ impl Crash {
     /// Returns true if it was a panic, not a returned error.
     #[must_use]
     pub fn is_panic(&self) -> bool {
-        matches!(*self.0.cause, Cause::Panic(_))
+        matches!(*self.0.cause, Cause::Panic(..))
+    }
+
+    /// Returns the place of the panic in the source, as `file:line:column`. None for a returned
+    /// error, and without [`capture_backtraces`](crate::System::capture_backtraces).
+    #[must_use]
+    pub fn location(&self) -> Option<&str> {
+        Some(&self.site()?.location)
+    }
+
+    /// Returns the backtrace of the panic. None if there is no [`location`](Crash::location), or
+    /// another panic at that location got one less than a second before.
+    ///
+    /// Its symbols are resolved when it is first printed, which can take a large part of a second:
+    /// do not print it in a handler.
+    #[must_use]
+    pub fn backtrace(&self) -> Option<&Backtrace> {
+        self.site()?.backtrace.as_ref()
+    }
+
+    fn site(&self) -> Option<&PanicSite> {
+        match &*self.0.cause {
+            Cause::Panic(_, site) => site.as_deref(),
+            Cause::Error(_) | Cause::Ask(..) => None,
+        }
     }
 
     /// Returns the error, if a handler or hook returned one.
     #[must_use]
     pub fn failure(&self) -> Option<&Failure> {
         match &*self.0.cause {
-            Cause::Panic(_) => None,
+            Cause::Panic(..) => None,
             Cause::Error(failure) | Cause::Ask(failure, _) => Some(failure),
         }
     }
@@ -206,7 +230,7 @@ impl fmt::Display for Crash {
         }
         f.write_str(": ")?;
         match &*self.0.cause {
-            Cause::Panic(text) => write!(f, "panicked: {text}"),
+            Cause::Panic(text, _) => write!(f, "panicked: {text}"),
             Cause::Error(failure) => WithCauses(failure).fmt(f),
             Cause::Ask(_, text) => f.write_str(text),
         }
@@ -246,7 +270,7 @@ mod tests {
     fn nested_errors_stay_short() {
         let label = || ActorLabel::new("Größe", ActorId::new(1), None);
         let place = Place::Message("Get");
-        let mut crash = Crash::new(label(), place, Cause::Panic("the first".to_owned()));
+        let mut crash = Crash::new(label(), place, Cause::Panic("the first".to_owned(), None));
         assert_eq!(crash.clone().truncated().to_string(), crash.to_string());
         for _ in 0..10_000 {
             let error = Failure::msg(format!("`Größe` {}", crash.truncated()));

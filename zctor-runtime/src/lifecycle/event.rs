@@ -393,7 +393,7 @@ Shop#1 was killed, but blocks its thread in the handler of `On`: it counts as de
             Crash::new(lamp.clone(), place, cause)
         };
         let made = || {
-            let cause = Cause::Panic("sold out".to_owned());
+            let cause = Cause::Panic("sold out".to_owned(), None);
             ExitReason::Crashed(Crash::new(lamp.clone(), Place::Factory("hall"), cause))
         };
         let link = || {
@@ -482,7 +482,7 @@ Shop#1 was killed, but blocks its thread in the handler of `On`: it counts as de
             };
             event.to_string()
         };
-        let cause = Cause::Panic("two\nlines".to_owned());
+        let cause = Cause::Panic("two\nlines".to_owned(), None);
         let crash = Crash::new(actor.clone(), Place::Message("On"), cause);
         assert_eq!(
             text(2, EventKind::Crashed(crash)),

@@ -4,6 +4,7 @@
 //! start of the system.
 
 mod actor_snapshot;
+mod backtraces;
 mod control;
 mod flows;
 mod follow;
@@ -14,6 +15,7 @@ pub use crate::lifecycle::event_kinds::EventKinds;
 pub use crate::observe::actor_snapshot::{
     ActorSnapshot, ActorState, RestartBudget, Role, WaitKind, WaitsFor,
 };
+pub use crate::observe::backtraces::Backtraces;
 pub use crate::observe::control::RestartError;
 pub use crate::observe::flows::Flows;
 pub use crate::observe::follow::Follow;

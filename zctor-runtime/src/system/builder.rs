@@ -114,8 +114,8 @@ impl SystemBuilder {
         self
     }
 
-    /// Writes nothing to stderr: neither [`events`](System::events) without a reader, such as
-    /// crashes, nor reports of blocked workers. For programs and tests that expect them. (The
+    /// Writes nothing to stderr: no reports of crashes, children or blocked workers. For tests that
+    /// expect them, and for programs that write the [`events`](System::events) to a log. (The
     /// output of a panic itself is up to [`std::panic::set_hook`].)
     ///
     /// ```

@@ -169,7 +169,7 @@ impl LeakCheck {
     }
 
     /// Shuts the system down, and checks it. Crashes during the shutdown are in the
-    /// error, and not written to stderr.
+    /// error.
     ///
     /// # Errors
     /// If anything is left after up to two seconds of real time that is not allowed.

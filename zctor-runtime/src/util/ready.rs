@@ -1,7 +1,7 @@
 //! The future that a synchronous handler returns, and other types for generated handlers.
 
+use std::fmt;
 use std::future::Future;
-use std::marker::PhantomData;
 use std::mem;
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -27,21 +27,44 @@ pub const fn ready<T>(given: T) -> Ready<T> {
 #[derive(Debug)]
 pub struct Once;
 
-/// Tells if a state may implement the hook `ready`. Generated code also gets the unchanged state from
-/// it.
+/// Tells if a state may implement the hook `ready`, and how it is inspected. Generated code also
+/// gets the unchanged state from it.
 #[derive(Debug)]
-pub struct Holds<S>(bool, PhantomData<fn(S)>);
+pub struct Holds<S>(bool, Option<Inspect<S>>);
+
+/// A function that writes a state as text.
+pub type Inspect<S> = fn(&S, &mut dyn fmt::Write) -> fmt::Result;
+
+/// Writes a state for `#[handlers(inspect)]`.
+///
+/// # Errors
+/// Those of the writer.
+pub fn inspect_by_debug<S: fmt::Debug>(state: &S, out: &mut dyn fmt::Write) -> fmt::Result {
+    write!(out, "{state:#?}")
+}
 
 impl<S> Holds<S> {
     /// The hook has to be called.
-    pub const MAYBE: Holds<S> = Holds(true, PhantomData);
+    pub const MAYBE: Holds<S> = Holds(true, None);
     /// The state has the default hook, which takes all messages.
-    pub const NEVER: Holds<S> = Holds(false, PhantomData);
+    pub const NEVER: Holds<S> = Holds(false, None);
 
     /// Returns true if the state may postpone messages.
     #[must_use]
     pub const fn ever(self) -> bool {
         self.0
+    }
+
+    /// Sets the function of `#[handlers(inspect)]`.
+    #[must_use]
+    pub const fn inspect(self, function: Inspect<S>) -> Holds<S> {
+        Holds(self.0, Some(function))
+    }
+
+    /// Returns the function of `#[handlers(inspect)]`.
+    #[must_use]
+    pub const fn inspector(self) -> Option<Inspect<S>> {
+        self.1
     }
 
     /// Returns the state as a mutable reference.

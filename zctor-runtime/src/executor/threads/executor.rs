@@ -203,6 +203,10 @@ impl Executor for ThreadExecutor {
         self.queue.in_actor_task()
     }
 
+    fn runs_this_thread(&self) -> bool {
+        self.queue.threads.has_this_thread()
+    }
+
     fn real_time(&self) -> Option<Arc<dyn Executor>> {
         self.clock.as_ref()?;
         let mut real = self.clone();

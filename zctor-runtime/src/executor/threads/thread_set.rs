@@ -1,5 +1,6 @@
 //! The threads of a system: their start, their names, and their end.
 
+use std::cell::Cell;
 use std::io;
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
@@ -9,6 +10,11 @@ use crate::executor::Job;
 use crate::executor::tokio_context::TokioContext;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
+
+thread_local! {
+    /// The address of the set that this thread belongs to, or 0.
+    static SET: Cell<usize> = const { Cell::new(0) };
+}
 
 pub(crate) struct ThreadSet {
     name: String,
@@ -62,10 +68,15 @@ impl ThreadSet {
         }
         let handle = builder.spawn(move || {
             let live = live;
+            SET.set(Arc::as_ptr(&live).addr());
             live.context.enter(work);
         })?;
         lock(&self.state).handles.push(handle);
         Ok(())
+    }
+
+    pub(crate) fn has_this_thread(&self) -> bool {
+        SET.get() == std::ptr::from_ref(self).addr()
     }
 
     /// Called when a thread is blocked, and [`join`](ThreadSet::join) must not wait for it.

@@ -7,6 +7,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, Weak};
 use std::task::Poll;
+use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
 use crate::executor::background::spawn_background;
@@ -41,6 +42,8 @@ pub(crate) struct SimExecutor {
     /// Not in the state, as user code runs while they are checked.
     invariants: Mutex<Vec<Invariant>>,
     system: OnceLock<Weak<SystemInner>>,
+    /// The thread that a simulation is bound to.
+    thread: ThreadId,
 }
 
 /// The outcome of [`SimExecutor::step`].
@@ -60,6 +63,7 @@ impl SimExecutor {
             state: Mutex::new(SimState::new(setup)),
             invariants: Mutex::default(),
             system: OnceLock::new(),
+            thread: thread::current().id(),
         })
     }
 
@@ -275,6 +279,14 @@ impl SimExecutor {
 impl Executor for SimExecutor {
     fn now(&self) -> Instant {
         self.state().now()
+    }
+
+    fn runs_this_thread(&self) -> bool {
+        thread::current().id() == self.thread
+            && self
+                .state
+                .try_lock()
+                .is_ok_and(|state| state.running.is_some())
     }
 
     fn random(&self) -> u64 {

@@ -26,8 +26,7 @@ use crate::id::ActorId;
 ///     fn get(&self) -> i64 { self.0 }
 /// }
 ///
-/// let sim = Sim::new(1);
-/// let _quiet = sim.system().events();
+/// let sim = Sim::builder(1).quiet().build();
 /// let outcome = sim.run(|system| async move {
 ///     let counter = Counter::spawn(&system, Tally::default());
 ///     system.inject(Fault::panic(counter.id(), 2));
