@@ -47,6 +47,7 @@ mod lifecycle;
 mod mailbox;
 mod memory;
 mod messaging;
+mod metrics;
 pub mod observe;
 #[doc(hidden)]
 pub mod private;
@@ -102,6 +103,7 @@ pub use crate::messaging::retry_ask::{IdempotentAsk, Retrying};
 pub use crate::messaging::started_stopped::{StartError, Started, Stopped};
 pub use crate::messaging::tell::{OrDrop, Tell};
 pub use crate::messaging::tell_error::{TellError, Undelivered};
+pub use crate::metrics::Metrics;
 pub use crate::protocol::{HandleOf, Kind, Mailbox, Overflow, Protocol, Style, Thread, Variant};
 pub use crate::resilience::backoff::Backoff;
 pub use crate::resilience::breaker_settings::{BreakerSettings, InvalidBreaker};

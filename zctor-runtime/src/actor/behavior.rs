@@ -1,6 +1,7 @@
 //! The trait of what a message loop runs: the state of a user, or a probe, double or recorder
 //! of this crate, which handle any protocol.
 
+use std::fmt;
 use std::future::{Future, ready};
 
 use crate::actor::batching::Batched;
@@ -33,6 +34,11 @@ pub(crate) trait Behavior<P: Protocol>: Send + 'static {
 
     fn ready(&self, _next: P::Kind) -> bool {
         true
+    }
+
+    /// Writes the state as text. None if it is not inspectable.
+    fn inspect(&self, _text: &mut dyn fmt::Write) -> Option<fmt::Result> {
+        None
     }
 
     fn on_start<'a>(&'a mut self, _ctx: &'a mut Context<P>) -> impl HookFuture + 'a {
@@ -95,6 +101,10 @@ where
     #[inline]
     fn ready(&self, next: P::Kind) -> bool {
         P::ready(&self.0, next)
+    }
+
+    fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
+        Some(P::INSPECT?(&self.0, text))
     }
 
     #[inline]

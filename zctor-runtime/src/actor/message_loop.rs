@@ -6,7 +6,7 @@
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{self, Poll};
+use std::task::{self, Poll, ready};
 
 use pin_project_lite::pin_project;
 
@@ -25,6 +25,7 @@ use crate::mailbox::receiver::{Inbox, Next};
 use crate::mailbox::selective_receive::{Refusals, Source, offer};
 use crate::mailbox::stash::Place as At;
 use crate::messaging::reply_channel;
+use crate::metrics::actor::ActorMeter;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol, QueueOf};
 use crate::supervision::engine::Engine;
@@ -66,6 +67,7 @@ where
             let mut ctx = Context::new(Arc::clone(&cell));
             if let Some(previous) = cell.parent_link().and_then(ParentLink::previous) {
                 cell.at_restart();
+                cell.measure(ActorMeter::restarted);
                 if let Err(failure) = state.on_restart(previous, &mut ctx).await {
                     break 'life End::failed(Place::Restart, failure);
                 }
@@ -116,6 +118,7 @@ where
                         }
                     };
                     let handled = handle::<P, S>(work, &mut *state, &mut ctx, &mut turn).await;
+                    cell.measure(ActorMeter::end);
                     if let Err(failure) = handled {
                         break 'life End::failed(cell.place(), failure);
                     }
@@ -197,21 +200,26 @@ where
     P: Protocol,
     S: Behavior<P>,
 {
-    if message_hooks::is_on() {
-        // Others may come between any two messages.
-        turn.left = 0;
-    }
     match work {
         Work::One(envelope) => {
-            ctx.cell().at_message(P::kind(&envelope));
-            if message_hooks::is_on() {
+            let (cell, kind) = (ctx.cell(), P::kind(&envelope));
+            cell.at_message(kind);
+            if let Some(meter) = &cell.meter {
                 let own = turn.from == Origin::Local;
-                ctx.cell().observe_message(&envelope, own);
+                meter.begin(kind.index(), !own && !const { collects::<P, S>() });
+                if message_hooks::is_on() {
+                    // Others may come between any two messages.
+                    turn.left = 0;
+                    cell.observe_message(&envelope, own);
+                }
             }
             let one = state.dispatch(envelope, ctx);
             Handling::One { one }
         }
         Work::Batch(batch) => {
+            if message_hooks::is_on() {
+                turn.left = 0;
+            }
             let batch = state.dispatch_batch(batch, ctx);
             Handling::Batch { batch }
         }
@@ -309,12 +317,9 @@ impl<P: Protocol> Turn<'_, P> {
             {
                 return Poll::Ready(None);
             }
-            if ctx.cell().is_over() {
-                // What it has collected is kept for the next state, or dropped.
-                return match ctx.cell().is_killed() {
-                    true => Poll::Pending,
-                    false => Poll::Ready(None),
-                };
+            if ctx.cell().is_interrupted() && ready!(must_end(state, ctx.cell())) {
+                // The collected messages are kept for the next state, or dropped.
+                return Poll::Ready(None);
             }
             let (inbox, refusals) = (&self.inbox, &mut self.refusals);
             let is_ready = |kind| !S::HOLDS || ask(refusals, kind, &*state, ctx.cell());
@@ -335,6 +340,10 @@ impl<P: Protocol> Turn<'_, P> {
                 self.collecting = batches.is_open();
                 match self.next_message(state, ctx) {
                     Poll::Ready(Some(envelope)) => {
+                        if self.from != Origin::Local {
+                            let kind = P::kind(&envelope);
+                            ctx.cell().measure(|meter| meter.collected(kind.index()));
+                        }
                         let envelope = state.collects(envelope, ctx);
                         work = batches.take_in(envelope, self.from);
                     }
@@ -386,14 +395,8 @@ impl<P: Protocol> Turn<'_, P> {
         {
             return Poll::Ready(None);
         }
-        if ctx.cell().is_over() {
-            // A kill: `life` ends it at its next look, which the signal has
-            // asked for.
-            return if ctx.cell().is_killed() {
-                Poll::Pending
-            } else {
-                Poll::Ready(None)
-            };
+        if ctx.cell().is_interrupted() && ready!(must_end(state, ctx.cell())) {
+            return Poll::Ready(None);
         }
         if const { P::SUPERVISES.is_some() } && ctx.cell().starts_before_stop() {
             // It is too early to look whether it is to stop.
@@ -557,6 +560,24 @@ impl<P: Protocol> Turn<'_, P> {
         } else {
             self.inbox.rest()
         }
+    }
+}
+
+/// Acts on the flags of an interrupted actor. Ready with true if its incarnation is over, and with
+/// false if it takes the next message.
+#[cold]
+fn must_end<P: Protocol, S: Behavior<P>>(state: &S, cell: &Cell<P>) -> Poll<bool> {
+    if cell.is_over() {
+        // A kill has woken the task, which ends the incarnation in its next poll.
+        return match cell.is_killed() {
+            true => Poll::Pending,
+            false => Poll::Ready(true),
+        };
+    }
+    let on_hold = cell.serve_inspection(&|text| state.inspect(text));
+    match on_hold && cell.is_held() && !cell.mailbox.is_closed() {
+        true => Poll::Pending,
+        false => Poll::Ready(false),
     }
 }
 

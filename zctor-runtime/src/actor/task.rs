@@ -22,11 +22,13 @@
 //! thread is ended from outside; its task ends it once more, without effect, when the handler
 //! returns.
 
-use std::future::Future;
+use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
+
+use async_task::{ScheduleInfo, WithInfo};
 
 use crate::cell::Core;
 use crate::children::stop::StopChildren;
@@ -36,6 +38,7 @@ use crate::executor::task::TaskTag;
 use crate::exit::{Cause, Crash, ExitReason};
 use crate::lifecycle::state::{End, MessageLoop};
 use crate::messaging::reply_channel;
+use crate::metrics::actor::ActorMeter;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
@@ -66,16 +69,30 @@ struct Stopping {
 /// Starts the task of an actor with its first incarnation.
 pub(crate) fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
     let system = Arc::clone(&actor.system);
-    let schedule = move |task, info: async_task::ScheduleInfo| {
+    let schedule = move |task, info: ScheduleInfo| {
         system.executor.schedule(task, info.woken_while_running);
     };
-    let task = ActorTask {
+    let mut task = ActorTask {
         actor: Arc::clone(&actor),
         state: State::Running(first),
     };
-    let (runnable, task) = async_task::Builder::new()
-        .metadata(TaskTag::of(actor.id, actor.is_dedicated()))
-        .spawn(|_| task, async_task::WithInfo(schedule));
+    let builder = async_task::Builder::new().metadata(TaskTag::of(actor.id, actor.is_dedicated()));
+    // A task of its own type measures the waits for a thread, so that others pay nothing for it.
+    let (runnable, task) = match actor.meter.clone() {
+        None => builder.spawn(|_| task, WithInfo(schedule)),
+        Some(meter) => {
+            let polled = Arc::clone(&meter);
+            let task = poll_fn(move |cx| {
+                polled.polled();
+                Pin::new(&mut task).poll(cx)
+            });
+            let schedule = move |task, info| {
+                meter.scheduled();
+                schedule(task, info);
+            };
+            builder.spawn(|_| task, WithInfo(schedule))
+        }
+    };
     task.detach();
     actor.set_waker(runnable.waker());
     runnable.schedule();
@@ -201,6 +218,10 @@ impl ActorTask {
 
     fn drop_state(&mut self, reason: &ExitReason, goes_on: bool) {
         let core = self.actor.core();
+        core.measure(ActorMeter::end);
+        if core.is_on_hold() {
+            core.set_on_hold(false);
+        }
         if !goes_on {
             core.stage.set_exit_reason(reason);
             core.set_ending();

@@ -1,6 +1,6 @@
 //! The part of an actor that does not depend on its protocol, so it is compiled once.
 
-use std::any::Any;
+use std::any::{Any, TypeId};
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
 use std::sync::atomic::{AtomicBool, AtomicU16, AtomicU32, AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex, OnceLock};
@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use crate::cell::batches::AnyBatches;
 use crate::cell::flow_control::Flow;
+use crate::cell::inspection::Inspection;
 use crate::children::parent_link::ParentLink;
 use crate::children::stop::SpawnedChildren;
 use crate::children::table::ChildTable;
@@ -20,21 +21,25 @@ use crate::lifecycle::signals::Arrivals;
 use crate::lifecycle::state::Stage;
 use crate::lifecycle::stats::Tally;
 use crate::lifecycle::watchers::Watchers;
+use crate::metrics::actor::ActorMeter;
 use crate::protocol::{Overflow, Variant};
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
 
 /// The constants of a protocol that an actor needs at run time.
 pub(crate) struct Profile {
+    pub(crate) id: TypeId,
     pub(crate) name: &'static str,
     pub(crate) variants: &'static [Variant],
 }
 
+/// The fields keep their order: those that the actor writes for each message are a cache line away
+/// from the meter and the mailbox behind it, which senders read.
+#[repr(C)]
 pub(crate) struct Core {
     pub(crate) id: ActorId,
     pub(crate) system: Arc<SystemInner>,
     pub(crate) profile: &'static Profile,
-    pub(crate) overflow: Overflow,
     /// Handles and whatever else keeps the actor alive: its name, `detach`. A count of its own,
     /// since the cell, its waker and its task refer to each other: only the end of the task, which
     /// the system enforces, frees them.
@@ -43,6 +48,7 @@ pub(crate) struct Core {
     pub(crate) signals: AtomicU16,
     /// The actor rests in a handler that waits for other actors. Used by its task alone.
     waits: AtomicBool,
+    pub(crate) overflow: Overflow,
     /// See `current_activity.rs`.
     pub(crate) place: AtomicU32,
     /// Written by the actor alone, so counting needs no atomic read-modify-write.
@@ -52,6 +58,8 @@ pub(crate) struct Core {
     pub(crate) spawned: u64,
     waker: OnceLock<Waker>,
     pub(crate) stage: Stage,
+    /// Set in a system with metrics, and so in a simulation.
+    pub(crate) meter: Option<Arc<ActorMeter>>,
 }
 
 /// State that most actors do not need, allocated at its first use.
@@ -61,6 +69,7 @@ pub(crate) struct Rare {
     pub(crate) tally: Tally,
     pub(crate) links: Links,
     pub(crate) waits: Waits,
+    pub(crate) inspection: Mutex<Option<Box<Inspection>>>,
     /// Set if a supervisor restarts the actor.
     pub(crate) parent_link: OnceLock<Box<ParentLink>>,
     /// Set if the actor is a supervisor.
@@ -96,8 +105,16 @@ impl Core {
         overflow: Overflow,
     ) -> Core {
         let spawned = system.events.since_start().as_nanos();
+        let id = system.next_id();
+        let meter = system.meter.as_ref().map(|meter| {
+            let messages = &mut profile.variants.iter().map(Variant::name);
+            let protocol = meter.protocol(profile.id, profile.name, messages);
+            let evicts = overflow == Overflow::DropOldest;
+            Arc::new(ActorMeter::new(protocol, id.get(), evicts))
+        });
         Core {
-            id: system.next_id(),
+            id,
+            meter,
             holders: AtomicUsize::new(1 + usize::from(name.is_some())),
             spawned: u64::try_from(spawned).unwrap_or(u64::MAX),
             system,

@@ -31,6 +31,7 @@ impl Core {
         self.place.store(kind.index() as u32, Relaxed);
         self.handled
             .store(self.handled.load(Relaxed) + all, Relaxed);
+        self.measure(|meter| meter.begin_batch(kind.index(), all, skipped));
         (0..skipped).for_each(|_| self.count_skipped());
         self.hand_over(all.saturating_sub(skipped));
     }

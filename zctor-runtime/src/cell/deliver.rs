@@ -12,6 +12,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use crate::cell::Cell;
 use crate::executor::message_hooks;
 use crate::mailbox::refused::Refused;
+use crate::metrics::actor::ActorMeter;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Overflow, Protocol, is_high};
 use crate::util::catch_panic;
@@ -39,14 +40,25 @@ impl Retries {
     }
 }
 
+/// Returns the function that shows a meter a message that has got its place in the mailbox.
+#[inline]
+pub(super) fn stamp<P: Protocol>(meter: Option<&ActorMeter>) -> impl FnOnce(&P::Envelope) {
+    move |envelope| {
+        if let Some(meter) = meter {
+            meter.queued(P::kind(envelope).index());
+        }
+    }
+}
+
 impl<P: Protocol> Cell<P> {
     /// Queues a message without waiting. In a full mailbox the overflow policy is applied.
     #[inline]
     pub(crate) fn deliver(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        if message_hooks::is_on() {
+        let meter = self.meter.as_deref();
+        if meter.is_some() && message_hooks::is_on() {
             return self.deliver_observed(envelope);
         }
-        match self.push(envelope) {
+        match self.push(envelope, meter) {
             Ok(()) => Ok(()),
             Err((Refused::Full, envelope)) => self.deliver_by_policy(envelope),
             refused => refused,
@@ -55,15 +67,19 @@ impl<P: Protocol> Cell<P> {
 
     /// Queues a message if there is room, and wakes the actor if it was idle.
     #[inline]
-    fn push(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
+    fn push(
+        &self,
+        envelope: P::Envelope,
+        meter: Option<&ActorMeter>,
+    ) -> Result<(), (Refused, P::Envelope)> {
         let was_idle = if const { used_options(P::VARIANTS).latest }
             && let Some(key) = P::latest(&envelope)
         {
             self.push_latest(key, envelope)?
         } else if const { used_options(P::VARIANTS).high } && is_high::<P>(&envelope) {
-            self.mailbox.push_high(envelope)?
+            self.mailbox.push_high(envelope, stamp::<P>(meter))?
         } else {
-            self.mailbox.push(envelope)?
+            self.mailbox.push(envelope, stamp::<P>(meter))?
         };
         if was_idle {
             self.wake();
@@ -79,7 +95,7 @@ impl<P: Protocol> Cell<P> {
     ) -> Result<(), (Refused, P::Envelope)> {
         let mut retries = Retries::default();
         loop {
-            envelope = match self.push(envelope) {
+            envelope = match self.push(envelope, self.meter.as_deref()) {
                 Err((Refused::Full, envelope)) => envelope,
                 pushed => return pushed,
             };
@@ -124,7 +140,7 @@ impl<P: Protocol> Cell<P> {
                 (Ok(was_idle), _) => break was_idle,
                 (Err(Refused::Full), _) if self.make_room(&mut retries) => {}
                 (Err(Refused::Full), Overflow::DropNewest | Overflow::DropOldest) => {
-                    self.count_dropped();
+                    self.count_dropped(None);
                     catch_panic::catch(|| drop(value));
                     return Ok(());
                 }
@@ -162,6 +178,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Pushes a message that was counted in.
     pub(crate) fn append(&self, envelope: P::Envelope) {
+        stamp::<P>(self.meter.as_deref())(&envelope);
         if const { used_options(P::VARIANTS).high } && is_high::<P>(&envelope) {
             self.mailbox.append_high(envelope);
         } else {

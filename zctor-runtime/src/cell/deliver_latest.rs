@@ -8,6 +8,7 @@ use std::convert::Infallible;
 use std::hash::Hash;
 
 use crate::cell::Cell;
+use crate::cell::deliver::stamp;
 use crate::cell::sim_hooks::hash;
 use crate::executor::message_hooks;
 use crate::lifecycle::event::{DropReason, EventKind};
@@ -40,10 +41,11 @@ impl<P: Protocol> Cell<P> {
         let kind = P::kind(&envelope);
         let observed = observed(&key);
         let push = |envelope| {
+            let stamp = stamp::<P>(self.meter.as_deref());
             if const { used_options(P::VARIANTS).high } && is_high::<P>(&envelope) {
-                self.mailbox.push_high(envelope)
+                self.mailbox.push_high(envelope, stamp)
             } else {
-                self.mailbox.push(envelope)
+                self.mailbox.push(envelope, stamp)
             }
         };
         let mut oldest = None;
@@ -90,7 +92,7 @@ impl<P: Protocol> Cell<P> {
         if let Some(key) = observed {
             self.observe_replaced(kind, key);
         }
-        self.count_dropped();
+        self.count_replaced(kind.index());
         self.record(EventKinds::DROPS, || EventKind::Dropped {
             message: kind.name(),
             reason: DropReason::Replaced,
@@ -124,6 +126,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Drops a message that has left the mailbox unhandled.
     pub(crate) fn discard_mail(&self, envelope: P::Envelope, fault: Fault) {
+        self.measure(|meter| meter.evicted(P::kind(&envelope).index()));
         self.discard(self.newest(envelope), fault);
     }
 }

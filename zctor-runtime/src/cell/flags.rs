@@ -35,6 +35,8 @@ pub(crate) const RESERVED: u16 = 1 << 12;
 pub(crate) const KILLED_BELOW: u16 = 1 << 13;
 /// One incarnation is over, and the supervisor has not begun the next.
 pub(crate) const PAUSED: u16 = 1 << 14;
+/// The actor is on hold, or is asked for its state: see `inspection.rs`.
+pub(crate) const INSPECTED: u16 = 1 << 15;
 
 impl Core {
     pub(crate) fn signal(&self, flags: u16) {
@@ -110,6 +112,12 @@ impl Core {
     #[inline]
     pub(crate) fn is_over(&self) -> bool {
         self.has_signal(KILLED | FAILED | SUSPENDED)
+    }
+
+    /// Returns whether it [is over](Core::is_over) or inspected: one check before each message.
+    #[inline]
+    pub(crate) fn is_interrupted(&self) -> bool {
+        self.has_signal(KILLED | FAILED | SUSPENDED | INSPECTED)
     }
 
     /// Returns whether its supervisor or its system has told it to end.

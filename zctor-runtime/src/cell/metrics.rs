@@ -9,6 +9,7 @@ use crate::exit::poll_errors::FailedAsk;
 use crate::lifecycle::event::{DropReason, EventKind};
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::stats::{Stats, Tally};
+use crate::metrics::actor::{ActorMeter, ActorMetrics};
 use crate::protocol::Fault;
 
 impl Core {
@@ -16,25 +17,46 @@ impl Core {
         &self.rare().tally
     }
 
-    pub(crate) fn count_dropped(&self) {
+    /// Calls the meter, if the system has metrics.
+    #[inline]
+    pub(crate) fn measure(&self, call: impl FnOnce(&ActorMeter)) {
+        if let Some(meter) = &self.meter {
+            call(meter);
+        }
+    }
+
+    pub(crate) fn metrics(&self) -> Option<ActorMetrics> {
+        self.meter.as_deref().map(ActorMeter::read)
+    }
+
+    /// Counts a dropped message, or a value that was to become one.
+    pub(crate) fn count_dropped(&self, message: Option<&str>) {
         self.tally().dropped.fetch_add(1, Relaxed);
+        self.measure(|meter| meter.dropped(message));
+    }
+
+    /// Counts a `#[latest]` message that a newer one has replaced.
+    pub(crate) fn count_replaced(&self, variant: usize) {
+        self.tally().dropped.fetch_add(1, Relaxed);
+        self.measure(|meter| meter.replaced(variant));
     }
 
     /// Counts the current ask as answered with an error.
     pub(crate) fn count_failed(&self) {
         self.tally().failed.fetch_add(1, Relaxed);
+        self.measure(ActorMeter::failed);
     }
 
     /// Counts a message that was not accepted, and given back to its sender.
     pub(crate) fn count_returned(&self) {
         self.tally().returned.fetch_add(1, Relaxed);
+        self.measure(ActorMeter::returned);
     }
 
     /// Counts a returned message as dropped instead: its sender ignores the error.
-    pub(crate) fn count_returned_as_dropped(&self) {
-        let tally = self.tally();
-        tally.dropped.fetch_add(1, Relaxed);
-        tally.returned.fetch_sub(1, Relaxed);
+    pub(crate) fn count_returned_as_dropped(&self, message: Option<&str>) {
+        self.count_dropped(message);
+        self.tally().returned.fetch_sub(1, Relaxed);
     }
 
     /// Counts and records that the current ask is skipped, as its caller has gone.
@@ -51,7 +73,7 @@ impl Core {
 
     /// Counts and records a dropped message.
     pub(crate) fn record_dropped(&self, message: &'static str, fault: Fault) {
-        self.count_dropped();
+        self.count_dropped(Some(message));
         self.record(EventKinds::DROPS, || EventKind::Dropped {
             message,
             reason: match fault {

@@ -17,6 +17,7 @@ pub(crate) mod deliver_latest;
 pub(crate) mod events;
 pub(crate) mod flags;
 pub(crate) mod flow_control;
+pub(crate) mod inspection;
 pub(crate) mod links;
 pub(crate) mod metrics;
 pub(crate) mod post;
@@ -25,6 +26,7 @@ pub(crate) mod terminate;
 #[cfg(feature = "tracing")]
 pub(crate) mod traces;
 
+use std::any::TypeId;
 use std::ops::Deref;
 use std::sync::{Arc, Weak};
 
@@ -37,6 +39,7 @@ use crate::protocol::{Protocol, QueueOf, Thread};
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
 
+#[repr(C)]
 pub(crate) struct Cell<P: Protocol> {
     core: Core,
     pub(crate) mailbox: Mailbox<P::Envelope, QueueOf<P>>,
@@ -81,6 +84,7 @@ impl<P: Protocol> Cell<P> {
     ) -> Arc<Cell<P>> {
         let profile = const {
             &Profile {
+                id: TypeId::of::<P>(),
                 name: P::NAME,
                 variants: P::VARIANTS,
             }

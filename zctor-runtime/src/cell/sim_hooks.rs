@@ -84,7 +84,7 @@ impl<P: Protocol> Cell<P> {
                 Some(envelope)
             }
             Fate::Lose => {
-                self.count_dropped();
+                self.count_dropped(Some(message.message));
                 catch_panic::catch(|| drop(envelope));
                 None
             }

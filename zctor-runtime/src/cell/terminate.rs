@@ -10,6 +10,7 @@ use crate::children::parent_link::ParentLink;
 use crate::executor::message_hooks;
 use crate::exit::{Exit, ExitReason, ShutdownReason};
 use crate::lifecycle::watchers::Scope;
+use crate::metrics::actor::ActorMeter;
 use crate::system::registry::{AnyActor, Refusal};
 
 impl Core {
@@ -55,6 +56,7 @@ impl Core {
     /// Ends the actor: frees its id and name, ends its own thread, records the end, and tells those
     /// that wait for it.
     pub(crate) fn finish(&self, reason: ExitReason) {
+        self.measure(ActorMeter::ended);
         self.system.registry.remove(self.id, self.name());
         self.end_thread();
         self.record_end(&reason);
@@ -93,7 +95,9 @@ impl dyn AnyActor {
     /// Registers the actor, and starts its own thread if it has one.
     pub(crate) fn register(self: &Arc<Self>) -> Result<(), Refusal> {
         self.system.registry.add(Arc::clone(self))?;
-        self.start_thread()
+        self.start_thread()?;
+        self.measure(ActorMeter::spawned);
+        Ok(())
     }
 }
 

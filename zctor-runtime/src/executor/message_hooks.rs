@@ -1,7 +1,7 @@
 //! Hooks that show a simulation each message, so that it can trace, delay, lose or fail it.
 //!
-//! They are called only on threads where a simulation has enabled them. Senders and actors check
-//! that for each message, so it is a plain load of a thread-local flag.
+//! They are called only on threads where a simulation has enabled them. A simulation always has
+//! metrics, so senders and actors look at this flag only where the actor has a meter.
 
 use std::any::TypeId;
 use std::cell::Cell;

@@ -16,7 +16,9 @@
 
 pub(crate) mod background;
 pub(crate) mod block_on;
+pub(crate) mod coarse_clock;
 pub(crate) mod deadline;
+pub(crate) mod load;
 pub(crate) mod message_hooks;
 pub(crate) mod task;
 pub(crate) mod threads;
@@ -27,6 +29,8 @@ use std::io;
 use std::sync::{Arc, LazyLock, Weak};
 use std::time::{Duration, Instant};
 
+use crate::executor::coarse_clock::CoarseClock;
+use crate::executor::load::WorkerMetrics;
 use crate::executor::message_hooks::MessageHooks;
 use crate::executor::task::{Runnable, TaskTag};
 use crate::executor::timer_queue::{TimerAction, TimerId};
@@ -84,6 +88,21 @@ pub(crate) trait Executor: MessageHooks + Send + Sync {
     /// Wakes the monitor thread after a kill, so that it checks whether the actor blocks its
     /// thread.
     fn check_killed(&self) {}
+
+    /// Returns the coarse clock, if this executor advances one.
+    fn coarse_clock(&self) -> Option<Arc<CoarseClock>> {
+        None
+    }
+
+    /// Returns the load of the workers that it has started with.
+    fn workers(&self) -> Vec<WorkerMetrics> {
+        Vec::new()
+    }
+
+    /// Returns the number of workers that are blocked and replaced.
+    fn blocked_workers(&self) -> usize {
+        0
+    }
 
     /// Returns the names of its threads that have not ended.
     fn live_threads(&self) -> Vec<String> {

@@ -47,6 +47,11 @@ impl EventLog {
         }
     }
 
+    /// Returns the start of the system.
+    pub(crate) fn began(&self) -> Instant {
+        self.began
+    }
+
     /// Returns the time since the start of the system.
     pub(crate) fn since_start(&self) -> Duration {
         self.executor.now().saturating_duration_since(self.began)

@@ -112,11 +112,12 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     }
 
     /// Queues `item` if there is room. `Ok(true)` asks the caller to schedule
-    /// the actor.
+    /// the actor. `entered` is called between the count and the push.
     #[inline]
-    pub(crate) fn push(&self, item: T) -> Result<bool, (Refused, T)> {
+    pub(crate) fn push(&self, item: T, entered: impl FnOnce(&T)) -> Result<bool, (Refused, T)> {
         match self.enter() {
             Ok(was_idle) => {
+                entered(&item);
                 self.queue.push(item);
                 Ok(was_idle)
             }
@@ -125,13 +126,18 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     }
 
     /// Queues `item` with high priority, whatever the capacity.
-    pub(crate) fn push_high(&self, item: T) -> Result<bool, (Refused, T)> {
-        let entered = match &self.room {
+    pub(crate) fn push_high(
+        &self,
+        item: T,
+        entered: impl FnOnce(&T),
+    ) -> Result<bool, (Refused, T)> {
+        let counted = match &self.room {
             None => self.state.enter(),
             Some(_) => self.state.enter_extra(),
         };
-        match entered {
+        match counted {
             Ok(was_idle) => {
+                entered(&item);
                 self.rare().high.push(item);
                 Ok(was_idle)
             }

@@ -108,7 +108,9 @@ impl<P: Protocol> TellError<P> {
 impl<P> TellError<P> {
     /// Drops the message, and has its actor count it.
     pub(crate) fn count_as_dropped(self) {
-        self.0.facts.refusal.cell.core().count_returned_as_dropped();
+        let facts = &self.0.facts;
+        let actor = facts.refusal.cell.core();
+        actor.count_returned_as_dropped(Some(facts.message_name));
     }
 
     /// Returns the message.

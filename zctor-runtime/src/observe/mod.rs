@@ -8,10 +8,19 @@ mod backtraces;
 mod control;
 mod flows;
 mod follow;
+mod metrics;
 mod read_actor;
 mod snapshot;
+mod state;
+mod watch;
 
+pub use crate::cell::inspection::{StateError, StateText};
+pub use crate::executor::load::WorkerMetrics;
 pub use crate::lifecycle::event_kinds::EventKinds;
+pub use crate::metrics::actor::{ActorMetrics, InHand};
+pub use crate::metrics::protocol::{MessageMetrics, ProtocolMetrics};
+pub use crate::metrics::times::Times;
+pub use crate::metrics::watched::{HandledMessage, Watched};
 pub use crate::observe::actor_snapshot::{
     ActorSnapshot, ActorState, RestartBudget, Role, WaitKind, WaitsFor,
 };
@@ -19,5 +28,8 @@ pub use crate::observe::backtraces::Backtraces;
 pub use crate::observe::control::RestartError;
 pub use crate::observe::flows::Flows;
 pub use crate::observe::follow::Follow;
+pub use crate::observe::metrics::SystemMetrics;
 pub use crate::observe::snapshot::Snapshot;
+pub use crate::observe::state::StateRequest;
+pub use crate::observe::watch::Watch;
 pub use crate::trace::records::{Flow, FlowCounts, Followed, Step};

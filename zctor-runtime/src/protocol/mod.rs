@@ -251,7 +251,7 @@ pub trait QueueKind: 'static {
     type Of<P: Protocol>: MailQueue<P::Envelope>;
 }
 
-/// The default: a `VecDeque` behind a lock.
+/// The default: a flume channel.
 #[doc(hidden)]
 #[derive(Debug)]
 pub enum Locked {}

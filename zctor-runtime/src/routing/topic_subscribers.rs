@@ -178,7 +178,7 @@ impl<T: 'static> Subscriber<T> {
 
     fn count_dropped(&self) {
         if let Some(actor) = self.to.actor() {
-            actor.core().count_dropped();
+            actor.core().count_dropped(None);
         }
     }
 }

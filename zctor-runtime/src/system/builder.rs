@@ -6,9 +6,11 @@ use std::thread::available_parallelism;
 use std::time::Duration;
 
 use crate::executor::StallHandler;
+use crate::executor::load::Measuring;
 use crate::executor::threads::{self, ManualClock, StallLimits};
 use crate::executor::tokio_context::TokioContext;
 use crate::failure::Failure;
+use crate::metrics::Metrics;
 use crate::system::inner::{DEFAULT_GRACE, SystemInner};
 use crate::system::{DEFAULT_LIMIT, System};
 
@@ -36,6 +38,7 @@ impl System {
             workers: None,
             limit: DEFAULT_LIMIT,
             quiet: false,
+            metrics: Metrics::Off,
             stack_size: None,
             threads: StallLimits {
                 grace: DEFAULT_GRACE,
@@ -72,6 +75,7 @@ pub struct SystemBuilder {
     workers: Option<usize>,
     limit: Duration,
     quiet: bool,
+    metrics: Metrics,
     stack_size: Option<usize>,
     threads: StallLimits,
     /// The clock of a test, if it has one.
@@ -134,6 +138,14 @@ impl SystemBuilder {
     /// ```
     pub fn quiet(mut self) -> Self {
         self.quiet = true;
+        self
+    }
+
+    /// Counts and times the messages of each protocol and variant, for
+    /// [`System::metrics`] and the inspector. Off unless set; [`Metrics::Sampled`] is meant for
+    /// production.
+    pub fn metrics(mut self, metrics: Metrics) -> Self {
+        self.metrics = metrics;
         self
     }
 
@@ -357,12 +369,17 @@ impl SystemBuilder {
         let stack_size = self.checked_stack_size()?;
         let limits = self.threads;
         let context = self.tokio_context(workers)?;
-        let executor =
-            threads::start(&self.name, workers, limits, stack_size, context, self.clock)?;
+        let measuring = Measuring {
+            load: self.metrics != Metrics::Off,
+            coarse_clock: self.metrics == Metrics::Sampled && self.clock.is_none(),
+        };
+        let executor = threads::start(
+            &self.name, workers, limits, stack_size, context, self.clock, measuring,
+        )?;
         let system = SystemInner {
             grace: limits.grace,
             quiet: self.quiet,
-            ..SystemInner::new(&self.name, executor, self.limit)
+            ..SystemInner::new(&self.name, executor, self.limit).with_metrics(self.metrics)
         };
         if self.census {
             system.registry.remember_actors();

@@ -10,6 +10,9 @@ use crate::executor::task::TaskTag;
 use crate::executor::{Executor, Replacement, StallHandler};
 use crate::id::ActorId;
 use crate::lifecycle::event_log::EventLog;
+use crate::metrics::Metrics;
+use crate::metrics::clock::MeterClock;
+use crate::metrics::system::SystemMeter;
 use crate::system::forward_order::ForwardQueues;
 use crate::system::registry::{AnyActor, Registry};
 use crate::system::shutdown_result::ShutdownState;
@@ -27,6 +30,7 @@ pub(crate) struct SystemInner {
     pub(crate) grace: Duration,
     pub(crate) shutdown: ShutdownState,
     pub(crate) events: Arc<EventLog>,
+    pub(crate) meter: Option<SystemMeter>,
     pub(crate) topics: Arc<Names>,
     /// Forwarded asks that wait.
     pub(crate) forwarded: Arc<ForwardQueues>,
@@ -52,6 +56,7 @@ impl SystemInner {
             executor,
             shutdown: ShutdownState::default(),
             registry: Registry::default(),
+            meter: None,
             topics: Arc::default(),
             forwarded: Arc::default(),
             #[cfg(feature = "tracing")]
@@ -64,6 +69,14 @@ impl SystemInner {
             stderr_limit: LineLimit::default(),
             spawned: AtomicU64::new(0),
         }
+    }
+
+    pub(crate) fn with_metrics(mut self, mode: Metrics) -> SystemInner {
+        if mode != Metrics::Off {
+            let clock = MeterClock::new(&self.executor, self.events.began());
+            self.meter = Some(SystemMeter::new(mode, clock, self.executor.workers().len()));
+        }
+        self
     }
 
     pub(crate) fn next_id(&self) -> ActorId {

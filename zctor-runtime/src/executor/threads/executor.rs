@@ -9,6 +9,8 @@ use crossbeam_utils::sync::Parker;
 
 use crate::executor::background::spawn_detached;
 use crate::executor::block_on::poll_until;
+use crate::executor::coarse_clock::CoarseClock;
+use crate::executor::load::{Measuring, WorkerMetrics};
 use crate::executor::message_hooks::MessageHooks;
 use crate::executor::task::Runnable;
 use crate::executor::threads::blocking_pool::BlockingPool;
@@ -46,13 +48,15 @@ pub(crate) fn start(
     stack_size: Option<usize>,
     context: TokioContext,
     clock: Option<Arc<ManualClock>>,
+    measuring: Measuring,
 ) -> io::Result<Arc<dyn Executor>> {
     let clock = clock.map(|clock| clock.join(limits.blocked_after));
     let activity = clock.as_ref().map(|clock| clock.activity.clone());
     let threads = Arc::new(ThreadSet::new(name, stack_size, context));
     let parker = Parker::new();
     let unparker = parker.unparker().clone();
-    let (queue, locals) = RunQueue::new(workers, unparker, Arc::clone(&threads), activity);
+    let (queue, locals) =
+        RunQueue::new(workers, unparker, Arc::clone(&threads), activity, measuring);
     let dedicated = Arc::new(DedicatedThreads::default());
     let monitor = Arc::new(Monitor::new(&queue, &dedicated, limits));
     let executor = ThreadExecutor {
@@ -212,6 +216,18 @@ impl Executor for ThreadExecutor {
         let mut real = self.clone();
         real.clock = None;
         Some(Arc::new(real))
+    }
+
+    fn coarse_clock(&self) -> Option<Arc<CoarseClock>> {
+        self.queue.coarse_clock.clone()
+    }
+
+    fn workers(&self) -> Vec<WorkerMetrics> {
+        self.queue.workers.loads()
+    }
+
+    fn blocked_workers(&self) -> usize {
+        self.queue.workers.blocked()
     }
 
     fn live_threads(&self) -> Vec<String> {

@@ -1,4 +1,5 @@
-//! The monitor thread: it fires timers, and replaces workers that are blocked.
+//! The monitor thread: it fires timers, replaces workers that are blocked, and advances the coarse
+//! clock.
 
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::fence;
@@ -8,6 +9,7 @@ use std::time::{Duration, Instant};
 use crossbeam_utils::sync::Parker;
 
 use crate::executor::block_on::mark_worker_thread;
+use crate::executor::coarse_clock::TICK;
 use crate::executor::threads::dedicated::DedicatedThreads;
 use crate::executor::threads::run_queue::RunQueue;
 use crate::executor::threads::stall_detector::{Observation, Progress, StallCheck, StallLimits};
@@ -106,6 +108,9 @@ impl Monitor {
             let passed = now.saturating_duration_since(last_check).min(MAX_INTERVAL);
             last_check = now;
             let busy = self.check_threads(passed);
+            if let Some(clock) = &self.queue.coarse_clock {
+                clock.tick(Instant::now(), busy);
+            }
             idle_checks = if busy { 0 } else { idle_checks + 1 };
             self.sleep(parker, idle_checks > IDLE_CHECKS);
         }
@@ -137,10 +142,12 @@ impl Monitor {
             }
             killed |= verdict.killed;
         });
+        let mut ticks = false;
         for progress in self.dedicated.progress() {
+            ticks |= self.queue.coarse_clock.is_some() && progress.task().is_some();
             killed |= self.check(&progress, false, passed).killed;
         }
-        killed || self.queue.is_awake()
+        killed || ticks || self.queue.is_awake()
     }
 
     /// Checks a thread, and replaces it or abandons its actor if need be. A worker is `shared` by
@@ -216,7 +223,8 @@ impl Monitor {
         let rests = &self.queue.monitor_rests;
         rests.store(rest, SeqCst);
         let rest = rest && !self.check_threads(Duration::ZERO);
-        let next_check = Instant::now() + CHECK_INTERVAL;
+        let ticks = self.queue.coarse_clock.is_some();
+        let next_check = Instant::now() + if ticks { TICK } else { CHECK_INTERVAL };
         let mut timers = lock(&self.timers);
         let next_timer = timers.queue.next();
         let wakes_at = if rest {

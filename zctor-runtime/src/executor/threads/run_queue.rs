@@ -22,10 +22,13 @@ use std::cell::{Cell, OnceCell};
 use std::sync::atomic::Ordering::{Acquire, SeqCst};
 use std::sync::atomic::{AtomicBool, AtomicUsize, fence};
 use std::sync::{Arc, Mutex};
+use std::time::Instant;
 
 use crossbeam_deque::{Injector, Steal, Worker as Deque};
 use crossbeam_utils::sync::{Parker, Unparker};
 
+use crate::executor::coarse_clock::CoarseClock;
+use crate::executor::load::Measuring;
 use crate::executor::task::Runnable;
 use crate::executor::threads::quiescence::Activity;
 use crate::executor::threads::thread_set::ThreadSet;
@@ -50,6 +53,8 @@ pub(crate) struct RunQueue {
     pub(crate) threads: Arc<ThreadSet>,
     /// Counts the tasks for the clock of a test.
     pub(crate) activity: Option<Activity>,
+    pub(crate) measures_load: bool,
+    pub(crate) coarse_clock: Option<Arc<CoarseClock>>,
 }
 
 impl RunQueue {
@@ -58,8 +63,10 @@ impl RunQueue {
         monitor: Unparker,
         threads: Arc<ThreadSet>,
         activity: Option<Activity>,
+        measuring: Measuring,
     ) -> (Arc<RunQueue>, Vec<LocalQueue>) {
         let (workers, parts) = Workers::new(workers);
+        let coarse_clock = || Arc::new(CoarseClock::new(Instant::now()));
         let queue = Arc::new(RunQueue {
             shared: Injector::new(),
             workers,
@@ -70,6 +77,8 @@ impl RunQueue {
             monitor_rests: AtomicBool::new(false),
             threads,
             activity,
+            measures_load: measuring.load,
+            coarse_clock: measuring.coarse_clock.then(coarse_clock),
         });
         let mut locals = Vec::new();
         for own in parts {

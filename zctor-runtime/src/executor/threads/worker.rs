@@ -3,12 +3,15 @@
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
+use std::time::Instant;
 
 use crate::executor::block_on::mark_worker_thread;
+use crate::executor::load::set_worker_index;
 use crate::executor::task::Runnable;
 use crate::executor::threads::run_queue::{LocalQueue, RunQueue, retry};
 use crate::executor::threads::stall_detector::Progress;
 use crate::util::catch_panic;
+use crate::util::lock::lock;
 
 /// How often a worker without a task looks at all queues before it sleeps.
 const SEARCH_ROUNDS: u32 = 40;
@@ -28,6 +31,8 @@ fn work(local: &LocalQueue) {
     mark_worker_thread();
     let (queue, progress) = (&*local.queue, &local.worker.progress);
     progress.cpu_time.begin();
+    set_worker_index(local.worker.index);
+    set_busy(local, true);
     while !queue.is_closed() && !local.must_end() {
         let Some(task) = next(local).or_else(|| wait_for_task(local)) else {
             break;
@@ -37,12 +42,19 @@ fn work(local: &LocalQueue) {
             queue.worker_back();
         }
     }
+    set_busy(local, false);
     // The monitor may have replaced it after its last task, and does not look at it any more.
     if progress.end() {
         queue.worker_back();
     }
     if queue.is_closed() {
         queue.drop_tasks();
+    }
+}
+
+fn set_busy(local: &LocalQueue, busy: bool) {
+    if local.queue.measures_load {
+        lock(&local.worker.load).set_busy(busy, Instant::now());
     }
 }
 
@@ -69,10 +81,12 @@ fn next(local: &LocalQueue) -> Option<Runnable> {
 fn wait_for_task(local: &LocalQueue) -> Option<Runnable> {
     local.worker.progress.rest();
     local.queue.start_searching();
+    set_busy(local, false);
     loop {
         let task = search(local);
         if task.is_some() || local.must_end() {
             local.queue.stop_searching();
+            set_busy(local, true);
             return task;
         }
         local.queue.sleep(local);
@@ -87,7 +101,11 @@ fn search(local: &LocalQueue) -> Option<Runnable> {
     for round in 0..SEARCH_ROUNDS {
         let stolen = local.take_shared().or_else(|| {
             local.queue.workers.find_map(next_worker, |victim| {
-                retry(|| victim.stealer.steal_batch_and_pop(&local.deque))
+                let task = retry(|| victim.stealer.steal_batch_and_pop(&local.deque))?;
+                if local.queue.measures_load {
+                    lock(&local.worker.load).steals += 1;
+                }
+                Some(task)
             })
         });
         if stolen.is_some() {

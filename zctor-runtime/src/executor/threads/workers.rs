@@ -8,12 +8,14 @@
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
+use std::time::Instant;
 
 use crossbeam_deque::{Stealer, Worker as Deque};
 use crossbeam_utils::CachePadded;
 use crossbeam_utils::atomic::AtomicCell;
 use crossbeam_utils::sync::{Parker, Unparker};
 
+use crate::executor::load::{Load, WorkerMetrics};
 use crate::executor::task::Runnable;
 use crate::executor::threads::stall_detector::Progress;
 use crate::util::lock::lock;
@@ -33,6 +35,7 @@ pub(crate) struct Worker {
     /// that makes no progress.
     pub(crate) slot: AtomicCell<Option<Runnable>>,
     pub(crate) progress: Progress,
+    pub(crate) load: Mutex<Load>,
     pub(crate) unparker: Unparker,
 }
 
@@ -46,6 +49,7 @@ fn new_worker(index: usize) -> OwnParts {
         stealer: deque.stealer(),
         slot: AtomicCell::new(None),
         progress: Progress::default(),
+        load: Mutex::default(),
         unparker: parker.unparker().clone(),
     };
     (Arc::new(CachePadded::new(worker)), deque, parker)
@@ -143,6 +147,15 @@ impl Workers {
     pub(crate) fn available(&self) -> usize {
         let count = self.initial.len() + self.spare_count.load(SeqCst);
         count.saturating_sub(self.blocked.load(SeqCst))
+    }
+
+    pub(crate) fn blocked(&self) -> usize {
+        self.blocked.load(SeqCst)
+    }
+
+    pub(crate) fn loads(&self) -> Vec<WorkerMetrics> {
+        let read = |worker: &WorkerRef| lock(&worker.load).read(worker.index, Instant::now());
+        self.initial.iter().map(read).collect()
     }
 
     pub(crate) fn worker_blocked(&self) {

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use crate::executor::block_on::{ActiveSimulation, Simulation, wait};
 use crate::executor::message_hooks::EnabledHooks;
+use crate::metrics::Metrics;
 use crate::system::inner::SystemInner;
 use crate::system::shutdown::shut_down;
 use crate::system::{DEFAULT_LIMIT, System};
@@ -165,6 +166,7 @@ impl Sim {
         let system = Arc::new(SystemInner {
             quiet,
             ..SystemInner::new("sim", Arc::clone(&executor) as _, DEFAULT_LIMIT)
+                .with_metrics(Metrics::Exact)
         });
         executor.set_system(&system);
         let driver = Rc::new(Driver(Arc::clone(&executor)));

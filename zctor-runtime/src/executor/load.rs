@@ -1,0 +1,64 @@
+//! The load of worker threads, which a system with metrics measures.
+
+use std::cell::Cell;
+use std::time::{Duration, Instant};
+
+thread_local! {
+    static WORKER: Cell<usize> = const { Cell::new(usize::MAX) };
+}
+
+/// Returns the index of the current thread among the workers of its system, or `usize::MAX`.
+#[inline]
+pub(crate) fn worker_index() -> usize {
+    WORKER.get()
+}
+
+pub(crate) fn set_worker_index(index: usize) {
+    WORKER.set(index);
+}
+
+/// The work of an executor for the metrics of its system.
+#[derive(Clone, Copy)]
+pub(crate) struct Measuring {
+    pub(crate) load: bool,
+    pub(crate) coarse_clock: bool,
+}
+
+/// The load of a worker thread since the start of its system.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct WorkerMetrics {
+    /// The number of the worker, from 0.
+    pub index: usize,
+    /// The real time in which it had a task, also while a handler blocked it.
+    pub busy: Duration,
+    /// The number of times that it took tasks from the queue of another worker.
+    pub steals: u64,
+}
+
+/// The counters behind [`WorkerMetrics`].
+#[derive(Default)]
+pub(crate) struct Load {
+    busy: Duration,
+    busy_since: Option<Instant>,
+    pub(crate) steals: u64,
+}
+
+impl Load {
+    pub(crate) fn set_busy(&mut self, busy: bool, now: Instant) {
+        self.busy = self.busy_until(now);
+        self.busy_since = busy.then_some(now);
+    }
+
+    fn busy_until(&self, now: Instant) -> Duration {
+        self.busy + now.saturating_duration_since(self.busy_since.unwrap_or(now))
+    }
+
+    pub(crate) fn read(&self, index: usize, now: Instant) -> WorkerMetrics {
+        WorkerMetrics {
+            index,
+            busy: self.busy_until(now),
+            steals: self.steals,
+        }
+    }
+}

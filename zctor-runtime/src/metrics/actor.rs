@@ -1,0 +1,377 @@
+//! The meter of an actor, which senders, the message loop and the task call.
+
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use crate::executor::coarse_clock::STOPPED;
+use crate::metrics::protocol::{Countdown, ProtocolMeter};
+use crate::metrics::stamps::Stamps;
+use crate::metrics::watched::{WatchLog, Watched};
+use crate::metrics::{SAMPLE, is_sample, spread};
+use crate::util::lock::lock;
+
+/// A handler that takes so many nanoseconds is timed in any case.
+const SLOW: u64 = 1_000_000;
+
+/// The times and the mail of one actor, in a system with metrics.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ActorMetrics {
+    /// The time of all its handlers; an estimate if metrics are sampled.
+    pub handling_total: Duration,
+    /// The longest time of a handler that was measured.
+    pub handling_max: Duration,
+    /// The number of calls that `handling_total` stands for.
+    pub handling_count: u64,
+    /// The message that it handles now.
+    pub in_hand: Option<InHand>,
+    /// The variants that wait in its mailbox, each with its number of messages.
+    pub mail: Vec<(&'static str, u64)>,
+    /// The age of its oldest waiting message. If metrics are sampled it may be too low, at most by
+    /// the time between two snapshots.
+    pub oldest_mail: Option<Duration>,
+    /// The number of dropped messages, without those that a newer one has replaced.
+    pub lost: u64,
+}
+
+/// The message that an actor handles.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct InHand {
+    /// The name of the variant.
+    pub message: &'static str,
+    /// The call of its handler, as the time since the start of the system.
+    pub since: Duration,
+}
+
+// The start of a measurement is one word: a reading of the coarse clock, or a time with `TIMED`.
+const NONE: u64 = 0;
+const TIMED: u64 = 1 << 63;
+/// Set beside `TIMED` if the measurement stands for 64.
+const SAMPLED: u64 = 1 << 62;
+const TIME: u64 = SAMPLED - 1;
+
+fn weight_of(start: u64) -> u32 {
+    if start & SAMPLED == 0 { 1 } else { SAMPLE }
+}
+
+/// Adds to a counter that one thread at a time writes.
+#[inline]
+fn add(counter: &AtomicU64, more: u64) -> u64 {
+    let sum = counter.load(Relaxed).saturating_add(more);
+    counter.store(sum, Relaxed);
+    sum
+}
+
+/// The fields keep their order: senders read the first three for each message, and the actor writes
+/// the last two, a cache line further.
+#[repr(C)]
+pub(crate) struct ActorMeter {
+    protocol: Arc<ProtocolMeter>,
+    stamps: Stamps,
+    is_watched: AtomicBool,
+    is_alive: AtomicBool,
+    watch: Mutex<Option<Box<WatchLog>>>,
+    lost: AtomicU64,
+    handling_max: AtomicU64,
+    handling_total: AtomicU64,
+    handling_count: AtomicU64,
+    /// The start of the task's wait for a thread.
+    scheduled: AtomicU64,
+    schedules: AtomicU64,
+    /// The start of the current handler, and its variant.
+    began: AtomicU64,
+    variant: AtomicUsize,
+}
+
+impl ActorMeter {
+    /// Returns the meter of the actor with this number. With `evicts`, senders drop its oldest mail.
+    pub(crate) fn new(protocol: Arc<ProtocolMeter>, number: u64, evicts: bool) -> ActorMeter {
+        ActorMeter {
+            stamps: Stamps::new(protocol.variants.len(), spread(number), evicts),
+            protocol,
+            is_watched: AtomicBool::new(false),
+            is_alive: AtomicBool::new(false),
+            watch: Mutex::default(),
+            lost: AtomicU64::new(0),
+            handling_max: AtomicU64::new(0),
+            handling_total: AtomicU64::new(0),
+            handling_count: AtomicU64::new(0),
+            scheduled: AtomicU64::new(NONE),
+            schedules: AtomicU64::new(number),
+            began: AtomicU64::new(NONE),
+            variant: AtomicUsize::new(0),
+        }
+    }
+
+    fn now(&self) -> u64 {
+        self.protocol.clock.now().min(TIME)
+    }
+
+    /// Returns true if messages are timed one by one, and not sampled.
+    #[inline]
+    fn times_each(&self, coarse: u64, countdown: &Countdown) -> bool {
+        coarse == STOPPED || countdown.is_running() || self.is_watched.load(Relaxed)
+    }
+
+    /// Called by a sender after its message was counted into the mailbox, and before it is pushed.
+    pub(crate) fn queued(&self, variant: usize) {
+        let clock = &self.protocol.clock;
+        let countdown = &self.protocol.variants[variant].waits_to_time;
+        match self.times_each(clock.coarse.read(), countdown) {
+            true => self.queued_timed(variant),
+            false => self.stamps.send_sampled(variant, clock),
+        }
+    }
+
+    #[cold]
+    fn queued_timed(&self, variant: usize) {
+        self.protocol.variants[variant].waits_to_time.step();
+        self.stamps.send_timed(variant, self.now());
+    }
+
+    /// Called when a message leaves the mailbox to be dropped.
+    pub(crate) fn evicted(&self, variant: usize) {
+        if let Some(number) = self.stamps.take(variant) {
+            self.stamps.remove(variant, number);
+        }
+    }
+
+    /// Called when an actor with batches takes a message out of its mailbox.
+    pub(crate) fn collected(&self, variant: usize) {
+        if let Some(number) = self.stamps.take(variant) {
+            self.end_wait(variant, number, self.now());
+        }
+    }
+
+    fn end_wait(&self, variant: usize, number: u32, now: u64) -> Option<u64> {
+        let stamp = self.stamps.remove(variant, number)?;
+        let waited = now.saturating_sub(stamp.time);
+        let waiting = &self.protocol.variants[variant].waiting;
+        waiting.record(waited, stamp.weight);
+        self.log(|log| log.watched.waiting.record(waited, stamp.weight));
+        Some(waited)
+    }
+
+    /// Called before a handler gets one message, which `leaves_mailbox` now or has not been there.
+    pub(crate) fn begin(&self, variant: usize, leaves_mailbox: bool) {
+        let stamped = match leaves_mailbox {
+            true => self.stamps.take(variant),
+            false => None,
+        };
+        let count = self.protocol.count_handled(variant, 1);
+        self.start_handler(variant, count, stamped);
+    }
+
+    /// Called before a handler gets a batch, unless all of its messages are `skipped`.
+    pub(crate) fn begin_batch(&self, variant: usize, messages: u64, skipped: u64) {
+        let count = self.protocol.count_handled(variant, messages);
+        if messages > skipped {
+            self.start_handler(variant, count, None);
+        }
+    }
+
+    #[inline(always)]
+    fn start_handler(&self, variant: usize, count: u64, stamped: Option<u32>) {
+        let coarse = self.protocol.clock.coarse.read();
+        let countdown = &self.protocol.variants[variant].handlers_to_time;
+        self.variant.store(variant, Relaxed);
+        if self.times_each(coarse, countdown) {
+            self.start_with_clock(TIMED, stamped);
+        } else if is_sample(count) {
+            self.start_with_clock(TIMED | SAMPLED, stamped);
+        } else if stamped.is_some() {
+            self.start_with_clock(coarse, stamped);
+        } else {
+            self.began.store(coarse, Relaxed);
+        }
+    }
+
+    #[cold]
+    fn start_with_clock(&self, mut start: u64, stamped: Option<u32>) {
+        let (variant, now) = (self.variant.load(Relaxed), self.now());
+        if let Some(number) = stamped {
+            let waited = self.end_wait(variant, number, now);
+            self.log(|log| log.waited = waited);
+        }
+        if start & TIMED != 0 {
+            self.protocol.variants[variant].handlers_to_time.step();
+            start |= now;
+        }
+        self.began.store(start, Relaxed);
+    }
+
+    /// Called after a handler, and at the end of an incarnation, which may have been in one.
+    #[inline]
+    pub(crate) fn end(&self) {
+        let start = self.began.load(Relaxed);
+        self.began.store(NONE, Relaxed);
+        if start != self.protocol.clock.coarse.read() {
+            self.end_with_clock(start);
+        }
+    }
+
+    #[cold]
+    fn end_with_clock(&self, start: u64) {
+        let Some(began) = self.time_of(start) else {
+            return;
+        };
+        let took = self.now().saturating_sub(began);
+        let variant = &self.protocol.variants[self.variant.load(Relaxed)];
+        let weight = if took >= SLOW {
+            variant.handlers_to_time.restart();
+            variant.waits_to_time.restart();
+            1
+        } else if start & TIMED != 0 {
+            weight_of(start)
+        } else {
+            return;
+        };
+        variant.handling.record(took, weight);
+        add(&self.handling_total, took * u64::from(weight));
+        add(&self.handling_count, weight.into());
+        if took > self.handling_max.load(Relaxed) {
+            self.handling_max.store(took, Relaxed);
+        }
+        self.log(|log| log.add(variant.name, began, took));
+    }
+
+    fn time_of(&self, start: u64) -> Option<u64> {
+        match start {
+            NONE => None,
+            TIMED.. => Some(start & TIME),
+            reading => Some(self.protocol.clock.time_of(reading)),
+        }
+    }
+
+    /// Called before the task goes to the run queue.
+    #[inline]
+    pub(crate) fn scheduled(&self) {
+        let start = if self.protocol.clock.coarse.read() == STOPPED {
+            TIMED
+        } else if is_sample(add(&self.schedules, 1)) {
+            TIMED | SAMPLED
+        } else {
+            return;
+        };
+        self.scheduled.store(start | self.now(), Relaxed);
+    }
+
+    /// Called before the task is polled.
+    #[inline]
+    pub(crate) fn polled(&self) {
+        let start = self.scheduled.load(Relaxed);
+        if start != NONE {
+            self.scheduled.store(NONE, Relaxed);
+            let waited = self.now().saturating_sub(start & TIME);
+            self.protocol.ready_wait.record(waited, weight_of(start));
+        }
+    }
+
+    pub(crate) fn spawned(&self) {
+        self.protocol.spawned.fetch_add(1, Relaxed);
+        self.protocol.actors.fetch_add(1, Relaxed);
+        self.is_alive.store(true, Relaxed);
+    }
+
+    /// Called at the end of the actor, perhaps twice, and also if it was never spawned.
+    pub(crate) fn ended(&self) {
+        if self.is_alive.swap(false, Relaxed) {
+            self.protocol.actors.fetch_sub(1, Relaxed);
+        }
+    }
+
+    pub(crate) fn restarted(&self) {
+        self.protocol.restarts.fetch_add(1, Relaxed);
+    }
+
+    /// Counts the message that began last as failed.
+    pub(crate) fn failed(&self) {
+        if let Some(variant) = self.protocol.variants.get(self.variant.load(Relaxed)) {
+            variant.failed.fetch_add(1, Relaxed);
+        }
+        let in_hand = self.began.load(Relaxed) != NONE;
+        self.log(|log| match log.watched.recent.last_mut() {
+            _ if in_hand => log.failed = true,
+            Some(last) => last.failed = true,
+            None => {}
+        });
+    }
+
+    /// Counts a dropped message, or a value that was to become one.
+    pub(crate) fn dropped(&self, message: Option<&str>) {
+        self.lost.fetch_add(1, Relaxed);
+        let mut variants = self.protocol.variants.iter();
+        match variants.find(|variant| Some(variant.name) == message) {
+            Some(variant) => variant.dropped.fetch_add(1, Relaxed),
+            None => self.protocol.dropped_values.fetch_add(1, Relaxed),
+        };
+    }
+
+    pub(crate) fn replaced(&self, variant: usize) {
+        let variant = &self.protocol.variants[variant];
+        variant.replaced.fetch_add(1, Relaxed);
+    }
+
+    pub(crate) fn returned(&self) {
+        self.protocol.returned.fetch_add(1, Relaxed);
+    }
+
+    pub(crate) fn read(&self) -> ActorMetrics {
+        let ProtocolMeter {
+            variants, clock, ..
+        } = &*self.protocol;
+        let (mut mail, mut oldest) = (Vec::new(), None);
+        for (index, variant) in variants.iter().enumerate() {
+            if let Some((count, since)) = self.stamps.waiting(index, clock) {
+                mail.push((variant.name, count.into()));
+                oldest = Some(since.min(oldest.unwrap_or(since)));
+            }
+        }
+        let age = |since| Duration::from_nanos(clock.now().saturating_sub(since));
+        ActorMetrics {
+            handling_total: Duration::from_nanos(self.handling_total.load(Relaxed)),
+            handling_max: Duration::from_nanos(self.handling_max.load(Relaxed)),
+            handling_count: self.handling_count.load(Relaxed),
+            in_hand: self.time_of(self.began.load(Relaxed)).map(|since| InHand {
+                message: variants[self.variant.load(Relaxed)].name,
+                since: Duration::from_nanos(since),
+            }),
+            mail,
+            oldest_mail: oldest.map(age),
+            lost: self.lost.load(Relaxed),
+        }
+    }
+
+    fn log(&self, write: impl FnOnce(&mut WatchLog)) {
+        if self.is_watched.load(Relaxed)
+            && let Some(log) = &mut *lock(&self.watch)
+        {
+            write(log);
+        }
+    }
+
+    pub(crate) fn add_watcher(&self) {
+        let mut log = lock(&self.watch);
+        log.get_or_insert_default().watchers += 1;
+        self.is_watched.store(true, Relaxed);
+    }
+
+    pub(crate) fn remove_watcher(&self) {
+        let mut log = lock(&self.watch);
+        log.take_if(|log| {
+            log.watchers -= 1;
+            log.watchers == 0
+        });
+        self.is_watched.store(log.is_some(), Relaxed);
+    }
+
+    pub(crate) fn watched(&self) -> Watched {
+        let log = lock(&self.watch);
+        log.as_ref()
+            .map(|it| it.watched.clone())
+            .unwrap_or_default()
+    }
+}

@@ -1,0 +1,71 @@
+//! Counts and times of messages, for systems with [`Metrics`].
+//!
+//! A *meter* is the set of counters of a system, a protocol or an actor. Histograms belong to the
+//! variants of a protocol, so an actor that ends leaves nothing behind. Begin with `actor.rs`, whose
+//! methods the message loop calls. The folder uses `util` and `executor`.
+//!
+//! **Sampling.** A reading of the clock costs more than a tell. So a message is timed
+//!
+//! - with weight 1 if that is decided before it begins: among the first 64 of its variant, or the
+//!   64 after a slow one; in a watched actor; and while the
+//!   [coarse clock](crate::executor::coarse_clock) is stopped, as it is in an idle system, in exact
+//!   mode and in virtual time;
+//! - with weight 1 if it turns out to be slow;
+//! - else one in 64, with weight 64.
+//!
+//! With these weights sums and percentiles are unbiased, although slow messages are preferred.
+
+pub(crate) mod actor;
+pub(crate) mod clock;
+pub(crate) mod protocol;
+pub(crate) mod stamps;
+pub(crate) mod system;
+pub(crate) mod times;
+pub(crate) mod watched;
+
+/// One message in so many is timed.
+const SAMPLE: u32 = 64;
+
+/// The way in which a system measures its messages: see
+/// [`SystemBuilder::metrics`](crate::SystemBuilder::metrics).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Metrics {
+    /// Nothing is measured but the [`Stats`](crate::Stats) of each actor.
+    Off,
+    /// Every message is counted. One in 64 is timed, and so are the first 64 of each variant and
+    /// handlers that take longer than a millisecond.
+    #[default]
+    Sampled,
+    /// Every message is counted and timed. That costs two readings of the clock for the handler,
+    /// and one for the sender: several times as much as the tell itself.
+    Exact,
+}
+
+/// Spreads numbers evenly over `0..64`. A remainder would do that too, but give one of two actors
+/// that take turns only odd results.
+#[inline]
+fn spread(number: u64) -> u32 {
+    const GOLDEN_RATIO: u64 = 0x9e37_79b9_7f4a_7c15;
+    (number.wrapping_mul(GOLDEN_RATIO) >> (u64::BITS - SAMPLE.ilog2())) as u32
+}
+
+/// Returns true for one number in 64.
+#[inline]
+fn is_sample(number: u64) -> bool {
+    spread(number) == 0
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn actors_that_take_turns_are_sampled_alike() {
+        for actors in [1, 2, 3, 64, 100] {
+            for actor in 0..actors {
+                let turns = (0..6_400).map(|turn| turn * actors + actor);
+                let samples = turns.filter(|&number| super::is_sample(number)).count();
+                assert!((85..=115).contains(&samples), "{samples} of {actors}");
+            }
+        }
+    }
+}

@@ -1,0 +1,189 @@
+//! The meter that all actors of a protocol share.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicU32, AtomicU64};
+
+use crate::executor::load::worker_index;
+use crate::metrics::SAMPLE;
+use crate::metrics::clock::MeterClock;
+use crate::metrics::times::{SharedTimes, Times};
+
+/// The totals of all actors of a protocol, living or ended.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ProtocolMetrics {
+    /// The name of the enum. Two protocols may have the same name.
+    pub name: &'static str,
+    /// The number of actors that live.
+    pub actors: u64,
+    /// The number of actors that were spawned.
+    pub spawned: u64,
+    /// The number of restarts.
+    pub restarts: u64,
+    /// The number of dropped messages: those of all variants, and values of topics and recipients
+    /// that were dropped before a message was made of them.
+    pub dropped: u64,
+    /// The number of messages that were refused, and returned to their senders.
+    pub returned: u64,
+    /// One entry for each variant, in the order of the enum.
+    pub messages: Vec<MessageMetrics>,
+}
+
+/// The totals of one variant of a protocol.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct MessageMetrics {
+    /// The name of the variant.
+    pub name: &'static str,
+    /// The number of messages that have had their turn: see
+    /// [`Stats::handled`](crate::Stats::handled).
+    pub handled: u64,
+    /// The number of handlers that crashed, or answered with their declared error.
+    pub failed: u64,
+    /// The number of messages that were dropped: by an overflow policy, by `or_drop`, or at the
+    /// end of their actor.
+    pub dropped: u64,
+    /// The number of `#[latest]` messages that a newer one has replaced.
+    pub replaced: u64,
+    /// The time from the call of a handler to its end, with all that it awaits. A batch is one
+    /// call.
+    pub handling: Times,
+    /// The time in the mailbox. Messages of timers, pipes and monitors have none.
+    pub waiting: Times,
+}
+
+/// The number of unused counters that keep those of two workers in different cache lines.
+const GAP: usize = 16;
+
+pub(crate) struct ProtocolMeter {
+    name: &'static str,
+    pub(super) clock: MeterClock,
+    pub(super) ready_wait: Arc<SharedTimes>,
+    pub(super) variants: Vec<VariantMeter>,
+    /// Handled messages by variant: a row for each worker, which that worker alone writes, and a
+    /// last row for all other threads.
+    handled: Vec<AtomicU64>,
+    workers: usize,
+    pub(super) actors: AtomicU64,
+    pub(super) spawned: AtomicU64,
+    pub(super) restarts: AtomicU64,
+    pub(super) dropped_values: AtomicU64,
+    pub(super) returned: AtomicU64,
+}
+
+pub(super) struct VariantMeter {
+    pub(super) name: &'static str,
+    pub(super) handlers_to_time: Countdown,
+    pub(super) waits_to_time: Countdown,
+    pub(super) failed: AtomicU64,
+    pub(super) dropped: AtomicU64,
+    pub(super) replaced: AtomicU64,
+    pub(super) handling: SharedTimes,
+    pub(super) waiting: SharedTimes,
+}
+
+/// The number of messages that are timed one by one before sampling begins.
+pub(super) struct Countdown(AtomicU32);
+
+impl Countdown {
+    #[inline]
+    pub(super) fn is_running(&self) -> bool {
+        self.0.load(Relaxed) > 0
+    }
+
+    /// Counts a message. If two threads do so at once, one message more is timed.
+    pub(super) fn step(&self) {
+        if let Some(left) = self.0.load(Relaxed).checked_sub(1) {
+            self.0.store(left, Relaxed);
+        }
+    }
+
+    pub(super) fn restart(&self) {
+        self.0.store(SAMPLE, Relaxed);
+    }
+}
+
+impl ProtocolMeter {
+    pub(super) fn new(
+        name: &'static str,
+        messages: &mut dyn Iterator<Item = &'static str>,
+        workers: usize,
+        clock: MeterClock,
+        ready_wait: Arc<SharedTimes>,
+    ) -> ProtocolMeter {
+        let mut variants = Vec::new();
+        for name in messages {
+            variants.push(VariantMeter {
+                name,
+                handlers_to_time: Countdown(AtomicU32::new(SAMPLE)),
+                waits_to_time: Countdown(AtomicU32::new(SAMPLE)),
+                failed: AtomicU64::new(0),
+                dropped: AtomicU64::new(0),
+                replaced: AtomicU64::new(0),
+                handling: SharedTimes::new(workers),
+                waiting: SharedTimes::new(workers),
+            });
+        }
+        let mut handled = Vec::new();
+        handled.resize_with((workers + 1) * (GAP + variants.len()), AtomicU64::default);
+        ProtocolMeter {
+            name,
+            clock,
+            ready_wait,
+            variants,
+            handled,
+            workers,
+            actors: AtomicU64::new(0),
+            spawned: AtomicU64::new(0),
+            restarts: AtomicU64::new(0),
+            dropped_values: AtomicU64::new(0),
+            returned: AtomicU64::new(0),
+        }
+    }
+
+    #[inline]
+    fn handled(&self, row: usize, variant: usize) -> &AtomicU64 {
+        &self.handled[row * (GAP + self.variants.len()) + GAP + variant]
+    }
+
+    /// Counts handled messages. Returns the count of this thread's row.
+    #[inline]
+    pub(super) fn count_handled(&self, variant: usize, messages: u64) -> u64 {
+        let worker = worker_index();
+        if worker >= self.workers {
+            let shared = self.handled(self.workers, variant);
+            return shared.fetch_add(messages, Relaxed) + messages;
+        }
+        let own = self.handled(worker, variant);
+        let count = own.load(Relaxed) + messages;
+        own.store(count, Relaxed);
+        count
+    }
+
+    pub(super) fn read(&self) -> ProtocolMetrics {
+        let mut messages = Vec::with_capacity(self.variants.len());
+        for (index, variant) in self.variants.iter().enumerate() {
+            let rows = 0..=self.workers;
+            messages.push(MessageMetrics {
+                name: variant.name,
+                failed: variant.failed.load(Relaxed),
+                dropped: variant.dropped.load(Relaxed),
+                replaced: variant.replaced.load(Relaxed),
+                handling: variant.handling.read(),
+                waiting: variant.waiting.read(),
+                handled: rows.map(|row| self.handled(row, index).load(Relaxed)).sum(),
+            });
+        }
+        let dropped: u64 = messages.iter().map(|message| message.dropped).sum();
+        ProtocolMetrics {
+            name: self.name,
+            actors: self.actors.load(Relaxed),
+            spawned: self.spawned.load(Relaxed),
+            restarts: self.restarts.load(Relaxed),
+            dropped: dropped + self.dropped_values.load(Relaxed),
+            returned: self.returned.load(Relaxed),
+            messages,
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! `System` methods that take effect between two messages of an actor: reading its state, and
+//! pausing it.
+
+use std::fmt;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use crate::cell::inspection::{StateError, StateResult, StateText};
+use crate::executor::block_on::wait;
+use crate::id::ActorId;
+use crate::system::System;
+
+impl System {
+    /// Asks an actor with `#[handlers(inspect)]` for its state as text, cut at 64 KiB.
+    ///
+    /// The actor writes it after its current message, however much mail waits. The request takes
+    /// no place in the mailbox, and a panic while the state is written does not crash the actor.
+    ///
+    /// # Errors
+    ///
+    /// A [`StateError`]; `Busy` if the actor does not come to it `within` this time.
+    pub fn state_of(&self, actor: ActorId, within: Duration) -> StateRequest {
+        let (reader, state) = oneshot::channel();
+        if let Some(actor) = self.inner().registry.find(actor) {
+            actor.request_state(reader);
+        }
+        let state = self.timeout(within, state.into_future());
+        let system = System::of(self.inner());
+        StateRequest(Box::pin(async move {
+            match state.await {
+                Ok(Ok(state)) => state,
+                _ if system.inner().registry.find(actor).is_some() => Err(StateError::Busy),
+                _ => Err(StateError::NoSuchActor),
+            }
+        }))
+    }
+
+    /// Pauses an actor after its current message. Returns false if there is no such actor.
+    ///
+    /// Its mail and the messages of its timers wait, and its state can be read. A supervisor still
+    /// restarts its children. The pause ends with [`resume_actor`](System::resume_actor), and when
+    /// the actor is stopped, killed or restarted, or loses its last handle.
+    pub fn pause_actor(&self, actor: ActorId) -> bool {
+        self.set_on_hold(actor, true)
+    }
+
+    /// Lets a paused actor take messages again. Returns false if there is no such actor.
+    pub fn resume_actor(&self, actor: ActorId) -> bool {
+        self.set_on_hold(actor, false)
+    }
+
+    fn set_on_hold(&self, actor: ActorId, on_hold: bool) -> bool {
+        let actor = self.inner().registry.find(actor);
+        actor.map(|actor| actor.set_on_hold(on_hold)).is_some()
+    }
+}
+
+/// Waits for the state of an actor: see [`System::state_of`]. Its drop withdraws the request.
+#[must_use = "it is to be awaited, or waited for with `.wait()`"]
+pub struct StateRequest(Pin<Box<dyn Future<Output = StateResult> + Send>>);
+
+impl StateRequest {
+    /// Waits on this thread.
+    ///
+    /// # Errors
+    ///
+    /// A [`StateError`], also if it is called in a handler on a shared worker thread.
+    pub fn wait(self) -> Result<StateText, StateError> {
+        wait(self).map_err(StateError::WaitInHandler)?
+    }
+}
+
+impl Future for StateRequest {
+    type Output = Result<StateText, StateError>;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        self.0.as_mut().poll(cx)
+    }
+}
+
+impl fmt::Debug for StateRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("StateRequest").finish_non_exhaustive()
+    }
+}
