@@ -192,8 +192,12 @@ pub mod guide {
     pub mod messages {}
 
     #[doc = "[Supervision]: crate::guide::supervision"]
+    #[doc = "[snapshot]: crate::guide::snapshots"]
     #[doc = include_str!("../docs/lifecycle.md")]
     pub mod lifecycle {}
+
+    #[doc = include_str!("../docs/snapshots.md")]
+    pub mod snapshots {}
 
     #[doc = "[flow control]: crate::guide::flow_control"]
     #[doc = include_str!("../docs/supervision.md")]

@@ -386,8 +386,7 @@ fn stop_and_drop_of_the_last_handle_flush_the_batch() {
 fn crash_loses_only_the_current_batch() {
     within(60, || {
         for seed in 0..300 {
-            let (sim, platter) = (Sim::new(seed), Platter::default());
-            let _events = sim.system().events();
+            let (sim, platter) = (Sim::builder(seed).quiet().build(), Platter::default());
             let machine = Machine::start(sim.system(), Hall(platter.clone()));
             let machine = sim.block_on(machine).unwrap().unwrap();
             let disk = machine.disk();
@@ -414,8 +413,7 @@ fn crash_loses_only_the_current_batch() {
 fn collected_messages_survive_a_restart_with_their_age() {
     within(60, || {
         for seed in 0..300 {
-            let (sim, platter) = (Sim::new(seed), Platter::default());
-            let _events = sim.system().events();
+            let (sim, platter) = (Sim::builder(seed).quiet().build(), Platter::default());
             let machine = Machine::start(sim.system(), Hall(platter.clone()));
             let machine = sim.block_on(machine).unwrap().unwrap();
             let disk = machine.disk();
@@ -447,8 +445,7 @@ fn collected_messages_survive_a_restart_with_their_age() {
 fn crash_in_a_batch_returns_errors_to_its_asks() {
     within(60, || {
         for seed in 0..200 {
-            let (sim, platter) = (Sim::new(seed), Platter::default());
-            let _events = sim.system().events();
+            let (sim, platter) = (Sim::builder(seed).quiet().build(), Platter::default());
             let machine = Machine::start(sim.system(), Hall(platter.clone()));
             let machine = sim.block_on(machine).unwrap().unwrap();
             let disk = machine.disk();

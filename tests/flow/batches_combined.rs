@@ -207,8 +207,7 @@ fn batch_waits_until_it_is_ready_again() {
 fn restarted_state_is_asked_if_it_is_ready_for_the_old_batch() {
     within(20, || {
         for seed in 0..300 {
-            let (sim, log) = (Sim::new(seed), Log::default());
-            let _events = sim.system().events();
+            let (sim, log) = (Sim::builder(seed).quiet().build(), Log::default());
             let net = sim.block_on(Net::start(sim.system(), Cable(log.clone())));
             let net = net.unwrap().unwrap();
             let wire = net.wire();
@@ -248,8 +247,7 @@ impl FailingActor for Log {
 #[test]
 fn failed_state_handles_no_further_batch() {
     within(20, || {
-        let (sim, log) = (Sim::new(1), Log::default());
-        let _events = sim.system().events();
+        let (sim, log) = (Sim::builder(1).quiet().build(), Log::default());
         let failing = Failing::spawn(sim.system(), log.clone());
         failing.many(1).unwrap();
         failing.other(2).unwrap();
@@ -324,8 +322,7 @@ impl FamilyChildren for House {
 fn group_restart_loses_only_the_current_batch() {
     within(60, || {
         for seed in 0..300 {
-            let (sim, log) = (Sim::new(seed), Log::default());
-            let _events = sim.system().events();
+            let (sim, log) = (Sim::builder(seed).quiet().build(), Log::default());
             let family = Family::start(sim.system(), House(0, log.clone()));
             let family = sim.block_on(family).unwrap().unwrap();
             let slow = family.slow();
@@ -405,8 +402,7 @@ fn flush_waits_behind_another_batch() {
 fn flush_survives_a_restart() {
     within(20, || {
         for seed in 0..300 {
-            let (sim, log) = (Sim::new(seed), Log::default());
-            let _events = sim.system().events();
+            let (sim, log) = (Sim::builder(seed).quiet().build(), Log::default());
             let pair = sim
                 .block_on(Pair::start(sim.system(), log.clone()))
                 .unwrap();
@@ -469,8 +465,7 @@ impl BombedActor for Log {
 #[test]
 fn panicking_drop_of_a_batched_message_loses_no_other_message() {
     within(20, || {
-        let sim = Sim::new(1);
-        let _events = sim.system().events();
+        let sim = Sim::builder(1).quiet().build();
         let bombed = Bombed::spawn(sim.system(), Log::default());
         let asks: Vec<_> = (0..5)
             .map(|n| bombed.double(n, Bomb(false)).send())
@@ -567,8 +562,7 @@ impl TowerChildren for Stairs {
 #[test]
 fn ticks_of_a_previous_state_never_arrive_in_a_batch() {
     within(20, || {
-        let (sim, log) = (Sim::new(1), Log::default());
-        let _events = sim.system().events();
+        let (sim, log) = (Sim::builder(1).quiet().build(), Log::default());
         let tower = Tower::start(sim.system(), Stairs(0, log.clone()));
         let tower = sim.block_on(tower).unwrap().unwrap();
         let ticker = tower.ticker();
@@ -615,8 +609,7 @@ impl CrowdChildren for Log {
 #[test]
 fn failed_batch_counts_for_the_circuit_breaker() {
     within(20, || {
-        let sim = Sim::new(1);
-        let _events = sim.system().events();
+        let sim = Sim::builder(1).quiet().build();
         let crowd = sim.block_on(Crowd::start(sim.system(), Log::default()));
         let crowd = crowd.unwrap().unwrap();
         let many = crowd.many();

@@ -189,8 +189,7 @@ fn message_in_the_received_batch_is_replaced() {
 fn latest_message_is_replaced_across_a_restart() {
     within(60, || {
         for seed in 0..300 {
-            let (sim, pixels) = (Sim::new(seed), Pixels::default());
-            let _events = sim.system().events();
+            let (sim, pixels) = (Sim::builder(seed).quiet().build(), Pixels::default());
             let room = Room::start(sim.system(), Wall(pixels.clone()));
             let room = sim.block_on(room).unwrap().unwrap();
             let screen = room.screen();

@@ -598,9 +598,7 @@ impl PenActor for Hand {
 /// Runs three senders, and ends or restarts the clerk meanwhile. Returns the handled numbers and
 /// the exit reason.
 fn simulated(seed: u64) -> (Vec<(u64, u64)>, Stats) {
-    let sim = Sim::new(seed);
-    // A reader of the events keeps crashes off stderr.
-    let _events = sim.system().events().capacity(1);
+    let sim = Sim::builder(seed).quiet().build();
     let seen: [Arc<Mutex<Seen>>; 2] = Default::default();
     let office = Office::start(sim.system(), Staff(seen.clone()));
     let office = sim.block_on(office).unwrap().unwrap();

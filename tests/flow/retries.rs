@@ -126,8 +126,7 @@ fn retry(times: u32) -> Retry {
 fn transient_errors_are_retried_with_growing_delays() {
     within(60, || {
         for seed in 0..rounds(1_000) {
-            let sim = Sim::new(seed);
-            let _events = sim.system().events();
+            let sim = Sim::builder(seed).quiet().build();
             let (farm, server) = farm(&sim, &[Mood::Crash, Mood::Drop, Mood::Crash, Mood::Drop]);
             let page = farm.site().page("x".to_owned()).retry(retry(4));
             assert_eq!(sim.block_on(page).unwrap().unwrap(), "the page x");
@@ -188,8 +187,7 @@ fn ask_of_a_stopped_actor_is_not_retried() {
 fn ask_is_retried_after_the_kill_of_a_supervised_actor() {
     within(60, || {
         for seed in 0..300 {
-            let sim = Sim::new(seed);
-            let _events = sim.system().events();
+            let sim = Sim::builder(seed).quiet().build();
             // Killed while it has the replies, or before it has received the messages.
             let begun = seed % 2 == 0;
             let moods = [Mood::Hold, Mood::Hold];
@@ -255,8 +253,7 @@ fn retry_condition_can_include_errors_of_the_handler() {
     within(20, || {
         let moods = [Mood::Fail, Mood::Drop, Mood::Crash, Mood::Fail];
         let tries = |change: fn(SiteRetrying) -> SiteRetrying| {
-            let sim = Sim::new(1);
-            let _events = sim.system().events();
+            let sim = Sim::builder(1).quiet().build();
             let (farm, server) = farm(&sim, &moods);
             let page = farm.site().page("x".to_owned()).retry(retry(5));
             let answer = sim.block_on(change(page)).unwrap();

@@ -1,5 +1,5 @@
-//! The event log: one order for all readers, without delay for the actors. Crashes go to stderr if
-//! no reader exists.
+//! The event log: one order for all readers, without delay for the actors. Crashes go to stderr
+//! with and without a reader.
 
 use crate::support::{Gate, child_process, within};
 use std::sync::Arc;
@@ -445,9 +445,9 @@ fn event_log_of_a_simulation_depends_only_on_the_seed() {
 }
 
 /// Runs in a process of its own, for the tests below.
-fn crash_and_block(reads: bool) {
+fn crash_and_block(builder: zctor::SystemBuilder, reads: bool) {
     let limit = Duration::from_millis(20);
-    let system = System::builder().shutdown_limit(limit).build().unwrap();
+    let system = builder.shutdown_limit(limit).build().unwrap();
     let events = Arc::new(reads.then(|| system.events()));
     let brief = Brief::spawn(&system, Mayfly);
     brief.fail().unwrap();
@@ -461,27 +461,6 @@ fn crash_and_block(reads: bool) {
     drop(events);
 }
 
-/// Shuts a system down `pause` after its worker was blocked: about when the worker is replaced,
-/// which takes 2 to 5 ms.
-fn shut_down_after(pause: Duration) {
-    let system = System::builder()
-        .workers(1)
-        .shutdown_limit(Duration::ZERO)
-        .grace(Duration::ZERO)
-        .blocked_after(Duration::from_millis(2))
-        .build()
-        .unwrap();
-    let events = system.events();
-    let (state, gate) = slow();
-    let slow = Newest::spawn(&system, state);
-    slow.pass().unwrap();
-    gate.await_arrival();
-    thread::sleep(pause);
-    drop(system);
-    gate.open();
-    drop(events);
-}
-
 /// Returns the text that a process writes to stderr.
 fn stderr_of(work: impl FnOnce()) -> String {
     let output = child_process(work).output().unwrap();
@@ -490,29 +469,35 @@ fn stderr_of(work: impl FnOnce()) -> String {
 }
 
 #[test]
-fn events_that_are_read_until_the_end_do_not_go_to_stderr() {
-    within(60, || {
-        let read = stderr_of(|| {
-            let pause = |n: u32| Duration::from_micros(25) * (n % 200);
-            (0..600).for_each(|n| shut_down_after(pause(n)));
-        });
-        assert!(!read.contains("zctor"), "{read}");
-    });
-}
-
-#[test]
 fn crashes_go_to_stderr_without_a_reader() {
     within(60, || {
-        let unread = stderr_of(|| crash_and_block(false));
+        let unread = stderr_of(|| crash_and_block(System::builder(), false));
         assert!(unread.contains("actor Brief#1 crashed"), "{unread}");
         assert!(unread.contains("did not shut down within 20ms"), "{unread}");
     });
 }
 
 #[test]
-fn crashes_do_not_go_to_stderr_with_a_reader() {
+fn crashes_go_to_stderr_with_a_reader() {
     within(60, || {
-        let read = stderr_of(|| crash_and_block(true));
-        assert!(!read.contains("zctor"), "{read}");
+        let read = stderr_of(|| crash_and_block(System::builder(), true));
+        assert!(read.contains("actor Brief#1 crashed"), "{read}");
+        assert!(read.contains("did not shut down within 20ms"), "{read}");
+    });
+}
+
+#[test]
+fn quiet_system_and_quiet_or_traced_simulation_write_nothing() {
+    within(60, || {
+        let text = stderr_of(|| {
+            crash_and_block(System::builder().quiet(), true);
+            for builder in [Sim::builder(1).quiet(), Sim::builder(1).trace(true)] {
+                let sim = builder.build();
+                let brief = Brief::spawn(sim.system(), Mayfly);
+                brief.fail().unwrap();
+                assert!(!brief.stopped().wait().unwrap().is_orderly());
+            }
+        });
+        assert!(!text.contains("zctor"), "{text}");
     });
 }

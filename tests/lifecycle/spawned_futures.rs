@@ -223,8 +223,7 @@ impl HouseChildren for Room {
 fn spawned_future_ends_with_the_incarnation_that_started_it() {
     within(60, || {
         for seed in 0..300 {
-            let sim = Sim::new(seed);
-            let _events = sim.system().events();
+            let sim = Sim::builder(seed).quiet().build();
             let room = Room::default();
             let counts = room.counts.clone();
             let house = House::start(sim.system(), room);

@@ -116,9 +116,7 @@ fn missed_ticks_are_skipped_and_at_most_one_is_queued() {
 fn restarted_actor_ticks_once_a_period() {
     within(60, || {
         for seed in 0..200 {
-            let (sim, trace) = (Sim::new(seed), Trace::default());
-            // Reads the crashes here, so that they do not go to stderr.
-            let _events = sim.system().events();
+            let (sim, trace) = (Sim::builder(seed).quiet().build(), Trace::default());
             let tower = Tower::start(sim.system(), Arc::clone(&trace));
             let tower = sim.block_on(tower).unwrap().unwrap();
             sim.advance(15 * MS);

@@ -14,5 +14,6 @@ mod heap;
 mod links_and_monitors;
 mod object_pools;
 mod pooled_buffers;
+mod snapshots;
 mod systems;
 mod tells;

@@ -78,9 +78,7 @@ fn ask(target: &TargetHandle, turn: usize, killed: bool) {
 #[test]
 fn asks_end_when_their_actor_ends_concurrently() {
     within(180, || {
-        let system = System::new().unwrap();
-        // A reader of the events keeps crashes off stderr.
-        let events = system.events().capacity(1);
+        let system = System::builder().quiet().build().unwrap();
         let asked = AtomicU32::new(0);
         let batches = rounds(200) as usize;
         for batch in 0..batches {
@@ -121,7 +119,6 @@ fn asks_end_when_their_actor_ends_concurrently() {
         }
         assert_eq!(asked.load(Relaxed) as usize, ASKERS * AT_A_TIME * batches);
         assert_eq!(system.actor_count(), 0);
-        drop(events);
         system.shutdown().wait().unwrap();
     });
 }

@@ -298,8 +298,7 @@ fn send_loses_no_message_while_actors_start_and_end() {
 #[test]
 fn send_chooses_the_same_actors_in_a_repeated_simulation() {
     let run = |seed| {
-        let sim = Sim::new(seed);
-        let _events = sim.system().events();
+        let sim = Sim::builder(seed).quiet().build();
         let all = counters(sim.system(), 3);
         let mut to = Vec::new();
         for n in 0..30 {

@@ -358,8 +358,7 @@ fn round<S: Subject>(system: &System, end: End, seed: u64) {
 
 fn run<S: Subject + 'static>() {
     within(120, || {
-        let system = System::builder().workers(2).build().unwrap();
-        let _events = system.events().capacity(1);
+        let system = System::builder().workers(2).quiet().build().unwrap();
         for seed in 1..=rounds(200) {
             for end in [End::None, End::Stop, End::Kill, End::Crash] {
                 round::<S>(&system, end, seed);

@@ -71,8 +71,7 @@ fn counts(stats: Stats) -> [u64; 6] {
 #[test]
 fn stats_count_each_outcome_of_a_message() {
     within(20, || {
-        let system = System::new().unwrap();
-        let _events = system.events();
+        let system = System::builder().quiet().build().unwrap();
         let gate = Gate::default();
         let desk = Desk::spawn(&system, Clerk(gate.clone()));
         assert_eq!(counts(desk.stats()), [0; 6]);

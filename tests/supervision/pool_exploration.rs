@@ -100,9 +100,7 @@ impl ClientActor for Hurry {
 
 /// Returns the events in order, and the number of messages without an outcome.
 fn run(seed: u64) -> (Vec<(usize, u64)>, i64) {
-    let sim = Sim::new(seed);
-    // A reader of the events keeps crashes off stderr.
-    let _events = sim.system().events();
+    let sim = Sim::builder(seed).quiet().build();
     let seen = Seen::default();
     let hands = Arc::clone(&seen);
     let pool = Job::pool_builder(move |index| Hands {
@@ -309,8 +307,7 @@ fn ended_pool_drops_its_factory_and_states() {
         let seeds = rounds(2_000);
         let mut resized = [0; 2];
         for seed in 0..seeds {
-            let sim = Sim::new(seed);
-            let _events = sim.system().events();
+            let sim = Sim::builder(seed).quiet().build();
             let seen = Seen::default();
             let hands = Arc::clone(&seen);
             let pool = Job::pool_builder(move |index| Hands {

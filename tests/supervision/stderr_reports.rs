@@ -1,4 +1,4 @@
-//! Events without a reader go to stderr: children that were killed, failed to start, or did not
+//! Reports on stderr, also with a reader: children that were killed, failed to start, or did not
 //! stop in time. Commands of the program are not reported.
 
 use std::sync::atomic::AtomicU32;
@@ -48,6 +48,7 @@ fn kill_twice(house: &HouseHandle) {
 fn writes_of_ends() {
     std::panic::set_hook(Box::new(|_| {}));
     let system = System::builder().name("town").build().unwrap();
+    let _reader = system.events();
     let house = House::start(&system, Plan::default()).wait().unwrap();
     kill_twice(&house);
     let guest = house.start_guest().wait().unwrap();

@@ -133,9 +133,7 @@ fn disturb(outer: &OuterHandle, members: &[MemberHandle], state: &mut u64) {
 #[test]
 fn tree_under_load_loses_no_accepted_message() {
     within(120, || {
-        let system = System::builder().workers(2).build().unwrap();
-        // A reader of the events keeps crashes off stderr.
-        let events = system.events().capacity(1);
+        let system = System::builder().workers(2).quiet().build().unwrap();
         let counts = Arc::new(Counts::default());
         let outer = Outer::start(&system, Home(Arc::clone(&counts)))
             .wait()
@@ -179,7 +177,6 @@ fn tree_under_load_loses_no_accepted_message() {
         outer.stopped().wait().unwrap();
         assert!(counts.states.iter().all(|states| states.load(SeqCst) == 0));
         assert_eq!(system.actor_count(), 0);
-        drop(events);
         system.shutdown().wait().unwrap();
     });
 }
@@ -189,8 +186,7 @@ fn tree_under_load_loses_no_accepted_message() {
 fn simulated_tree_under_load_loses_no_accepted_message() {
     within(120, || {
         for seed in 0..rounds(1_000) {
-            let sim = Sim::new(seed);
-            let _events = sim.system().events().capacity(1);
+            let sim = Sim::builder(seed).quiet().build();
             let counts = Arc::new(Counts::default());
             let start = Outer::start(sim.system(), Home(Arc::clone(&counts)));
             let outer = sim.block_on(start).unwrap().unwrap();
@@ -223,8 +219,7 @@ fn simulated_tree_under_load_loses_no_accepted_message() {
 fn stop_at_any_moment_ends_the_whole_tree() {
     within(120, || {
         for seed in 0..rounds(1_000) {
-            let sim = Sim::new(seed);
-            let _events = sim.system().events().capacity(1);
+            let sim = Sim::builder(seed).quiet().build();
             let counts = Arc::new(Counts::default());
             let start = Outer::start(sim.system(), Home(Arc::clone(&counts)));
             let outer = sim.block_on(start).unwrap().unwrap();
