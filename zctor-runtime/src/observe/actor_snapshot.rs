@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::child_name::ChildName;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::stats::Stats;
+use crate::metrics::actor::ActorMetrics;
 use crate::resilience::breaker_state::CircuitState;
 
 /// One actor in a [`Snapshot`](crate::observe::Snapshot). It displays as one line.
@@ -42,6 +43,8 @@ pub struct ActorSnapshot {
     /// The variants with `#[breaker]`, and the states of their breakers. An open breaker stays
     /// open until the first call after its recovery time.
     pub breakers: Vec<(&'static str, CircuitState)>,
+    /// Its times, its mail by variant and the message in hand. None if metrics are off.
+    pub metrics: Option<ActorMetrics>,
 }
 
 /// The role of an actor in a tree.
@@ -64,7 +67,7 @@ pub enum ActorState {
     Starting,
     /// It handles messages, or waits for them.
     Running,
-    /// It takes no messages until it is resumed.
+    /// It takes no messages for now: see [`pause_actor`](crate::System::pause_actor).
     Paused,
     /// It is stopped for a restart, waits for its next state, or starts with that state.
     Restarting,
@@ -144,6 +147,13 @@ impl fmt::Display for WaitsFor {
 impl fmt::Display for ActorSnapshot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.label, self.state)?;
+        if let Some(ActorMetrics {
+            in_hand: Some(in_hand),
+            ..
+        }) = &self.metrics
+        {
+            write!(f, ", handles `{}`", in_hand.message)?;
+        }
         match (self.stats.queued, self.capacity) {
             (0, _) => {}
             (queued, None) => write!(f, ", {queued} queued")?,

@@ -67,7 +67,8 @@ impl System {
     ///
     /// This restart is no failure: it does not count for the restart limit, has no backoff, and
     /// leaves the siblings alone, whatever the strategy. If the new state fails to start, that is
-    /// handled and counted as after a crash. Several calls for one incarnation are one restart.
+    /// handled and counted as after a crash. A crash of the old state while it is being stopped is
+    /// reported, and causes no further restart. Several calls for one incarnation are one restart.
     ///
     /// # Errors
     /// [`RestartError`], if the actor is no child that can be restarted now.

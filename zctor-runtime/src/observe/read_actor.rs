@@ -56,6 +56,7 @@ pub(super) fn read<'a>(
             .map(|budget| budget.left),
         waits_for: waits(actor),
         breakers: core.breaker_states(),
+        metrics: core.metrics(),
     }
 }
 
@@ -92,6 +93,8 @@ fn state(actor: &dyn AnyActor) -> ActorState {
         ActorState::Restarting
     } else if actor.is_closed() || core.is_ending() || started && core.place() == Place::Stop {
         ActorState::Stopping
+    } else if started && core.is_on_hold() {
+        ActorState::Paused
     } else if started {
         ActorState::Running
     } else if core.incarnation() > 1 {
