@@ -1,0 +1,119 @@
+//! A thread that copies the samples to the recorder of the crate `metrics`.
+//!
+//! The facade's histograms take single observations, and replaying those would cost the recorder
+//! time and memory for each message. So buckets are counters, with the names of the text format.
+
+use std::collections::HashSet;
+use std::io;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+
+use metrics::{counter, describe_counter, describe_gauge, gauge};
+use zctor::System;
+
+use super::family::{Kind, Labels, Number};
+use super::reading::Reading;
+use super::table::GENERAL;
+
+const SHORTEST_PERIOD: Duration = Duration::from_millis(10);
+
+/// Copies the metrics of a system to the global recorder of the crate `metrics`: now, after each
+/// `period` (10 ms at least), and a last time when the publisher is dropped or the system has ended.
+///
+/// The series are those of [`prometheus_text`](crate::prometheus_text), with the system's name in
+/// the label `system`. The facade's counters are integers, so sums of seconds are gauges. This
+/// needs no running inspector, and does not keep the system running.
+///
+/// # Errors
+///
+/// Fails if the operating system cannot start a thread.
+///
+/// ```
+/// use std::time::Duration;
+/// use zctor::{Metrics, System};
+///
+/// # fn main() -> zctor::Result<()> {
+/// let system = System::builder().metrics(Metrics::Sampled).build()?;
+/// let _publisher = zctor_inspector::publish_metrics(&system, Duration::from_secs(5))?;
+/// # system.shutdown().wait() }
+/// ```
+pub fn publish_metrics(system: &System, period: Duration) -> io::Result<MetricsPublisher> {
+    let system = system.unowned();
+    let period = period.max(SHORTEST_PERIOD);
+    let (stop, stopped) = mpsc::channel();
+    let thread = thread::Builder::new()
+        .name("zctor-metrics".to_owned())
+        .spawn(move || {
+            let mut gauges = publish(&system, &Gauges::new());
+            let mut last = false;
+            while !last {
+                last = stopped.recv_timeout(period) != Err(RecvTimeoutError::Timeout)
+                    || system.has_ended();
+                gauges = publish(&system, &gauges);
+            }
+        })?;
+    Ok(MetricsPublisher {
+        stop,
+        thread: Some(thread),
+    })
+}
+
+/// The guard that [`publish_metrics`] returns. Its drop waits for the last copy.
+#[derive(Debug)]
+#[must_use = "publishing ends when the publisher is dropped"]
+pub struct MetricsPublisher {
+    stop: mpsc::Sender<()>,
+    thread: Option<JoinHandle<()>>,
+}
+
+impl Drop for MetricsPublisher {
+    fn drop(&mut self) {
+        // The thread may be gone: the system has ended, or the recorder has panicked.
+        let _ = self.stop.send(());
+        if let Some(thread) = self.thread.take() {
+            let _ = thread.join();
+        }
+    }
+}
+
+type Gauges = HashSet<(String, Labels)>;
+
+/// Copies one reading, and returns the gauges that it has.
+fn publish(system: &System, earlier: &Gauges) -> Gauges {
+    let reading = Reading::of(system);
+    let mut gauges = Gauges::new();
+    for family in GENERAL {
+        // Described each time, since the recorder may be installed after the first copy.
+        let mut described = HashSet::new();
+        for sample in family.samples(&reading) {
+            let name = format!("{}{}", family.name, sample.suffix);
+            let help = described
+                .insert(sample.suffix)
+                .then(|| family.help(&reading));
+            let mut labels = sample.labels;
+            labels.push(("system", reading.snapshot.name.clone()));
+            let value = match sample.number {
+                Number::Count(count) if family.kind != Kind::Gauge => {
+                    if let Some(help) = help {
+                        describe_counter!(name.clone(), help);
+                    }
+                    counter!(name, &labels).absolute(count);
+                    continue;
+                }
+                Number::Count(count) => count as f64,
+                Number::Seconds(seconds) => seconds,
+            };
+            if let Some(help) = help {
+                describe_gauge!(name.clone(), help);
+            }
+            gauge!(name.clone(), &labels).set(value);
+            gauges.insert((name, labels));
+        }
+    }
+    // The facade cannot remove a series, and a recorder would repeat its last value.
+    for (name, labels) in earlier.difference(&gauges) {
+        gauge!(name.clone(), labels).set(0.0);
+    }
+    gauges
+}

@@ -1,0 +1,21 @@
+//! Metrics for other tools: Prometheus text, and the `metrics` facade.
+//!
+//! `reading` reads a system once. `table` defines each metric as a function of that reading, and
+//! `family` turns a metric into samples. `text` and `facade` only write samples, so both have the
+//! same names and values.
+
+#[cfg(feature = "metrics")]
+mod facade;
+mod family;
+mod reading;
+mod table;
+mod text;
+
+#[cfg(feature = "metrics")]
+pub use facade::{MetricsPublisher, publish_metrics};
+pub use text::{prometheus_text, prometheus_text_by_actor};
+
+/// The programs in docs/prometheus.md, as doc tests.
+#[cfg(all(doctest, feature = "metrics"))]
+#[doc = include_str!("../../../docs/prometheus.md")]
+struct Manual;

@@ -1,0 +1,80 @@
+//! The figures of a system at one moment.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use zctor::observe::{ActorSnapshot, Snapshot, SystemMetrics};
+use zctor::{CircuitState, Metrics, System};
+
+/// The input of all metrics.
+pub(super) struct Reading {
+    pub snapshot: Snapshot,
+    /// `None` if the system's metrics are off.
+    pub metrics: Option<SystemMetrics>,
+    /// By the name of the protocol.
+    pub live: BTreeMap<&'static str, Live>,
+}
+
+/// Sums over the live actors of a protocol.
+#[derive(Default)]
+pub(super) struct Live {
+    pub actors: u64,
+    pub mail: u64,
+    pub oldest_mail: Duration,
+    pub open_breakers: u64,
+}
+
+impl Reading {
+    pub fn of(system: &System) -> Reading {
+        let snapshot = system.snapshot();
+        let metrics = system.metrics();
+        // A protocol whose actors have all ended reads 0: alerts cannot compare a missing series.
+        let known = metrics.iter().flat_map(|metrics| &metrics.protocols);
+        let mut live: BTreeMap<_, _> = known
+            .map(|protocol| (protocol.name, Live::default()))
+            .collect();
+        for actor in &snapshot.actors {
+            let sums = live.entry(actor.label.protocol()).or_default();
+            sums.actors += 1;
+            sums.mail += mail(actor);
+            let oldest = actor
+                .metrics
+                .as_ref()
+                .and_then(|metrics| metrics.oldest_mail);
+            sums.oldest_mail = sums.oldest_mail.max(oldest.unwrap_or_default());
+            let open = actor
+                .breakers
+                .iter()
+                .filter(|(_, state)| *state == CircuitState::Open);
+            sums.open_breakers += open.count() as u64;
+        }
+        Reading {
+            snapshot,
+            metrics,
+            live,
+        }
+    }
+
+    pub fn is_sampled(&self) -> bool {
+        self.metrics
+            .as_ref()
+            .is_some_and(|metrics| matches!(metrics.mode, Metrics::Sampled))
+    }
+
+    /// Returns the mode of the metrics as the value of a label.
+    pub fn mode(&self) -> &'static str {
+        match self.metrics {
+            None => "off",
+            Some(_) if self.is_sampled() => "sampled",
+            Some(_) => "exact",
+        }
+    }
+}
+
+/// Returns the number of messages that wait for an actor.
+pub(super) fn mail(actor: &ActorSnapshot) -> u64 {
+    match &actor.metrics {
+        Some(metrics) => metrics.mail.iter().map(|(_, count)| count).sum(),
+        None => actor.stats.queued(),
+    }
+}
