@@ -13,7 +13,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
-use crate::trace::scoped;
+use crate::trace::{scoped, scoped_hook};
 
 /// The future of a handler or a hook.
 pub(crate) trait HookFuture: Future<Output = Result<(), Failure>> + Send {}
@@ -109,7 +109,7 @@ where
 
     #[inline]
     fn on_start<'a>(&'a mut self, ctx: &'a mut Context<P>) -> impl HookFuture + 'a {
-        scoped!(ctx.cell().hook_scope(), P::on_start(&mut self.0, ctx))
+        scoped_hook!(ctx, P::on_start(&mut self.0, ctx))
     }
 
     #[inline]
@@ -118,10 +118,7 @@ where
         previous: Exit,
         ctx: &'a mut Context<P>,
     ) -> impl HookFuture + 'a {
-        scoped!(
-            ctx.cell().hook_scope(),
-            P::on_restart(&mut self.0, previous, ctx)
-        )
+        scoped_hook!(ctx, P::on_restart(&mut self.0, previous, ctx))
     }
 
     #[inline]
@@ -137,7 +134,7 @@ where
 
     #[inline]
     fn on_stop<'a>(&'a mut self, ctx: &'a mut Context<P>) -> impl HookFuture + 'a {
-        scoped!(ctx.cell().hook_scope(), P::on_stop(&mut self.0, ctx))
+        scoped_hook!(ctx, P::on_stop(&mut self.0, ctx))
     }
 
     #[inline]

@@ -97,12 +97,6 @@ impl Core {
         Scope { sender, trace }
     }
 
-    /// Returns the scope of a hook, which has a sender and no cause.
-    #[inline]
-    pub(crate) fn hook_scope(&self) -> Scope {
-        self.scope_with(Trace::NONE)
-    }
-
     /// Returns the cause of the messages of a timer or a stream that the running code starts.
     /// `once` is the delay of a timer that does not repeat.
     pub(crate) fn source_trace(&self, source: Source, once: Option<Duration>) -> Trace {

@@ -25,7 +25,7 @@ use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol, with_kind};
 use crate::testing::handled::Handled;
 use crate::testing::handler_harness::{HandlerHarness, without_waiting};
-use crate::trace::scoped;
+use crate::trace::{scoped, scoped_hook};
 use crate::util::lock::lock;
 
 /// Copies of the messages that an actor handles, in their order, to be inspected
@@ -303,15 +303,11 @@ where
 
     async fn on_start(&mut self, ctx: &mut Context<P>) -> Result<(), Failure> {
         lock(&self.recording.0).began.get_or_insert(ctx.now());
-        scoped!(ctx.cell().hook_scope(), P::on_start(&mut self.state, ctx)).await
+        scoped_hook!(ctx, P::on_start(&mut self.state, ctx)).await
     }
 
     async fn on_restart(&mut self, previous: Exit, ctx: &mut Context<P>) -> Result<(), Failure> {
-        scoped!(
-            ctx.cell().hook_scope(),
-            P::on_restart(&mut self.state, previous, ctx)
-        )
-        .await
+        scoped_hook!(ctx, P::on_restart(&mut self.state, previous, ctx)).await
     }
 
     fn child(
@@ -325,7 +321,7 @@ where
     }
 
     async fn on_stop(&mut self, ctx: &mut Context<P>) -> Result<(), Failure> {
-        scoped!(ctx.cell().hook_scope(), P::on_stop(&mut self.state, ctx)).await
+        scoped_hook!(ctx, P::on_stop(&mut self.state, ctx)).await
     }
 
     fn collects(&mut self, envelope: P::Envelope, ctx: &Context<P>) -> P::Envelope {

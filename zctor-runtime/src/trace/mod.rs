@@ -1,7 +1,7 @@
 //! The feature `tracing`: spans of handlers, counts of messages between actors, and followed
 //! messages.
 //!
-//! While a handler is polled, its [scope](scope) is in a thread-local. A message that enters a
+//! While a handler is polled, its scope is in a thread-local. A message that enters a
 //! mailbox takes a [`Trace`] from there, and the scope of its own handler is made from that trace
 //! (`cell/traces.rs`). The trace is a null pointer unless there is a span or a followed message.
 //!
@@ -52,4 +52,21 @@ macro_rules! scoped {
     };
 }
 
-pub(crate) use scoped;
+/// Calls a hook, and runs its future, with the actor of a context as the sender.
+#[cfg(feature = "tracing")]
+macro_rules! scoped_hook {
+    ($ctx:expr, $call:expr) => {
+        $ctx.cell()
+            .scope_with($crate::trace::Trace::NONE)
+            .call(|| $call)
+    };
+}
+
+#[cfg(not(feature = "tracing"))]
+macro_rules! scoped_hook {
+    ($ctx:expr, $call:expr) => {
+        $call
+    };
+}
+
+pub(crate) use {scoped, scoped_hook};

@@ -107,6 +107,16 @@ impl Scope {
         }
     }
 
+    /// Like [`around`](Scope::around), but also makes the future in the scope: a hook that is no
+    /// `async fn` runs when it is called.
+    #[inline]
+    pub(crate) fn call<F>(mut self, make: impl FnOnce() -> F) -> Scoped<F> {
+        let entered = self.enter();
+        let future = make();
+        drop(entered);
+        self.around(future)
+    }
+
     /// Makes this the scope of the thread, until the guard is dropped.
     #[inline]
     pub(crate) fn enter(&mut self) -> Entered<'_> {
