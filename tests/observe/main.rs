@@ -10,3 +10,4 @@ mod control;
 mod event_kinds;
 mod house;
 mod snapshots;
+mod traces;
