@@ -82,6 +82,7 @@
 //! | `arena` | [memory](guide::memory) for the duration of a message or a request |
 //! | `test` | [simulation, probes, test clocks](guide::testing); for dev-dependencies |
 //! | `proptest` | random messages, compared with a model; includes `test` |
+//! | `tracing` | a [span](guide::tracing) for each handled message; counts of messages between actors |
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
@@ -218,6 +219,9 @@ pub mod guide {
 
     #[cfg_attr(any(not(doctest), feature = "arena"), doc = include_str!("../docs/memory.md"))]
     pub mod memory {}
+
+    #[cfg_attr(any(not(doctest), feature = "tracing"), doc = include_str!("../docs/tracing.md"))]
+    pub mod tracing {}
 
     #[doc = "[flow control]: crate::guide::flow_control"]
     #[doc = "[Common mistakes]: crate::guide::common_mistakes"]
