@@ -8,6 +8,7 @@ mod backtraces;
 mod control;
 mod flows;
 mod follow;
+mod identity;
 mod metrics;
 mod read_actor;
 mod snapshot;

@@ -1,0 +1,173 @@
+//! The four checks for work that does not go on.
+
+use super::facts::{Facts, Finding, Hurts};
+use super::waits::{CHAIN, Waits};
+use crate::model::actor::{Actor, Awaited, State};
+use crate::model::health::Check;
+use crate::model::text::{counted, span};
+
+/// Finds handlers that run for long. Time up to the last wait for another actor does not count: a
+/// producer under backpressure is healthy, and behind a blocked actor it is a victim.
+pub(super) fn blocked(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<Finding> {
+    let actor = &facts.actors[index];
+    let (code, since) = match (&actor.in_hand, actor.state) {
+        (Some(in_hand), _) => (in_hand.message, in_hand.since),
+        (None, State::Stopping) => ("on_stop", actor.track.hook_blocks_since?),
+        (None, _) => ("on_start", actor.track.hook_blocks_since?),
+    };
+    // A thread of its own is there for long work.
+    let harmless = actor.dedicated && actor.mail == 0 && waits.direct_waiters(index).is_empty();
+    if harmless || !facts.is_long_ago(since.max(actor.track.waited_at)) {
+        return None;
+    }
+    let mut detail = format!("`{code}` runs for {}", span(facts.now - since));
+    if actor.mail > 0 {
+        detail = format!("{detail}; {}", waiting(actor));
+    }
+    Some(blame(
+        facts,
+        waits,
+        index,
+        Check::Blocked,
+        since,
+        "is stuck in a handler",
+        detail,
+    ))
+}
+
+/// Finds mail that waits for long. A mailbox with a capacity that moves is backpressure at work.
+pub(super) fn old_mail(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<Finding> {
+    let actor = &facts.actors[index];
+    let stalled = facts.is_stalled(actor);
+    if actor.mail == 0 || (actor.capacity.is_some() && !stalled) {
+        return None;
+    }
+    let mut since = facts.now - actor.oldest_mail;
+    if let Some(mail_since) = actor.track.mail_since {
+        since = since.min(mail_since.max(actor.track.progress_at));
+    }
+    if !facts.is_long_ago(since) {
+        return None;
+    }
+    let predicate = if stalled {
+        "does not take its mail"
+    } else {
+        "is behind with its mail"
+    };
+    let detail = format!(
+        "{}, the oldest for {}",
+        waiting(actor),
+        span(facts.now - since)
+    );
+    Some(blame(
+        facts,
+        waits,
+        index,
+        Check::OldMail,
+        since,
+        predicate,
+        detail,
+    ))
+}
+
+/// Finds mailboxes that stay full, and either do not move or refuse messages.
+pub(super) fn full_mailbox(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<Finding> {
+    let actor = &facts.actors[index];
+    let since = actor
+        .track
+        .full_since
+        .filter(|since| facts.is_long_ago(*since))?;
+    let effect = match actor.track.refused {
+        0 if facts.is_stalled(actor) => "none is handled".to_owned(),
+        0 => return None,
+        refused => format!("{} just went back to senders", counted(refused, "message")),
+    };
+    let detail = format!(
+        "{} of {} taken for {}; {effect}",
+        actor.mail,
+        counted(actor.capacity?, "place"),
+        span(facts.now - since)
+    );
+    Some(blame(
+        facts,
+        waits,
+        index,
+        Check::FullMailbox,
+        since,
+        "has a full mailbox",
+        detail,
+    ))
+}
+
+/// Reports a circle whose members are all stalled. A snapshot is not atomic, so a circle of actors
+/// that make progress may never have existed.
+pub(super) fn circle(facts: &Facts<'_>, waits: &Waits, circle: &[usize]) -> Option<Finding> {
+    let members = || circle.iter().map(|index| &facts.actors[*index]);
+    // During a backoff a supervisor and its child wait for a timer, not for one another.
+    let by_message = members()
+        .flat_map(|actor| &actor.waits_for)
+        .any(|wait| matches!(wait.kind, Awaited::Answer | Awaited::Capacity));
+    if !by_message || !members().all(|actor| facts.is_stalled(actor)) {
+        return None;
+    }
+    let since = members()
+        .map(|actor| actor.track.progress_at)
+        .fold(0.0, f64::max);
+    let mut names: Vec<&str> = members().take(CHAIN).map(|actor| &*actor.name).collect();
+    names.push(if circle.len() > CHAIN {
+        "…"
+    } else {
+        names[0]
+    });
+    let detail = format!("each waits for the next: {}", names.join(" → "));
+    Some(blame(
+        facts,
+        waits,
+        circle[0],
+        Check::Circle,
+        since,
+        "waits in a circle",
+        detail,
+    ))
+}
+
+/// Turns a symptom of the actor at `index` into a finding about the end of its waits.
+fn blame(
+    facts: &Facts<'_>,
+    waits: &Waits,
+    index: usize,
+    check: Check,
+    since: f64,
+    predicate: &str,
+    mut detail: String,
+) -> Finding {
+    let cause = waits.cause(index);
+    let actor = &facts.actors[cause];
+    if cause != index {
+        detail = format!("at {}, {detail}", facts.actors[index].name);
+    }
+    let state = match actor.state {
+        State::Starting => Some("starting"),
+        State::Paused => Some("paused"),
+        State::Restarting => Some("restarting"),
+        State::Stopping => Some("stopping"),
+        State::Running | State::Ended => None,
+    };
+    if let Some(state) = state {
+        detail = format!("{} is {state}; {detail}", actor.name);
+    }
+    Finding {
+        check,
+        who: Some(actor.reference()),
+        predicate: predicate.to_owned(),
+        detail,
+        since,
+        hurts: Hurts::Waiters(cause),
+        event: None,
+    }
+}
+
+fn waiting(actor: &Actor) -> String {
+    let verb = if actor.mail == 1 { "waits" } else { "wait" };
+    format!("{} {verb}", counted(actor.mail, "message"))
+}

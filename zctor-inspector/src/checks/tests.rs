@@ -1,0 +1,313 @@
+//! Each check where it speaks, and where it is silent. The time is 100 s, and the limit 5 s.
+
+use std::collections::BTreeMap;
+
+use super::*;
+use crate::model::actor::{Actor, Awaited, Breaker, Budget, Circuit, InHand, State, Wait};
+use crate::model::track::Faults;
+
+const NOW: f64 = 100.0;
+
+/// Returns healthy actors whose ids are their indexes.
+fn actors(names: &[&str]) -> Vec<Actor> {
+    let actor = |(id, name): (u64, &&str)| {
+        let mut actor = Actor {
+            id,
+            name: (*name).into(),
+            ..Actor::default()
+        };
+        actor.track.progress_at = NOW;
+        actor
+    };
+    (0..).zip(names).map(actor).collect()
+}
+
+fn handles(actor: &mut Actor, since: f64) {
+    actor.in_hand = Some(InHand {
+        message: "Charge",
+        since,
+    });
+    actor.track.progress_at = since;
+}
+
+fn waits(all: &mut [Actor], from: usize, to: usize, kind: Awaited) {
+    let actor = all[to].reference();
+    handles(&mut all[from], 90.0);
+    all[from].waits_for.push(Wait {
+        actor,
+        message: "Ask",
+        kind,
+    });
+    all[from].track.waited_at = NOW;
+}
+
+fn fills(actor: &mut Actor) {
+    (actor.mail, actor.capacity, actor.oldest_mail) = (1204, Some(1204), 20.0);
+    (actor.track.full_since, actor.track.mail_since) = (Some(80.0), Some(80.0));
+}
+
+fn restarts(actor: &mut Actor, restarts: u64) {
+    actor.parent = Some(0);
+    actor.track.faults.note(
+        70.0,
+        Faults {
+            restarts,
+            ..Faults::default()
+        },
+    );
+}
+
+fn facts(actors: &[Actor]) -> Facts<'_> {
+    Facts {
+        now: NOW,
+        stuck_after: 5.0,
+        has_metrics: true,
+        actors,
+        incidents: &[],
+        ended_losses: const { &BTreeMap::new() },
+    }
+}
+
+#[track_caller]
+fn only_problem(actors: &[Actor], check: Check, text: &str) -> Problem {
+    let (mut health, _) = run(&facts(actors), &Health::default());
+    assert_eq!((health.text.as_str(), health.problems.len()), (text, 1));
+    assert_eq!(health.problems[0].check, check);
+    assert!(
+        health
+            .checks
+            .iter()
+            .any(|each| (each.check, each.status) == (check, Status::Wrong))
+    );
+    health.problems.remove(0)
+}
+
+#[track_caller]
+fn assert_silent(actors: &[Actor]) {
+    assert_eq!(
+        run(&facts(actors), &Health::default()).0.text,
+        "All well: 7 checks"
+    );
+}
+
+#[test]
+fn blocked_handler_is_the_one_cause_of_all_symptoms() {
+    let mut all = actors(&["till 1", "till 2", "stock", "bank", "idle"]);
+    for (from, to) in [(0, 2), (1, 2), (2, 4), (2, 3)] {
+        waits(&mut all, from, to, Awaited::Answer);
+    }
+    handles(&mut all[3], 92.8);
+    fills(&mut all[2]);
+    fills(&mut all[3]);
+    let problem = only_problem(&all, Check::Blocked, "bank holds up stock and 2 more");
+    assert_eq!(
+        problem.detail,
+        "`Charge` runs for 7.2 s; 1,204 messages wait"
+    );
+    assert_eq!((problem.since, problem.hurt_count), (92.8, 3));
+    assert!(
+        problem
+            .chain
+            .iter()
+            .map(|link| &*link.actor.name)
+            .eq(["till 2", "stock", "bank"])
+    );
+}
+
+#[test]
+fn short_handler_and_long_dedicated_work_are_silent() {
+    let mut all = actors(&["bank", "encoder"]);
+    handles(&mut all[0], 95.1);
+    handles(&mut all[1], 10.0);
+    all[1].dedicated = true;
+    assert_silent(&all);
+}
+
+#[test]
+fn hook_that_blocks_is_reported() {
+    let mut all = actors(&["bank"]);
+    (all[0].state, all[0].track.hook_blocks_since) = (State::Starting, Some(94.0));
+    let problem = only_problem(&all, Check::Blocked, "bank is stuck in a handler");
+    assert_eq!(problem.detail, "bank is starting; `on_start` runs for 6 s");
+}
+
+#[test]
+fn old_mail_is_blamed_on_the_end_of_the_waits() {
+    let mut all = actors(&["stock", "bank"]);
+    (all[0].mail, all[0].oldest_mail) = (3, 8.0);
+    only_problem(&all, Check::OldMail, "stock is behind with its mail");
+    waits(&mut all, 0, 1, Awaited::Answer);
+    let problem = only_problem(&all, Check::OldMail, "bank holds up stock");
+    assert_eq!(
+        problem.detail,
+        "at stock, 3 messages wait, the oldest for 8 s"
+    );
+}
+
+#[test]
+fn old_mail_during_a_backoff_is_not_blamed_on_the_supervisor() {
+    let mut all = actors(&["shop", "packer"]);
+    waits(&mut all, 1, 0, Awaited::Supervisor);
+    (all[1].mail, all[1].oldest_mail) = (3, 8.0);
+    only_problem(&all, Check::OldMail, "packer does not take its mail");
+}
+
+#[test]
+fn much_young_mail_is_silent() {
+    let mut all = actors(&["stock"]);
+    (all[0].mail, all[0].oldest_mail, all[0].track.mail_since) = (1_000_000, 4.9, Some(1.0));
+    assert_silent(&all);
+}
+
+#[test]
+fn full_mailbox_that_stands_still_or_refuses_is_reported() {
+    let mut all = actors(&["packer"]);
+    fills(&mut all[0]);
+    all[0].track.refused = 9;
+    only_problem(&all, Check::FullMailbox, "packer has a full mailbox");
+    (all[0].track.refused, all[0].track.progress_at) = (0, 80.0);
+    let problem = only_problem(&all, Check::FullMailbox, "packer has a full mailbox");
+    assert!(problem.detail.ends_with("for 20 s; none is handled"));
+}
+
+#[test]
+fn full_mailbox_that_moves_is_silent_with_its_producer() {
+    let mut all = actors(&["picker", "packer"]);
+    fills(&mut all[1]);
+    waits(&mut all, 0, 1, Awaited::Capacity);
+    assert_silent(&all);
+    // The snapshot has caught the producer between two waits.
+    all[0].waits_for.clear();
+    all[0].track.waited_at = NOW - 1.0;
+    assert_silent(&all);
+}
+
+fn circle_with_a_tail() -> Vec<Actor> {
+    let mut all = actors(&["till", "stock", "bank"]);
+    for (from, to) in [(0, 2), (1, 2), (2, 1)] {
+        waits(&mut all, from, to, Awaited::Answer);
+    }
+    all
+}
+
+#[test]
+fn circle_is_reported_once_with_its_members() {
+    let mut all = circle_with_a_tail();
+    fills(&mut all[0]);
+    let problem = only_problem(&all, Check::Circle, "stock waits in a circle");
+    assert_eq!(
+        problem.detail,
+        "each waits for the next: stock → bank → stock"
+    );
+    assert_eq!(problem.hurt_count, 2);
+}
+
+#[test]
+fn circle_with_progress_is_silent() {
+    let mut all = circle_with_a_tail();
+    all[2].track.progress_at = NOW;
+    assert_silent(&all);
+}
+
+fn with_breaker(state: Circuit, last_open: f64) -> Vec<Actor> {
+    let mut all = actors(&["bank"]);
+    all[0].breakers.push(Breaker {
+        message: "Charge",
+        state,
+    });
+    all[0].track.open = Some((50.0, last_open));
+    all
+}
+
+#[test]
+fn open_breaker_is_reported() {
+    let all = with_breaker(Circuit::Open, NOW);
+    assert_eq!(
+        only_problem(&all, Check::Breaker, "bank refuses the callers of `Charge`").since,
+        50.0
+    );
+}
+
+#[test]
+fn breaker_that_awaits_a_trial_for_long_is_silent() {
+    assert_silent(&with_breaker(Circuit::HalfOpen, 80.0));
+}
+
+#[test]
+fn repeated_restarts_are_blamed_on_the_child_that_exits() {
+    let mut all = actors(&["shop", "packer", "picker"]);
+    all[0].budget = Some(Budget {
+        left: 2,
+        max: 5,
+        within: 60.0,
+    });
+    restarts(&mut all[1], 3);
+    restarts(&mut all[2], 3);
+    all[1].track.exited_at = Some(70.0);
+    let problem = only_problem(&all, Check::Restarts, "packer restarts again and again");
+    assert_eq!(
+        problem.detail,
+        "3 restarts within a minute; 5 allowed in 60 s"
+    );
+    assert_eq!(problem.hurts, [all[2].reference()]);
+}
+
+#[test]
+fn two_restarts_are_silent_unless_none_is_left() {
+    let mut all = actors(&["shop", "packer"]);
+    restarts(&mut all[1], 2);
+    all[1].track.exited_at = Some(70.0);
+    assert_silent(&all);
+    all[1].restarts_left = Some(0);
+    only_problem(
+        &all,
+        Check::Restarts,
+        "packer ends shop with one more crash",
+    );
+}
+
+fn with_loss(at: f64) -> Vec<Actor> {
+    let mut all = actors(&["log"]);
+    all[0].track.faults.note(
+        at,
+        Faults {
+            lost: 2,
+            ..Faults::default()
+        },
+    );
+    all[0].track.faults.note(NOW, Faults::default());
+    all
+}
+
+#[test]
+fn recent_loss_is_reported() {
+    only_problem(&with_loss(41.0), Check::Lost, "log lost 2 messages");
+}
+
+#[test]
+fn loss_before_the_last_minute_is_silent() {
+    assert_silent(&with_loss(39.0));
+}
+
+#[test]
+fn lasting_problem_keeps_its_beginning() {
+    let (before, _) = run(&facts(&with_loss(41.0)), &Health::default());
+    assert_eq!(
+        run(&facts(&with_loss(90.0)), &before).0.problems[0].since,
+        41.0
+    );
+}
+
+#[test]
+fn chain_of_50_000_waits_is_one_problem() {
+    let mut all = actors(&vec!["link"; 50_001]);
+    handles(&mut all[50_000], 1.0);
+    for index in 0..50_000 {
+        waits(&mut all, index, index + 1, Awaited::Answer);
+    }
+    let problem = only_problem(&all, Check::Blocked, "link holds up link and 49999 more");
+    assert_eq!(
+        (problem.hurts.len(), problem.chain.len()),
+        (HURTS, waits::CHAIN)
+    );
+}

@@ -1,0 +1,108 @@
+//! The paths of the API, and their parameters.
+
+use std::borrow::Cow;
+use std::rc::Rc;
+
+use hyper::Method;
+use hyper::header::{CONTENT_SECURITY_POLICY, HeaderValue};
+use hyper::http::request::Parts;
+
+use super::answer::{Answer, HTML, Refusal, respond};
+use super::server::Server;
+use super::{actor, events, follow, frames};
+use crate::model::text::NAME_BYTES;
+use crate::{export, page};
+
+pub(super) async fn route(server: &Rc<Server>, request: &Parts) -> Answer {
+    let path: Vec<&str> = request.uri.path().splitn(6, '/').skip(1).collect();
+    let query = Query(request.uri.query().unwrap_or_default());
+    let changes = match path[..] {
+        ["api", "actors", _, action] => action != "state",
+        ["api", "follows"] => true,
+        _ => false,
+    };
+    match (changes, &request.method) {
+        (true, &Method::POST) | (false, &Method::GET | &Method::HEAD) => {}
+        (true, _) => return Err(Refusal::Method("POST")),
+        (false, _) => return Err(Refusal::Method("GET, HEAD")),
+    }
+    match path[..] {
+        [""] => page(),
+        ["metrics"] => metrics(server, query.get("by").as_deref()),
+        ["api", "live"] => {
+            let flows = query.number("flows")?.is_some_and(|flows| flows > 0);
+            Ok(frames::live(
+                server,
+                query.number("since")?.unwrap_or(0),
+                flows,
+            ))
+        }
+        ["api", "frames", n] => frames::one(server, number("the frame", n)?),
+        ["api", "save"] => frames::save(server).await,
+        ["api", "actors", id] => actor::details(server, number("the actor", id)?),
+        ["api", "actors", id, "state"] => actor::state(server, number("the actor", id)?).await,
+        ["api", "actors", id, action] => actor::control(server, number("the actor", id)?, action),
+        ["api", "events"] => events::stream(server, query.number("since")?, query.number("limit")?),
+        ["api", "events", n] => events::one(server, number("the event", n)?).await,
+        ["api", "follows"] => {
+            follow::start(server, query.name("protocol")?, query.name("message")?)
+        }
+        ["api", "follows", id] => follow::read(server, number("the follow", id)?),
+        _ => Err(Refusal::NotFound),
+    }
+}
+
+fn page() -> Answer {
+    let page = page::load().map_err(Refusal::internal)?;
+    let policy = HeaderValue::from_str(&page.policy).map_err(Refusal::internal)?;
+    let html = match page.html {
+        Cow::Borrowed(html) => html.into(),
+        Cow::Owned(html) => html.into(),
+    };
+    let mut response = respond(HTML, [html]);
+    response
+        .headers_mut()
+        .insert(CONTENT_SECURITY_POLICY, policy);
+    Ok(response)
+}
+
+fn metrics(server: &Server, by: Option<&str>) -> Answer {
+    let text = match by {
+        None => export::prometheus_text(server.running()?),
+        Some("actor") => export::prometheus_text_by_actor(server.running()?),
+        Some(_) => return Err(Refusal::BadRequest("`by` must be `actor`".to_owned())),
+    };
+    Ok(respond(
+        "text/plain; version=0.0.4; charset=utf-8",
+        [text.into()],
+    ))
+}
+
+struct Query<'a>(&'a str);
+
+impl Query<'_> {
+    fn get(&self, key: &str) -> Option<Cow<'_, str>> {
+        form_urlencoded::parse(self.0.as_bytes())
+            .find_map(|(name, value)| (name == key).then_some(value))
+    }
+
+    fn number(&self, key: &str) -> Result<Option<u64>, Refusal> {
+        self.get(key)
+            .map(|text| number(&format!("`{key}`"), &text))
+            .transpose()
+    }
+
+    fn name(&self, key: &str) -> Result<String, Refusal> {
+        match self.get(key) {
+            Some(name) if (1..=NAME_BYTES).contains(&name.len()) => Ok(name.into_owned()),
+            _ => Err(Refusal::BadRequest(format!(
+                "`{key}` must be a name of 1 to {NAME_BYTES} bytes"
+            ))),
+        }
+    }
+}
+
+fn number(what: &str, text: &str) -> Result<u64, Refusal> {
+    text.parse()
+        .map_err(|_| Refusal::BadRequest(format!("{what} must be a whole number")))
+}

@@ -1,0 +1,140 @@
+//! The state that all connections share.
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
+
+use hyper::body::Bytes;
+use serde::Serialize;
+use tokio::sync::{Notify, OnceCell, Semaphore};
+use zctor::observe::{Follow, Watch};
+use zctor::{ActorId, Metrics, System};
+
+use super::answer::Refusal;
+use super::leases::Leases;
+use crate::model::actor::position;
+use crate::model::encode::{rounded, seconds};
+use crate::model::frame::FRAMES;
+use crate::model::text::{NAME_BYTES, bounded};
+use crate::record::Recorder;
+use crate::settings::Settings;
+
+const STREAMS: usize = 8;
+/// Each save that is being read keeps the frames of its moment alive.
+const SAVES: usize = 2;
+const FOLLOW_LEASE: Duration = Duration::from_secs(60);
+
+pub(crate) struct Server {
+    pub(crate) settings: Settings,
+    pub(super) system: System,
+    pub(super) info: Info,
+    pub(super) recorder: RefCell<Recorder>,
+    pub(super) ended: Cell<bool>,
+    pub(super) new_frame: Notify,
+    pub(super) watches: RefCell<Leases<Watching, 32>>,
+    pub(super) follows: RefCell<Leases<Following, 8>>,
+    /// The states of this frame: an actor is asked once, for all clients.
+    pub(super) states: RefCell<BTreeMap<u64, Rc<OnceCell<Bytes>>>>,
+    pub(super) last_follow: Cell<u64>,
+    pub(super) paused: RefCell<BTreeSet<u64>>,
+    pub(super) streams: Arc<Semaphore>,
+    pub(super) saves: Arc<Semaphore>,
+    /// Admits one job at a time to the thread that looks up symbols, whose queue has no limit.
+    pub(super) symbols: Arc<Semaphore>,
+}
+
+pub(super) struct Watching {
+    pub(super) watch: Watch,
+    pub(super) since: f64,
+}
+
+pub(super) struct Following {
+    pub(super) follow: Follow,
+    pub(super) protocol: String,
+    pub(super) message: String,
+}
+
+#[derive(Serialize)]
+pub(super) struct Info {
+    api: u32,
+    instance: String,
+    system: String,
+    started: f64,
+    interval: f64,
+    keeps: f64,
+    metrics: &'static str,
+    tracing: bool,
+    controls: bool,
+}
+
+impl Server {
+    pub(crate) fn new(system: System, settings: Settings) -> Server {
+        let recorder = Recorder::start(&system, &settings);
+        let unix_time = UNIX_EPOCH.elapsed().unwrap_or_default();
+        let info = Info {
+            api: 1,
+            instance: format!("{:x}-{:x}", unix_time.as_nanos(), std::process::id()),
+            system: bounded(system.name(), NAME_BYTES),
+            started: rounded(seconds(unix_time) - recorder.now()),
+            interval: seconds(settings.interval),
+            keeps: seconds(settings.interval * FRAMES as u32),
+            metrics: match system.metrics().map(|metrics| metrics.mode) {
+                None => "off",
+                Some(Metrics::Exact) => "exact",
+                Some(_) => "sampled",
+            },
+            // Any crate of the program may have switched the feature on.
+            tracing: system.flows().is_some(),
+            controls: settings.controls,
+        };
+        Server {
+            settings,
+            system,
+            info,
+            recorder: RefCell::new(recorder),
+            ended: Cell::new(false),
+            new_frame: Notify::new(),
+            watches: RefCell::new(Leases::new()),
+            follows: RefCell::new(Leases::new()),
+            states: RefCell::default(),
+            last_follow: Cell::new(0),
+            paused: RefCell::default(),
+            streams: Arc::new(Semaphore::new(STREAMS)),
+            saves: Arc::new(Semaphore::new(SAVES)),
+            symbols: Arc::new(Semaphore::new(1)),
+        }
+    }
+
+    pub(crate) fn take_frame(&self, is_last: bool) {
+        let mut recorder = self.recorder.borrow_mut();
+        recorder.take_frame(&self.system, &self.settings);
+        self.watches.borrow_mut().expire(self.settings.lease());
+        self.follows.borrow_mut().expire(FOLLOW_LEASE);
+        self.states.borrow_mut().clear();
+        self.paused
+            .borrow_mut()
+            .retain(|id| position(&recorder.actors, *id).is_some());
+        self.ended.set(is_last);
+        self.new_frame.notify_waiters();
+    }
+
+    /// Returns the system, unless it has ended.
+    pub(super) fn running(&self) -> Result<&System, Refusal> {
+        if self.system.has_ended() {
+            Err(Refusal::Ended)
+        } else {
+            Ok(&self.system)
+        }
+    }
+}
+
+/// Resumes the paused actors, which no client could do any more.
+impl Drop for Server {
+    fn drop(&mut self) {
+        for id in self.paused.take() {
+            self.system.resume_actor(ActorId::from_number(id));
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! One moment of a system.
+
+use std::rc::Rc;
+
+use serde::Serialize;
+
+use super::actor::ActorRef;
+use super::health::Health;
+
+/// The number of frames that are kept.
+pub(crate) const FRAMES: usize = 300;
+
+/// A frame without the rows of its actors.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Frame {
+    pub(crate) n: u64,
+    pub(crate) at: f64,
+    pub(crate) window: f64,
+    pub(crate) health: Health,
+    pub(crate) totals: Totals,
+    pub(crate) workers: Vec<Worker>,
+    pub(crate) protocols: Vec<Protocol>,
+    pub(crate) lists: Lists,
+    pub(crate) graph: Graph,
+    pub(crate) cut: bool,
+}
+
+/// The figures of a frame for the strip of the last minutes.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Point {
+    pub(crate) n: u64,
+    pub(crate) at: f64,
+    pub(crate) actors: u64,
+    pub(crate) rate: f64,
+    pub(crate) mail: u64,
+    pub(crate) p99: Option<f64>,
+    pub(crate) busy: Option<f64>,
+    pub(crate) failed: u64,
+    pub(crate) lost: u64,
+    pub(crate) restarts: u64,
+    pub(crate) crashes: u64,
+    pub(crate) problems: usize,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Totals {
+    pub(crate) actors: u64,
+    pub(crate) rate: f64,
+    pub(crate) mail: u64,
+    pub(crate) handled: u64,
+    pub(crate) failed: u64,
+    pub(crate) lost: u64,
+    pub(crate) restarts: u64,
+    pub(crate) busy: Option<f64>,
+    pub(crate) blocked_workers: Option<usize>,
+    pub(crate) handling: Option<Timing>,
+    pub(crate) waiting: Option<Timing>,
+    pub(crate) ready_wait: Option<Timing>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct Timing {
+    pub(crate) count: u64,
+    pub(crate) mean: f64,
+    pub(crate) p50: f64,
+    pub(crate) p90: f64,
+    pub(crate) p99: f64,
+    pub(crate) max: f64,
+    pub(crate) sampled: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct Worker {
+    pub(crate) index: usize,
+    pub(crate) busy: f64,
+    pub(crate) steals: u64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Protocol {
+    pub(crate) name: &'static str,
+    pub(crate) actors: u64,
+    pub(crate) mail: u64,
+    pub(crate) rate: f64,
+    pub(crate) restarts: u64,
+    pub(crate) p99: Option<f64>,
+    pub(crate) messages: Vec<Message>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Message {
+    pub(crate) name: &'static str,
+    pub(crate) rate: f64,
+    pub(crate) handled: u64,
+    pub(crate) failed: u64,
+    pub(crate) dropped: u64,
+    pub(crate) handling: Option<Timing>,
+    pub(crate) waiting: Option<Timing>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Lists {
+    pub(crate) mail: Vec<MostMail>,
+    pub(crate) slowest: Vec<Slowest>,
+    pub(crate) failures: Vec<MostFailures>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct MostMail {
+    pub(crate) actor: ActorRef,
+    pub(crate) mail: u64,
+    pub(crate) growth: i64,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct Slowest {
+    pub(crate) protocol: &'static str,
+    pub(crate) message: &'static str,
+    pub(crate) p99: f64,
+    pub(crate) mean: f64,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct MostFailures {
+    pub(crate) actor: ActorRef,
+    pub(crate) failed: u64,
+    pub(crate) restarts: u64,
+}
+
+/// The graph. Its edges are ordered by rate, the busiest first.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Graph {
+    pub(crate) groups: Vec<Group>,
+    pub(crate) counted: bool,
+    pub(crate) sampled: bool,
+    pub(crate) left_out: u64,
+    pub(crate) edges: Vec<Edge<Rc<str>>>,
+    pub(crate) actor_edges: Vec<Edge<u64>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct Group {
+    pub(crate) key: Rc<str>,
+    pub(crate) kind: &'static str,
+    pub(crate) name: Rc<str>,
+    pub(crate) actors: u64,
+    pub(crate) mail: u64,
+    pub(crate) rate: f64,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct Edge<K> {
+    pub(crate) from: Option<K>,
+    pub(crate) to: K,
+    pub(crate) message: &'static str,
+    pub(crate) rate: f64,
+}

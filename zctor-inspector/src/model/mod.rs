@@ -1,0 +1,11 @@
+//! The data of the API, as `docs/inspector-api.md` describes it.
+//!
+//! Begin with [`frame::Frame`]. Times are seconds. The folder is the lowest layer of the crate.
+
+pub(crate) mod actor;
+pub(crate) mod encode;
+pub(crate) mod event;
+pub(crate) mod frame;
+pub(crate) mod health;
+pub(crate) mod text;
+pub(crate) mod track;

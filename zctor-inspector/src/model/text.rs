@@ -1,0 +1,86 @@
+//! Texts of bounded length, and numbers for sentences.
+
+use std::fmt::{self, Display, Write};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+pub(crate) const NAME_BYTES: usize = 120;
+pub(crate) const TEXT_BYTES: usize = 1000;
+
+struct Bounded {
+    text: String,
+    limit: usize,
+    cut: bool,
+}
+
+impl Write for Bounded {
+    fn write_str(&mut self, part: &str) -> fmt::Result {
+        if !self.cut {
+            let end = part.floor_char_boundary(self.limit - self.text.len());
+            self.text.push_str(&part[..end]);
+            self.cut = end < part.len();
+        }
+        if self.cut { Err(fmt::Error) } else { Ok(()) }
+    }
+}
+
+/// Formats up to `limit` bytes. The value may be a user's error, which may panic.
+pub(crate) fn bounded(value: impl Display, limit: usize) -> String {
+    let mut out = Bounded {
+        text: String::new(),
+        limit,
+        cut: false,
+    };
+    let result = catch_unwind(AssertUnwindSafe(|| write!(out, "{value}")));
+    if out.cut || !matches!(result, Ok(Ok(()))) {
+        out.text.push('…');
+    }
+    out.text
+}
+
+/// Writes `1 message` or `1,204 messages`.
+pub(crate) fn counted(count: u64, noun: &str) -> String {
+    let mut digits = count.to_string();
+    for at in (1..digits.len().saturating_sub(2)).rev().step_by(3) {
+        digits.insert(at, ',');
+    }
+    format!("{digits} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Writes `250 ms`, `7.2 s` or `12 min`.
+pub(crate) fn span(seconds: f64) -> String {
+    match seconds {
+        ..1.0 => format!("{:.0} ms", seconds.max(0.0) * 1e3),
+        ..10.0 => format!("{} s", (seconds * 10.0).round() / 10.0),
+        ..180.0 => format!("{seconds:.0} s"),
+        _ => format!("{:.0} min", seconds / 60.0),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_text_is_cut_between_characters() {
+        assert_eq!(bounded("äöü", 5), "äö…");
+        assert_eq!(bounded("äöü", 6), "äöü");
+    }
+
+    #[test]
+    fn display_that_panics_leaves_its_beginning() {
+        let broken = fmt::from_fn(|f| {
+            f.write_str("half")?;
+            panic!("expected")
+        });
+        assert_eq!(bounded(broken, 10), "half…");
+    }
+
+    #[test]
+    fn large_counts_have_separators() {
+        let texts = [1, 999, 1204, 123_456_789].map(|count| counted(count, "ask"));
+        assert_eq!(
+            texts,
+            ["1 ask", "999 asks", "1,204 asks", "123,456,789 asks"]
+        );
+    }
+}

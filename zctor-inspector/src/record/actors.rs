@@ -1,0 +1,304 @@
+//! The rows of all actors, updated in place from each snapshot.
+
+use std::rc::Rc;
+
+use zctor::observe::{self, ActorSnapshot, ActorState, WaitKind, WaitsFor};
+use zctor::{ActorLabel, CircuitState};
+
+use crate::model::actor::{
+    Actor, ActorRef, Awaited, Breaker, Budget, Circuit, InHand, Role, State, Wait, find, position,
+};
+use crate::model::encode::{rate, seconds};
+use crate::model::text::{NAME_BYTES, bounded};
+use crate::model::track::{Counts, Faults, RecentFaults, WINDOW};
+
+/// The frames for which an actor stays after its end, and the number of such actors.
+const ENDED_FRAMES: u64 = 5;
+const ENDED_ACTORS: usize = 100;
+/// The most waits of a row.
+const WAITS: usize = 32;
+
+/// The frame that is being taken.
+#[derive(Clone, Copy)]
+pub(super) struct Tick {
+    pub(super) n: u64,
+    pub(super) now: f64,
+    /// The seconds since the frame before, and since the first one of the window.
+    pub(super) step: f64,
+    pub(super) window: f64,
+}
+
+/// The growth of the counts of living actors since the frame before.
+#[derive(Default)]
+pub(super) struct Changes {
+    pub(super) handled: u64,
+    pub(super) faults: Faults,
+    /// The id, the protocol and the number of lost messages of each actor that lost any.
+    pub(super) losses: Vec<(u64, &'static str, u64)>,
+    /// The protocols and recent faults of the rows that were removed with recent losses.
+    pub(super) removed: Vec<(&'static str, RecentFaults)>,
+}
+
+/// Names an actor as its row does, if it has one.
+pub(crate) fn reference(rows: &[Actor], label: &ActorLabel) -> ActorRef {
+    let id = label.id().get();
+    find(rows, id).map_or_else(
+        || ActorRef {
+            id,
+            name: name(label, None),
+        },
+        Actor::reference,
+    )
+}
+
+fn name(label: &ActorLabel, child_name: Option<&Rc<str>>) -> Rc<str> {
+    match (label.name(), child_name) {
+        (Some(name), _) => bounded(name, NAME_BYTES).into(),
+        (None, Some(name)) => Rc::clone(name),
+        (None, None) => bounded(label, NAME_BYTES).into(),
+    }
+}
+
+pub(super) fn update(rows: &mut Vec<Actor>, snapshot: Vec<ActorSnapshot>, tick: Tick) -> Changes {
+    let mut changes = Changes::default();
+    let mut waits = Vec::new();
+    let (known, mut cursor) = (rows.len(), 0);
+    for mut actor in snapshot {
+        let id = actor.label.id().get();
+        while cursor < known && rows[cursor].id < id {
+            cursor += 1;
+        }
+        let index = if cursor < known && rows[cursor].id == id {
+            cursor
+        } else {
+            rows.push(new_row(&actor.label, tick));
+            rows.len() - 1
+        };
+        let row = &mut rows[index];
+        describe(row, &mut actor);
+        count(row, &actor, tick, &mut changes);
+        note_conditions(row, !actor.waits_for.is_empty(), tick.now);
+        if !actor.waits_for.is_empty() {
+            waits.push((id, actor.waits_for));
+        }
+    }
+    // An actor may be registered later than one with a higher id.
+    if !rows[known.saturating_sub(1)..].is_sorted_by_key(|row| row.id) {
+        rows.sort_unstable_by_key(|row| row.id);
+    }
+    retire(rows, tick, &mut changes);
+    link_parents(rows);
+    for (id, waits) in waits {
+        let waits = waits
+            .iter()
+            .take(WAITS)
+            .map(|each| wait(rows, each))
+            .collect();
+        if let Some(index) = position(rows, id) {
+            rows[index].waits_for = waits;
+        }
+    }
+    changes
+}
+
+fn new_row(label: &ActorLabel, tick: Tick) -> Actor {
+    let mut row = Actor {
+        id: label.id().get(),
+        name: name(label, None),
+        protocol: label.protocol(),
+        ..Actor::default()
+    };
+    row.track.progress_at = tick.now;
+    row
+}
+
+/// Copies the fields that do not depend on earlier frames.
+fn describe(row: &mut Actor, actor: &mut ActorSnapshot) {
+    if let (None, Some(child_name)) = (&row.child_name, &actor.child_name) {
+        row.child_name = Some(bounded(child_name, NAME_BYTES).into());
+        row.name = name(&actor.label, row.child_name.as_ref());
+    }
+    let state = match actor.state {
+        ActorState::Starting => State::Starting,
+        ActorState::Paused => State::Paused,
+        ActorState::Restarting => State::Restarting,
+        ActorState::Stopping => State::Stopping,
+        _ => State::Running,
+    };
+    if std::mem::replace(&mut row.state, state) != state {
+        row.track.hook_blocks_since = None;
+    }
+    row.role = match actor.role {
+        observe::Role::Supervisor => Role::Supervisor,
+        observe::Role::Pool => Role::Pool,
+        _ => Role::Worker,
+    };
+    if row.role == Role::Pool && row.group.is_none() {
+        row.group = Some(format!("pool:{}", row.id).into());
+    }
+    row.parent = actor.parent.map(zctor::ActorId::get);
+    row.dedicated = actor.dedicated;
+    row.capacity = actor.capacity.map(|capacity| capacity as u64);
+    row.age = actor.stats.age().as_secs_f64();
+    row.restarts_left = actor.restarts_left;
+    row.budget = actor.restart_budget.as_ref().map(|budget| Budget {
+        left: budget.left,
+        max: budget.max,
+        within: seconds(budget.within),
+    });
+    row.breakers.clear();
+    row.breakers
+        .extend(actor.breakers.iter().map(|&(message, state)| Breaker {
+            message,
+            state: match state {
+                CircuitState::Closed => Circuit::Closed,
+                CircuitState::Open => Circuit::Open,
+                CircuitState::HalfOpen => Circuit::HalfOpen,
+            },
+        }));
+    row.mail = actor.stats.queued();
+    if let Some(metrics) = &mut actor.metrics {
+        row.mail_by_variant = std::mem::take(&mut metrics.mail);
+        row.mail = row.mail_by_variant.iter().map(|(_, count)| count).sum();
+        row.oldest_mail = metrics.oldest_mail.map_or(0.0, seconds);
+        row.max = seconds(metrics.handling_max);
+        row.in_hand = metrics.in_hand.as_ref().map(|in_hand| InHand {
+            message: in_hand.message,
+            since: seconds(in_hand.since),
+        });
+    }
+}
+
+/// Updates the counts, and the figures of the window.
+fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Changes) {
+    let metrics = actor.metrics.as_ref();
+    let counts = Counts {
+        handled: actor.stats.handled(),
+        returned: actor.stats.returned(),
+        mail: row.mail,
+        nanos: metrics.map_or(0, |metrics| metrics.handling_total.as_nanos() as u64),
+        timed: metrics.map_or(0, |metrics| metrics.handling_count),
+    };
+    let faults = Faults {
+        failed: actor.stats.failed(),
+        restarts: actor.restarts,
+        lost: metrics.map_or(0, |metrics| metrics.lost),
+    };
+    let new = faults.since(Faults {
+        failed: row.failed,
+        restarts: row.restarts,
+        lost: row.lost,
+    });
+    changes.handled += counts.handled.saturating_sub(row.handled);
+    changes.faults.add(new);
+
+    let track = &mut row.track;
+    if tick.n == 1 {
+        // The times of earlier messages and faults are unknown.
+        track.past = [counts; WINDOW];
+    } else {
+        track.faults.note(tick.now, new);
+        if new.lost > 0 {
+            changes.losses.push((row.id, row.protocol, new.lost));
+        }
+        // In a storm of crashes the event may be missed.
+        if new.failed > 0 && new.restarts > 0 {
+            track.exited_at = Some(tick.now);
+        }
+    }
+    if counts.handled != row.handled {
+        track.progress_at = tick.now;
+    }
+    let past = std::mem::replace(&mut track.past[(tick.n % WINDOW as u64) as usize], counts);
+    track.seen_in = tick.n;
+    track.growth = counts.mail.wrapping_sub(past.mail).cast_signed();
+    track.refused = counts.returned.saturating_sub(past.returned);
+    row.rate = rate(counts.handled.saturating_sub(past.handled), tick.window);
+    let mean = counts
+        .nanos
+        .saturating_sub(past.nanos)
+        .checked_div(counts.timed.saturating_sub(past.timed));
+    row.mean = mean.unwrap_or(0) as f64 / 1e9;
+    (row.handled, row.returned) = (counts.handled, counts.returned);
+    (row.failed, row.restarts, row.lost) = (faults.failed, faults.restarts, faults.lost);
+}
+
+/// Notes since when the conditions hold that the checks ask for.
+fn note_conditions(row: &mut Actor, waits: bool, now: f64) {
+    let track = &mut row.track;
+    if waits {
+        track.waited_at = now;
+    } else if row.mail == 0 && row.in_hand.is_none() {
+        track.progress_at = now;
+    }
+    track.mail_since = (row.mail > 0).then(|| track.mail_since.unwrap_or(now));
+    // An overloaded mailbox has a few free places between two sends.
+    let is_full = row
+        .capacity
+        .is_some_and(|places| row.mail >= places - places / 10);
+    track.full_since = is_full.then(|| track.full_since.unwrap_or(now));
+    track.open = match row.breakers.iter().map(|breaker| breaker.state).max() {
+        Some(Circuit::Open) => Some((track.open.map_or(now, |(since, _)| since), now)),
+        Some(Circuit::HalfOpen) => track.open,
+        Some(Circuit::Closed) | None => None,
+    };
+}
+
+/// Marks or removes the actors that have ended, and clears the fields that link rows.
+fn retire(rows: &mut Vec<Actor>, tick: Tick, changes: &mut Changes) {
+    let mut ended = 0;
+    rows.retain_mut(|row| {
+        (row.children, row.trouble) = (0, None);
+        row.waits_for.clear();
+        let stays = match tick.n - row.track.seen_in {
+            0 => true,
+            1..=ENDED_FRAMES => {
+                (row.state, row.mail, row.in_hand) = (State::Ended, 0, None);
+                (row.rate, row.oldest_mail, row.track.hook_blocks_since) = (0.0, 0.0, None);
+                row.mail_by_variant.clear();
+                row.breakers.clear();
+                note_conditions(row, false, tick.now);
+                ended += 1;
+                ended <= ENDED_ACTORS
+            }
+            _ => false,
+        };
+        if !stays && row.track.faults.sum().lost > 0 {
+            changes
+                .removed
+                .push((row.protocol, std::mem::take(&mut row.track.faults)));
+        }
+        stays
+    });
+    if rows.len() < rows.capacity() / 4 {
+        rows.shrink_to(rows.len() * 2);
+    }
+}
+
+fn link_parents(rows: &mut [Actor]) {
+    for index in 0..rows.len() {
+        let Some(parent) = rows[index].parent.and_then(|id| position(rows, id)) else {
+            continue;
+        };
+        rows[parent].children += u32::from(rows[index].state != State::Ended);
+        if rows[parent].role == Role::Pool && rows[index].group.is_none() {
+            rows[index].group = rows[parent].group.clone();
+        }
+    }
+}
+
+fn wait(rows: &[Actor], wait: &WaitsFor) -> Wait {
+    Wait {
+        actor: reference(rows, &wait.actor),
+        message: wait.message,
+        kind: match wait.kind {
+            WaitKind::Answer => Awaited::Answer,
+            WaitKind::Capacity => Awaited::Capacity,
+            WaitKind::Start => Awaited::Start,
+            WaitKind::End => Awaited::End,
+            WaitKind::Command => Awaited::Command,
+            WaitKind::Supervisor => Awaited::Supervisor,
+            _ => Awaited::Other,
+        },
+    }
+}

@@ -1,0 +1,73 @@
+//! Lost messages, found by their counts. A reader of the events of drops would make each drop, and
+//! each replacement by `#[latest]`, take the lock of the event log.
+
+use std::collections::BTreeMap;
+
+use zctor::observe::SystemMetrics;
+
+use super::actors::{Changes, Tick};
+use crate::model::actor::{Actor, find};
+use crate::model::event::{Event, Kind};
+use crate::model::text::counted;
+use crate::model::track::{Faults, RecentFaults};
+
+/// The most actors of a frame that get an event for their losses.
+const EVENTS: usize = 10;
+
+#[derive(Default)]
+pub(super) struct Losses {
+    /// The losses of each protocol that are accounted for.
+    known: BTreeMap<&'static str, u64>,
+    /// The recent losses of actors that have ended, unless a row still shows them.
+    pub(super) of_ended: BTreeMap<&'static str, RecentFaults>,
+}
+
+impl Losses {
+    /// Returns the events of new losses. The metrics must be older than the snapshot, so that they
+    /// have no loss of a living actor that `changes` lacks.
+    pub(super) fn read(
+        &mut self,
+        metrics: &SystemMetrics,
+        actors: &[Actor],
+        changes: &Changes,
+        tick: Tick,
+    ) -> Vec<Event> {
+        let mut events = Vec::new();
+        for &(id, protocol, lost) in &changes.losses {
+            *self.known.entry(protocol).or_default() += lost;
+            if events.len() < EVENTS {
+                let actor = find(actors, id).map(Actor::reference);
+                let text = format!("dropped {}", counted(lost, "message"));
+                events.push(Event::new(tick.now, Kind::Dropped, actor, text));
+            }
+        }
+        for (protocol, faults) in &changes.removed {
+            self.of_ended.entry(protocol).or_default().merge(faults);
+        }
+        for protocol in &metrics.protocols {
+            let known = self.known.entry(protocol.name).or_default();
+            let lost = protocol.dropped.saturating_sub(*known);
+            *known += lost;
+            if tick.n == 1 {
+                continue;
+            }
+            let recent = self.of_ended.entry(protocol.name).or_default();
+            recent.note(
+                tick.now,
+                Faults {
+                    lost,
+                    ..Faults::default()
+                },
+            );
+            if lost > 0 {
+                let text = format!(
+                    "{} actors that ended dropped {}",
+                    protocol.name,
+                    counted(lost, "message")
+                );
+                events.push(Event::new(tick.now, Kind::Dropped, None, text));
+            }
+        }
+        events
+    }
+}

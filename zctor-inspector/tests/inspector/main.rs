@@ -1,0 +1,8 @@
+//! The inspector, through its public functions and over HTTP.
+
+mod api;
+mod clerks;
+mod client;
+mod guards;
+mod health;
+mod starting;
