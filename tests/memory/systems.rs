@@ -4,7 +4,8 @@
 use std::time::Duration;
 
 use crate::heap::{bytes_in_use, in_use};
-use crate::support::{Gate, alone, eventually};
+use crate::support::{Gate, alone, eventually, rounds};
+use zctor::Metrics;
 use zctor::prelude::*;
 
 #[actor]
@@ -95,5 +96,27 @@ fn ended_systems_leave_no_threads_and_no_memory() {
         // A leak of one allocation for each hundredth system would fail the test.
         assert!(count < 10, "{count} allocations are left");
         assert!(bytes < 10_000, "{bytes} bytes are left");
+    });
+}
+
+#[test]
+fn ended_actors_leave_only_the_totals_of_their_protocol() {
+    alone(120, || {
+        let system = System::builder().workers(2).metrics(Metrics::Sampled);
+        let system = system.build().unwrap();
+        let thousand = |_| {
+            for _ in 0..1_000 {
+                let guest = Guest::spawn(&system, Room);
+                guest.tell(Guest::Ping(Vec::new())).unwrap();
+            }
+            eventually("they have ended", || system.actor_count() == 0);
+        };
+        (0..2).for_each(thousand);
+        let before = bytes_in_use();
+        (0..rounds(100)).for_each(thousand);
+        // Histograms, run queues and the registry may have grown.
+        eventually("their memory is free", || bytes_in_use() - before < 150_000);
+        let handled = system.metrics().unwrap().handled();
+        assert_eq!(handled, 1_000 * (2 + rounds(100)));
     });
 }

@@ -6,8 +6,10 @@ mod crew;
 mod support;
 
 mod backtraces;
+mod between_messages;
 mod control;
 mod event_kinds;
 mod house;
+mod metrics;
 mod snapshots;
 mod traces;

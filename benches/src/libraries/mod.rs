@@ -11,6 +11,8 @@ mod ractor;
 mod tokio;
 mod zctor;
 
+use ::zctor::Metrics;
+
 use crate::work::Row;
 
 pub struct Library {
@@ -26,6 +28,14 @@ pub const LIBRARIES: &[Library] = &[
     Library {
         name: "lock_free",
         measure: lock_free::measure,
+    },
+    Library {
+        name: "sampled",
+        measure: |row, quick| zctor::measure_with(Metrics::Sampled, row, quick),
+    },
+    Library {
+        name: "exact",
+        measure: |row, quick| zctor::measure_with(Metrics::Exact, row, quick),
     },
     Library {
         name: "flume",

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::mpsc::{Sender, channel};
 
+use zctor::Metrics;
 use zctor::prelude::*;
 
 use crate::work::{CROWD, Pings, Row, Work, figure, from_threads, uncounted};
@@ -183,8 +184,13 @@ impl DriverActor for Wheel {
 }
 
 pub fn measure(row: &Row, quick: bool) -> Option<f64> {
+    measure_with(Metrics::Off, row, quick)
+}
+
+pub fn measure_with(metrics: Metrics, row: &Row, quick: bool) -> Option<f64> {
     let system = System::builder()
         .workers(2)
+        .metrics(metrics)
         // The other libraries print no line for a crash either.
         .quiet()
         .build()
