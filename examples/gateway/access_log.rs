@@ -29,12 +29,13 @@ pub(crate) struct Entry {
 }
 
 /// The number of lines, and of write calls.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Written {
     pub(crate) lines: u64,
     pub(crate) writes: u64,
 }
 
+#[derive(Debug)]
 pub(crate) struct LogWriter {
     file: Arc<File>,
     written: Written,
@@ -49,7 +50,7 @@ impl LogWriter {
     }
 }
 
-#[handlers]
+#[handlers(inspect)]
 impl AccessLogActor for LogWriter {
     /// Writes all lines of a batch with a single call. Their text is in the message's arena, whose
     /// memory is reused for the next batch.

@@ -20,6 +20,7 @@
 //!
 //! ```sh
 //! cargo run --release --example gateway --features tokio,arena -- --seconds 6
+//! cargo run --release --example gateway --features tokio,arena -- --inspect
 //! ```
 
 mod access_log;
@@ -41,8 +42,9 @@ use std::time::{Duration, Instant};
 
 use clap::Parser;
 use tokio::runtime::Handle;
-use zctor::Pool;
 use zctor::prelude::*;
+use zctor::{Metrics, Pool};
+use zctor_inspector::Inspector;
 
 use crate::circuit::Circuit;
 use crate::front::Front;
@@ -55,22 +57,33 @@ use crate::site::Site;
 
 #[derive(Parser)]
 struct Options {
-    /// Approximate duration of the run.
-    #[arg(long, default_value_t = 6.0)]
-    seconds: f64,
+    /// Approximate duration of the run [default: 6, or 120 with --inspect].
+    #[arg(long)]
+    seconds: Option<f64>,
     /// Number of clients.
     #[arg(long, default_value_t = 64)]
     clients: u64,
+    /// Serve the inspector.
+    #[arg(long, value_name = "ADDRESS", num_args = 0..=1, default_missing_value = "127.0.0.1:7070")]
+    inspect: Option<String>,
 }
 
 #[tokio::main]
 async fn main() -> zctor::Result<()> {
     let options = Options::parse();
-    let part = Duration::try_from_secs_f64(options.seconds / 3.5)?;
+    let usual = options.inspect.as_ref().map_or(6.0, |_| 120.0);
+    let part = Duration::try_from_secs_f64(options.seconds.unwrap_or(usual) / 3.5)?;
     let system = System::builder()
         .name("gateway")
+        .metrics(Metrics::Sampled)
         .tokio_handle(Handle::current())
         .build()?;
+    if let Some(address) = &options.inspect {
+        let inspector = Inspector::builder()
+            .controls(true)
+            .serve(&system, address)?;
+        eprintln!("inspector: {}", inspector.url());
+    }
     let circuit = Circuit::watch(&system);
     let site = Site::open().await?;
     let file = LogFile::temporary()?;

@@ -93,7 +93,19 @@ impl Client {
     }
 }
 
-#[handlers]
+impl fmt::Debug for Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Client")
+            .field("site", &self.site)
+            .field("idle", &self.idle.len())
+            .field("under_way", &self.under_way)
+            .field("pages", &self.pages)
+            .field("troubles", &self.troubles)
+            .finish_non_exhaustive()
+    }
+}
+
+#[handlers(inspect)]
 impl UpstreamActor for Client {
     /// Further asks wait in the mailbox.
     fn ready(&self, next: UpstreamKind) -> bool {

@@ -26,11 +26,11 @@ impl fmt::Display for Faults {
     }
 }
 
-/// Causes a fault every few milliseconds, until `over` is set.
-pub(crate) fn cause_faults(shop: &ShopHandle, over: &AtomicBool) -> Faults {
+/// Causes a fault every few milliseconds times `slowdown`, until `over` is set.
+pub(crate) fn cause_faults(shop: &ShopHandle, over: &AtomicBool, slowdown: u64) -> Faults {
     let mut faults = Faults::default();
     while !over.load(Relaxed) {
-        thread::sleep(Duration::from_millis(fastrand::u64(5..25)));
+        thread::sleep(Duration::from_millis(fastrand::u64(5..25) * slowdown));
         let line = shop.line();
         let (picker, packer) = (fastrand::usize(0..3), fastrand::usize(0..2));
         let told = match fastrand::u32(0..12) {

@@ -54,11 +54,12 @@ impl LineChildren for Tables {
     }
 }
 
+#[derive(Debug)]
 struct Cart {
     packer: PackerHandle,
 }
 
-#[handlers]
+#[handlers(inspect)]
 impl PickerActor for Cart {
     async fn pick(&mut self, value: u64) {
         // Waits while the packer's mailbox is full. If the message is lost, the desk sends the
@@ -71,11 +72,12 @@ impl PickerActor for Cart {
     }
 }
 
+#[derive(Debug)]
 struct Table {
     ledger: LedgerHandle,
 }
 
-#[handlers]
+#[handlers(inspect)]
 impl PackerActor for Table {
     async fn pack(&mut self, value: u64) {
         let _ = self

@@ -3,6 +3,7 @@
 //! ```sh
 //! cargo run --example shop -- --orders 5000 --chaos
 //! cargo run --example shop -- --forever --chaos     # until Ctrl-C, or SIGTERM
+//! cargo run --example shop -- --inspect --chaos     # watch it at http://127.0.0.1:7070
 //! ```
 //!
 //! With `--chaos`, random actors panic, and are killed or stopped. Messages between actors are
@@ -27,7 +28,9 @@ use std::time::{Duration, Instant};
 
 use clap::Parser;
 use signal_hook::consts::{SIGINT, SIGTERM};
+use zctor::Metrics;
 use zctor::prelude::*;
+use zctor_inspector::Inspector;
 
 use crate::journal::Journal;
 use crate::shop::{DeskHandle, Premises, Shop, ShopHandle};
@@ -49,6 +52,9 @@ struct Options {
     /// Print the supervision tree: text, mermaid or dot.
     #[arg(long)]
     tree: Option<String>,
+    /// Serve the inspector, and run until a signal arrives, slowly enough to watch.
+    #[arg(long, value_name = "ADDRESS", num_args = 0..=1, default_missing_value = "127.0.0.1:7070")]
+    inspect: Option<String>,
 }
 
 fn main() -> zctor::Result<()> {
@@ -68,19 +74,31 @@ fn main() -> zctor::Result<()> {
     }
     let system = System::builder()
         .name("shop")
+        .metrics(Metrics::Sampled)
+        .quiet()
         .shutdown_limit(Duration::from_secs(20))
         .build()?;
     // Crashes are expected: count them instead of printing them.
     let mut events = system.events().capacity(1_000_000);
+    if options.chaos {
+        // Do not print the messages of expected panics. Set after the inspector's start, this hook
+        // would replace the one that takes backtraces.
+        std::panic::set_hook(Box::new(|_| {}));
+    }
+    if let Some(address) = &options.inspect {
+        let inspector = Inspector::builder()
+            .controls(true)
+            .serve(&system, address)?;
+        eprintln!("inspector: {}", inspector.url());
+    }
     let journal = Journal::temporary()?;
     let shop = Shop::start(&system, Premises::new(&journal)).wait()?;
 
     let over = Arc::new(AtomicBool::new(false));
     let trouble = options.chaos.then(|| {
-        // Do not print the messages of expected panics.
-        std::panic::set_hook(Box::new(|_| {}));
+        let slowdown = if options.inspect.is_some() { 40 } else { 1 };
         let (shop, over) = (shop.clone(), Arc::clone(&over));
-        thread::spawn(move || chaos::cause_faults(&shop, &over))
+        thread::spawn(move || chaos::cause_faults(&shop, &over, slowdown))
     });
     let accepted = take_orders(&shop.desk(), &options, &leave);
     let interrupted = leave.load(Relaxed);
@@ -121,7 +139,11 @@ fn main() -> zctor::Result<()> {
 /// Places orders, each until it is accepted. Returns the number of accepted orders.
 fn take_orders(desk: &DeskHandle, options: &Options, leave: &AtomicBool) -> u64 {
     let mut order = 0;
-    while !leave.load(Relaxed) && (options.forever || order < options.orders) {
+    let watched = options.inspect.is_some();
+    while !leave.load(Relaxed) && (options.forever || watched || order < options.orders) {
+        if watched {
+            thread::sleep(Duration::from_millis(2));
+        }
         match desk.place(order).timeout(Duration::from_secs(1)).wait() {
             Ok(()) => order += 1,
             // The order may have been accepted nevertheless. Placing it twice is safe.

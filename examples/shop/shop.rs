@@ -104,6 +104,12 @@ struct Book {
 }
 
 impl Book {
+    /// Writes the state for the inspector. `Debug` would list every order.
+    fn summary(&self, out: &mut dyn std::fmt::Write) -> std::fmt::Result {
+        let open: Vec<_> = self.account.open().take(20).collect();
+        write!(out, "done: {}\noldest open: {open:?}", self.account.done())
+    }
+
     fn write(&mut self, what: &str, order: u64) -> Result<(), Failure> {
         let writer = self
             .writer
@@ -113,7 +119,7 @@ impl Book {
     }
 }
 
-#[handlers]
+#[handlers(inspect = Book::summary)]
 impl LedgerActor for Book {
     /// Restores the state from the journal after a restart.
     fn on_start(&mut self) -> Result<(), Failure> {
@@ -151,6 +157,7 @@ impl LedgerActor for Book {
     }
 }
 
+#[derive(Debug)]
 struct Counter {
     ledger: LedgerHandle,
     line: LineHandle,
@@ -167,7 +174,7 @@ impl Counter {
     }
 }
 
-#[handlers]
+#[handlers(inspect)]
 impl DeskActor for Counter {
     fn on_start(&mut self, ctx: &mut Context<Desk>) {
         ctx.send_every(Duration::from_millis(20), || Desk::Remind);
