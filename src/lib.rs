@@ -254,3 +254,8 @@ struct Readme;
 #[cfg(doctest)]
 #[doc = include_str!("editions.md")]
 struct Editions;
+
+/// The programs in the inspector's manual, as doc tests.
+#[cfg(doctest)]
+#[doc = include_str!("../docs/inspector.md")]
+struct Inspector;
