@@ -153,3 +153,18 @@ fn restart_of_an_unsuitable_actor_names_the_reason() {
         assert_eq!(refusal(house.hall().id()), RestartError::Stopping);
     });
 }
+
+#[test]
+fn paused_child_is_shown_as_paused_and_can_be_restarted() {
+    within(30, || {
+        let (sim, house, plan) = house(1);
+        let id = house.hall().id();
+        assert!(sim.system().pause_actor(id));
+        assert_eq!(look(&sim, id).state, ActorState::Paused);
+        sim.system().restart_actor(id).unwrap();
+        assert_eq!(look(&sim, id).restarts, 1);
+        assert_eq!(plan.log.take(), ["stop hall", "drop hall", "start hall"]);
+        sim.system().resume_actor(id);
+        assert_eq!(look(&sim, id).state, ActorState::Running);
+    });
+}

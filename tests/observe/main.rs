@@ -11,5 +11,6 @@ mod control;
 mod event_kinds;
 mod house;
 mod metrics;
+mod inspect_attribute;
 mod snapshots;
 mod traces;

@@ -250,3 +250,18 @@ fn ended_system_has_an_empty_snapshot() {
         assert_eq!((&*snapshot.name, snapshot.actors.len()), ("town", 0));
     });
 }
+
+#[test]
+fn busy_actor_shows_its_message_in_hand() {
+    within(30, || {
+        let sim = quiet(1);
+        let caller = Caller::spawn(sim.system(), Phone);
+        sim.advance(Duration::from_secs(5));
+        caller.nap().wait().unwrap();
+        sim.advance(Duration::from_secs(5));
+        let seen = look(&sim, caller.id());
+        assert_eq!(seen.to_string(), "Caller#1: running, handles `Nap`");
+        let in_hand = seen.metrics.unwrap().in_hand.unwrap();
+        assert_eq!(in_hand.since, Duration::from_secs(5));
+    });
+}
