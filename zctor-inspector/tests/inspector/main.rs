@@ -3,6 +3,7 @@
 mod api;
 mod clerks;
 mod client;
+mod export;
 mod guards;
 mod health;
 mod starting;
