@@ -1,0 +1,72 @@
+//! The errors of the program.
+
+use std::{fmt, io};
+
+use crate::text::printable;
+
+/// A reason why nothing can be shown. Its text has no control characters.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Error {
+    /// The address is neither `HOST:PORT` nor an `http://` URL.
+    Address(String),
+    /// The token has characters that no token has.
+    MalformedToken,
+    /// The inspector needs a token, and none was given.
+    MissingToken,
+    /// The inspector has another token.
+    WrongToken,
+    /// No answer came.
+    Unreachable {
+        /// The inspector's URL.
+        url: String,
+        /// The error of the connection.
+        cause: String,
+    },
+    /// The answer is not that of a known version of the API.
+    NoInspector {
+        /// The server's URL.
+        url: String,
+        /// The mistake in the answer.
+        cause: String,
+    },
+    /// The inspector has refused a request, with this sentence.
+    Refused(String),
+    /// The standard output is not a terminal.
+    NoTerminal,
+    /// Reading keys or writing the output has failed.
+    Io(io::Error),
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = match self {
+            Error::Address(address) => {
+                &format!("`{address}` is no address: use HOST:PORT or an http:// URL")
+            }
+            Error::MalformedToken => "a token has only visible ASCII characters: copy it again",
+            Error::MissingToken => "the inspector needs a token: set ZCTOR_TOKEN, or use --token",
+            Error::WrongToken => {
+                "the token is wrong: use the one that the program gives its inspector"
+            }
+            Error::Unreachable { url, cause } => &format!(
+                "no answer from {url}: {cause}. Does the program serve its inspector there?"
+            ),
+            Error::NoInspector { url, cause } => &format!(
+                "{url} is no inspector that this zctor-top can read: {cause}. Check the port."
+            ),
+            Error::Refused(text) => text,
+            Error::NoTerminal => "the output is no terminal: use --once for plain text",
+            Error::Io(error) => &format!("cannot use the terminal: {error}"),
+        };
+        f.write_str(&printable(text))
+    }
+}
+
+impl std::error::Error for Error {}
+
+impl From<io::Error> for Error {
+    fn from(error: io::Error) -> Error {
+        Error::Io(error)
+    }
+}

@@ -1,0 +1,6 @@
+//! `zctor-top` against a real inspector. With `--features zctor-inspector/tracing` the tests of
+//! flows expect flows, and without it the advice to switch them on.
+
+mod command_line;
+mod screen;
+mod support;
