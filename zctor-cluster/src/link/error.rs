@@ -1,0 +1,62 @@
+//! The error of links, endpoints and lanes.
+
+use std::fmt;
+use std::sync::Arc;
+
+/// The reason for which a link cannot be used, or a lane has ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LinkError {
+    kind: LinkErrorKind,
+    message: Arc<str>,
+}
+
+/// The kinds of [`LinkError`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum LinkErrorKind {
+    /// An address, a name or a file of this node cannot be used.
+    Config,
+    /// The address is not on loopback, and the link has neither TLS nor credentials.
+    Insecure,
+    /// No endpoint or server answers at the address.
+    Unreachable,
+    /// A certificate or the credentials were refused, by this node or by the peer.
+    Authentication,
+    /// The peer has closed the lane, or its process has ended.
+    Closed,
+    /// The connection broke, or a part of the data is missing.
+    Lost,
+    /// A frame is too long, or the peer does not follow the protocol.
+    Protocol,
+}
+
+impl LinkError {
+    /// Makes an error. Control characters in `message` are escaped, since peers supply parts of it.
+    pub fn new(kind: LinkErrorKind, message: impl fmt::Display) -> Self {
+        let mut text = String::new();
+        for character in message.to_string().chars() {
+            if character.is_control() {
+                text.extend(character.escape_default());
+            } else {
+                text.push(character);
+            }
+        }
+        Self {
+            kind,
+            message: text.into(),
+        }
+    }
+
+    /// Returns the kind of the error.
+    pub fn kind(&self) -> LinkErrorKind {
+        self.kind
+    }
+}
+
+impl fmt::Display for LinkError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for LinkError {}
