@@ -3,8 +3,19 @@
 //! A [`Link`] is a configuration. A node listens on it and gets an [`Endpoint`], which opens and
 //! accepts lanes. A [`Lane`] is one connection: it delivers frames in order, or ends.
 
+mod direct;
 mod error;
+mod framed;
+mod io_thread;
+mod loopback;
+#[cfg(feature = "nats")]
+mod nats;
+mod tls;
 mod traits;
 
+pub use direct::Direct;
 pub use error::{LinkError, LinkErrorKind};
+#[cfg(feature = "nats")]
+pub use nats::Nats;
+pub use tls::Tls;
 pub use traits::{Endpoint, Lane, Link, MAX_FRAME, Opening};

@@ -53,7 +53,7 @@ pub trait Endpoint: Send + Sync + 'static {
 /// direction that has returned an error returns errors from then on. After an error in sending,
 /// `poll_receive` returns any frames that it still has, and then an error too.
 ///
-/// Each direction has its own waker. A lane whose peer does not read holds up no other lane.
+/// Each direction has its own waker. A lane whose peer does not read delays no other lane.
 /// Dropping a lane ends it at once, and may lose frames that are on their way. A lane does not
 /// notice a silent peer: heartbeats are the job of the caller.
 pub trait Lane: Send + 'static {

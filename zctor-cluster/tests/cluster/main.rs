@@ -1,1 +1,3 @@
 //! Tests of the cluster, with a module for each topic.
+
+mod links;

@@ -1,0 +1,110 @@
+//! The configuration of the direct link.
+
+use std::time::Duration;
+
+use super::address::Address;
+use super::endpoint::{DirectEndpoint, Settings};
+use crate::link::io_thread::IoThread;
+use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
+
+/// A link of TCP connections between the nodes, without a server. A seed is a `host:port`.
+///
+/// Without [`tls`](Self::tls) or [`insecure`](Self::insecure), it listens and connects only on
+/// loopback.
+///
+/// ```
+/// use zctor_cluster::link::{Direct, Link};
+///
+/// let link = Direct::new("127.0.0.1:0");
+/// let endpoint = futures_executor::block_on(link.listen("alpha"))?;
+/// assert!(endpoint.address().starts_with("127.0.0.1:"));
+/// # Ok::<(), zctor_cluster::link::LinkError>(())
+/// ```
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Direct {
+    listen: String,
+    advertise: Option<String>,
+    settings: Settings,
+}
+
+impl Direct {
+    /// Makes a link that listens at `address`, a `host:port`. With port 0 it takes a free port.
+    pub fn new(address: impl Into<String>) -> Self {
+        Self {
+            listen: address.into(),
+            advertise: None,
+            settings: Settings {
+                tls: None,
+                insecure: false,
+                busy_poll: Duration::from_micros(100),
+            },
+        }
+    }
+
+    /// Sets the address at which other nodes reach this one: for a node that listens on `0.0.0.0`,
+    /// or behind a forwarded port. Port 0 stands for the port on which the node listens.
+    pub fn advertise(mut self, address: impl Into<String>) -> Self {
+        self.advertise = Some(address.into());
+        self
+    }
+
+    /// Encrypts all connections, and requires a certificate from each peer.
+    pub fn tls(mut self, tls: Tls) -> Self {
+        self.settings.tls = Some(tls);
+        self
+    }
+
+    /// Allows all addresses without TLS. Each host that reaches the port can then join under any
+    /// name, and use all registered actors. It changes nothing for a link with TLS.
+    pub fn insecure(mut self) -> Self {
+        self.settings.insecure = true;
+        self
+    }
+
+    /// Sets the time for which a node that has sent polls its socket for an answer, before it
+    /// sleeps. The default is 100 µs; zero saves processor time, and makes asks slower.
+    ///
+    /// Actors run between the polls. A connection whose answers come later polls ever more rarely.
+    pub fn busy_poll(mut self, time: Duration) -> Self {
+        self.settings.busy_poll = time;
+        self
+    }
+
+    /// Checks the configuration, and returns the addresses to listen at and to advertise.
+    fn check(&self, node: &str) -> Result<(Address, Address), LinkError> {
+        let listen = self.settings.address(&self.listen)?;
+        let advertise = self
+            .settings
+            .address(self.advertise.as_ref().unwrap_or(&self.listen))?;
+        if advertise.is_unspecified() {
+            let message = format!(
+                "other nodes cannot reach node `{node}` at {advertise}: \
+                 pass the address of this machine to `Direct::advertise`"
+            );
+            return Err(LinkError::new(LinkErrorKind::Config, message));
+        }
+        if let Some(tls) = &self.settings.tls {
+            tls.check(node)?;
+        }
+        Ok((listen, advertise))
+    }
+}
+
+impl Link for Direct {
+    fn listen(&self, node: &str) -> Opening<Box<dyn Endpoint>> {
+        let (checked, settings) = (self.check(node), self.settings.clone());
+        Box::pin(async move {
+            let (listen, advertise) = checked?;
+            let thread = IoThread::start().await?;
+            thread
+                .run(DirectEndpoint::bind(
+                    listen,
+                    advertise,
+                    settings,
+                    thread.clone(),
+                ))
+                .await
+        })
+    }
+}

@@ -1,0 +1,218 @@
+//! The configuration of the NATS link.
+
+use std::fmt;
+
+use async_nats::{ConnectOptions, ServerAddr};
+use rustls::ClientConfig;
+
+use super::endpoint::NatsEndpoint;
+use super::subjects::Subjects;
+use crate::link::io_thread::IoThread;
+use crate::link::loopback::loopback;
+use crate::link::tls::{Pem, provider};
+use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
+
+/// A link through NATS servers, of version 2.2 or later. A seed is the name of a node.
+///
+/// Without credentials, [`tls`](Self::tls) or [`insecure`](Self::insecure), it connects only to
+/// servers on loopback. Each client that may use the subjects can join the cluster.
+///
+/// ```
+/// use zctor_cluster::link::Nats;
+///
+/// let link = Nats::new("tls://one.example:4222,tls://two.example:4222")
+///     .prefix("shop")
+///     .user_and_password("shop", "from the environment");
+/// assert!(!format!("{link:?}").contains("environment"));
+/// ```
+#[derive(Clone)]
+#[must_use]
+pub struct Nats {
+    servers: String,
+    prefix: String,
+    login: Option<Login>,
+    encryption: Option<Encryption>,
+    insecure: bool,
+}
+
+#[derive(Clone)]
+enum Login {
+    Token(String),
+    Password { user: String, password: String },
+    Credentials(String),
+}
+
+#[derive(Clone)]
+enum Encryption {
+    Authority(Vec<u8>),
+    Mutual(Tls),
+}
+
+impl Nats {
+    /// Makes a link through one of `servers`: URLs with `nats://` or `tls://`, between commas.
+    pub fn new(servers: impl Into<String>) -> Self {
+        Self {
+            servers: servers.into(),
+            prefix: "zctor".into(),
+            login: None,
+            encryption: None,
+            insecure: false,
+        }
+    }
+
+    /// Sets the beginning of all subjects, `zctor` by default. Each prefix is a cluster of its own.
+    pub fn prefix(mut self, prefix: impl Into<String>) -> Self {
+        self.prefix = prefix.into();
+        self
+    }
+
+    /// Logs in with a token.
+    pub fn token(mut self, token: impl Into<String>) -> Self {
+        self.login = Some(Login::Token(token.into()));
+        self
+    }
+
+    /// Logs in with a user name and a password.
+    pub fn user_and_password(
+        mut self,
+        user: impl Into<String>,
+        password: impl Into<String>,
+    ) -> Self {
+        self.login = Some(Login::Password {
+            user: user.into(),
+            password: password.into(),
+        });
+        self
+    }
+
+    /// Logs in with the text of a `.creds` file: a JWT and its seed.
+    pub fn credentials(mut self, text: impl Into<String>) -> Self {
+        self.login = Some(Login::Credentials(text.into()));
+        self
+    }
+
+    /// Requires TLS, and trusts the authorities in `pem` in place of the operating system's.
+    pub fn authority(mut self, pem: impl Into<Vec<u8>>) -> Self {
+        self.encryption = Some(Encryption::Authority(pem.into()));
+        self
+    }
+
+    /// Like [`authority`](Self::authority), but also shows the server a certificate.
+    pub fn tls(mut self, tls: Tls) -> Self {
+        self.encryption = Some(Encryption::Mutual(tls));
+        self
+    }
+
+    /// Allows all servers without credentials.
+    pub fn insecure(mut self) -> Self {
+        self.insecure = true;
+        self
+    }
+
+    fn only_loopback(&self) -> bool {
+        self.login.is_none()
+            && !matches!(self.encryption, Some(Encryption::Mutual(_)))
+            && !self.insecure
+    }
+
+    fn servers(&self) -> Result<Vec<ServerAddr>, LinkError> {
+        // URLs appear in errors.
+        if self.servers.contains('@') {
+            return Err(invalid(
+                "the URL of a NATS server has credentials: pass them to `Nats::user_and_password` or `Nats::token`",
+            ));
+        }
+        self.servers
+            .split(',')
+            .map(|url| self.server(url.trim()))
+            .collect()
+    }
+
+    fn server(&self, url: &str) -> Result<ServerAddr, LinkError> {
+        let usable = |server: &ServerAddr| !server.host().is_empty() && !server.is_websocket();
+        let server = url.parse().ok().filter(usable).ok_or_else(|| {
+            invalid(format!(
+                "`{url:.300}` is not a NATS server: write `nats://host:port` or `tls://host:port`"
+            ))
+        })?;
+        if self.only_loopback() && loopback(server.host()).is_none() {
+            let message = format!(
+                "the NATS server {url} is not on loopback: give the link credentials, \
+                 or call `Nats::insecure` if you trust all hosts of the network"
+            );
+            return Err(LinkError::new(LinkErrorKind::Insecure, message));
+        }
+        Ok(server)
+    }
+
+    fn options(&self) -> Result<ConnectOptions, LinkError> {
+        let mut options = match self.login.clone() {
+            None => ConnectOptions::new(),
+            Some(Login::Token(secret) | Login::Password { password: secret, .. }) if secret.is_empty() => {
+                return Err(invalid("the token or password for NATS is empty"));
+            }
+            Some(Login::Token(token)) => ConnectOptions::with_token(token),
+            Some(Login::Password { user, password }) => ConnectOptions::with_user_and_password(user, password),
+            Some(Login::Credentials(text)) => ConnectOptions::with_credentials(&text)
+                .map_err(|_| invalid("`Nats::credentials` needs the text of a `.creds` file, with a JWT and a seed"))?,
+        };
+        if self.only_loopback() {
+            // A server on loopback announces the others of its cluster, which may be anywhere.
+            options = options.ignore_discovered_servers();
+        }
+        if let Some(encryption) = &self.encryption {
+            options = options
+                .require_tls(true)
+                .tls_client_config(encryption.config()?);
+        }
+        Ok(options)
+    }
+}
+
+impl Encryption {
+    fn config(&self) -> Result<ClientConfig, LinkError> {
+        let builder = ClientConfig::builder_with_provider(provider())
+            .with_safe_default_protocol_versions()
+            .expect("ring supports the default versions");
+        Ok(match self {
+            Self::Authority(pem) => builder
+                .with_root_certificates(Pem::new("the authority", pem)?.authorities()?)
+                .with_no_client_auth(),
+            Self::Mutual(tls) => builder
+                .with_webpki_verifier(tls.servers.clone())
+                .with_client_cert_resolver(tls.resolver()),
+        })
+    }
+}
+
+impl Link for Nats {
+    fn listen(&self, node: &str) -> Opening<Box<dyn Endpoint>> {
+        let (link, node) = (self.clone(), node.to_owned());
+        Box::pin(async move {
+            let (servers, options) = (link.servers()?, link.options()?);
+            let subjects = Subjects::new(&link.prefix)?;
+            let thread = IoThread::start().await?;
+            thread
+                .run(NatsEndpoint::connect(
+                    node,
+                    servers,
+                    options,
+                    subjects,
+                    thread.clone(),
+                ))
+                .await
+        })
+    }
+}
+
+impl fmt::Debug for Nats {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Nats")
+            .field("prefix", &self.prefix)
+            .finish_non_exhaustive()
+    }
+}
+
+fn invalid(message: impl fmt::Display) -> LinkError {
+    LinkError::new(LinkErrorKind::Config, message)
+}

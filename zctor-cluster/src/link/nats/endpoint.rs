@@ -1,0 +1,283 @@
+//! Connects to a NATS server, and opens and accepts lanes through it.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use async_nats::connection::State;
+use async_nats::{
+    Client, ConnectError, ConnectErrorKind, ConnectOptions, Event, ServerAddr, Subject, Subscriber,
+};
+use futures_util::StreamExt;
+use tokio::sync::{mpsc, watch};
+use tokio::time::timeout;
+
+use super::flow::{ACCEPT, OPEN, SUBSCRIPTION_CAPACITY};
+use super::pump::{Inbox, disconnected, lost};
+use super::subjects::Subjects;
+use crate::link::io_thread::IoThread;
+use crate::link::{Endpoint, Lane, LinkError, LinkErrorKind, Opening};
+
+/// The most lanes and errors that wait for `poll_accept`.
+const BACKLOG: usize = 128;
+/// The client leaves a server that is silent for three of these.
+const PING_INTERVAL: Duration = Duration::from_secs(3);
+/// The time for a server to accept a connection, and to return the first message.
+const SERVER_TIME: Duration = Duration::from_secs(10);
+/// The time by which a node delays a lane to its own name, so that a namesake answers first.
+const OWN_NAME_DELAY: Duration = Duration::from_millis(250);
+
+type LaneResult = Result<Box<dyn Lane>, LinkError>;
+
+pub(super) struct NatsEndpoint {
+    connection: Arc<Connection>,
+    accepted: Mutex<mpsc::Receiver<LaneResult>>,
+}
+
+struct Connection {
+    client: Client,
+    node: String,
+    subjects: Subjects,
+    /// The beginning of the IDs of this endpoint's lanes.
+    instance: String,
+    disconnects: watch::Receiver<LinkError>,
+    thread: IoThread,
+}
+
+impl NatsEndpoint {
+    pub(super) async fn connect(
+        node: String,
+        servers: Vec<ServerAddr>,
+        options: ConnectOptions,
+        subjects: Subjects,
+        thread: IoThread,
+    ) -> Result<Box<dyn Endpoint>, LinkError> {
+        let requests = subjects.of(&node, "open")?;
+        let urls: Vec<_> = servers.iter().map(ServerAddr::as_url_str).collect();
+        let server = format!("the NATS server {}", urls.join(", "));
+        let (accept, mut accepted) = mpsc::channel(BACKLOG);
+        let (disconnect, disconnects) =
+            watch::channel(lost(format!("node `{node}` has lost {server}")));
+        let client = report_events(options, server.clone(), disconnect, accept.clone())
+            .name(format!("zctor {node}"))
+            .subscription_capacity(SUBSCRIPTION_CAPACITY)
+            .ping_interval(PING_INTERVAL)
+            .connection_timeout(SERVER_TIME)
+            .connect(servers)
+            .await
+            .map_err(|error| explain(&error, &server))?;
+        let requests = subscribe(&client, requests).await?;
+        let instance = unique_token(&client);
+        let connection = Arc::new(Connection {
+            client,
+            node,
+            subjects,
+            instance,
+            disconnects,
+            thread,
+        });
+        tokio::select! {
+            biased;
+            Some(Err(error)) = accepted.recv() => return Err(connection.with_advice(error)),
+            echo = timeout(SERVER_TIME, connection.echo()) => {
+                echo.map_err(|_| unreachable(format!("{server} delivers no messages")))??;
+            }
+        }
+        let listener = Arc::clone(&connection);
+        tokio::spawn(async move {
+            tokio::select! {
+                biased;
+                () = accept.closed() => {}
+                () = listener.serve(requests, &accept) => {}
+            }
+        });
+        Ok(Box::new(Self {
+            connection,
+            accepted: Mutex::new(accepted),
+        }))
+    }
+}
+
+impl Endpoint for NatsEndpoint {
+    fn address(&self) -> &str {
+        &self.connection.node
+    }
+
+    fn check_address(&self, address: &str) -> Result<(), LinkError> {
+        self.connection.subjects.of(address, "open").map(drop)
+    }
+
+    fn open(&self, address: &str) -> Opening<Box<dyn Lane>> {
+        let (connection, peer) = (Arc::clone(&self.connection), address.to_owned());
+        self.connection.thread.run(async move {
+            let mut disconnects = connection.disconnects.clone();
+            if connection.client.connection_state() == State::Connected {
+                disconnects.mark_unchanged();
+            } else {
+                disconnects.mark_changed();
+            }
+            tokio::select! {
+                biased;
+                error = disconnected(disconnects) => Err(unreachable(error.to_string())),
+                result = connection.open(&peer) => result,
+            }
+        })
+    }
+
+    fn poll_accept(&self, cx: &mut Context<'_>) -> Poll<LaneResult> {
+        let mut accepted = self.accepted.lock().unwrap_or_else(PoisonError::into_inner);
+        match accepted.poll_recv(cx) {
+            Poll::Ready(Some(result)) => Poll::Ready(result),
+            _ => Poll::Pending,
+        }
+    }
+}
+
+impl Connection {
+    async fn inbox(&self) -> Result<Inbox, LinkError> {
+        let id = format!("{}{}", self.instance, unique_token(&self.client));
+        let subject = self.subjects.of(&self.node, &id)?;
+        let mut disconnects = self.disconnects.clone();
+        disconnects.mark_unchanged();
+        Ok(Inbox {
+            messages: subscribe(&self.client, subject.clone()).await?,
+            client: self.client.clone(),
+            subject,
+            disconnects,
+            thread: self.thread.clone(),
+        })
+    }
+
+    /// Sends a message to this node. When it is back, the server has all earlier subscriptions.
+    async fn echo(&self) -> Result<(), LinkError> {
+        let mut inbox = self.inbox().await?;
+        inbox.publish(&inbox.subject, Vec::new()).await?;
+        inbox.messages.next().await;
+        Ok(())
+    }
+
+    fn with_advice(&self, error: LinkError) -> LinkError {
+        if error.kind() != LinkErrorKind::Authentication {
+            return error;
+        }
+        let all = self.subjects.all();
+        LinkError::new(
+            error.kind(),
+            format!("{error}: allow it to publish and subscribe to `{all}`"),
+        )
+    }
+
+    async fn open(&self, peer: &str) -> LaneResult {
+        let subject = self.subjects.of(peer, "open")?;
+        let mut inbox = self.inbox().await?;
+        // A request to a node that is just leaving is lost, and the server answers the next one.
+        // Only the first asks for a lane.
+        let mut request = OPEN.to_vec();
+        let answer = loop {
+            inbox
+                .publish(&subject, std::mem::take(&mut request))
+                .await?;
+            if let Ok(answer) = timeout(Duration::from_secs(1), inbox.messages.next()).await {
+                break answer;
+            }
+        };
+        match answer
+            .filter(|answer| answer.payload == ACCEPT)
+            .and_then(|answer| answer.reply)
+        {
+            Some(to) if self.subjects.owner(&to).is_some() => Ok(inbox.into_lane(to, peer)),
+            _ => Err(unreachable(format!(
+                "no node `{peer}` listens at the NATS subject `{subject}`"
+            ))),
+        }
+    }
+
+    async fn serve(&self, mut requests: Subscriber, accept: &mpsc::Sender<LaneResult>) {
+        while let Some(request) = requests.next().await {
+            let Some(to) = request.reply.filter(|_| request.payload == OPEN) else {
+                continue;
+            };
+            let Some(peer) = self.subjects.owner(&to) else {
+                continue;
+            };
+            let Ok(place) = accept.reserve().await else {
+                return;
+            };
+            if to.contains(&self.instance) {
+                tokio::time::sleep(OWN_NAME_DELAY).await;
+            }
+            place.send(self.accept(&to, peer).await);
+        }
+    }
+
+    async fn accept(&self, to: &Subject, peer: &str) -> LaneResult {
+        let inbox = self.inbox().await?;
+        inbox.publish(to, ACCEPT.to_vec()).await?;
+        Ok(inbox.into_lane(to.clone(), peer))
+    }
+}
+
+/// Makes a lost server end all lanes, and passes the client's problems to `poll_accept`.
+fn report_events(
+    options: ConnectOptions,
+    server: String,
+    disconnect: watch::Sender<LinkError>,
+    accept: mpsc::Sender<LaneResult>,
+) -> ConnectOptions {
+    options.event_callback(move |event| {
+        let problem = match event {
+            Event::Disconnected => {
+                disconnect.send_modify(|_| {});
+                Some(disconnect.borrow().clone())
+            }
+            Event::ServerError(error) => {
+                let message = format!("{server} says to this node: {error}");
+                Some(
+                    match message.to_lowercase().contains("permissions violation") {
+                        true => LinkError::new(LinkErrorKind::Authentication, message),
+                        false => lost(message),
+                    },
+                )
+            }
+            _ => None,
+        };
+        if let Some(problem) = problem {
+            let _ = accept.try_send(Err(problem));
+        }
+        std::future::ready(())
+    })
+}
+
+async fn subscribe(client: &Client, subject: Subject) -> Result<Subscriber, LinkError> {
+    let subscribed = client.subscribe(subject.clone()).await;
+    subscribed.map_err(|error| lost(format!("cannot subscribe to `{subject}`: {error}")))
+}
+
+fn unique_token(client: &Client) -> String {
+    client.new_inbox().trim_start_matches("_INBOX.").to_owned()
+}
+
+fn explain(error: &ConnectError, server: &str) -> LinkError {
+    use ConnectErrorKind::{
+        Authentication, AuthorizationViolation, Configuration, ServerParse, Tls,
+    };
+    let source = std::error::Error::source(error).and_then(|source| source.downcast_ref());
+    if let Some(error) = source.and_then(|source| crate::link::tls::explain(source, server)) {
+        return error;
+    }
+    let kind = match error.kind() {
+        AuthorizationViolation => {
+            let message =
+                format!("{server} refused this node: its credentials are wrong or missing");
+            return LinkError::new(LinkErrorKind::Authentication, message);
+        }
+        Authentication | Tls => LinkErrorKind::Authentication,
+        Configuration | ServerParse => LinkErrorKind::Config,
+        _ => LinkErrorKind::Unreachable,
+    };
+    LinkError::new(kind, format!("cannot connect to {server}: {error}"))
+}
+
+fn unreachable(message: String) -> LinkError {
+    LinkError::new(LinkErrorKind::Unreachable, message)
+}

@@ -1,0 +1,14 @@
+//! The link through NATS servers.
+//!
+//! Core NATS delivers a message at most once, and drops messages in silence. A lane is a stream of
+//! bytes on top of that: `flow.rs` numbers the messages and limits those on their way, and
+//! `pump.rs` moves the bytes between a lane and the client. `subjects.rs` names the subjects.
+
+mod config;
+mod endpoint;
+mod flow;
+mod pipe;
+mod pump;
+mod subjects;
+
+pub use config::Nats;

@@ -1,0 +1,67 @@
+//! The subjects of a cluster.
+//!
+//! A node is asked for lanes at `PREFIX.NODE.open`. Each end of a lane receives at
+//! `PREFIX.NODE.ID`, with a random ID, and gives that as the reply subject of its messages.
+
+use async_nats::Subject;
+
+use crate::link::{LinkError, LinkErrorKind};
+
+/// Two subjects with a prefix and a name of this length fit the server's line of 4096 bytes.
+const MAX_LENGTH: usize = 255;
+
+pub(super) struct Subjects {
+    prefix: String,
+}
+
+impl Subjects {
+    pub(super) fn new(prefix: &str) -> Result<Self, LinkError> {
+        let is_token = |token: &str| !token.is_empty() && token.bytes().all(is_plain);
+        if prefix.len() > MAX_LENGTH || !prefix.split('.').all(is_token) {
+            let message = format!(
+                "`{prefix:.300}` is not a prefix for subjects: use up to {MAX_LENGTH} letters, \
+                 digits, `-` and `_`, with single dots between them"
+            );
+            return Err(LinkError::new(LinkErrorKind::Config, message));
+        }
+        Ok(Self {
+            prefix: prefix.to_owned(),
+        })
+    }
+
+    /// Returns `PREFIX.node.last`, in which the name of the node is one token without wildcards.
+    pub(super) fn of(&self, node: &str, last: &str) -> Result<Subject, LinkError> {
+        if !(1..=MAX_LENGTH).contains(&node.len()) || node.contains("://") {
+            let message =
+                format!("over NATS a seed is the name of a node, of 1 to {MAX_LENGTH} bytes");
+            return Err(LinkError::new(LinkErrorKind::Config, message));
+        }
+        let escape = |byte| match is_plain(byte) {
+            true => char::from(byte).to_string(),
+            false => format!("%{byte:02X}"),
+        };
+        let token: String = node.bytes().map(escape).collect();
+        Ok(format!("{}.{token}.{last}", self.prefix).into())
+    }
+
+    /// Returns the escaped name of the node, if `subject` is that of a lane of this cluster.
+    pub(super) fn owner<'a>(&self, subject: &'a str) -> Option<&'a str> {
+        let (node, id) = subject
+            .strip_prefix(&self.prefix)?
+            .strip_prefix('.')?
+            .split_once('.')?;
+        let is_token = |token: &str| {
+            (1..=3 * MAX_LENGTH).contains(&token.len())
+                && token.bytes().all(|byte| is_plain(byte) || byte == b'%')
+        };
+        (is_token(node) && is_token(id) && id != "open").then_some(node)
+    }
+
+    pub(super) fn all(&self) -> String {
+        format!("{}.>", self.prefix)
+    }
+}
+
+fn is_plain(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_'
+}

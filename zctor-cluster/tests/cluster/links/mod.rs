@@ -1,0 +1,14 @@
+//! The links by themselves, without a cluster above them.
+
+pub mod certificates;
+pub mod conformance;
+mod direct;
+#[cfg(feature = "nats")]
+mod nats;
+#[cfg(feature = "nats")]
+mod nats_proxy;
+#[cfg(feature = "nats")]
+pub mod nats_server;
+mod pem;
+pub mod support;
+mod tls;
