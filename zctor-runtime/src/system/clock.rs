@@ -5,7 +5,7 @@ use std::fmt;
 use std::future::{Future, IntoFuture};
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use pin_project_lite::pin_project;
 
@@ -46,6 +46,12 @@ pin_project! {
 }
 
 impl System {
+    /// Returns the time by the clock of this system: in a simulation that is virtual time.
+    #[must_use]
+    pub fn now(&self) -> Instant {
+        self.inner().executor.now()
+    }
+
     /// Waits for `duration`, by the clock of this system: in a simulation that
     /// is virtual time. It counts from this call. A handler that awaits it
     /// handles nothing else meanwhile; to go on and be reminded, set a timer.

@@ -1,8 +1,9 @@
 //! The state that all actors and handles of a system share.
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::executor::background::spawn_detached;
@@ -16,6 +17,7 @@ use crate::metrics::system::SystemMeter;
 use crate::system::forward_order::ForwardQueues;
 use crate::system::registry::{AnyActor, Registry};
 use crate::system::shutdown_result::ShutdownState;
+use crate::system::tasks::Tasks;
 use crate::system::topic_names::Names;
 use crate::util::line_limit::LineLimit;
 
@@ -32,6 +34,9 @@ pub(crate) struct SystemInner {
     pub(crate) events: Arc<EventLog>,
     pub(crate) meter: Option<SystemMeter>,
     pub(crate) topics: Arc<Names>,
+    pub(crate) tasks: Arc<Tasks>,
+    /// The names under which this system is a node of a cluster.
+    pub(crate) node_names: Mutex<BTreeSet<String>>,
     /// Forwarded asks that wait.
     pub(crate) forwarded: Arc<ForwardQueues>,
     #[cfg(feature = "tracing")]
@@ -58,6 +63,8 @@ impl SystemInner {
             registry: Registry::default(),
             meter: None,
             topics: Arc::default(),
+            tasks: Arc::default(),
+            node_names: Mutex::default(),
             forwarded: Arc::default(),
             #[cfg(feature = "tracing")]
             flows: Default::default(),

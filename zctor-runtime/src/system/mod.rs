@@ -15,6 +15,7 @@ pub(crate) mod registry;
 pub(crate) mod shutdown;
 pub(crate) mod shutdown_result;
 pub(crate) mod stderr_reports;
+pub(crate) mod tasks;
 pub(crate) mod topic_names;
 
 use std::fmt;
@@ -27,6 +28,7 @@ use crate::system::blocking::Blocking;
 use crate::system::events::Events;
 use crate::system::inner::SystemInner;
 use crate::system::shutdown::{Shutdown, shut_down_unowned};
+use crate::util::lock::lock;
 
 pub(crate) const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 
@@ -120,6 +122,47 @@ impl System {
     #[cfg_attr(not(feature = "test"), allow(dead_code))]
     pub(crate) fn owners(&self) -> usize {
         self.owner.as_ref().map_or(0, Arc::strong_count)
+    }
+
+    /// Runs `future` on the workers of this system, as a task that belongs to no actor.
+    ///
+    /// A shutdown does not wait for the task: it drops the future when all actors have ended.
+    /// After the shutdown the future is dropped at once. A panic ends only the task. A clone of the
+    /// system inside the future keeps the system running, so use [`unowned`](System::unowned).
+    ///
+    /// ```
+    /// # fn main() -> zctor::Result<()> {
+    /// let system = zctor::System::new()?;
+    /// let (sender, receiver) = std::sync::mpsc::channel();
+    /// system.spawn(async move {
+    ///     sender.send(42).ok();
+    ///     std::future::pending().await
+    /// });
+    /// assert_eq!(receiver.recv()?, 42);
+    /// system.shutdown().wait()?;
+    /// assert!(receiver.recv().is_err());
+    /// # Ok(()) }
+    /// ```
+    pub fn spawn(&self, future: impl Future<Output = ()> + Send + 'static) {
+        let executor = Arc::clone(&self.inner.executor);
+        self.inner.tasks.spawn(executor, Box::pin(future));
+    }
+
+    /// Returns a random number, which is not fit for secrets. A simulation draws it from its seed.
+    #[must_use]
+    pub fn random(&self) -> u64 {
+        self.inner.executor.random()
+    }
+
+    /// Reserves `name` for a node of zctor-cluster until the result is dropped. None if this system
+    /// has such a node already.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reserve_node_name(&self, name: &str) -> Option<Box<dyn Send>> {
+        let (inner, name) = (Arc::clone(&self.inner), name.to_owned());
+        let is_free = lock(&inner.node_names).insert(name.clone());
+        let release = move |()| _ = lock(&inner.node_names).remove(&name);
+        is_free.then(|| Box::new(scopeguard::guard((), release)) as _)
     }
 
     /// Returns the name of the system.

@@ -161,6 +161,7 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
         for actor in system.registry.all() {
             actor.give_up();
         }
+        system.tasks.close();
     });
     system.executor.context().end();
     Ok(report(&system)?)

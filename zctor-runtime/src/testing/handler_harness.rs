@@ -118,6 +118,7 @@ impl<P: Protocol> Drop for HandlerHarness<P> {
         cell.any().end_unstarted(ExitReason::Normal);
         // Drops the actors and futures that handlers have spawned.
         cell.system.executor.terminate(false);
+        cell.system.tasks.close();
     }
 }
 
