@@ -1,0 +1,120 @@
+//! The settings of a node.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::link::Link;
+use crate::session::limits::{self, FAILURE_TIMEOUTS, MAX_MESSAGE, MAX_PEERS, MAX_TEXT};
+
+/// The settings of a node: its name, its link, its seeds and its limits.
+///
+/// The join checks them, and fails with [`JoinError::Config`](crate::JoinError::Config).
+///
+/// ```
+/// use std::time::Duration;
+/// use zctor_cluster::{Config, link::Direct};
+///
+/// let config = Config::new("worker-1", Direct::new("127.0.0.1:0"))
+///     .seed("127.0.0.1:7400")
+///     .failure_timeout(Duration::from_secs(2));
+/// ```
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Config {
+    pub(crate) name: String,
+    pub(crate) link: Arc<dyn Link>,
+    pub(crate) seeds: Vec<String>,
+    pub(crate) failure_timeout: Duration,
+    join_timeout: Option<Duration>,
+    pub(crate) message_limit: usize,
+    pub(crate) queue_limit: usize,
+}
+
+impl Config {
+    /// Returns the settings of a node without seeds, which starts a cluster of its own.
+    ///
+    /// The name is unique in the cluster. It has 1 to 255 ASCII letters, digits, `-`, `_` and `.`.
+    /// With TLS it is the name in the node's certificate.
+    pub fn new(name: impl Into<String>, link: impl Link) -> Self {
+        Self {
+            name: name.into(),
+            link: Arc::new(link),
+            seeds: Vec::new(),
+            failure_timeout: Duration::from_secs(5),
+            join_timeout: None,
+            message_limit: 16 << 20,
+            queue_limit: 64 << 20,
+        }
+    }
+
+    /// Adds the address of a node through which this one joins. One seed has to answer.
+    ///
+    /// A node that is among its own seeds starts alone if no other seed lets it in, so all nodes
+    /// can share one list. A seed that is not connected is dialed for as long as the node runs.
+    pub fn seed(mut self, address: impl Into<String>) -> Self {
+        self.seeds.push(address.into());
+        self
+    }
+
+    /// Adds several [seeds](Self::seed), up to 256 in all.
+    pub fn seeds(self, addresses: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        addresses.into_iter().fold(self, Self::seed)
+    }
+
+    /// Sets the time after which a silent node has left: 10 ms to 1 hour, 5 seconds by default.
+    ///
+    /// Two nodes use the shorter of their settings. Their session survives a pause of either node,
+    /// or of the network, of half this time.
+    pub fn failure_timeout(mut self, timeout: Duration) -> Self {
+        self.failure_timeout = timeout;
+        self
+    }
+
+    /// Sets the time for which the join tries its seeds.
+    ///
+    /// The default is 10 seconds, or twice the [failure timeout](Self::failure_timeout) if that is
+    /// longer: a restarted node may have to wait until its earlier process is declared dead.
+    pub fn join_timeout(mut self, timeout: Duration) -> Self {
+        self.join_timeout = Some(timeout);
+        self
+    }
+
+    /// Sets the size of the largest encoded message or reply: up to 1 GiB, 16 MiB by default.
+    pub fn message_limit(mut self, bytes: usize) -> Self {
+        self.message_limit = bytes;
+        self
+    }
+
+    /// Sets the number of bytes that may wait to be sent to one node: 64 MiB by default.
+    pub fn queue_limit(mut self, bytes: usize) -> Self {
+        self.queue_limit = bytes;
+        self
+    }
+
+    pub(crate) fn join_limit(&self) -> Duration {
+        let default = Duration::from_secs(10).max(self.failure_timeout.saturating_mul(2));
+        self.join_timeout.unwrap_or(default)
+    }
+
+    /// Returns the rule that a setting breaks, as an error.
+    pub(crate) fn check(&self) -> Result<(), String> {
+        Err(if !limits::is_name(&self.name) {
+            format!("a name must have 1 to {MAX_TEXT} ASCII letters, digits, `-`, `_` and `.`")
+        } else if self.seeds.len() > MAX_PEERS {
+            format!("there must be at most {MAX_PEERS} seeds")
+        } else if let Some(seed) = self.seeds.iter().find(|seed| !limits::is_address(seed)) {
+            let seed = limits::printable(seed);
+            format!("seed `{seed}` must have 1 to {MAX_TEXT} bytes, and no control characters")
+        } else if !FAILURE_TIMEOUTS.contains(&self.failure_timeout) {
+            format!("failure_timeout must be in {FAILURE_TIMEOUTS:?}")
+        } else if self.join_limit().is_zero() {
+            "join_timeout must not be zero".to_owned()
+        } else if !(1..=MAX_MESSAGE).contains(&self.message_limit) {
+            format!("message_limit must be 1 to {MAX_MESSAGE} bytes")
+        } else if self.queue_limit == 0 {
+            "queue_limit must not be zero".to_owned()
+        } else {
+            return Ok(());
+        })
+    }
+}

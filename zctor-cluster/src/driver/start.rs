@@ -1,0 +1,129 @@
+//! The start and the end of a node.
+
+use std::sync::Arc;
+
+use tokio::sync::{RwLock, oneshot};
+use zctor::System;
+
+use super::clock::{Clock, Timer};
+use super::node_task::NodeTask;
+use super::shared::Shared;
+use super::upper::Upper;
+use crate::config::Config;
+use crate::link::{Endpoint, LinkError, LinkErrorKind};
+use crate::session::limits::{MAX_TEXT, Timing, is_address, printable};
+use crate::session::{Hello, JoinError, Membership, Node};
+
+/// A running node. It runs until it leaves or its system ends, also if this value is dropped.
+pub(crate) struct Driver {
+    shared: Arc<Shared>,
+    /// Locked by the task of the node for as long as it runs.
+    running: Arc<RwLock<()>>,
+}
+
+impl Driver {
+    /// Listens, and waits until a seed has let the node in. If the future is dropped before, the
+    /// node leaves.
+    pub(crate) fn start(
+        system: &System,
+        config: Config,
+        upper: Arc<dyn Upper>,
+    ) -> impl Future<Output = Result<Self, JoinError>> + Send + use<> {
+        Self::join(system.unowned(), config, upper)
+    }
+
+    async fn join(
+        system: System,
+        config: Config,
+        upper: Arc<dyn Upper>,
+    ) -> Result<Self, JoinError> {
+        let node = printable(&config.name);
+        if let Err(reason) = config.check() {
+            return Err(JoinError::Config { node, reason });
+        }
+        let Some(name) = system.reserve_node_name(&config.name) else {
+            return Err(JoinError::AlreadyJoined { node });
+        };
+        let clock = Clock::new(&system);
+        let endpoint = match listen(&system, &config).await {
+            Ok(endpoint) => endpoint,
+            Err(_) if system.has_ended() => return Err(JoinError::SystemEnded { node }),
+            Err(error) => return Err(JoinError::Link { node, error }),
+        };
+        let local = Hello {
+            node: Node::new(config.name.as_str(), system.random()),
+            address: endpoint.address().to_owned(),
+            timing: Timing(config.failure_timeout),
+            message_limit: config.message_limit,
+        };
+        let deadline = clock.now().saturating_add(config.join_limit());
+        let membership = Membership::new(local.clone(), &config.seeds, deadline);
+        let shared = Shared::new(local, clock, membership);
+        let (sender, joined) = oneshot::channel();
+        let running = Arc::new(RwLock::new(()));
+        system.spawn(NodeTask {
+            shared: Arc::clone(&shared),
+            upper,
+            endpoint,
+            timer: Timer::default(),
+            joined: Some(sender),
+            _name: name,
+            _running: Arc::clone(&running).write_owned().await,
+        });
+        let driver = scopeguard::guard(Self { shared, running }, |driver| {
+            driver.shared.input(|membership, _| membership.leave());
+        });
+        match joined.await {
+            Ok(Ok(())) => Ok(scopeguard::ScopeGuard::into_inner(driver)),
+            Ok(Err(error)) => {
+                // The caller may try again at once, with the same name and address.
+                driver.leave().await;
+                Err(error)
+            }
+            Err(_) => Err(JoinError::SystemEnded { node }),
+        }
+    }
+
+    pub(crate) fn node(&self) -> Node {
+        self.shared.local.node.clone()
+    }
+
+    pub(crate) fn address(&self) -> String {
+        self.shared.local.address.clone()
+    }
+
+    /// Sends the payloads that are ready, exchanges goodbyes, and frees the address and the name.
+    /// The first poll begins this, and a drop does not stop it.
+    pub(crate) fn leave(&self) -> impl Future<Output = ()> + Send + use<> {
+        let (shared, running) = (Arc::clone(&self.shared), Arc::clone(&self.running));
+        async move {
+            shared.input(|membership, _| membership.leave());
+            drop(running.read().await);
+        }
+    }
+}
+
+/// Opens the endpoint, and checks its address and those of the seeds.
+async fn listen(system: &System, config: &Config) -> Result<Box<dyn Endpoint>, LinkError> {
+    let limit = config
+        .join_limit()
+        .max(Timing(config.failure_timeout).handshake());
+    let Ok(endpoint) = system
+        .timeout(limit, config.link.listen(&config.name))
+        .await
+    else {
+        let text = format!("the link did not start to listen within {limit:?}");
+        return Err(LinkError::new(LinkErrorKind::Unreachable, text));
+    };
+    let endpoint = endpoint?;
+    if !is_address(endpoint.address()) {
+        let text =
+            format!("its address must have 1 to {MAX_TEXT} bytes, and no control characters");
+        return Err(LinkError::new(LinkErrorKind::Config, text));
+    }
+    config
+        .seeds
+        .iter()
+        .try_for_each(|seed| endpoint.check_address(seed))?;
+    Ok(endpoint)
+}

@@ -1,0 +1,202 @@
+//! The encoding of frames. Decoding takes time and memory linear in the length of the frame.
+//!
+//! Number and kind are at the end of a frame, so that a payload becomes a frame where it is.
+
+use std::time::Duration;
+
+use super::end::{Refusal, Violation};
+use super::limits::{self, FAILURE_TIMEOUTS, MAX_MESSAGE, MAX_PEERS, MAX_TEXT, Timing, VERSION};
+use super::node::Node;
+use crate::link::MAX_FRAME;
+
+/// The first bytes of a hello. They and the version behind them stay in all versions.
+const MAGIC: &[u8] = b"zctor";
+const TRAILER: usize = 5;
+const _: () = assert!(MAX_PEERS * 2 * (MAX_TEXT + 1) + TRAILER <= MAX_FRAME);
+
+/// The first frame in each direction.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Hello {
+    pub(crate) node: Node,
+    pub(crate) address: String,
+    pub(crate) timing: Timing,
+    pub(crate) message_limit: usize,
+}
+
+/// The name of a node, and the address at which it listens.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Contact {
+    pub(super) name: String,
+    pub(super) address: String,
+}
+
+/// A frame after the hello.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Frame<'a> {
+    /// A whole payload, or its last part.
+    Payload(&'a [u8]),
+    Part(&'a [u8]),
+    Heartbeat,
+    Accept,
+    Refuse(Refusal),
+    Peers(Vec<Contact>),
+    Ping(u64),
+    Pong(u64),
+    Goodbye,
+    Abort(String),
+}
+
+impl Hello {
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let mut out = MAGIC.to_vec();
+        out.extend(VERSION.to_le_bytes());
+        out.extend(self.node.instance().to_le_bytes());
+        out.extend((self.timing.0.as_nanos() as u64).to_le_bytes());
+        out.extend((self.message_limit as u32).to_le_bytes());
+        put_text(&mut out, self.node.name());
+        put_text(&mut out, &self.address);
+        out
+    }
+
+    /// Decodes a hello. Bytes after the known fields are left to later releases.
+    pub(super) fn decode(bytes: &[u8]) -> Result<Self, Violation> {
+        let mut reader = Reader(bytes.strip_prefix(MAGIC).ok_or(Violation::NoHello)?);
+        let version = u16::from_le_bytes(reader.array()?);
+        if version != VERSION {
+            return Err(Violation::Version(version));
+        }
+        let instance = u64::from_le_bytes(reader.array()?);
+        let timeout = Duration::from_nanos(u64::from_le_bytes(reader.array()?));
+        let message_limit = u32::from_le_bytes(reader.array()?) as usize;
+        let Contact { name, address } = reader.contact()?;
+        if !FAILURE_TIMEOUTS.contains(&timeout) {
+            return Err(Violation::Invalid("failure timeout"));
+        }
+        if !(1..=MAX_MESSAGE).contains(&message_limit) {
+            return Err(Violation::Invalid("message limit"));
+        }
+        Ok(Self {
+            node: Node::new(name, instance),
+            address,
+            timing: Timing(timeout),
+            message_limit,
+        })
+    }
+
+    pub(super) fn contact(&self) -> Contact {
+        Contact {
+            name: self.node.name().to_owned(),
+            address: self.address.clone(),
+        }
+    }
+}
+
+impl<'a> Frame<'a> {
+    /// Appends the frame to `out`.
+    pub(super) fn encode(&self, number: u32, out: &mut Vec<u8>) {
+        match self {
+            Self::Payload(bytes) | Self::Part(bytes) => out.extend_from_slice(bytes),
+            Self::Heartbeat | Self::Accept | Self::Goodbye => {}
+            Self::Refuse(refusal) => out.push(*refusal as u8),
+            Self::Peers(contacts) => {
+                for contact in contacts {
+                    put_text(out, &contact.name);
+                    put_text(out, &contact.address);
+                }
+            }
+            Self::Ping(probe) | Self::Pong(probe) => out.extend(probe.to_le_bytes()),
+            Self::Abort(reason) => out.extend(limits::printable(reason).bytes()),
+        }
+        out.extend(number.to_le_bytes());
+        out.push(self.kind());
+    }
+
+    pub(super) fn kind(&self) -> u8 {
+        match self {
+            Self::Payload(_) => 0,
+            Self::Part(_) => 1,
+            Self::Heartbeat => 2,
+            Self::Accept => 3,
+            Self::Refuse(_) => 4,
+            Self::Peers(_) => 5,
+            Self::Ping(_) => 6,
+            Self::Pong(_) => 7,
+            Self::Goodbye => 8,
+            Self::Abort(_) => 9,
+        }
+    }
+
+    /// Returns the number of the frame, and the frame.
+    pub(super) fn decode(bytes: &'a [u8]) -> Result<(u32, Self), Violation> {
+        if bytes.len() > MAX_FRAME {
+            return Err(Violation::LongFrame(bytes.len()));
+        }
+        let split = bytes.split_last_chunk::<TRAILER>();
+        let (body, &[number @ .., kind]) = split.ok_or(Violation::Truncated)?;
+        let mut reader = Reader(body);
+        let frame = match kind {
+            0 => Self::Payload(reader.rest()),
+            1 => Self::Part(reader.rest()),
+            2 => Self::Heartbeat,
+            3 => Self::Accept,
+            4 => Self::Refuse(Refusal::from_code(u8::from_le_bytes(reader.array()?))?),
+            5 => Self::Peers(reader.contacts()?),
+            6 => Self::Ping(u64::from_le_bytes(reader.array()?)),
+            7 => Self::Pong(u64::from_le_bytes(reader.array()?)),
+            8 => Self::Goodbye,
+            9 => Self::Abort(limits::printable(&String::from_utf8_lossy(reader.rest()))),
+            _ => return Err(Violation::UnknownKind(kind)),
+        };
+        if !reader.0.is_empty() {
+            return Err(Violation::Invalid("length"));
+        }
+        Ok((u32::from_le_bytes(number), frame))
+    }
+}
+
+/// Appends a name or an address, whose length was checked against `MAX_TEXT`.
+fn put_text(out: &mut Vec<u8>, text: &str) {
+    out.push(text.len() as u8);
+    out.extend_from_slice(text.as_bytes());
+}
+
+struct Reader<'a>(&'a [u8]);
+
+impl<'a> Reader<'a> {
+    fn rest(&mut self) -> &'a [u8] {
+        std::mem::take(&mut self.0)
+    }
+
+    fn array<const N: usize>(&mut self) -> Result<[u8; N], Violation> {
+        let (bytes, rest) = self.0.split_first_chunk().ok_or(Violation::Truncated)?;
+        self.0 = rest;
+        Ok(*bytes)
+    }
+
+    fn text(&mut self, field: &'static str, valid: fn(&str) -> bool) -> Result<String, Violation> {
+        let [length] = self.array()?;
+        let bytes = self.0.split_off(..usize::from(length));
+        match str::from_utf8(bytes.ok_or(Violation::Truncated)?) {
+            Ok(text) if valid(text) => Ok(text.to_owned()),
+            _ => Err(Violation::Invalid(field)),
+        }
+    }
+
+    fn contact(&mut self) -> Result<Contact, Violation> {
+        Ok(Contact {
+            name: self.text("node name", limits::is_name)?,
+            address: self.text("address", limits::is_address)?,
+        })
+    }
+
+    fn contacts(&mut self) -> Result<Vec<Contact>, Violation> {
+        let mut contacts = Vec::new();
+        while !self.0.is_empty() {
+            if contacts.len() == MAX_PEERS {
+                return Err(Violation::Invalid("number of peers"));
+            }
+            contacts.push(self.contact()?);
+        }
+        Ok(contacts)
+    }
+}
