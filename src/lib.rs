@@ -93,7 +93,7 @@ pub use zctor_runtime::{
     Administer, Ask, AskError, AutoShutdown, Backoff, Batch, BatchPlan, Blocking, BlockingError,
     BreakerMetrics, BreakerSettings, Broadcast, Child, ChildCounts, ChildError, ChildInfo,
     ChildName, ChildState, CircuitBreaker, CircuitChange, CircuitOpen, CircuitState, Context,
-    Crash, DropReason, Event, EventKind, Events, Exit, ExitKind, ExitReason, Failure, FlushError,
+    Crash, Departure, DropReason, Event, EventKind, Events, Exit, ExitKind, ExitReason, Failure, FlushError,
     GuardedCall, GuardedError, Handle, HandleOf, HandledBy, HandlerError, IdempotentAsk,
     InvalidBatch, InvalidBreaker, InvalidRate, Kind, Limited, Mailbox, Metrics, MonitorKey,
     NamedTimer, NextEvent, Node, NotSent, NotSpawned, OrDrop, Output, Overflow, Patience, PipeKey,

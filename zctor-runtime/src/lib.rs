@@ -53,6 +53,9 @@ pub mod observe;
 pub mod private;
 mod protocol;
 pub mod queue;
+#[doc(hidden)]
+#[expect(missing_debug_implementations, reason = "for zctor-cluster alone")]
+pub mod remote;
 mod resilience;
 mod routing;
 mod supervision;
@@ -80,7 +83,7 @@ pub use crate::children::options::{AutoShutdown, Patience, Restart, Strategy};
 pub use crate::children::tree::{Node, Tree};
 pub use crate::deadlock::cycle::WaitCycle;
 pub use crate::executor::block_on::{WaitInHandler, wait};
-pub use crate::exit::{Crash, Exit, ExitKind, ExitReason, Place, ShutdownReason};
+pub use crate::exit::{Crash, Departure, Exit, ExitKind, ExitReason, Place, ShutdownReason};
 pub use crate::failure::{Failure, Result};
 pub use crate::id::{ActorId, ActorLabel};
 pub use crate::lifecycle::event::{DropReason, Event, EventKind};

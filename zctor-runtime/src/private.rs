@@ -60,6 +60,7 @@ pub use crate::protocol::{
     Every, Fault, HandleOf, Kind, LockFree, Locked, Mailbox, Overflow, Protocol, Style, Thread,
     Variant,
 };
+pub use crate::remote;
 pub use crate::resilience::breaker_settings::BreakerSettings;
 pub use crate::resilience::rate::Rate;
 pub use crate::resilience::rate_limiter::RateLimiter;

@@ -42,6 +42,7 @@ fn kind(end: &End, core: &Core) -> ExitKind {
         End::Orderly => core.orderly_reason().kind(),
         End::Shutdown(_) => ExitKind::Shutdown,
         End::Failed(_) => ExitKind::Error,
+        End::Remote(reason) => reason.kind(),
     }
 }
 

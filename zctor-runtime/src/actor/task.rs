@@ -186,6 +186,7 @@ fn reason_of(core: &Core, end: std::thread::Result<End>) -> ExitReason {
     let (place, cause) = match end {
         Ok(End::Orderly) => return core.orderly_reason(),
         Ok(End::Shutdown(why)) => return ExitReason::ShutdownFor(why),
+        Ok(End::Remote(reason)) => return *reason,
         Ok(End::Failed(failed)) => {
             let (place, cause) = *failed;
             let cause = cause.explained(|failure| errors.explain(failure));

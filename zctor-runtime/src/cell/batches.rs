@@ -9,6 +9,7 @@ use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};
 use crate::mailbox::batch_shared::SharedBatches;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol, Variant};
+use crate::remote::route::Command;
 
 pub(crate) type Batches<P> = SharedBatches<<P as Protocol>::Envelope, <P as Protocol>::Kind>;
 
@@ -75,6 +76,9 @@ impl<P: Protocol> Cell<P> {
 
     /// Asks the actor to handle the batch with the messages that were sent before.
     pub(crate) fn flush(&self, kind: P::Kind) {
+        if self.command_remote(Command::Flush(kind.name())) {
+            return;
+        }
         self.batches().ask_flush(kind.index());
         self.wake();
     }

@@ -77,7 +77,8 @@ pub(crate) struct Rare {
     /// The rate limits and circuit breakers of messages.
     pub(crate) flow: OnceLock<Flow>,
     pub(crate) batches: OnceLock<Box<AnyBatches>>,
-    /// A [`Latest`](crate::mailbox::conflate::Latest).
+    /// A [`Latest`](crate::mailbox::conflate::Latest). A stand-in queues nothing, and has its
+    /// [`StandIn`](crate::remote::route::StandIn) here, so that other actors need no room for one.
     pub(crate) latest: OnceLock<Box<dyn Any + Send + Sync>>,
     /// The memory that handlers have for the time of a message.
     #[cfg(feature = "arena")]

@@ -144,7 +144,7 @@ impl<P: Protocol> Cell<P> {
                     catch_panic::catch(|| drop(value));
                     return Ok(());
                 }
-                (Err(refused), _) => return Err((refused, value)),
+                (Err(refused), _) => return self.deliver_made_remote(refused, value, make),
             }
         };
         // `make` and the keys of messages are the user's code, and may panic.
@@ -174,6 +174,23 @@ impl<P: Protocol> Cell<P> {
             None => Ok(()),
             Some(panic) => resume_unwind(panic),
         }
+    }
+
+    /// Sends the message to another node if this is a stand-in, and else returns the refusal.
+    #[cold]
+    fn deliver_made_remote<T>(
+        &self,
+        refused: Refused,
+        value: T,
+        make: impl FnOnce(T) -> P::Envelope,
+    ) -> Result<(), (Refused, T)> {
+        let stand_in = match self.admit_remote(refused) {
+            Ok(stand_in) => stand_in,
+            Err(refused) => return Err((refused, value)),
+        };
+        let envelope = make(value);
+        self.send_admitted(stand_in, P::kind(&envelope).name(), &mut Some(envelope));
+        Ok(())
     }
 
     /// Pushes a message that was counted in.

@@ -9,6 +9,7 @@ use crate::cell::flags::ARRIVED;
 use crate::exit::{Exit, ExitReason};
 use crate::lifecycle::signals::Signal;
 use crate::lifecycle::watchers::{Monitor, Peer, Scope, Ticket, Watcher, Watchers};
+use crate::remote::route::Command;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
@@ -31,8 +32,15 @@ impl Links {
     pub(crate) fn announce(&self, scope: Scope, me: Peer, exit: &Exit) {
         let mut watchers = lock(&self.watchers);
         let monitors = watchers.take_monitors(scope);
+        for monitor in &monitors {
+            if let (Watcher::Observer(observer), Scope::Incarnation) = (&monitor.watcher, scope) {
+                let watcher = Watcher::Observer(Arc::clone(observer));
+                watchers.add(Monitor { watcher, scope });
+            }
+        }
         let links = watchers.take_links();
         drop(watchers);
+        let mut observers = Vec::new();
         for monitor in monitors {
             match monitor.watcher {
                 Watcher::Actor(actor, tag) => {
@@ -41,12 +49,17 @@ impl Links {
                     }
                 }
                 Watcher::Topic(waker) => catch_panic::wake(waker),
+                Watcher::Observer(observer) => observers.push(observer),
             }
         }
         for link in links {
             if let Some(actor) = link.upgrade() {
                 actor.linked_ended(me, exit);
             }
+        }
+        // After the links, so that another node applies those while it has the stand-in.
+        for observer in observers {
+            observer.exited(exit, scope == Scope::Actor);
         }
     }
 }
@@ -118,7 +131,10 @@ impl dyn AnyActor + '_ {
 
     /// Applies the end of a linked actor: a signal if this actor traps exits, else a kill
     /// unless the end was orderly.
-    fn exit_signal(&self, exit: &Exit) {
+    pub(crate) fn exit_signal(&self, exit: &Exit) {
+        if self.command_remote(Command::LinkEnded(exit)) {
+            return;
+        }
         let links = self.links();
         if links.trapping.load(Acquire) {
             self.arrive(Signal::LinkEnded(exit.clone()));
@@ -145,6 +161,8 @@ pub(crate) fn link(me: &Arc<dyn AnyActor>, other: &Arc<dyn AnyActor>) {
     });
     if let Some(exit) = ended {
         me.exit_signal(&exit);
+    } else if let Some(stand_in) = other.stand_in() {
+        stand_in.route.command(Command::Link(&me.core().label()));
     }
 }
 
@@ -156,6 +174,7 @@ pub(crate) fn unlink(me: &Core, other: &Core) -> bool {
     let removed = lock_both(me, other, |mine, theirs| {
         (mine.unlink(other.peer()), theirs.unlink(me.peer()))
     });
+    other.command_remote(Command::Unlink(me.id));
     removed.0.is_some()
 }
 

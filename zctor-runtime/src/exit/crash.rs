@@ -249,7 +249,7 @@ const MAX_TEXT: usize = 400;
 
 /// Returns the text of an error. If it is too long the middle is cut out, since the root cause
 /// stands at the end.
-pub(super) fn truncate(error: &dyn fmt::Display) -> String {
+pub(crate) fn truncate(error: &dyn fmt::Display) -> String {
     // `Display` is the user's code.
     let text = catch_panic::catch(|| error.to_string());
     let text = text.unwrap_or_else(|| "an error that cannot be shown".to_owned());

@@ -54,6 +54,30 @@ pub enum ExitReason {
     /// The actor was linked to one that crashed or was killed: to this one, or
     /// through others to it.
     Linked(Exit),
+    /// The actor is on another node, which has left the cluster. It may still run there.
+    NodeLeft(Departure),
+}
+
+/// The end of the connection to another node: see [`ExitReason::NodeLeft`].
+#[derive(Clone, Debug)]
+pub struct Departure(Arc<(String, String)>);
+
+impl Departure {
+    pub(crate) fn new(node: String, reason: String) -> Departure {
+        Departure(Arc::new((node, reason)))
+    }
+
+    /// Returns the name of the node.
+    #[must_use]
+    pub fn node(&self) -> &str {
+        &self.0.0
+    }
+
+    /// Returns the reason why the node counts as gone.
+    #[must_use]
+    pub fn reason(&self) -> &str {
+        &self.0.1
+    }
 }
 
 impl ExitReason {
@@ -69,7 +93,9 @@ impl ExitReason {
         match self {
             ExitReason::Normal => ExitKind::Normal,
             ExitReason::Shutdown | ExitReason::ShutdownFor(_) => ExitKind::Shutdown,
-            ExitReason::Crashed(_) | ExitReason::Linked(_) => ExitKind::Error,
+            ExitReason::Crashed(_) | ExitReason::Linked(_) | ExitReason::NodeLeft(_) => {
+                ExitKind::Error
+            }
             ExitReason::Killed => ExitKind::Killed,
         }
     }
@@ -100,7 +126,7 @@ pub enum ExitKind {
     Normal,
     /// The actor was shut down, or shut itself down, with or without a reason.
     Shutdown,
-    /// The actor crashed, or was ended by a link.
+    /// The actor crashed, was ended by a link, or its node has left.
     Error,
     /// The actor was killed.
     Killed,
@@ -176,6 +202,12 @@ impl fmt::Display for ExitReason {
             ExitReason::Crashed(crash) => write!(f, "crashed {crash}"),
             ExitReason::Killed => f.write_str("killed"),
             ExitReason::Linked(exit) => write!(f, "ended by its link to {exit}"),
+            ExitReason::NodeLeft(left) => write!(
+                f,
+                "was lost with the node `{}`: {}",
+                left.node(),
+                left.reason()
+            ),
         }
     }
 }

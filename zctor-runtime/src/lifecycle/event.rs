@@ -182,6 +182,8 @@ pub enum DropReason {
     Ended,
     /// A newer message has taken its place: see `#[latest]`.
     Replaced,
+    /// The actor is on another node, and the tell is not known to have reached its mailbox.
+    Lost,
 }
 
 impl Event {
@@ -316,6 +318,7 @@ impl fmt::Display for DropReason {
             DropReason::Overflow => "the mailbox was full",
             DropReason::Ended => "it has ended",
             DropReason::Replaced => "a newer one took its place",
+            DropReason::Lost => "lost on the way to another node",
         })
     }
 }

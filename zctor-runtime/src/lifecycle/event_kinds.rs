@@ -78,7 +78,9 @@ impl EventKinds {
     #[inline]
     pub(crate) fn of_reason(reason: &ExitReason) -> EventKinds {
         match reason {
-            ExitReason::Killed | ExitReason::Linked(_) => EventKinds::KILLS,
+            ExitReason::Killed | ExitReason::Linked(_) | ExitReason::NodeLeft(_) => {
+                EventKinds::KILLS
+            }
             _ if gave_up(reason) => EventKinds::RESTARTS,
             _ => EventKinds::NONE,
         }

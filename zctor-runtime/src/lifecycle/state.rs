@@ -20,6 +20,8 @@ pub(crate) enum End {
     Orderly,
     Shutdown(Box<ShutdownReason>),
     Failed(Box<(Place, Cause)>),
+    /// The actor of another node that this one relays to has ended.
+    Remote(Box<ExitReason>),
 }
 
 impl End {

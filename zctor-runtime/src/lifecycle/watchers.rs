@@ -1,9 +1,10 @@
 //! The monitors and links of one actor, which are told of its end. They hold the watching
 //! actors weakly.
 
-use std::sync::Weak;
+use std::sync::{Arc, Weak};
 use std::task::Waker;
 
+use crate::exit::Exit;
 use crate::id::ActorId;
 use crate::lifecycle::signals::Tag;
 use crate::util::ordered_map::{Key, OrderedMap, Rank};
@@ -42,6 +43,14 @@ pub(crate) enum Watcher<A: ?Sized> {
     Actor(Weak<A>, Tag),
     /// The subscription of the monitored actor to a topic.
     Topic(Waker),
+    /// A cluster, which stays until the end for good.
+    Observer(Arc<dyn Observer>),
+}
+
+/// Learns of the ends of an actor on the actor's thread, so after all that the actor has sent.
+#[doc(hidden)]
+pub trait Observer: Send + Sync {
+    fn exited(&self, exit: &Exit, for_good: bool);
 }
 
 /// Identifies a monitor of one actor.

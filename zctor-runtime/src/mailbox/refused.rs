@@ -1,5 +1,7 @@
 //! The reason why a message was not queued.
 
+use std::fmt;
+
 use crate::deadlock::cycle::WaitCycle;
 use crate::executor::block_on::WaitInHandler;
 use crate::resilience::breaker_state::CircuitOpen;
@@ -23,4 +25,42 @@ pub(crate) enum Refused {
     CircuitOpen(CircuitOpen),
     /// The sender may not block its thread until there is room.
     WaitInHandler(WaitInHandler),
+    /// The actor is on another node.
+    Remote(Box<Problem>),
+}
+
+/// A failure that only messages to other nodes have.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Problem {
+    /// This node had left, and the message was never sent.
+    Unreachable(String),
+    /// This node has left since the message was sent.
+    NodeLeft(String),
+    /// The message or its reply could not be encoded or decoded, or is too large.
+    Encoding(String),
+    /// Earlier tells were lost.
+    Lost { count: u64, reason: String },
+}
+
+impl From<Problem> for Refused {
+    fn from(problem: Problem) -> Refused {
+        Refused::Remote(Box::new(problem))
+    }
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Problem::Unreachable(node) => {
+                write!(f, "the node `{node}` has left; look the actor up again")
+            }
+            Problem::NodeLeft(node) => write!(f, "the node `{node}` has left"),
+            Problem::Encoding(text) => f.write_str(text),
+            Problem::Lost { count: 1, reason } => write!(f, "an earlier tell was lost: {reason}"),
+            Problem::Lost { count, reason } => {
+                write!(f, "{count} earlier tells were lost: {reason}")
+            }
+        }
+    }
 }

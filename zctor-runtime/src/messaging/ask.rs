@@ -273,9 +273,10 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             Err(Refused::Full) if self.delivery.actor().overflow_policy() == Overflow::Wait => {
                 Poll::Pending
             }
-            queued => Poll::Ready(
-                queued.map_err(|refused| self.answer.refused(refused, &mut self.delivery)),
-            ),
+            Err(refused) => self
+                .answer
+                .reroute(refused, &mut self.delivery, Some(Waker::noop())),
+            Ok(()) => Poll::Ready(Ok(())),
         }
     }
 
@@ -335,7 +336,10 @@ fn queue_now<T, E>(
     guard
         .map_or(Ok(()), Guard::try_now)
         .and_then(|()| delivery.queue_now())
-        .map_err(|refused| answer.refused(refused, delivery))
+        .or_else(|refused| match answer.reroute(refused, delivery, None) {
+            Poll::Ready(sent) => sent,
+            Poll::Pending => Err(answer.refused(Refused::Full, delivery)),
+        })
 }
 
 impl<P: Protocol, T, E> Future for Ask<P, T, E> {

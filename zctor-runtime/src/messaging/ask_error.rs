@@ -5,14 +5,16 @@
 
 use std::convert::Infallible;
 use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::deadlock::cycle::WaitCycle;
 use crate::executor::block_on::WaitInHandler;
 use crate::exit::{Crash, ExitReason, Fate};
 use crate::id::ActorLabel;
-use crate::mailbox::refused::Refused;
+use crate::mailbox::refused::{Problem, Refused};
 use crate::protocol::Fault;
+use crate::remote::report::Unanswered;
 use crate::resilience::breaker_state::CircuitOpen;
 use crate::resilience::rate_limiter::Limited;
 use crate::system::registry::AnyActor;
@@ -158,6 +160,39 @@ pub enum AskError<E = Infallible> {
         /// The name of the message's variant.
         message: &'static str,
     },
+    /// The actor is on another node, which has left. The message was never sent, so it is safe to
+    /// look the actor up again and repeat it.
+    #[non_exhaustive]
+    Unreachable {
+        /// The actor that was asked.
+        actor: ActorLabel,
+        /// The name of the message's variant.
+        message: &'static str,
+        /// The name of the node.
+        node: Arc<str>,
+    },
+    /// The actor is on another node, which left after the message was sent. The message may have
+    /// been handled or not.
+    #[non_exhaustive]
+    NodeLeft {
+        /// The actor that was asked.
+        actor: ActorLabel,
+        /// The name of the message's variant.
+        message: &'static str,
+        /// The name of the node.
+        node: Arc<str>,
+    },
+    /// The actor is on another node, and the message or its reply could not be encoded or decoded,
+    /// or is too large. If it was the reply, the message has been handled.
+    #[non_exhaustive]
+    Encoding {
+        /// The actor that was asked.
+        actor: ActorLabel,
+        /// The name of the message's variant.
+        message: &'static str,
+        /// The description of the failure.
+        problem: Arc<str>,
+    },
 }
 
 impl<E> AskError<E> {
@@ -195,6 +230,49 @@ impl<E> AskError<E> {
                 AskError::WaitInRuntime { actor, message }
             }
             Refused::WaitInHandler(_) => AskError::WaitInHandler { actor, message },
+            Refused::Remote(problem) => match *problem {
+                Problem::Unreachable(node) => AskError::Unreachable {
+                    actor,
+                    message,
+                    node: node.into(),
+                },
+                Problem::NodeLeft(node) => AskError::NodeLeft {
+                    actor,
+                    message,
+                    node: node.into(),
+                },
+                other => AskError::Encoding {
+                    actor,
+                    message,
+                    problem: other.to_string().into(),
+                },
+            },
+        }
+    }
+
+    /// Converts the reason why an actor of another node gave no reply.
+    #[cold]
+    pub(crate) fn of_remote(why: Unanswered, asked: &dyn AnyActor, message: &'static str) -> Self {
+        let actor = asked.label();
+        match why {
+            Unanswered::Full => AskError::Full { actor, message },
+            Unanswered::NoReply => AskError::NoReply { actor, message },
+            Unanswered::Problem(problem) => AskError::refused(problem.into(), asked, message),
+            Unanswered::Stopped(report) => AskError::Stopped {
+                actor,
+                message,
+                reason: report
+                    .map(|report| report.reason_of(asked))
+                    .or_else(|| asked.end_reason()),
+            },
+            Unanswered::Crashed(report) => AskError::Crashed {
+                actor,
+                message,
+                crash: match report.map(|report| report.reason_of(asked)) {
+                    Some(ExitReason::Crashed(crash)) => Some(crash),
+                    _ => None,
+                },
+            },
         }
     }
 
@@ -279,6 +357,9 @@ impl<E> AskError<E> {
             AskError::Limited { message, .. } => ("Limited", message),
             AskError::WaitInHandler { message, .. } => ("WaitInHandler", message),
             AskError::WaitInRuntime { message, .. } => ("WaitInRuntime", message),
+            AskError::Unreachable { message, .. } => ("Unreachable", message),
+            AskError::NodeLeft { message, .. } => ("NodeLeft", message),
+            AskError::Encoding { message, .. } => ("Encoding", message),
         };
         (name, Some(message))
     }
@@ -309,6 +390,15 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
             &AskError::Limited { retry_after, .. } => Limited { retry_after }.fmt(f),
             AskError::WaitInHandler { .. } => f.write_str(WaitInHandler::TEXT),
             AskError::WaitInRuntime { .. } => f.write_str(WaitInHandler::RUNTIME_TEXT),
+            AskError::Unreachable { actor, node, .. } => write!(
+                f,
+                "the node `{node}` of {actor} has left, and nothing was sent; look the actor up again"
+            ),
+            AskError::NodeLeft { actor, node, .. } => write!(
+                f,
+                "the node `{node}` of {actor} has left, and may have handled it or not"
+            ),
+            AskError::Encoding { actor, problem, .. } => write!(f, "{actor}: {problem}"),
         }
     }
 }

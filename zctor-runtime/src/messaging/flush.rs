@@ -7,6 +7,7 @@ use crate::id::ActorLabel;
 use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};
 use crate::messaging::handle::Handle;
 use crate::protocol::{Kind, Protocol};
+use crate::remote::route::Command;
 
 /// Hands the batch that is being collected over to its handler, without waiting for more messages.
 ///
@@ -33,7 +34,10 @@ pub fn configure<P: Protocol>(
     max: usize,
     within: Duration,
 ) -> Result<(), InvalidBatch> {
-    handle.cell().configure(kind, BatchPlan::new(max, within))
+    let cell = handle.cell();
+    cell.configure(kind, BatchPlan::new(max, within))?;
+    cell.command_remote(Command::Configure(kind.name(), max, within));
+    Ok(())
 }
 
 /// Error of a flush: the actor has ended. The method `flush_write` of a message

@@ -10,9 +10,11 @@ use std::sync::{Arc, Weak};
 use crate::cell::Cell;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::stats::Stats;
+use crate::mailbox::refused::Refused;
 use crate::messaging::started_stopped::{Started, Stopped};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::Protocol;
+use crate::remote::route::{Caller, Command};
 use crate::resilience::circuit_breaker::CircuitBreaker;
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::System;
@@ -109,7 +111,7 @@ impl<P: Protocol> Handle<P> {
     /// that is left as it is. One that has not begun starts, handles what was
     /// queued before, and stops.
     pub fn stop(&self) {
-        if !self.cell.is_paused() {
+        if !self.cell.is_paused() && !self.cell.command_remote(Command::Stop) {
             self.cell.any().stop();
         }
     }
@@ -130,7 +132,7 @@ impl<P: Protocol> Handle<P> {
     /// An actor that its supervisor is about to restart has nothing to kill:
     /// that is left as it is.
     pub fn kill(&self) {
-        if !self.cell.is_paused() {
+        if !self.cell.is_paused() && !self.cell.command_remote(Command::Kill) {
             self.cell.any().kill();
         }
     }
@@ -303,7 +305,24 @@ impl<P: Protocol> Handle<P> {
 pub fn tell<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Result<(), TellError<P>> {
     let cell = handle.cell();
     cell.post(envelope)
-        .map_err(|(refused, envelope)| TellError::new(cell, refused, envelope))
+        .or_else(|(refused, envelope)| tell_refused(cell, refused, &mut Some(envelope)))
+}
+
+/// Sends a refused tell to another node if the cell is a stand-in, and else gives it back.
+#[cold]
+#[inline(never)]
+pub(crate) fn tell_refused<P: Protocol>(
+    cell: &Arc<Cell<P>>,
+    refused: Refused,
+    slot: &mut Option<P::Envelope>,
+) -> Result<(), TellError<P>> {
+    let Err(refused) = cell.send_remote_now(refused, slot, Caller::Tells) else {
+        return Ok(());
+    };
+    match slot.take() {
+        Some(envelope) => Err(TellError::new(cell, refused, envelope)),
+        None => Ok(()),
+    }
 }
 
 impl System {

@@ -15,6 +15,7 @@ use crate::deadlock::tracker;
 use crate::exit::poll_errors::CrashReceiver;
 use crate::id::ActorId;
 use crate::protocol::any_reply::{AnyAnswer, AnyPort, Came, Fault, Nobody};
+use crate::remote::report::Unanswered;
 use crate::util::catch_panic;
 
 /// The content of a reply channel.
@@ -28,6 +29,8 @@ pub(crate) enum NoReply<E> {
     Crashed(Box<CrashReceiver>),
     /// The reply was in the state of this actor when that was dropped.
     EndedWith(ActorId),
+    /// The actor is on another node.
+    Remote(Box<Unanswered>),
 }
 
 impl<E> NoReply<E> {
@@ -167,7 +170,9 @@ impl<T: Send + 'static, E: Send + 'static> AnyAnswer for oneshot::AsyncReceiver<
             Poll::Ready(Ok(Err(NoReply::Failed(error)))) => Came::Failed(Box::new(error)),
             Poll::Ready(Ok(Err(NoReply::Fault(fault)))) => Came::Fault(fault),
             Poll::Ready(Ok(Err(NoReply::Crashed(_)))) => Came::Fault(Fault::Crashed),
-            Poll::Ready(Ok(Err(NoReply::EndedWith(_))) | Err(_)) => Came::Never,
+            Poll::Ready(Ok(Err(NoReply::EndedWith(_) | NoReply::Remote(_))) | Err(_)) => {
+                Came::Never
+            }
         }
     }
 
@@ -260,6 +265,10 @@ impl<P: TypedPort> AnyPort for P {
             Err(_) => return Err(self),
         }
         Ok(())
+    }
+
+    fn refuse_remote(self, why: Unanswered) {
+        self.into_port().settle(Err(NoReply::Remote(Box::new(why))));
     }
 
     fn into_any(self: Box<Self>) -> Box<dyn Any + Send> {

@@ -3,7 +3,7 @@
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::{Arc, PoisonError};
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
 use crate::deadlock::cycle::Awaited;
@@ -15,6 +15,7 @@ use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Outcome};
 use crate::messaging::send::AnyDelivery;
+use crate::remote::route::{Caller, Outstanding};
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::wait_queue::Ticket;
@@ -24,8 +25,7 @@ use crate::util::wait_queue::Ticket;
 pub(crate) struct Answer<T, E> {
     /// None once it has come.
     reply: Option<oneshot::AsyncReceiver<Outcome<T, E>>>,
-    /// Set when the handler has crashed, until the reason is known.
-    crashed: Option<Box<Crashed>>,
+    rare: Option<Box<Rare>>,
     pub(crate) message: &'static str,
     pub(crate) limit: Option<Duration>,
     /// None until the time begins to count.
@@ -35,6 +35,14 @@ pub(crate) struct Answer<T, E> {
     handed_over: Option<HandedOver>,
     /// Wakes this task if the actor is abandoned while it owns the reply channel.
     watch: Option<EndWatch>,
+}
+
+/// The state that few asks have.
+enum Rare {
+    /// The handler has crashed, and the reason is not known yet.
+    Crashed(Crashed),
+    /// The message is with another node.
+    Remote { _cancels: Outstanding },
 }
 
 /// A wait for the reason of a crash.
@@ -87,7 +95,7 @@ impl<T, E> Answer<T, E> {
         let AwaitedReply { reply, handed_over } = awaited;
         Answer {
             reply: Some(reply),
-            crashed: None,
+            rare: None,
             message,
             limit,
             deadline: None,
@@ -125,10 +133,28 @@ impl<T, E> Answer<T, E> {
     ) -> Poll<Result<(), AskError<E>>> {
         self.begin(delivery)?;
         match delivery.queue(cx) {
-            Poll::Ready(queued) => {
-                Poll::Ready(queued.map_err(|refused| self.refused(refused, delivery)))
-            }
+            Poll::Ready(Ok(())) => Poll::Ready(Ok(())),
+            Poll::Ready(Err(refused)) => match self.reroute(refused, delivery, Some(cx.waker())) {
+                Poll::Pending => self.poll_late(delivery, cx).map(Err),
+                sent => sent,
+            },
             Poll::Pending => self.poll_late(delivery, cx).map(Err),
+        }
+    }
+
+    /// Sends a refused message to another node if the actor is a stand-in, and else returns the
+    /// error. Pending only with a `waker`, while the queue to that node is full.
+    #[cold]
+    pub(crate) fn reroute(
+        &mut self,
+        refused: Refused,
+        delivery: &mut dyn AnyDelivery,
+        waker: Option<&Waker>,
+    ) -> Poll<Result<(), AskError<E>>> {
+        let deadline = self.deadline.as_ref();
+        match reroute(refused, delivery, deadline, waker, &mut self.rare) {
+            Ok(sent) => sent.map(Ok),
+            Err(refused) => Poll::Ready(Err(self.refused(refused, delivery))),
         }
     }
 
@@ -198,7 +224,7 @@ impl<T, E> Answer<T, E> {
             self.reply = None;
             self.note.clear();
             let reason = reason.into_inner().unwrap_or_else(PoisonError::into_inner);
-            self.crashed = Some(Box::new(Crashed::new(reason, actor)));
+            self.rare = Some(Box::new(Rare::Crashed(Crashed::new(reason, actor))));
             return self.poll_crashed(actor, cx);
         }
         self.finish();
@@ -210,6 +236,7 @@ impl<T, E> Answer<T, E> {
                 Err(AskError::Failed(error))
             }
             Ok(Err(NoReply::Fault(fault))) => Err(AskError::of_fault(fault, actor, self.message)),
+            Ok(Err(NoReply::Remote(why))) => Err(AskError::of_remote(*why, actor, self.message)),
             Ok(Err(NoReply::EndedWith(id))) if id == actor.label().id() => Err(stopped()),
             Err(_) if actor.is_ending() => Err(stopped()),
             Ok(Err(NoReply::EndedWith(_) | NoReply::Crashed(_))) | Err(_) => {
@@ -229,7 +256,7 @@ impl<T, E> Answer<T, E> {
         cx: &mut Context<'_>,
     ) -> Poll<Result<T, AskError<E>>> {
         // After its end this future stays pending.
-        let Some(crashed) = &mut self.crashed else {
+        let Some(Rare::Crashed(crashed)) = self.rare.as_deref_mut() else {
             return Poll::Pending;
         };
         let crash = ready!(crashed.poll(cx));
@@ -297,13 +324,14 @@ impl<T, E> Answer<T, E> {
     fn drop_reply(&mut self) {
         if let Some(reply) = self.reply.take() {
             catch_panic::dispose(reply);
+            self.rare = None;
         }
     }
 
     fn finish(&mut self) {
         self.reply = None;
-        if self.crashed.is_some() {
-            self.crashed = None;
+        if self.rare.is_some() {
+            self.rare = None;
         }
         if self.deadline.is_some() {
             self.deadline = None;
@@ -325,4 +353,18 @@ fn take_back(delivery: &mut dyn AnyDelivery) {
         delivery.withdraw();
         delivery.actor().count_returned();
     }
+}
+
+/// The part of [`Answer::reroute`] that is compiled once.
+fn reroute(
+    refused: Refused,
+    delivery: &mut dyn AnyDelivery,
+    deadline: Option<&Deadline>,
+    waker: Option<&Waker>,
+    rare: &mut Option<Box<Rare>>,
+) -> Result<Poll<()>, Refused> {
+    let caller = Caller::Asks(deadline.and_then(Deadline::at));
+    let (actor, slot) = delivery.parts();
+    let sent = actor.send_remote(refused, slot, caller, waker)?;
+    Ok(sent.map(|ask| *rare = ask.map(|ask| Box::new(Rare::Remote { _cancels: ask }))))
 }

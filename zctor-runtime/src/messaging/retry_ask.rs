@@ -355,8 +355,12 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
         let again = again || self.also.iter_mut().any(|also| also(error));
         again
             && match error {
-                AskError::Stopped { .. } => self.ask.handle.cell().may_be_back(),
-                AskError::Deadlock { .. } | AskError::WaitInHandler { .. } => false,
+                AskError::Stopped { .. }
+                | AskError::Unreachable { .. }
+                | AskError::NodeLeft { .. } => self.ask.handle.cell().may_be_back(),
+                AskError::Deadlock { .. }
+                | AskError::WaitInHandler { .. }
+                | AskError::Encoding { .. } => false,
                 _ => true,
             }
     }

@@ -1,9 +1,10 @@
 //! A message on its way into a mailbox. Under the overflow policy `wait` it waits for room.
 
+use std::any::Any;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use crate::cell::Cell;
+use crate::cell::{Cell, Core};
 use crate::deadlock::Waiter;
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
@@ -28,6 +29,8 @@ pub(crate) trait AnyDelivery {
     fn actor(&self) -> &dyn AnyActor;
     /// Returns true if the message was not queued yet.
     fn is_pending(&self) -> bool;
+    /// Returns the actor and the `Option` of the envelope, for a route to another node.
+    fn parts(&mut self) -> (&Core, &mut dyn Any);
     /// Drops the message.
     fn withdraw(&mut self);
     /// Queues the message without waiting. A refused one stays here.
@@ -71,6 +74,10 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
 
     fn is_pending(&self) -> bool {
         self.envelope.is_some()
+    }
+
+    fn parts(&mut self) -> (&Core, &mut dyn Any) {
+        (self.handle.cell(), &mut self.envelope)
     }
 
     fn withdraw(&mut self) {

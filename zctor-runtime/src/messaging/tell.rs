@@ -8,10 +8,11 @@ use std::task::{Context, Poll, ready};
 use crate::executor::block_on::wait;
 use crate::mailbox::refused::Refused;
 use crate::messaging::admission::Throttle;
-use crate::messaging::handle::{Handle, tell};
+use crate::messaging::handle::{Handle, tell, tell_refused};
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::Protocol;
+use crate::remote::route::Caller;
 use crate::resilience::rate_limiter::RateLimiter;
 
 /// Future of a message to an actor with a bounded mailbox and the policy `wait`.
@@ -91,14 +92,20 @@ impl<P: Protocol> Tell<P> {
     /// Returns the error that gives the message back.
     #[cold]
     fn refused(&mut self, refused: Refused) -> Result<(), TellError<P>> {
-        match self.delivery.take() {
-            Some(envelope) => Err(TellError::new(
-                self.delivery.handle().cell(),
-                refused,
-                envelope,
-            )),
-            None => Ok(()),
-        }
+        let slot = &mut self.delivery.take();
+        tell_refused(self.delivery.handle().cell(), refused, slot)
+    }
+
+    /// Like [`refused`](Tell::refused), but waits for room in the queue to another node.
+    #[cold]
+    fn poll_refused(
+        &mut self,
+        refused: Refused,
+        cx: &Context<'_>,
+    ) -> Poll<Result<(), TellError<P>>> {
+        let (actor, slot) = self.delivery.parts();
+        let sent = ready!(actor.send_remote(refused, slot, Caller::Tells, Some(cx.waker())));
+        Poll::Ready(sent.map_or_else(|refused| self.refused(refused), |_| Ok(())))
     }
 
     /// Waits for room on this thread.
@@ -140,7 +147,10 @@ impl<P: Protocol> Future for Tell<P> {
             Ok(()) => ready!(self.delivery.queue(cx)),
             refused => refused,
         };
-        Poll::Ready(told.or_else(|refused| self.refused(refused)))
+        match told {
+            Ok(()) => Poll::Ready(Ok(())),
+            Err(refused) => self.poll_refused(refused, cx),
+        }
     }
 }
 

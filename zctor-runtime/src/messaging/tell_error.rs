@@ -13,7 +13,7 @@ use crate::cell::Cell;
 use crate::deadlock::cycle::WaitCycle;
 use crate::exit::{ExitReason, Fate};
 use crate::id::ActorLabel;
-use crate::mailbox::refused::Refused;
+use crate::mailbox::refused::{Problem, Refused};
 use crate::protocol::{Kind, Protocol};
 use crate::system::registry::AnyActor;
 
@@ -89,6 +89,13 @@ pub enum Undelivered {
     Limited,
     /// The mailbox is full, and its actor waits for this one, directly or not.
     Deadlock,
+    /// The actor is on another node, which has left.
+    Unreachable,
+    /// The actor is on another node, and earlier tells did not reach its mailbox. One sender is
+    /// told of that; the next tell is sent again.
+    Lost,
+    /// The actor is on another node, and the message cannot be encoded or is too large.
+    Encoding,
 }
 
 impl<P: Protocol> TellError<P> {
@@ -208,6 +215,11 @@ impl From<&Refused> for Undelivered {
                 Undelivered::WaitInRuntime
             }
             Refused::WaitInHandler(_) => Undelivered::WaitInHandler,
+            Refused::Remote(problem) => match **problem {
+                Problem::Unreachable(_) | Problem::NodeLeft(_) => Undelivered::Unreachable,
+                Problem::Lost { .. } => Undelivered::Lost,
+                Problem::Encoding(_) => Undelivered::Encoding,
+            },
         }
     }
 }
@@ -222,6 +234,7 @@ impl fmt::Display for Refusal {
             Refused::Limited(limited) => limited.fmt(f),
             Refused::CircuitOpen(open) => open.fmt(f),
             Refused::WaitInHandler(refused) => refused.fmt(f),
+            Refused::Remote(problem) => write!(f, "{actor}: {problem}"),
         }
     }
 }

@@ -8,6 +8,8 @@
 use std::any::Any;
 use std::marker::PhantomData;
 
+use crate::remote::report::Unanswered;
+
 /// Reason why the runtime answers an ask in place of the actor.
 #[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,6 +56,11 @@ pub trait AnyPort: Send + 'static {
     /// # Errors
     /// With the port, if the error is of another type.
     fn fail(self: Box<Self>, error: Box<dyn Any + Send>) -> Result<(), Box<dyn AnyPort>>;
+
+    /// Answers in place of an actor on another node.
+    fn refuse_remote(self, why: Unanswered)
+    where
+        Self: Sized;
 
     /// Converts the port for a downcast.
     fn into_any(self: Box<Self>) -> Box<dyn Any + Send>;

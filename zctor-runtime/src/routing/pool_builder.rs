@@ -169,7 +169,7 @@ where
     S: 'static,
     F: Send + 'static,
 {
-    fn new(factory: F, make: fn(&mut F, usize) -> Child<P>) -> Self {
+    pub(crate) fn new(factory: F, make: fn(&mut F, usize) -> Child<P>) -> Self {
         ActorPoolBuilder {
             name: None,
             pool: PoolState {

@@ -1,0 +1,174 @@
+//! Messages and replies that come from another node.
+
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::{Arc, PoisonError};
+use std::task::{Context, Poll, Waker, ready};
+use std::time::{Duration, Instant};
+
+use crate::cell::Cell;
+use crate::executor::deadline::Deadline;
+use crate::exit::{Crash, ExitReason};
+use crate::mailbox::batch_settings::BatchPlan;
+use crate::mailbox::refused::Refused;
+use crate::messaging::handle::Handle;
+use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
+use crate::protocol::any_reply::{AnyPort, Nobody, PortTaker};
+use crate::protocol::{Fault, Protocol};
+use crate::remote::actor::Actor;
+use crate::remote::report::{Report, Unanswered};
+use crate::remote::route::{Caller, Command};
+use crate::util::catch_panic;
+
+/// The result of an ask: the reply or the declared error, or the reason why there is neither.
+pub type Outcome<T, E> = Result<Result<T, E>, Unanswered>;
+
+/// The mailbox of an actor, for messages of other nodes. It does not keep the actor alive.
+pub struct Inlet<P: Protocol>(Arc<Cell<P>>);
+
+impl<P: Protocol> Inlet<P> {
+    pub fn of(handle: &Handle<P>) -> Inlet<P> {
+        Inlet(Arc::clone(handle.cell()))
+    }
+
+    /// Queues a message without waiting.
+    ///
+    /// # Errors
+    /// If it is refused. An ask is answered with the same error.
+    pub fn deliver(&self, envelope: P::Envelope) -> Result<(), Unanswered> {
+        let Err((refused, envelope)) = self.0.post(envelope) else {
+            return Ok(());
+        };
+        let mut slot = Some(envelope);
+        let Err(refused) = self.0.send_remote_now(refused, &mut slot, Caller::Relays) else {
+            return Ok(());
+        };
+        self.0.count_returned();
+        let why = Unanswered::refused(refused, &self.0);
+        refuse::<P>(slot, &why);
+        Err(why)
+    }
+
+    pub fn stop(&self) {
+        Handle::new(&self.0).stop();
+    }
+
+    pub fn kill(&self) {
+        Handle::new(&self.0).kill();
+    }
+
+    /// Changes the size and age of the batches of `message`, or without a `plan` flushes one.
+    pub fn batch(&self, message: &str, plan: Option<(usize, Duration)>) {
+        let mut variants = P::VARIANTS.iter();
+        let Some(index) = variants.position(|it| it.name() == message && it.batch().is_some())
+        else {
+            return;
+        };
+        let message = P::VARIANTS[index].name();
+        if self.0.command_remote(match plan {
+            None => Command::Flush(message),
+            Some((max, within)) => Command::Configure(message, max, within),
+        }) {
+            return;
+        }
+        match plan.map(|(max, within)| BatchPlan::new(max, within)) {
+            None => self.0.batches().ask_flush(index),
+            Some(plan) if plan.check().is_ok() => self.0.batches().set_plan(index, plan),
+            Some(_) => {}
+        }
+        self.0.wake();
+    }
+}
+
+/// Drops a message, and answers it if it is an ask.
+pub(super) fn refuse<P: Protocol>(envelope: Option<P::Envelope>, why: &Unanswered) {
+    struct Refuse<'a>(&'a Unanswered);
+
+    impl PortTaker for Refuse<'_> {
+        fn take<T: AnyPort>(&mut self, port: T) {
+            port.refuse_remote(self.0.clone());
+        }
+    }
+
+    if let Some(envelope) = envelope {
+        catch_panic::catch(|| drop(P::open_with(envelope, &mut Refuse(why))));
+    }
+}
+
+/// Returns a port whose reply is discarded.
+pub fn no_caller<T: TypedPort>() -> T {
+    T::new(Port::without_caller())
+}
+
+/// Returns true if the caller waits, and false if it has stopped waiting. None without a caller.
+pub fn is_awaited<T: TypedPort>(port: &T) -> Option<bool> {
+    match AnyPort::is_awaited(port) {
+        true => Some(true),
+        false => AnyPort::is_withdrawn(port).then_some(false),
+    }
+}
+
+/// Answers an ask with the result that its actor's node has sent.
+pub fn settle<T: TypedPort>(port: T, outcome: Outcome<T::Reply, T::Error>) {
+    match outcome {
+        Ok(reply) => port.into_port().settle(reply.map_err(NoReply::Failed)),
+        Err(why) => port.refuse_remote(why),
+    }
+}
+
+/// The reply to an ask of another node. Its drop withdraws the ask.
+///
+/// The deadlock detector does not see it, so it can be polled inside the poll of any actor.
+pub struct PendingReply<T, E> {
+    actor: Actor,
+    awaited: AwaitedReply<T, E>,
+    /// Set when the handler has crashed, until the reason is known.
+    crash: Option<oneshot::AsyncReceiver<Crash>>,
+    timer: Option<Deadline>,
+}
+
+impl<T, E> PendingReply<T, E> {
+    /// Opens the reply channel of an ask to `actor`.
+    pub fn open(actor: Actor) -> (Port<T, E>, PendingReply<T, E>) {
+        let (port, awaited) = open();
+        let pending = PendingReply {
+            actor,
+            awaited,
+            crash: None,
+            timer: None,
+        };
+        (port, pending)
+    }
+
+    /// Wakes `waker` at a time, unless this is dropped before. Returns false if the time is over.
+    pub fn wake_at(&mut self, at: Instant, waker: &Waker) -> bool {
+        let timer = Deadline::new(Arc::clone(self.actor.0.executor()), Some(at));
+        let cx = &mut Context::from_waker(waker);
+        self.timer.insert(timer).poll_passed(cx).is_pending()
+    }
+
+    pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Outcome<T, E>> {
+        if let Some(crash) = &mut self.crash {
+            let crash = ready!(Pin::new(crash).poll(cx)).ok();
+            let report = crash.map(|crash| Report::of(&ExitReason::Crashed(crash)));
+            return Poll::Ready(Err(Unanswered::Crashed(report)));
+        }
+        let actor = self.actor.0.core();
+        let stopped = || Unanswered::refused(Refused::Closed, actor);
+        Poll::Ready(match ready!(Pin::new(&mut self.awaited.reply).poll(cx)) {
+            Ok(Ok(reply)) => Ok(Ok(reply)),
+            Ok(Err(NoReply::Failed(error))) => Ok(Err(error)),
+            Ok(Err(NoReply::Crashed(crash))) => {
+                self.crash = Some(crash.into_inner().unwrap_or_else(PoisonError::into_inner));
+                return self.poll(cx);
+            }
+            Ok(Err(NoReply::Remote(why))) => Err(*why),
+            Ok(Err(NoReply::Fault(Fault::Full))) => Err(Unanswered::Full),
+            Ok(Err(NoReply::Fault(Fault::Crashed))) => Err(Unanswered::Crashed(None)),
+            Ok(Err(NoReply::Fault(Fault::Stopped))) => Err(stopped()),
+            Ok(Err(NoReply::EndedWith(id))) if id == actor.id => Err(stopped()),
+            Err(_) if actor.is_ending() => Err(stopped()),
+            Ok(Err(NoReply::EndedWith(_))) | Err(_) => Err(Unanswered::NoReply),
+        })
+    }
+}

@@ -1,0 +1,138 @@
+//! A child whose state is on another node.
+//!
+//! Its supervisor has a local actor, the relay, so the handle and the mailbox outlive a restart.
+//! Each incarnation of the relay starts an actor elsewhere, passes the mail on, and ends with the
+//! reason of that actor.
+
+use std::future::{Future, pending, poll_fn};
+use std::sync::Arc;
+use std::task::{Poll, ready};
+
+use crate::actor::behavior::{Behavior, HookFuture};
+use crate::actor::child::Child;
+use crate::actor::context::Context;
+use crate::actor::message_loop::boxed;
+use crate::actor::spawn::Spawn;
+use crate::cell::Cell;
+use crate::exit::{ExitReason, Place};
+use crate::failure::Failure;
+use crate::lifecycle::state::{End, MessageLoop};
+use crate::mailbox::refused::Problem;
+use crate::messaging::handle::Handle;
+use crate::messaging::send::{AnyDelivery, Delivery};
+use crate::protocol::{Kind, Protocol};
+use crate::remote::inbound::refuse;
+use crate::remote::report::Unanswered;
+use crate::remote::route::Caller;
+use crate::routing::pool_builder::ActorPoolBuilder;
+
+/// Returns a child that awaits a future of `start` at each start, and relays to its actor.
+pub fn child<P, F>(start: impl FnMut() -> F + Send + 'static) -> Child<P>
+where
+    P: Protocol,
+    F: Future<Output = Result<Handle<P>, Failure>> + Send + 'static,
+{
+    Child::again(start, incarnation::<P, F>)
+}
+
+/// Returns the builder of a pool whose workers are the children that `worker` returns.
+pub fn pool<P, F>(worker: F) -> ActorPoolBuilder<P, (), F>
+where
+    P: Spawn,
+    F: FnMut(usize) -> Child<P> + Send + 'static,
+{
+    ActorPoolBuilder::new(worker, |worker, index| worker(index))
+}
+
+fn incarnation<P, F>(cell: &Arc<Cell<P>>, start: F) -> MessageLoop
+where
+    P: Protocol,
+    F: Future<Output = Result<Handle<P>, Failure>> + Send + 'static,
+{
+    cell.at_opening();
+    let cell = Arc::clone(cell);
+    Box::pin(async move {
+        let target = match start.await {
+            Ok(target) => target,
+            Err(failure) => return End::failed(Place::State, failure),
+        };
+        if let Some(stand_in) = target.cell().stand_in() {
+            // The first relay counts the losses, should two have one actor.
+            let _ = stand_in.relay.set(Arc::<Cell<P>>::downgrade(&cell));
+        }
+        cell.at_start();
+        let mut relay = boxed(&cell, Relay(target.clone()));
+        let (mut ticket, mut started) = (None, false);
+        poll_fn(|cx| {
+            // The end comes first, so that the mail stays for the next incarnation.
+            let ended = target.cell().stage.poll_ended(&mut ticket, cx);
+            if ended.is_ready() && !started {
+                cell.set_started();
+            }
+            started = true;
+            match ended {
+                Poll::Ready(ExitReason::Normal) => Poll::Ready(End::Orderly),
+                Poll::Ready(reason) => Poll::Ready(End::Remote(Box::new(reason))),
+                Poll::Pending => relay.as_mut().poll(cx),
+            }
+        })
+        .await
+    })
+}
+
+struct Relay<P: Protocol>(Handle<P>);
+
+impl<P: Protocol> Behavior<P> for Relay<P> {
+    const WHOLE: bool = true;
+    const SUPERVISES: bool = false;
+
+    fn on_stop<'a>(&'a mut self, _: &'a mut Context<P>) -> impl HookFuture + 'a {
+        self.0.stop();
+        // The end of the target ends the incarnation.
+        pending()
+    }
+
+    fn dispatch<'a>(
+        &'a mut self,
+        envelope: P::Envelope,
+        ctx: &'a mut Context<P>,
+    ) -> impl HookFuture + 'a {
+        let message = P::kind(&envelope).name();
+        let state = (Delivery::new(&self.0, envelope), Unanswered::Stopped(None));
+        let relay = ctx.cell();
+        // Also runs if the incarnation ends while the message waits for room.
+        let mut state = scopeguard::guard(state, move |(mut delivery, why)| {
+            if delivery.is_pending() {
+                relay.record_lost(message, 1, "");
+                refuse::<P>(delivery.take(), &why);
+            }
+        });
+        async move {
+            let (delivery, why) = &mut *state;
+            let sent = poll_fn(|cx| match ready!(delivery.queue(cx)) {
+                Ok(()) => Poll::Ready(Ok(None)),
+                Err(refused) => {
+                    let (target, slot) = delivery.parts();
+                    target.send_remote(refused, slot, Caller::Relays, Some(cx.waker()))
+                }
+            });
+            if let Err(refused) = sent.await {
+                *why = Unanswered::refused(refused, self.0.cell());
+                if let Unanswered::Stopped(_) | Unanswered::Problem(Problem::Unreachable(_)) = why {
+                    // The target is about to end, and would refuse the rest of the mail too.
+                    drop(state);
+                    pending::<()>().await;
+                }
+            }
+            Ok(())
+        }
+    }
+}
+
+impl<P: Protocol> Drop for Relay<P> {
+    fn drop(&mut self) {
+        if self.0.is_alive() {
+            self.0.kill();
+        }
+    }
+}
