@@ -8,6 +8,8 @@ use crate::model::track::{RECENT, RecentFaults};
 
 /// The number of restarts within a minute that is reported.
 pub(super) const REPEATED: u64 = 3;
+/// The seconds within which the ends of a child and its supervisor count as one.
+const TOGETHER: f64 = 0.5;
 
 /// Finds open breakers. One that is half open counts for a while, as its trials may fail.
 pub(super) fn breaker(facts: &Facts<'_>, actor: &Actor) -> Option<Finding> {
@@ -67,11 +69,17 @@ pub(super) fn restarts(facts: &Facts<'_>, index: usize) -> Option<Finding> {
     })
 }
 
+/// Returns true if the actor has recently ended for a reason of its own. The children of a killed
+/// supervisor are killed too, which is not their fault.
 fn has_exited(facts: &Facts<'_>, actor: &Actor) -> bool {
-    actor
-        .track
-        .exited_at
-        .is_some_and(|at| facts.now - at <= RECENT)
+    let Some(at) = actor.track.exited_at.filter(|at| facts.now - at <= RECENT) else {
+        return false;
+    };
+    let parent_at = actor
+        .parent
+        .and_then(|id| find(facts.actors, id)?.track.exited_at);
+    actor.track.faults.sum().failed > 0
+        || parent_at.is_none_or(|other| (other - at).abs() > TOGETHER)
 }
 
 /// Returns the siblings and children that restarted for no reason of their own; with no restart

@@ -253,6 +253,18 @@ fn repeated_restarts_are_blamed_on_the_child_that_exits() {
 }
 
 #[test]
+fn child_killed_with_its_supervisor_is_hurt_and_not_blamed() {
+    let mut all = actors(&["shop", "line", "packer"]);
+    for actor in &mut all[1..] {
+        restarts(actor, 3);
+        actor.track.exited_at = Some(70.0);
+    }
+    all[2].parent = Some(1);
+    let problem = only_problem(&all, Check::Restarts, "line restarts again and again");
+    assert_eq!(problem.hurts, [all[2].reference()]);
+}
+
+#[test]
 fn two_restarts_are_silent_unless_none_is_left() {
     let mut all = actors(&["shop", "packer"]);
     restarts(&mut all[1], 2);

@@ -283,6 +283,10 @@ fn link_parents(rows: &mut [Actor]) {
         rows[parent].children += u32::from(rows[index].state != State::Ended);
         if rows[parent].role == Role::Pool && rows[index].group.is_none() {
             rows[index].group = rows[parent].group.clone();
+            // The workers of all pools have the same child names.
+            if let Some(number) = rows[index].name.strip_prefix("worker[") {
+                rows[index].name = format!("{}[{number}", rows[parent].name).into();
+            }
         }
     }
 }

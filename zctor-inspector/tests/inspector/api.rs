@@ -64,6 +64,8 @@ fn newest_frame_has_all_actors_and_older_ones_fit_the_ring() {
         item(&newest["graph"]["groups"], "kind", "pool")["actors"],
         1000
     );
+    let name = |index: usize| newest["actors"][index]["name"].as_str().unwrap();
+    assert_eq!(name(1), format!("{}[0]", name(0)));
     client.next_frame();
     let older = client.request(&format!("GET /api/frames/{}", newest["n"]));
     assert!(older.body.len() <= (4 << 20) / 300);
