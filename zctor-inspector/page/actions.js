@@ -10,7 +10,11 @@ let refreshingActor = false;
 /** The element that gets the focus back when the actor's panel closes. @type {Element | null} */
 let opener = null;
 
-/** Shows an actor in the side panel. @param {Ref} actor @param {boolean} focus moves the focus there */
+/**
+ * Shows an actor in the side panel.
+ * @param {Ref} actor
+ * @param {boolean} focus moves the focus there
+ */
 export function select({ id, name }, focus = true) {
   if (!byId("actor")?.contains(document.activeElement)) opener = document.activeElement;
   const fresh = id === state.selected?.id ? {} : { detail: saved?.actors[id] ?? null, actorState: null };
@@ -52,7 +56,11 @@ export async function control(actor, action) {
   await json(`actors/${actor.id}/${action}`, "POST").then(() => toast(`Sent “${action}” to ${actor.name}.`), toast);
 }
 
-/** Follows the next message of a kind. @param {string} protocol @param {string} message */
+/**
+ * Follows the next message of a kind.
+ * @param {string} protocol
+ * @param {string} message
+ */
 export async function follow(protocol, message) {
   try {
     /** @type {Follow} */
@@ -79,7 +87,10 @@ export async function refreshFollow() {
   }
 }
 
-/** Opens an event, and loads its backtrace. @param {LogEvent} event */
+/**
+ * Opens an event, and loads its backtrace.
+ * @param {LogEvent} event
+ */
 export async function showEvent(event) {
   update({ dialog: { kind: "event", event } });
   if (!event.has_backtrace || event.backtrace) return;

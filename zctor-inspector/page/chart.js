@@ -25,7 +25,7 @@ export function series(points, figure, x, least) {
   const line = `M${corners.join("L")}`;
   return h(
     "g.series",
-    { class: figure },
+    { class: points.some((point) => point[figure]) ? figure : "flat" },
     h("path.area", { d: `${line}V100H${corners[0][0]}Z` }),
     h("path.line", { d: line }),
   );

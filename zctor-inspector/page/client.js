@@ -13,7 +13,10 @@ export class RequestError extends Error {
   }
 }
 
-/** Sets the token, or without one restores that of this tab. @param {string} [given] */
+/**
+ * Sets the token, or without one restores that of this tab.
+ * @param {string} [given]
+ */
 export function useToken(given) {
   token = given ?? token;
   try {
@@ -44,7 +47,7 @@ export async function request(path, method = "GET") {
     headers: token ? { Authorization: `Bearer ${token}` } : {},
     signal: AbortSignal.timeout(path === "save" ? 10 * TIME_LIMIT_MS : TIME_LIMIT_MS),
   }).catch(() => {
-    throw new RequestError(0, "The inspector does not answer.");
+    throw new RequestError(0, "The inspector does not answer: the program has ended, or cannot be reached.");
   });
   if (response.ok) return response;
   const body = await response.json().catch(() => null);

@@ -17,6 +17,9 @@ const CONTROLS = {
   kill: ["Kill", "It ends at once, with its children, and loses the message in hand. A supervisor may start it again."],
 };
 
+/** Matches a frame of the standard library or of the runtime. */
+const LIBRARY_FRAME = /^ *\d+: <?(std|core|alloc|__rustc|zctor_runtime)::|at \/rustc\/|zctor-runtime/;
+
 const close = () => update({ dialog: null });
 
 /** Opens, fills or closes the dialog, as the state says. */
@@ -98,6 +101,24 @@ function workers(frame) {
   ];
 }
 
+/**
+ * Shows the program's own frames, and all on request.
+ * @param {string} backtrace
+ */
+function stack(backtrace) {
+  const frames = backtrace.split(/\n(?= *\d+: )/);
+  const own = frames.filter((frame) => frame.includes("::") && !LIBRARY_FRAME.test(frame));
+  return [
+    own.length > 0 && h("pre", { tabindex: 0 }, own.join("\n")),
+    h(
+      "details",
+      { open: own.length === 0 },
+      h("summary.dim", {}, `All ${frames.length} frames`),
+      h("pre", { tabindex: 0 }, backtrace),
+    ),
+  ];
+}
+
 /** @param {LogEvent} event */
 function eventBody({ actor, text, location, has_backtrace, backtrace, frame }) {
   function goThere() {
@@ -108,7 +129,7 @@ function eventBody({ actor, text, location, has_backtrace, backtrace, frame }) {
   return [
     h("p", {}, sentence(text)),
     location && h("p.dim", {}, h("code", {}, location)),
-    has_backtrace && (backtrace ? h("pre", { tabindex: 0 }, backtrace) : h("p.dim", {}, missing)),
+    has_backtrace && (backtrace ? stack(backtrace) : h("p.dim", {}, missing)),
     h(
       "div.tools",
       {},

@@ -27,7 +27,11 @@ export function h(selector, props = {}, ...children) {
   return { tag, key: `${selector} ${key ?? props.id ?? ""}`, props: rest, children };
 }
 
-/** Makes the children of `parent` equal to `content`. @param {Element} parent @param {Content} content */
+/**
+ * Makes the children of `parent` equal to `content`.
+ * @param {Element} parent
+ * @param {Content} content
+ */
 export function patch(parent, content) {
   const old = Map.groupBy([...parent.childNodes].reverse(), (node) => views.get(node)?.key ?? "");
   const nodes = flatten(content).map((view) => {
@@ -71,7 +75,10 @@ function element(view, existing) {
   return node;
 }
 
-/** Drops the result of a handler, as `false` would cancel the event. @param {Function} handler */
+/**
+ * Drops the result of a handler, as `false` would cancel the event.
+ * @param {Function} handler
+ */
 function listener(handler) {
   return (/** @type {Event} */ event) => void handler(event);
 }
@@ -81,7 +88,10 @@ export function byId(id) {
   return document.getElementById(id);
 }
 
-/** Returns the value of the field that listens to `event`. @param {Event} event */
+/**
+ * Returns the value of the field that listens to `event`.
+ * @param {Event} event
+ */
 export function valueOf(event) {
   return /** @type {HTMLInputElement} */ (event.currentTarget).value;
 }

@@ -9,7 +9,10 @@ import { clock, state, update } from "./state.js";
 
 const AT_FIRST = 100;
 
-/** Returns the events up to a frame, newest first. @param {Frame} frame */
+/**
+ * Returns the events up to a frame, newest first.
+ * @param {Frame} frame
+ */
 export function eventsUntil(frame) {
   return state.events.filter((event) => event.frame <= frame.n).reverse();
 }

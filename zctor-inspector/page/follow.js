@@ -33,7 +33,10 @@ function explanation(followed) {
   );
 }
 
-/** Offers the known kinds, or a text field: with metrics off, none are known. @param {Frame} frame */
+/**
+ * Offers the known kinds, or a text field: with metrics off, none are known.
+ * @param {Frame} frame
+ */
 function chooser(frame) {
   /** @param {Event} event */
   function onsubmit(event) {
@@ -58,7 +61,10 @@ function chooser(frame) {
   );
 }
 
-/** Returns the seconds from the first send to the last end, or until now. @param {Follow} followed */
+/**
+ * Returns the seconds from the first send to the last end, or until now.
+ * @param {Follow} followed
+ */
 function length({ steps, done }) {
   const now = done ? 0 : (state.newest?.at ?? 0);
   return steps.reduce((end, step) => Math.max(end, step.ended ?? step.began ?? step.sent), now) - steps[0].sent;
@@ -91,10 +97,15 @@ function waterfall(followed) {
         h("span.indent", { style: { width: `${Math.min(depth, 8) * 16}px` } }),
         actorLink(actor),
         h("code.clip", {}, message),
-        failed && h("span.tag.cause", {}, "failed"),
+        failed && h("span.tag.cause", {}, began === null ? "dropped" : "failed"),
       ),
-      h("span.lane", {}, bar("mail", sent, began), began !== null && bar(failed ? "crashes" : "rate", began, ended)),
-      h("span.cell", {}, began === null ? (done ? "–" : "waits") : duration(began - sent)),
+      h(
+        "span.lane",
+        {},
+        bar("mail", sent, began ?? ended),
+        began !== null && bar(failed ? "crashes" : "rate", began, ended),
+      ),
+      h("span.cell", {}, began === null ? (ended === null ? "waits" : duration(ended - sent)) : duration(began - sent)),
       h("span.cell", {}, began === null ? "–" : ended === null ? "runs" : duration(ended - began)),
     );
   });

@@ -5,7 +5,10 @@
 const WHOLE = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const SHORT = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 
-/** Formats a count or a rate. @param {Figure} value */
+/**
+ * Formats a count or a rate.
+ * @param {Figure} value
+ */
 export function number(value) {
   if (value == null) return "–";
   if (value > 0 && value < 0.05) return "<0.1";

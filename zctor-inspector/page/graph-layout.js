@@ -49,7 +49,10 @@ export function layout(unordered) {
   return { slots, routes, depth: layers.length, breadth: Math.max(...all.map((slot) => slot.offset + slot.size / 2)) };
 }
 
-/** Puts each node behind its senders, but for edges that close a cycle. @param {GraphEdge[]} edges */
+/**
+ * Puts each node behind its senders, but for edges that close a cycle.
+ * @param {GraphEdge[]} edges
+ */
 function assignLayers(edges) {
   const outgoing = Map.groupBy(edges, (edge) => edge.from);
   const seen = new Set();
@@ -73,7 +76,10 @@ function assignLayers(edges) {
   return layers;
 }
 
-/** Moves the slots of a layer near those before them, without overlap. @param {Slot[]} layer */
+/**
+ * Moves the slots of a layer near those before them, without overlap.
+ * @param {Slot[]} layer
+ */
 function spread(layer) {
   const wanted = (/** @type {Slot} */ { before }) =>
     before.reduce((sum, slot) => sum + slot.offset, 0) / (before.length || 1);

@@ -3,7 +3,8 @@
 import { number, plural } from "./format.js";
 
 /**
- * @typedef {{ key: string, name: string, note: string, rate: number, mail: number, trouble?: string, group?: string, actor?: Actor }} GraphNode
+ * @typedef {{ key: string, name: string, note: string, rate: number, mail: number, trouble?: string, group?: string,
+ *   actor?: Actor, idleSupervisor?: boolean }} GraphNode
  * @typedef {{ from: string, to: string, rate: number, messages: Map<string, number> }} GraphEdge
  */
 
@@ -52,7 +53,8 @@ export function graphModel({ graph, actors }, open) {
     const trouble = ["cause", "hurt"].find((each) =>
       all.some((actor) => actor.trouble === each && !apart.includes(actor)),
     );
-    if (apart.length === 0 || count > apart.length) nodes.push({ ...rest, trouble });
+    const idleSupervisor = all[0]?.role === "supervisor" && !rate && !trouble;
+    if (apart.length === 0 || count > apart.length) nodes.push({ ...rest, trouble, idleSupervisor });
   }
 
   const flows = graph.edges

@@ -11,7 +11,7 @@ import { sentence } from "./parts.js";
 import { matcher } from "./search.js";
 import { isLive, state, update } from "./state.js";
 
-const [WIDTH, HEIGHT, MARGIN] = [132, 50, 24];
+const [WIDTH, HEIGHT, MARGIN] = [132, 50, 12];
 const LEAST_SCALE = 0.8;
 const MOST_UNCONNECTED = 60;
 
@@ -19,18 +19,19 @@ const MOST_UNCONNECTED = 60;
 const ACROSS = {
   node: WIDTH,
   gap: 76,
-  pitch: HEIGHT + 30,
+  pitch: HEIGHT + 44,
   xy: (/** @type {number} */ a, /** @type {number} */ b) => [a, b],
 };
 /** @type {typeof ACROSS} */
-const DOWN = { node: HEIGHT, gap: 56, pitch: WIDTH + 20, xy: (a, b) => [b, a] };
+const DOWN = { node: HEIGHT, gap: 56, pitch: WIDTH + 12, xy: (a, b) => [b, a] };
 
 /** @param {Frame} frame */
 export function graph(frame) {
   const { nodes, edges, cut } = graphModel(frame, state.openGroups);
   const matches = matcher(state.query);
   const unconnected = nodes.filter(
-    ({ key, name }) => matches(name) && !edges.some((edge) => edge.from === key || edge.to === key),
+    ({ key, name, idleSupervisor }) =>
+      !idleSupervisor && matches(name) && !edges.some((edge) => edge.from === key || edge.to === key),
   );
   const open = frame.graph.groups.filter((group) => state.openGroups.includes(group.key));
   const tiles = unconnected
@@ -53,7 +54,7 @@ export function graph(frame) {
     h(
       "footer",
       {},
-      h("span", {}, "Choose a protocol or a pool to open it into its actors"),
+      h("span", {}, "Point at a node for its own arrows; choose it to open it into actors"),
       h("span", {}, "Messages a second", frame.graph.sampled && ", sampled", partial && "; some are left out"),
     ),
   ];
@@ -73,6 +74,7 @@ function whyNoEdges(frame) {
 function toggle(group) {
   const { openGroups } = state;
   update({
+    spotlight: "",
     openGroups: openGroups.includes(group) ? openGroups.filter((key) => key !== group) : [...openGroups, group],
   });
   byId("view")?.focus({ preventScroll: true });
@@ -84,7 +86,8 @@ function drawing(nodes, edges) {
   const size = (/** @type {typeof ACROSS} */ way) =>
     way.xy(depth * (way.node + way.gap) - way.gap + 2 * MARGIN, breadth * way.pitch + 2 * MARGIN);
   const room = (byId("tabs")?.clientWidth ?? innerWidth) - 16;
-  const way = size(ACROSS)[0] * LEAST_SCALE <= room ? ACROSS : DOWN;
+  const gap = ACROSS.gap + clamp((room - size(ACROSS)[0]) / depth, 0, 60);
+  const way = size(ACROSS)[0] * LEAST_SCALE <= room ? { ...ACROSS, gap } : DOWN;
   const [width, height] = size(way);
   const scale = clamp(room / width, LEAST_SCALE, 1);
   /** @param {Slot} slot @param {number} along @param {number} across */
@@ -112,6 +115,8 @@ function drawing(nodes, edges) {
     return { edge, d: `M${curves.join("L")}`, middle: stops.length > 2 ? b : [(a[0] + b[0]) / 2, (a[1] + b[1]) / 2] };
   });
 
+  const lit = (/** @type {GraphEdge} */ { from, to }) =>
+    !slots.has(state.spotlight) || [from, to].includes(state.spotlight);
   const tip = {
     id: "tip",
     viewBox: "0 0 10 10",
@@ -129,18 +134,26 @@ function drawing(nodes, edges) {
     arrows.map(({ edge, d }) =>
       h(
         "path.edge",
-        { d, "marker-end": "url(#tip)", "stroke-width": 1 + 2 * (edge.rate / edges[0].rate || 0) },
+        {
+          d,
+          class: !lit(edge) && "aside",
+          "marker-end": "url(#tip)",
+          "stroke-width": 1 + 2 * (edge.rate / edges[0].rate || 0),
+        },
         tooltip(edge),
       ),
     ),
-    labels(arrows),
+    labels(arrows.filter(({ edge }) => lit(edge))),
     [...slots]
       .sort(([, a], [, b]) => a.layer - b.layer)
       .map(([key, slot]) => nodes.filter((each) => each.key === key).map((each) => node(each, at(slot)))),
   );
 }
 
-/** Returns the arrow from a node to itself. @param {number[]} centre */
+/**
+ * Returns the arrow from a node to itself.
+ * @param {number[]} centre
+ */
 function loop([x, y]) {
   const top = y - HEIGHT / 2;
   return { d: `M${x - 58} ${top}c-4 -26 24 -26 20 0`, middle: [x - 4, top - 15] };
@@ -151,13 +164,14 @@ function tooltip(edge) {
   return h("title", {}, [...edge.messages].map(([message, rate]) => `${message}: ${number(rate)}/s`).join("\n"));
 }
 
-/** Labels the arrows, but for those whose label would cover another. @param {{ edge: GraphEdge, middle: number[] }[]} arrows */
+/**
+ * Labels the arrows, but not where they cross: a label there fits either.
+ * @param {{ edge: GraphEdge, middle: number[] }[]} arrows
+ */
 function labels(arrows) {
-  /** @type {number[][]} */
-  const taken = [];
   return arrows.map(({ edge, middle: [x, y] }) => {
-    if (taken.some((other) => Math.abs(other[0] - x) < 56 && Math.abs(other[1] - y) < 28)) return null;
-    taken.push([x, y]);
+    const near = arrows.filter(({ middle }) => Math.abs(middle[0] - x) < 56 && Math.abs(middle[1] - y) < 28);
+    if (near.length > 1) return null;
     const [[busiest], ...others] = [...edge.messages].sort((a, b) => b[1] - a[1]);
     const name = others.length ? `${shorten(busiest, 8)} +${others.length}` : shorten(busiest, 11);
     return h(
@@ -173,11 +187,17 @@ function labels(arrows) {
 /** @param {GraphNode} shown @param {number[]} centre */
 function node({ key, name, note, rate, mail, trouble, group, actor }, [x, y]) {
   const choose = () => (actor ? select(actor) : group && toggle(group));
+  // The focus also moves in the middle of a drawing, when the focused node is removed.
+  const light = (/** @type {string} */ spotlight) => () => queueMicrotask(() => update({ spotlight }));
   const button = {
     role: "button",
     tabindex: 0,
     "aria-label": `${name}, ${note}`,
     onclick: choose,
+    onpointerenter: light(key),
+    onpointerleave: light(""),
+    onfocus: light(key),
+    onblur: light(""),
     onkeydown: (/** @type {KeyboardEvent} */ event) => onKey(event, { Enter: choose, " ": choose }),
   };
   const classes = [

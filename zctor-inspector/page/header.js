@@ -73,7 +73,10 @@ export function header() {
   );
 }
 
-/** Says why the page is not live, or not complete. @param {Frame} frame */
+/**
+ * Says why the page is not live, or not complete.
+ * @param {Frame} frame
+ */
 export function notices(frame) {
   const { connection, info, newest } = state;
   const readable = "The moments that this tab has seen can still be read and saved.";

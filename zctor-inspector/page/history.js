@@ -12,7 +12,10 @@ export const kept = new Map();
 
 let loading = false;
 
-/** Keeps a frame, and drops those that are too old or too many. @param {Frame} frame */
+/**
+ * Keeps a frame, and drops those that are too old or too many.
+ * @param {Frame} frame
+ */
 export function keep(frame) {
   let rows = 0;
   for (const [n, { actors, graph, protocols }] of [...kept].reverse()) {
@@ -22,7 +25,10 @@ export function keep(frame) {
   kept.set(frame.n, frame);
 }
 
-/** Shows frame `n`, or the present for null. @param {number | null} n */
+/**
+ * Shows frame `n`, or the present for null.
+ * @param {number | null} n
+ */
 export function travel(n) {
   if (n === null || !state.newest || n > state.newest.n) return update({ moment: null, frame: state.newest });
   const wanted = clamp(n, state.points[0]?.n ?? n, state.newest.n);
@@ -31,7 +37,10 @@ export function travel(n) {
   void load();
 }
 
-/** Moves by a number of frames. @param {number} frames */
+/**
+ * Moves by a number of frames.
+ * @param {number} frames
+ */
 export function step(frames) {
   if (state.frame) travel((state.moment ?? state.frame.n) + frames);
 }
@@ -41,7 +50,10 @@ export function toggleFreeze() {
   travel(state.moment === null ? (state.frame?.n ?? null) : null);
 }
 
-/** Returns the kept frame at `n`, or the next one in the direction of travel. @param {number} n */
+/**
+ * Returns the kept frame at `n`, or the next one in the direction of travel.
+ * @param {number} n
+ */
 function nearestKept(n) {
   const numbers = [...kept.keys()].sort((a, b) => a - b);
   if (n < (state.frame?.n ?? 0)) return numbers.findLast((each) => each <= n) ?? numbers[0];

@@ -17,7 +17,7 @@ export function lists(frame) {
     key: actor.id,
     name: actorLink(actor),
     value,
-    text: [growth > 0 && h("span.dim", {}, `+${number(growth)} `), number(value)],
+    text: [number(value), growth > 0 && h("span.dim", {}, ` (+${number(growth)})`)],
   }));
   const slowest = frame.lists.slowest.map(({ protocol, message, p99 }) => ({
     key: `${protocol}.${message}`,
@@ -29,7 +29,7 @@ export function lists(frame) {
     key: actor.id,
     name: actorLink(actor),
     value: failed + restarts,
-    text: [`${number(failed)} failed `, h("span.dim", {}, plural(restarts, "restart"))],
+    text: [failed && `${number(failed)} failed`, restarts && plural(restarts, "restart")].filter(Boolean).join(", "),
   }));
   const events = eventsUntil(frame).slice(0, 4);
   const { longLists } = state;

@@ -10,7 +10,10 @@ import { state } from "./state.js";
 const MOST_ROWS = 300;
 const HEADS = ["Message", "Msg/s", "Handled", "Failed", "Dropped", "Mean", "99 %", "Max", "In queue, 99 %", ""];
 
-/** Returns the variants of all protocols, each with `kind` as `Protocol.Message`. @param {Frame} frame */
+/**
+ * Returns the variants of all protocols, each with `kind` as `Protocol.Message`.
+ * @param {Frame} frame
+ */
 export function messageKinds(frame) {
   return frame.protocols
     .toSorted((a, b) => a.name.localeCompare(b.name))

@@ -23,7 +23,10 @@ export function icon(name) {
   return h("svg.icon", { viewBox: "0 0 16 16", "aria-hidden": true }, h("path", { d: ICONS[name] }));
 }
 
-/** Shows a status by colour and by shape. @param {"well" | "wrong" | "unknown"} status */
+/**
+ * Shows a status by colour and by shape.
+ * @param {"well" | "wrong" | "unknown"} status
+ */
 export function badge(status) {
   return h("span.badge", { class: status }, icon(status));
 }
@@ -38,7 +41,10 @@ export function actorLink(actor) {
   return h("button.link", { key: actor.id, title: actor.name, onclick: () => select(actor) }, actor.name);
 }
 
-/** Sets the parts of a sentence that are between backticks as code. @param {string} text */
+/**
+ * Sets the parts of a sentence that are between backticks as code.
+ * @param {string} text
+ */
 export function sentence(text) {
   return text.split(/`([^`]+)`/).map((part, index) => (index % 2 ? h("code", {}, part) : part));
 }
@@ -48,13 +54,20 @@ export function meter(share, tone) {
   return h("span.meter", { class: tone }, h("span", { style: { width: `${clamp(share || 0, 0, 1) * 100}%` } }));
 }
 
-/** Marks figures that come from a sample of the messages. @param {boolean} sampled */
+/**
+ * Marks figures that come from a sample of the messages.
+ * @param {boolean} sampled
+ */
 export function sampledTag(sampled = state.info?.metrics === "sampled") {
   const title = "Every message is counted, but only some are timed: one in 64, the first ones, and slow ones.";
   return sampled && h("span.sampled", { title }, "sampled");
 }
 
-/** Explains why a view is empty. @param {string} title @param {string} [text] */
+/**
+ * Explains why a view is empty.
+ * @param {string} title
+ * @param {string} [text]
+ */
 export function empty(title, text = "") {
   return h("div.empty", {}, h("strong", {}, title), h("p", {}, sentence(text)));
 }

@@ -5,7 +5,7 @@ import { json, RequestError } from "./client.js";
 import { keep, kept } from "./history.js";
 import { emptyRun, state, toast, update } from "./state.js";
 
-const MOST_EVENTS = 2000;
+const MOST_EVENTS = 3000;
 
 let timer = 0;
 let asking = false;

@@ -69,7 +69,10 @@ function hurts(found) {
   return named.length > 0 && [" · Hurts ", links, others > 0 && ` and ${number(others)} more`];
 }
 
-/** Shows the waits that lead to the cause. @param {Problem} found */
+/**
+ * Shows the waits that lead to the cause.
+ * @param {Problem} found
+ */
 function chain(found) {
   const links = found.chain.map(({ actor, waits, message }) => [
     h("span.chip", { class: actor.id === found.who?.id && "cause" }, actorLink(actor)),

@@ -10,7 +10,11 @@ export function matcher(query) {
   return (text) => words.every((word) => text.toLowerCase().includes(word));
 }
 
-/** Returns the text by which an actor is found. The id counts only after `#`. @param {Actor} actor @param {string} query */
+/**
+ * Returns the text by which an actor is found. The id counts only after `#`.
+ * @param {Actor} actor
+ * @param {string} query
+ */
 export function searchText(actor, query) {
   const id = query.includes("#") ? `#${actor.id}` : "";
   return `${actor.name} ${actor.child_name ?? ""} ${actor.protocol}${id} ${actor.state === "running" ? "" : actor.state}`;

@@ -29,6 +29,8 @@ export function emptyRun() {
     /** Branches of the tree that the user has opened (true) or closed (false). */
     branches: /** @type {Map<number, boolean>} */ (new Map()),
     openGroups: /** @type {string[]} */ ([]),
+    /** The key of the graph's node under the mouse or with the focus. */
+    spotlight: "",
     follow: /** @type {Follow | null} */ (null),
     /** The choice on the tab Follow, as `Protocol.Message`. */
     followKind: "",
@@ -68,7 +70,10 @@ export function update(changes = {}) {
   draw();
 }
 
-/** Shows a sentence or an error for some seconds. @param {unknown} news */
+/**
+ * Shows a sentence or an error for some seconds.
+ * @param {unknown} news
+ */
 export function toast(news) {
   clearTimeout(toastTimer);
   toastTimer = setTimeout(() => update({ toast: "" }), 5000);
@@ -80,12 +85,18 @@ export function isLive() {
   return state.connection === "live" && state.moment === null;
 }
 
-/** Converts seconds since the start of the system. @param {number} at */
+/**
+ * Converts seconds since the start of the system.
+ * @param {number} at
+ */
 export function dateOf(at) {
   return new Date(((state.info?.started ?? 0) + at) * 1000);
 }
 
-/** Returns the local time of day. @param {number} at seconds since the start of the system */
+/**
+ * Returns the local time of day.
+ * @param {number} at seconds since the start of the system
+ */
 export function clock(at) {
   return dateOf(at).toTimeString().slice(0, 8);
 }

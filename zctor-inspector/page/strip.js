@@ -81,7 +81,10 @@ export function strip(frame) {
   );
 }
 
-/** Names the series, with their values at `point`. @param {Point | null} point */
+/**
+ * Names the series, with their values at `point`.
+ * @param {Point | null} point
+ */
 function legend(point) {
   return h(
     "span.legend",
@@ -91,7 +94,7 @@ function legend(point) {
     h(
       "span.crashes",
       {},
-      point ? `${plural(point.crashes, "crash", "crashes")}, ${plural(point.restarts, "restart")}` : "crashes",
+      point ? `${plural(point.crashes, "crash", "crashes")}, ${plural(point.restarts, "restart")}` : "failures",
     ),
     h("span.problem-band", {}, point ? plural(point.problems, "problem") : "problems"),
   );

@@ -41,7 +41,11 @@ export function treeRows(actors, { query, sort, branches }) {
   });
 }
 
-/** Returns the roots, which include actors whose parent is not in the frame. @param {Actor[]} actors @param {string} query */
+/**
+ * Returns the roots, which include actors whose parent is not in the frame.
+ * @param {Actor[]} actors
+ * @param {string} query
+ */
 function link(actors, query) {
   const matches = matcher(query);
   /** @type {Map<number | undefined, Row>} */
@@ -81,7 +85,12 @@ function addToParent({ parent, branch, visible }) {
   parent.branch.max = Math.max(parent.branch.max, branch.max);
 }
 
-/** Lists a forest, each parent before its children. @template T @param {T[]} roots @param {(node: T) => T[]} childrenOf */
+/**
+ * Lists a forest, each parent before its children.
+ * @template T
+ * @param {T[]} roots
+ * @param {(node: T) => T[]} childrenOf
+ */
 export function depthFirst(roots, childrenOf) {
   const order = [];
   const stack = roots.toReversed();

@@ -1,5 +1,6 @@
 // The supervision tree. Only the rows in view exist as elements.
 
+/** @import { Content } from "./dom.js" */
 /** @import { Row } from "./tree-rows.js" */
 /** @import { Column } from "./state.js" */
 import { select } from "./actions.js";
@@ -35,7 +36,11 @@ function rows() {
   return cache.rows;
 }
 
-/** Returns a figure of a row. A closed row stands for its whole branch. @param {Row} row @param {Column} column */
+/**
+ * Returns a figure of a row. A closed row stands for its whole branch.
+ * @param {Row} row
+ * @param {Column} column
+ */
 function figure(row, column) {
   return row.open ? (row.actor[column] ?? 0) : row.branch[column];
 }
@@ -154,13 +159,17 @@ function line(row, frame) {
   );
 }
 
-/** Tags an actor that does not simply run. @param {Actor} actor @param {Frame} frame */
+/**
+ * Tags an actor that does not simply run.
+ * @param {Actor} actor
+ * @param {Frame} frame
+ */
 function activity(actor, frame) {
   const busy = actor.in_hand ? frame.at - actor.in_hand.since : 0;
   const awaited = actor.waits_for?.[0]?.actor;
-  const tag = (/** @type {string} */ text) => h("span.tag.clip", { class: actor.trouble ?? actor.state }, text);
+  const tag = (/** @type {Content} */ text) => h("span.tag.clip", { class: actor.trouble ?? actor.state }, text);
   if (actor.state !== "running") return tag(actor.state);
-  if (awaited && (busy >= 0.5 || actor.trouble)) return tag(`waits for ${awaited.name}`);
+  if (awaited && (busy >= 0.5 || actor.trouble)) return tag([h("span.waits", {}, "waits for "), awaited.name]);
   if (busy >= 0.5) return tag(`${actor.in_hand?.message} for ${duration(busy)}`);
   return actor.breakers?.some((breaker) => breaker.state === "open") && tag("breaker open");
 }
@@ -170,7 +179,10 @@ function setOpen(row, open) {
   update({ branches: new Map(state.branches).set(row.actor.id, open) });
 }
 
-/** Puts the cursor on a row and scrolls to it. An open side panel follows. @param {number} wanted */
+/**
+ * Puts the cursor on a row and scrolls to it. An open side panel follows.
+ * @param {number} wanted
+ */
 function moveTo(wanted) {
   const index = clamp(wanted, 0, rows().length - 1);
   const [row, view] = [rows()[index], byId("view")];
@@ -180,7 +192,10 @@ function moveTo(wanted) {
   else update({ cursor: row.actor.id });
 }
 
-/** Moves to the actor that is named like the query, else to the first one found. @param {boolean} open */
+/**
+ * Moves to the actor that is named like the query, else to the first one found.
+ * @param {boolean} open
+ */
 export function goToMatch(open) {
   const query = state.query.trim().toLowerCase();
   const row = rows().find((each) => each.actor.name.toLowerCase() === query) ?? rows().find((each) => each.found);
