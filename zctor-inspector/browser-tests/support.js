@@ -1,0 +1,146 @@
+// Starts Chromium and the example programs.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { delimiter, join } from "node:path";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { chromium } from "playwright-core";
+
+/** The limit of each wait, which only a failing test reaches. */
+const PATIENCE_MS = Number(process.env.ZCTOR_PATIENCE_MS ?? 90_000);
+
+export function launch() {
+  const names = ["chromium", "chromium-browser", "google-chrome"];
+  const onPath = process.env.PATH.split(delimiter).flatMap((folder) => names.map((name) => join(folder, name)));
+  const executablePath = process.env.CHROMIUM ?? onPath.find(existsSync);
+  assert.ok(executablePath, "Chromium is not on PATH: install it, or name it in CHROMIUM");
+  const off = ["gpu", "quic", "background-networking", "component-update", "sync"].map((name) => `--disable-${name}`);
+  // Chromium's sandbox does not start for root.
+  return chromium.launch({
+    executablePath,
+    args: [...off, "--no-first-run"],
+    chromiumSandbox: process.getuid?.() !== 0,
+  });
+}
+
+/** Repeats `read` until it returns a truthy value, and returns that. */
+export async function until(read) {
+  for (const end = Date.now() + PATIENCE_MS; Date.now() < end; await sleep(50)) {
+    const value = await read();
+    if (value) return value;
+  }
+  assert.fail(`never true: ${read}`);
+}
+
+/** Waits for a visible element with this text. */
+export function sees(page, selector, hasText) {
+  return page.locator(selector, { hasText }).first().waitFor();
+}
+
+/** Returns the row of an actor in the tree. */
+export function row(page, name) {
+  return page.locator("[role=treeitem]", { has: page.getByTitle(name, { exact: true }) });
+}
+
+export function click(page, name) {
+  return page.getByRole("button", { name, exact: true }).click();
+}
+
+export async function press(page, ...keys) {
+  for (const key of keys) await page.keyboard.press(key);
+}
+
+/** Returns the number of the frame on the page. */
+export async function frameNumber(page) {
+  return Number(await page.locator("#strip").getAttribute("aria-valuenow"));
+}
+
+/** Waits until the page has heard of `count` more frames. */
+export async function frames(page, count) {
+  const newest = async () => Number(await page.locator("#strip").getAttribute("aria-valuemax"));
+  const first = await newest();
+  await until(async () => (await newest()) >= first + count);
+}
+
+/** The programs and pages of one test. Script errors and breaches of the security policy fail it. */
+export class Stage {
+  #cleanups = [];
+  #errors = [];
+
+  constructor(browser) {
+    this.browser = browser;
+  }
+
+  async folder() {
+    const folder = await mkdtemp(join(tmpdir(), "zctor-page-"));
+    this.#cleanups.push(() => rm(folder, { recursive: true }));
+    return folder;
+  }
+
+  async run(example, args, { address = "127.0.0.1:0", env } = {}) {
+    assert.ok(process.env.ZCTOR_EXAMPLES, "run scripts/check-inspector-page, which builds the examples");
+    const child = spawn(join(process.env.ZCTOR_EXAMPLES, example), [...args, "--inspect", address], {
+      env: { ...process.env, RUST_BACKTRACE: "0", TMPDIR: await this.folder(), ...env },
+      stdio: ["pipe", "ignore", "pipe"],
+    });
+    const exited = once(child, "close");
+    const kill = () => (child.kill("SIGKILL"), exited);
+    this.#cleanups.push(kill);
+    const url = await new Promise((resolve, reject) => {
+      let last = "";
+      createInterface(child.stderr).on("line", (line) => {
+        last = line;
+        if (line.startsWith("inspector: http")) resolve(line.split(" ")[1]);
+      });
+      exited.then(() => reject(new Error(`${example} has ended: ${last}`)), reject);
+    });
+    return { url, kill, command: (line) => child.stdin.write(`${line}\n`) };
+  }
+
+  /** Runs the demo with short intervals, and opens its page. */
+  async demo(args = [], options = {}) {
+    const program = await this.run("demo", ["--interval", String(options.interval ?? 250), ...args], options);
+    const page = await this.open(program.url, await this.context(options.context));
+    await row(page, "bank").waitFor();
+    return { ...program, page };
+  }
+
+  async context(options) {
+    const context = await this.browser.newContext({ viewport: { width: 1280, height: 800 }, ...options });
+    context.setDefaultTimeout(PATIENCE_MS);
+    context.on("weberror", (error) => this.#errors.push(error.error().stack));
+    context.on("console", (line) => {
+      if (line.type() === "error" && !line.text().startsWith("Failed to load resource")) this.#errors.push(line.text());
+    });
+    this.#cleanups.push(() => context.close());
+    return context;
+  }
+
+  async open(url, context) {
+    const page = await (context ?? (await this.context())).newPage();
+    await page.goto(url);
+    return page;
+  }
+
+  /** Presses Save, and opens the file in a browser without a network. */
+  async saveAndOpen(page) {
+    const [download] = await Promise.all([page.waitForEvent("download"), click(page, "Save")]);
+    const file = join(await this.folder(), download.suggestedFilename());
+    await download.saveAs(file);
+    const url = pathToFileURL(file).href;
+    const context = await this.context({ offline: true });
+    context.on("request", (request) => request.url() === url || this.#errors.push(`request for ${request.url()}`));
+    return { file, copy: await this.open(url, context) };
+  }
+
+  async close() {
+    for (const cleanup of this.#cleanups.reverse()) await cleanup();
+    assert.deepEqual(this.#errors, []);
+  }
+}
