@@ -66,7 +66,7 @@ fn texts(events: &mut Events) -> Vec<String> {
 #[test]
 fn events_of_an_actor_are_in_order() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = System::builder().quiet().build().unwrap();
         let mut events = system.events();
         let (state, gate) = slow();
         let actor = Newest::spawn(&system, state);
@@ -120,7 +120,7 @@ fn events_of_an_actor_are_in_order() {
 #[test]
 fn drop_oldest_records_the_evicted_message() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = System::builder().quiet().build().unwrap();
         let mut events = system.events();
         let (state, gate) = slow();
         let actor = Oldest::spawn(&system, state);
@@ -150,7 +150,7 @@ fn drop_oldest_records_the_evicted_message() {
 #[test]
 fn every_kind_of_end_is_an_event() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = System::builder().quiet().build().unwrap();
         let mut events = system.events();
         let (state, gate) = slow();
         let killed = Newest::spawn(&system, state);
@@ -185,6 +185,7 @@ fn every_kind_of_end_is_an_event() {
 fn blocked_handler_is_an_event() {
     within(20, || {
         let system = System::builder()
+            .quiet()
             .workers(1)
             .blocked_after(Duration::from_millis(20))
             .grace(Duration::from_millis(20))
@@ -269,7 +270,7 @@ fn many_lives(system: &System) -> u64 {
 #[test]
 fn all_readers_see_the_same_order() {
     within(60, || {
-        let system = System::builder().workers(4).build().unwrap();
+        let system = System::builder().quiet().workers(4).build().unwrap();
         let read = |mut events: Events| {
             thread::spawn(move || {
                 let mut seen = Vec::new();
@@ -317,7 +318,7 @@ fn all_readers_see_the_same_order() {
 #[test]
 fn slow_reader_learns_how_many_events_it_missed() {
     within(60, || {
-        let system = System::builder().workers(4).build().unwrap();
+        let system = System::builder().quiet().workers(4).build().unwrap();
         let mut slow = system.events().capacity(10);
         let mut slower = system.events().capacity(3);
         let expected = many_lives(&system);
@@ -344,7 +345,7 @@ fn slow_reader_learns_how_many_events_it_missed() {
 #[test]
 fn repeated_drops_are_merged_into_one_event() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = System::builder().quiet().build().unwrap();
         let mut events = system.events().capacity(8);
         let (state, gate) = slow();
         let actor = Newest::spawn(&system, state);
@@ -405,8 +406,8 @@ impl ReaderActor for Desk {
 #[test]
 fn events_can_be_read_by_an_actor() {
     within(20, || {
-        let system = System::builder().workers(1).build().unwrap();
-        let other = System::builder().workers(1).build().unwrap();
+        let system = System::builder().quiet().workers(1).build().unwrap();
+        let other = System::builder().quiet().workers(1).build().unwrap();
         let reader = Reader::spawn(&system, Desk(other.events()));
         assert!(reader.wait().wait().unwrap().is_err());
         let next = reader.next().send();

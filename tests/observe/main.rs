@@ -10,7 +10,7 @@ mod between_messages;
 mod control;
 mod event_kinds;
 mod house;
-mod metrics;
 mod inspect_attribute;
+mod metrics;
 mod snapshots;
 mod traces;

@@ -72,8 +72,19 @@ impl<V: Clone> IdMap<V> {
         segment.table.get(&id.get())
     }
 
+    #[inline]
     pub(crate) fn insert(&mut self, id: ActorId, value: V) {
-        let number = id.get();
+        let (number, newest) = (id.get(), &mut self.newest);
+        if number <= newest.highest || newest.table.len() >= SEGMENT {
+            return self.insert_anywhere(number, value);
+        }
+        newest.highest = number;
+        newest.table.insert(number, value);
+        self.len += 1;
+    }
+
+    #[cold]
+    fn insert_anywhere(&mut self, number: u64, value: V) {
         loop {
             let place = self.place(number);
             let segment = self.older.get_mut(place).unwrap_or(&mut self.newest);
