@@ -35,6 +35,8 @@ pub(crate) struct Account {
     accepted: BTreeSet<u64>,
     /// The number of times that each order was finished.
     done: BTreeMap<u64, u32>,
+    /// The orders that are accepted and not done.
+    open: BTreeSet<u64>,
     accepted_twice: usize,
 }
 
@@ -60,9 +62,9 @@ impl Journal {
                 return Err(io::Error::other(format!("the journal has a line `{line}`")));
             };
             match what {
-                "accepted" if account.accepted.insert(order) => {}
+                "accepted" if !account.is_accepted(order) => account.accept(order),
                 "accepted" => account.accepted_twice += 1,
-                _ => *account.done.entry(order).or_default() += 1,
+                _ => account.finish(order),
             }
         }
         Ok(account)
@@ -84,10 +86,14 @@ impl Account {
 
     pub(crate) fn accept(&mut self, order: u64) {
         self.accepted.insert(order);
+        if !self.is_done(order) {
+            self.open.insert(order);
+        }
     }
 
     pub(crate) fn finish(&mut self, order: u64) {
         *self.done.entry(order).or_default() += 1;
+        self.open.remove(&order);
     }
 
     pub(crate) fn done(&self) -> u64 {
@@ -95,8 +101,7 @@ impl Account {
     }
 
     pub(crate) fn open(&self) -> impl Iterator<Item = u64> {
-        let orders = self.accepted.iter().copied();
-        orders.filter(|order| !self.is_done(*order))
+        self.open.iter().copied()
     }
 
     fn lost(&self) -> usize {
