@@ -58,12 +58,35 @@ pub(super) async fn backtraces(
     let permit = Arc::clone(&server.symbols).acquire_owned().await;
     let texts = spawn_blocking(move || {
         let _permit = permit;
-        let texts = panics
-            .iter()
-            .filter_map(|(n, crash)| Some((*n, bounded(crash.backtrace()?, BACKTRACE_BYTES))));
+        let texts = panics.iter().filter_map(|(n, crash)| {
+            let text = bounded(crash.backtrace()?, BACKTRACE_BYTES);
+            Some((*n, without_hook(&text).to_owned()))
+        });
         texts.collect()
     });
     texts.await.map_err(Refusal::internal)
+}
+
+/// Cuts the frames of the panic hook and of the panic itself. A backtrace without the marker of
+/// `std`, as that of a stripped program, stays whole.
+fn without_hook(backtrace: &str) -> &str {
+    const MARKER: &str = "__rust_end_short_backtrace";
+    let Some(marker) = backtrace.find(MARKER) else {
+        return backtrace;
+    };
+    let is_of_panic = |line: &&str| {
+        line.trim_start().starts_with("at ")
+            || [
+                MARKER,
+                "rust_begin_unwind",
+                "core::panicking::",
+                "std::panicking::",
+            ]
+            .iter()
+            .any(|name| line.contains(name))
+    };
+    let lines = backtrace[marker..].split_inclusive('\n');
+    &backtrace[marker + lines.take_while(is_of_panic).map(str::len).sum::<usize>()..]
 }
 
 pub(super) fn stream(server: &Rc<Server>, since: Option<u64>, limit: Option<u64>) -> Answer {

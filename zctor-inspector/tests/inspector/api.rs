@@ -176,7 +176,14 @@ fn saved_page_has_frames_and_backtraces_and_names_stay_text() {
     let n = &item(&news["events"], "has_backtrace", true)["n"];
     let event = client.get(&format!("/api/events/{n}"));
     assert!(event["location"].as_str().unwrap().contains("clerks.rs"));
-    assert!(event["backtrace"].as_str().unwrap().contains("clerks"));
+    let backtrace = event["backtrace"].as_str().unwrap();
+    assert!(
+        backtrace
+            .lines()
+            .take(2)
+            .any(|line| line.contains("clerks")),
+        "{backtrace}"
+    );
 
     let _named = clerk(&client.system, NAME);
     client.next_frame();
