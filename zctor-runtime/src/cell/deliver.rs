@@ -54,14 +54,22 @@ impl<P: Protocol> Cell<P> {
     /// Queues a message without waiting. In a full mailbox the overflow policy is applied.
     #[inline]
     pub(crate) fn deliver(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        let meter = self.meter.as_deref();
-        if meter.is_some() && message_hooks::is_on() {
-            return self.deliver_observed(envelope);
+        if self.meter.is_some() {
+            return self.deliver_slowly(envelope);
         }
-        match self.push(envelope, meter) {
+        match self.push(envelope, None) {
             Ok(()) => Ok(()),
-            Err((Refused::Full, envelope)) => self.deliver_by_policy(envelope),
+            Err((Refused::Full, envelope)) => self.deliver_slowly(envelope),
             refused => refused,
+        }
+    }
+
+    /// The rest of [`deliver`](Cell::deliver): for a full mailbox, metrics or a simulation.
+    #[inline(never)]
+    fn deliver_slowly(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
+        match message_hooks::is_on() {
+            true => self.deliver_observed(envelope),
+            false => self.deliver_by_policy(envelope),
         }
     }
 
@@ -88,7 +96,6 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Like [`deliver`](Cell::deliver), but without the hooks of simulations.
-    #[cold]
     pub(crate) fn deliver_by_policy(
         &self,
         mut envelope: P::Envelope,

@@ -161,22 +161,24 @@ impl ActorMeter {
             true => self.stamps.take(variant),
             false => None,
         };
-        let count = self.protocol.count_handled(variant, 1);
-        self.start_handler(variant, count, stamped);
+        self.start_handler(variant, 1, stamped);
     }
 
     /// Called before a handler gets a batch, unless all of its messages are `skipped`.
     pub(crate) fn begin_batch(&self, variant: usize, messages: u64, skipped: u64) {
-        let count = self.protocol.count_handled(variant, messages);
         if messages > skipped {
-            self.start_handler(variant, count, None);
+            self.start_handler(variant, messages, None);
+        } else {
+            self.protocol.variants[variant].count_handled(messages);
         }
     }
 
     #[inline(always)]
-    fn start_handler(&self, variant: usize, count: u64, stamped: Option<u32>) {
-        let coarse = self.protocol.clock.coarse.read();
-        let countdown = &self.protocol.variants[variant].handlers_to_time;
+    fn start_handler(&self, variant: usize, messages: u64, stamped: Option<u32>) {
+        let protocol = &*self.protocol;
+        let meter = &protocol.variants[variant];
+        let (count, countdown) = (meter.count_handled(messages), &meter.handlers_to_time);
+        let coarse = protocol.clock.coarse.read();
         self.variant.store(variant, Relaxed);
         if self.times_each(coarse, countdown) {
             self.start_with_clock(TIMED, stamped);

@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU32, AtomicU64};
 
+use crossbeam_utils::CachePadded;
+
 use crate::executor::load::worker_index;
 use crate::metrics::SAMPLE;
 use crate::metrics::clock::MeterClock;
@@ -53,18 +55,11 @@ pub struct MessageMetrics {
     pub waiting: Times,
 }
 
-/// The number of unused counters that keep those of two workers in different cache lines.
-const GAP: usize = 16;
-
 pub(crate) struct ProtocolMeter {
     name: &'static str,
     pub(super) clock: MeterClock,
     pub(super) ready_wait: Arc<SharedTimes>,
     pub(super) variants: Vec<VariantMeter>,
-    /// Handled messages by variant: a row for each worker, which that worker alone writes, and a
-    /// last row for all other threads.
-    handled: Vec<AtomicU64>,
-    workers: usize,
     pub(super) actors: AtomicU64,
     pub(super) spawned: AtomicU64,
     pub(super) restarts: AtomicU64,
@@ -74,6 +69,9 @@ pub(crate) struct ProtocolMeter {
 
 pub(super) struct VariantMeter {
     pub(super) name: &'static str,
+    /// Handled messages: a counter for each worker, which that worker alone writes.
+    by_workers: Vec<CachePadded<AtomicU64>>,
+    by_other_threads: Box<CachePadded<AtomicU64>>,
     pub(super) handlers_to_time: Countdown,
     pub(super) waits_to_time: Countdown,
     pub(super) failed: AtomicU64,
@@ -81,6 +79,19 @@ pub(super) struct VariantMeter {
     pub(super) replaced: AtomicU64,
     pub(super) handling: SharedTimes,
     pub(super) waiting: SharedTimes,
+}
+
+impl VariantMeter {
+    /// Counts handled messages. Returns the value of this thread's counter.
+    #[inline]
+    pub(super) fn count_handled(&self, messages: u64) -> u64 {
+        let Some(own) = self.by_workers.get(worker_index()) else {
+            return self.by_other_threads.fetch_add(messages, Relaxed) + messages;
+        };
+        let count = own.load(Relaxed) + messages;
+        own.store(count, Relaxed);
+        count
+    }
 }
 
 /// The number of messages that are timed one by one before sampling begins.
@@ -116,6 +127,8 @@ impl ProtocolMeter {
         for name in messages {
             variants.push(VariantMeter {
                 name,
+                by_workers: (0..workers).map(|_| CachePadded::default()).collect(),
+                by_other_threads: Box::default(),
                 handlers_to_time: Countdown(AtomicU32::new(SAMPLE)),
                 waits_to_time: Countdown(AtomicU32::new(SAMPLE)),
                 failed: AtomicU64::new(0),
@@ -125,15 +138,11 @@ impl ProtocolMeter {
                 waiting: SharedTimes::new(workers),
             });
         }
-        let mut handled = Vec::new();
-        handled.resize_with((workers + 1) * (GAP + variants.len()), AtomicU64::default);
         ProtocolMeter {
             name,
             clock,
             ready_wait,
             variants,
-            handled,
-            workers,
             actors: AtomicU64::new(0),
             spawned: AtomicU64::new(0),
             restarts: AtomicU64::new(0),
@@ -142,29 +151,13 @@ impl ProtocolMeter {
         }
     }
 
-    #[inline]
-    fn handled(&self, row: usize, variant: usize) -> &AtomicU64 {
-        &self.handled[row * (GAP + self.variants.len()) + GAP + variant]
-    }
-
-    /// Counts handled messages. Returns the count of this thread's row.
-    #[inline]
-    pub(super) fn count_handled(&self, variant: usize, messages: u64) -> u64 {
-        let worker = worker_index();
-        if worker >= self.workers {
-            let shared = self.handled(self.workers, variant);
-            return shared.fetch_add(messages, Relaxed) + messages;
-        }
-        let own = self.handled(worker, variant);
-        let count = own.load(Relaxed) + messages;
-        own.store(count, Relaxed);
-        count
-    }
-
     pub(super) fn read(&self) -> ProtocolMetrics {
         let mut messages = Vec::with_capacity(self.variants.len());
-        for (index, variant) in self.variants.iter().enumerate() {
-            let rows = 0..=self.workers;
+        for variant in &self.variants {
+            let counts = variant
+                .by_workers
+                .iter()
+                .chain([&*variant.by_other_threads]);
             messages.push(MessageMetrics {
                 name: variant.name,
                 failed: variant.failed.load(Relaxed),
@@ -172,7 +165,7 @@ impl ProtocolMeter {
                 replaced: variant.replaced.load(Relaxed),
                 handling: variant.handling.read(),
                 waiting: variant.waiting.read(),
-                handled: rows.map(|row| self.handled(row, index).load(Relaxed)).sum(),
+                handled: counts.map(|count| count.load(Relaxed)).sum(),
             });
         }
         let dropped: u64 = messages.iter().map(|message| message.dropped).sum();

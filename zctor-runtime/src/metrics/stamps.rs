@@ -16,7 +16,9 @@ use crate::util::lock::lock;
 use crate::util::shrink;
 
 /// The number of unused counters that keep the senders' and the actor's in different cache lines.
-const GAP: usize = 16;
+const GAP: usize = 8;
+/// The distance to a number that is not reached soon.
+const FAR: u32 = 1 << 30;
 
 #[derive(Clone, Copy)]
 pub(super) struct Stamp {
@@ -26,16 +28,20 @@ pub(super) struct Stamp {
     pub(super) time: u64,
 }
 
+/// The numbers of one variant. They wrap.
+struct Numbers {
+    next: AtomicU32,
+    /// For the actor: no earlier message has a stamp. Changed under the lock.
+    stamped: AtomicU32,
+}
+
 pub(super) struct Stamps {
-    /// For each variant the number of the next message to be sent, and then of the next to be
-    /// taken, with gaps around both. The numbers wrap.
-    numbers: Box<[AtomicU32]>,
-    /// The place of the actor's first number.
+    /// The senders' numbers of each variant, and then the actor's, with gaps around both.
+    numbers: Box<[Numbers]>,
+    /// The place where the actor's begin.
     taken: usize,
     /// Senders take messages out as well, by the policy `drop_oldest`.
     evicts: bool,
-    /// The number of stamps of weight 1, which may be on any message. Changed under the lock.
-    single: AtomicU32,
     /// The stamps of each variant that has had one, by number. Boxed, as the fields above are read
     /// for each message and must not share a cache line with the lock.
     queues: Box<Mutex<Vec<Queue>>>,
@@ -65,23 +71,25 @@ impl Stamps {
     /// Numbers begin at `first`, which differs between actors: else those with few messages would
     /// have a sample always, or never.
     pub(super) fn new(variants: usize, first: u32, evicts: bool) -> Stamps {
-        let numbers = 0..3 * GAP + 2 * variants;
+        let numbers = (0..3 * GAP + 2 * variants).map(|_| Numbers {
+            next: AtomicU32::new(first),
+            stamped: AtomicU32::new(first.wrapping_add(FAR)),
+        });
         Stamps {
-            numbers: numbers.map(|_| AtomicU32::new(first)).collect(),
+            numbers: numbers.collect(),
             taken: 2 * GAP + variants,
             evicts,
-            single: AtomicU32::new(0),
             queues: Box::default(),
         }
     }
 
     #[inline]
     fn sent(&self, variant: usize) -> &AtomicU32 {
-        &self.numbers[GAP + variant]
+        &self.numbers[GAP + variant].next
     }
 
     #[inline]
-    fn taken(&self, variant: usize) -> &AtomicU32 {
+    fn taken(&self, variant: usize) -> &Numbers {
         &self.numbers[self.taken + variant]
     }
 
@@ -101,38 +109,43 @@ impl Stamps {
             weight: SAMPLE,
             time: clock.now(),
         };
-        let mut queues = lock(&self.queues);
-        let stamps = stamps_of(&mut queues, variant);
-        // Other senders may have come first to the lock.
-        let before = stamps.iter().rposition(|it| is_before(it.number, number));
-        stamps.insert(before.map_or(0, |place| place + 1), stamp);
+        self.insert(stamps_of(&mut lock(&self.queues), variant), variant, stamp);
     }
 
     /// Numbers and stamps a message that is about to be pushed.
     pub(super) fn send_timed(&self, variant: usize, time: u64) {
         let mut queues = lock(&self.queues);
-        self.single.store(self.single.load(Relaxed) + 1, Relaxed);
-        // Under the lock, so that the stamp is there when the actor comes to its number.
-        let number = self.sent(variant).fetch_add(1, Relaxed);
-        stamps_of(&mut queues, variant).push_back(Stamp {
-            number,
+        let stamp = Stamp {
+            // Under the lock, so that the stamp is there when the actor comes to its number.
+            number: self.sent(variant).fetch_add(1, Relaxed),
             weight: 1,
             time,
-        });
+        };
+        self.insert(stamps_of(&mut queues, variant), variant, stamp);
+    }
+
+    fn insert(&self, stamps: &mut VecDeque<Stamp>, variant: usize, stamp: Stamp) {
+        // Later senders may have come first to the lock.
+        let earlier = |other: &Stamp| is_before(other.number, stamp.number);
+        let place = stamps.iter().rposition(earlier).map_or(0, |it| it + 1);
+        stamps.insert(place, stamp);
+        if place == 0 {
+            self.taken(variant).stamped.store(stamp.number, Relaxed);
+        }
     }
 
     /// Numbers a message that leaves the mailbox. Returns the number if it may have a stamp.
     #[inline]
     pub(super) fn take(&self, variant: usize) -> Option<u32> {
-        let taken = self.taken(variant);
+        let Numbers { next, stamped } = self.taken(variant);
         let number = if self.evicts {
-            taken.fetch_add(1, Release)
+            next.fetch_add(1, Release)
         } else {
-            let number = taken.load(Relaxed);
-            taken.store(number.wrapping_add(1), Release);
+            let number = next.load(Relaxed);
+            next.store(number.wrapping_add(1), Release);
             number
         };
-        (number.is_multiple_of(SAMPLE) || self.single.load(Relaxed) > 0).then_some(number)
+        (!is_before(number, stamped.load(Relaxed))).then_some(number)
     }
 
     /// Removes the stamps up to a message, and returns the one that its sender has made.
@@ -141,13 +154,14 @@ impl Stamps {
         let stamps = stamps_of(&mut queues, variant);
         let mut found = None;
         while let Some(stamp) = stamps.pop_front_if(|it| !is_before(number, it.number)) {
-            if stamp.weight == 1 {
-                self.single.store(self.single.load(Relaxed) - 1, Relaxed);
-            }
             if stamp.number == number && stamp.weight > 0 {
                 found = Some(stamp);
             }
         }
+        let next = stamps
+            .front()
+            .map_or(number.wrapping_add(FAR), |it| it.number);
+        self.taken(variant).stamped.store(next, Relaxed);
         shrink::trim(stamps);
         found
     }
@@ -155,7 +169,7 @@ impl Stamps {
     /// Returns the number of waiting messages of a variant, if there are any, and a time at which
     /// the oldest was there already. Stamps the newest, so that the next reader knows more.
     pub(super) fn waiting(&self, variant: usize, clock: &MeterClock) -> Option<(u32, u64)> {
-        let taken = self.taken(variant).load(Acquire);
+        let taken = self.taken(variant).next.load(Acquire);
         let sent = self.sent(variant).load(Relaxed);
         if !is_before(taken, sent) {
             return None;
@@ -169,7 +183,7 @@ impl Stamps {
         let stamps = stamps_of(&mut queues, variant);
         let last = stamps.back();
         if last.is_none_or(|last| is_before(last.number, newest.number)) {
-            stamps.push_back(newest);
+            self.insert(stamps, variant, newest);
         }
         let oldest = stamps.iter().find(|it| !is_before(it.number, taken))?;
         Some((sent.wrapping_sub(taken), oldest.time))
@@ -189,6 +203,14 @@ mod tests {
             let number = stamps.take(variant).unwrap();
             assert_eq!(stamps.remove(variant, number).unwrap().time, time);
         }
-        assert_eq!(stamps.single.load(Relaxed), 0);
+    }
+
+    #[test]
+    fn stamp_behind_a_long_queue_costs_the_messages_before_it_no_lock() {
+        let stamps = Stamps::new(1, 0, false);
+        stamps.sent(0).store(1_000, Relaxed);
+        stamps.send_timed(0, 7);
+        assert!((0..1_000).all(|_| stamps.take(0).is_none()));
+        assert_eq!(stamps.take(0), Some(1_000));
     }
 }
