@@ -101,45 +101,60 @@ pub(crate) fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
 impl Future for ActorTask {
     type Output = ();
 
+    #[inline(always)]
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let task = &mut *self;
         loop {
-            match &mut task.state {
-                State::Running(incarnation) => {
-                    let reason = ready!(poll_incarnation(&task.actor, incarnation, cx));
-                    let goes_on = task.actor.may_go_on(reason.kind());
-                    task.end_incarnation(reason, goes_on);
-                }
+            if let State::Running(incarnation) = &mut task.state {
+                let reason = ready!(poll_incarnation(&task.actor, incarnation, cx));
+                let goes_on = task.actor.may_go_on(reason.kind());
+                task.end_incarnation(reason, goes_on);
+            }
+            if !ready!(task.poll_next_incarnation(cx)) {
+                return Poll::Ready(());
+            }
+        }
+    }
+}
+
+impl ActorTask {
+    /// Goes through the states after an incarnation. Ready with true if another one begins.
+    #[cold]
+    fn poll_next_incarnation(&mut self, cx: &mut Context<'_>) -> Poll<bool> {
+        loop {
+            match &mut self.state {
+                State::Running(_) => return Poll::Ready(true),
                 State::StoppingChildren(stopping) => {
-                    if task.actor.kills_below() {
+                    if self.actor.kills_below() {
                         stopping.children.kill_all();
                     }
                     ready!(stopping.children.poll(cx));
                     let (reason, goes_on) = (stopping.reason.clone(), stopping.goes_on);
-                    task.children_stopped(reason, goes_on);
+                    self.children_stopped(reason, goes_on);
                 }
-                State::Paused(reason) if task.actor.is_final() => {
+                State::Paused(reason) if self.actor.is_final() => {
                     let reason = reason.clone();
-                    task.end_incarnation(reason, false);
+                    self.end_incarnation(reason, false);
                 }
                 State::Paused(_) => {
-                    let link = task.actor.parent_link();
+                    let link = self.actor.parent_link();
                     let Some(next) = link.and_then(|link| link.take_next()) else {
                         return Poll::Pending;
                     };
-                    task.actor.set_rests_waiting(false);
-                    if let Some(table) = task.actor.child_table() {
+                    self.actor.set_rests_waiting(false);
+                    if let Some(table) = self.actor.child_table() {
                         table.queue.resume();
                     }
-                    task.state = State::Running(next);
+                    self.state = State::Running(next);
                 }
-                State::Ended => return Poll::Ready(()),
+                State::Ended => return Poll::Ready(false),
             }
         }
     }
 }
 
 /// Polls the incarnation of an actor. Ready with the reason for which it has ended.
+#[inline(always)]
 fn poll_incarnation(
     actor: &Arc<dyn AnyActor>,
     incarnation: &mut MessageLoop,
@@ -147,25 +162,45 @@ fn poll_incarnation(
 ) -> Poll<ExitReason> {
     let core = actor.core();
     // Signals are looked at in every poll, so a kill reaches a handler that waits for ever.
-    let plain = core.is_plain();
-    if !plain && core.is_killed() {
+    if !core.is_plain() {
+        return poll_signalled(actor, incarnation, cx);
+    }
+    poll_message_loop(actor, core, incarnation, cx)
+}
+
+/// Polls an actor that is killed, is stopped for a restart, or has a thread of its own.
+#[cold]
+fn poll_signalled(
+    actor: &Arc<dyn AnyActor>,
+    incarnation: &mut MessageLoop,
+    cx: &mut Context<'_>,
+) -> Poll<ExitReason> {
+    let core = actor.core();
+    if core.is_killed() {
         return Poll::Ready(core.kill_reason());
     }
-    if !plain && core.is_dedicated() {
+    if core.is_dedicated() {
         let owner = Arc::clone(actor) as Arc<dyn Waiter>;
         tracker::set_owner(Some(owner));
     }
-    tracker::begin_poll(core.rests_waiting().then(|| core.waits()), cx);
     // A group that restarts never waits for itself: in this poll a wait of the handler for an actor
     // of the group that is down already is over.
-    let leaving = !plain && core.is_suspended();
-    if leaving {
-        tracker::set_leaving(true);
-    }
+    tracker::set_leaving(core.is_suspended());
+    let polled = poll_message_loop(actor, core, incarnation, cx);
+    tracker::set_leaving(false);
+    polled
+}
+
+/// Polls the message loop, catches its panic, and publishes its waits for other actors.
+#[inline(always)]
+fn poll_message_loop(
+    actor: &Arc<dyn AnyActor>,
+    core: &Core,
+    incarnation: &mut MessageLoop,
+    cx: &mut Context<'_>,
+) -> Poll<ExitReason> {
+    tracker::begin_poll(core.rests_waiting().then(|| core.waits()), cx);
     let polled = catch_unwind(AssertUnwindSafe(|| incarnation.as_mut().poll(cx)));
-    if leaving {
-        tracker::set_leaving(false);
-    }
     match polled {
         Ok(Poll::Pending) => {
             let waits = tracker::end_poll(&**actor, &|| Arc::clone(actor) as _);

@@ -52,19 +52,21 @@ pub(super) fn stamp<P: Protocol>(meter: Option<&ActorMeter>) -> impl FnOnce(&P::
 
 impl<P: Protocol> Cell<P> {
     /// Queues a message without waiting. In a full mailbox the overflow policy is applied.
-    #[inline]
-    pub(crate) fn deliver(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        if self.meter.is_some() {
-            return self.deliver_slowly(envelope);
+    // Without optimization, inlining would only add up the stack frames of large messages.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(crate) fn deliver(&self, mut envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
+        let meter = self.meter.as_deref();
+        if meter.is_none() || !message_hooks::is_on() {
+            envelope = match self.push(envelope, meter) {
+                Ok(()) => return Ok(()),
+                Err((_, envelope)) => envelope,
+            };
         }
-        match self.push(envelope, None) {
-            Ok(()) => Ok(()),
-            Err((Refused::Full, envelope)) => self.deliver_slowly(envelope),
-            refused => refused,
-        }
+        self.deliver_slowly(envelope)
     }
 
-    /// The rest of [`deliver`](Cell::deliver): for a full mailbox, metrics or a simulation.
+    /// The rest of [`deliver`](Cell::deliver): for a mailbox that is full or closed, or simulated.
+    #[cold]
     #[inline(never)]
     fn deliver_slowly(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
         match message_hooks::is_on() {
@@ -74,7 +76,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Queues a message if there is room, and wakes the actor if it was idle.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn push(
         &self,
         envelope: P::Envelope,
@@ -96,6 +98,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Like [`deliver`](Cell::deliver), but without the hooks of simulations.
+    #[cold]
     pub(crate) fn deliver_by_policy(
         &self,
         mut envelope: P::Envelope,

@@ -11,7 +11,7 @@ pub(crate) struct TaskTag(u64);
 
 impl TaskTag {
     /// A task of the runtime that works for no actor.
-    pub(crate) const BACKGROUND: TaskTag = TaskTag(u64::MAX);
+    pub(crate) const BACKGROUND: TaskTag = TaskTag(!TaskTag::DEDICATED);
     const DEDICATED: u64 = 1 << 62;
     const OTHER: u64 = 1 << 61;
 
@@ -47,7 +47,7 @@ impl TaskTag {
 
     /// Returns true if this task runs an actor with a dedicated thread.
     pub(crate) fn is_dedicated(self) -> bool {
-        self.0 & TaskTag::DEDICATED != 0 && self != TaskTag::BACKGROUND
+        self.0 & TaskTag::DEDICATED != 0
     }
 
     /// Returns the tag as a number, which is never zero.

@@ -113,7 +113,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
 
     /// Queues `item` if there is room. `Ok(true)` asks the caller to schedule
     /// the actor. `entered` is called between the count and the push.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn push(&self, item: T, entered: impl FnOnce(&T)) -> Result<bool, (Refused, T)> {
         match self.enter() {
             Ok(was_idle) => {

@@ -76,10 +76,15 @@ impl SendWaiters {
     }
 
     /// Wakes the first sender, since a place is free.
+    #[inline]
     pub(crate) fn offer(&self) {
-        if self.count.load(SeqCst) == 0 {
-            return;
+        if self.count.load(SeqCst) > 0 {
+            self.wake_first();
         }
+    }
+
+    #[cold]
+    fn wake_first(&self) {
         let mut waiters = lock(&self.waiters);
         let first = waiters.pop();
         self.count.store(waiters.len() as u32, SeqCst);

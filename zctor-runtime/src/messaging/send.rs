@@ -81,21 +81,34 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
         deliver(self.handle.cell(), &mut self.envelope)
     }
 
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn queue(&mut self, cx: &Context<'_>) -> Poll<Result<(), Refused>> {
+        let mut first = None;
+        if self.place.is_new() {
+            // This is all for most messages.
+            match deliver(self.handle.cell(), &mut self.envelope) {
+                Ok(()) => return Poll::Ready(Ok(())),
+                refused => first = Some(refused),
+            }
+        }
+        self.wait_for_room(first, cx)
+    }
+}
+
+impl<P: Protocol> Delivery<P> {
+    /// Goes on after the `first` attempt of this poll, if there was one.
+    #[cold]
+    fn wait_for_room(
+        &mut self,
+        mut first: Option<Result<(), Refused>>,
+        cx: &Context<'_>,
+    ) -> Poll<Result<(), Refused>> {
         let Delivery {
             handle,
             envelope,
             place,
         } = self;
         let cell = handle.cell();
-        let mut first = None;
-        if place.is_new() {
-            // This is all for most messages.
-            match deliver(cell, envelope) {
-                Ok(()) => return Poll::Ready(Ok(())),
-                refused => first = Some(refused),
-            }
-        }
         let message = envelope.as_ref().map(|envelope| P::kind(envelope).name());
         let whom = || Arc::clone(cell) as Arc<dyn Waiter>;
         let attempt = &mut || first.take().unwrap_or_else(|| deliver(cell, envelope));
@@ -111,7 +124,7 @@ impl<P: Protocol> Drop for Delivery<P> {
 }
 
 /// Queues the message in `slot`, and puts it back if it is refused.
-#[inline]
+#[cfg_attr(not(debug_assertions), inline(always))]
 fn deliver<P: Protocol>(cell: &Cell<P>, slot: &mut Option<P::Envelope>) -> Result<(), Refused> {
     let Some(envelope) = slot.take() else {
         return Ok(());

@@ -18,20 +18,36 @@ pub(crate) struct WaitQueue(Option<Box<Entries>>);
 struct Entries {
     /// The last ticket that was given.
     given: Ticket,
+    /// The only waker, which then needs no deque. If it is set, `waiting` is empty.
+    first: Option<(Ticket, Waker)>,
     waiting: VecDeque<(Ticket, Waker)>,
 }
 
 /// All wakers of a queue.
 #[derive(Debug, Default)]
 #[must_use = "the futures are not woken yet"]
-pub(crate) struct Wakers(VecDeque<(Ticket, Waker)>);
+pub(crate) struct Wakers {
+    first: Option<Waker>,
+    rest: Option<VecDeque<(Ticket, Waker)>>,
+}
 
 impl Wakers {
     /// Wakes them. Called without the lock that guards the queue.
+    #[inline]
     pub(crate) fn wake(self) {
-        for (_, waker) in self.0 {
+        if let Some(waker) = self.first {
             catch_panic::wake(waker);
         }
+        if let Some(rest) = self.rest {
+            wake_each(rest);
+        }
+    }
+}
+
+#[cold]
+fn wake_each(wakers: VecDeque<(Ticket, Waker)>) {
+    for (_, waker) in wakers {
+        catch_panic::wake(waker);
     }
 }
 
@@ -53,6 +69,12 @@ impl WaitQueue {
             entries.given += 1;
             entries.given
         });
+        if entries.waiting.is_empty() && entries.first.as_ref().is_none_or(|it| it.0 == ticket) {
+            return entries.first.replace((ticket, waker)).map(|(_, old)| old);
+        }
+        if let Some(first) = entries.first.take() {
+            entries.waiting.push_front(first);
+        }
         match entries.find(ticket) {
             Ok(place) => {
                 let (_, old) = entries.waiting.get_mut(place)?;
@@ -73,6 +95,9 @@ impl WaitQueue {
     #[must_use]
     pub(crate) fn leave(&mut self, ticket: Ticket) -> Option<Waker> {
         let entries = self.0.as_mut()?;
+        if let Some((_, waker)) = entries.first.take_if(|first| first.0 == ticket) {
+            return Some(waker);
+        }
         let place = entries.find(ticket).ok()?;
         let left = entries.waiting.remove(place);
         shrink::trim(&mut entries.waiting);
@@ -82,19 +107,26 @@ impl WaitQueue {
     /// Removes the first waker, for the caller to wake.
     pub(crate) fn pop(&mut self) -> Option<Waker> {
         let entries = self.0.as_mut()?;
-        shrink::pop(&mut entries.waiting).map(|(_, waker)| waker)
+        let first = entries.first.take();
+        first
+            .or_else(|| shrink::pop(&mut entries.waiting))
+            .map(|(_, waker)| waker)
     }
 
     /// Removes all wakers, for the caller to wake.
     pub(crate) fn take_all(&mut self) -> Wakers {
-        Wakers(match &mut self.0 {
-            Some(entries) => std::mem::take(&mut entries.waiting),
-            None => VecDeque::new(),
-        })
+        let Some(Entries { first, waiting, .. }) = self.0.as_deref_mut() else {
+            return Wakers::default();
+        };
+        Wakers {
+            first: first.take().map(|(_, waker)| waker),
+            rest: (!waiting.is_empty()).then(|| std::mem::take(waiting)),
+        }
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.0.as_ref().map_or(0, |entries| entries.waiting.len())
+        let len = |it: &Entries| usize::from(it.first.is_some()) + it.waiting.len();
+        self.0.as_deref().map_or(0, len)
     }
 }
 

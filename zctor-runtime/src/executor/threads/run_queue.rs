@@ -88,6 +88,7 @@ impl RunQueue {
     }
 
     /// Queues a task that is ready to run. A task that has `yielded` goes behind all others.
+    #[inline]
     pub(crate) fn schedule(&self, task: Runnable, yielded: bool) {
         if self.is_closed() {
             return drop(task);
@@ -113,6 +114,7 @@ impl RunQueue {
         LOCAL.try_with(with_local).ok().flatten()
     }
 
+    #[inline(never)]
     fn push_shared(&self, task: Runnable) {
         self.shared.push(task);
         self.wake_worker();
@@ -297,17 +299,21 @@ impl LocalQueue {
         self.is_spare() && self.queue.workers.take_surplus()
     }
 
+    #[inline]
     fn push(&self, task: Runnable, yielded: bool) {
-        let others_wait = if yielded {
-            let others_wait = !self.deque.is_empty();
-            self.deque.push(task);
-            others_wait
-        } else if let Some(previous) = self.worker.slot.swap(Some(task)) {
-            self.deque.push(previous);
-            true
-        } else {
-            false
+        let queued = match yielded {
+            true => Some(task),
+            false => self.worker.slot.swap(Some(task)),
         };
+        if let Some(task) = queued {
+            self.push_back(task, !yielded);
+        }
+    }
+
+    #[inline(never)]
+    fn push_back(&self, task: Runnable, slot_is_full: bool) {
+        let others_wait = slot_is_full || !self.deque.is_empty();
+        self.deque.push(task);
         // A single task stays here: to wake another worker for it costs more than it takes.
         if others_wait {
             self.queue.wake_worker();
