@@ -270,3 +270,49 @@ fn bounded_mailbox_frees_the_memory_of_a_burst_before_it_is_empty() {
         system.shutdown().wait().unwrap();
     });
 }
+
+/// Kills an actor with a burst in its mailbox, and keeps its handle. The handler that blocks returns
+/// before the actor has ended if `$returns` is true.
+macro_rules! expect_of_killed {
+    ($system:ident, $name:ident, $returns:expr) => {
+        let actor = $name::spawn(&$system, Reader);
+        let gate = Gate::default();
+        actor.block(gate.clone()).unwrap();
+        gate.await_arrival();
+        let before = bytes_in_use();
+        (0..BURST).for_each(|_| actor.frame(PAYLOAD).unwrap());
+        actor.kill();
+        if $returns {
+            gate.open();
+        }
+        actor.stopped().wait().unwrap();
+        let left = bytes_in_use() - before;
+        gate.open();
+        // A spare thread for the blocked worker takes memory as well.
+        assert!(left < 4 * LEFT, "{}: {left} bytes", stringify!($name));
+    };
+}
+
+#[test]
+fn killed_actor_frees_the_memory_of_its_queue() {
+    alone(120, || {
+        let system = System::builder()
+            .workers(1)
+            .grace(HANG)
+            .quiet()
+            .build()
+            .unwrap();
+        expect_of_killed!(system, Unbounded, true);
+        expect_of_killed!(system, Bounded, true);
+        expect_of_killed!(system, LockFree, true);
+    });
+}
+
+#[test]
+fn killed_actor_that_blocks_its_thread_frees_the_memory_of_its_queue() {
+    alone(120, || {
+        let system = System::builder().workers(1).quiet().build().unwrap();
+        expect_of_killed!(system, Unbounded, false);
+        expect_of_killed!(system, Bounded, false);
+    });
+}

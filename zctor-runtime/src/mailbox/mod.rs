@@ -315,9 +315,17 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
 
     // ---- the end
 
-    /// Hands every message that is in the queue just now to `each`.
+    /// Hands every message that is in the queue just now to `each`, and frees the queue's memory.
     pub(crate) fn clear(&self, each: &mut dyn FnMut(T)) {
         while self.drop_next(each) {}
+        // A queue frees its memory only when it is drained, and handles keep the mailbox of an ended
+        // actor alive. A sender may have pushed since the last pop.
+        if let Some(late) = self.queue.drain() {
+            for item in late {
+                each(item);
+                self.count_out(Lane::Ordinary);
+            }
+        }
     }
 
     /// Closes the mailbox, and hands every message that was counted in to `each`.
@@ -329,9 +337,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
             return;
         }
         loop {
-            if self.drop_next(each) {
-                continue;
-            }
+            self.clear(each);
             if self.counted() == 0 {
                 return;
             }
