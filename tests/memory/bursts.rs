@@ -316,3 +316,94 @@ fn killed_actor_that_blocks_its_thread_frees_the_memory_of_its_queue() {
         expect_of_killed!(system, Bounded, false);
     });
 }
+
+/// So large that a hundred messages are a burst.
+type Page = [u8; 4096];
+
+#[actor]
+#[expect(clippy::large_enum_variant, reason = "the queue is to be large")]
+enum Printer {
+    Block(Gate),
+    Print(Page),
+    Jam,
+    #[reply(())]
+    Settle,
+}
+
+#[handlers]
+impl PrinterActor for Paper {
+    fn block(&mut self, gate: Gate) {
+        gate.pass();
+    }
+    fn print(&mut self, _value: Page) {}
+    fn jam(&mut self) -> Result<(), Failure> {
+        Err(Failure::msg("jammed"))
+    }
+    fn settle(&self) {}
+}
+
+#[supervisor]
+enum Office {
+    #[child]
+    Unbounded(Printer),
+    #[child(mailbox = 200)]
+    Bounded(Printer),
+}
+
+impl OfficeChildren for Paper {
+    fn unbounded(&mut self, _: &OfficeHandle) -> Child<Printer> {
+        Printer::child(Paper)
+    }
+    fn bounded(&mut self, _: &OfficeHandle) -> Child<Printer> {
+        Printer::child(Paper)
+    }
+}
+
+/// Expects that `burst`, which is called while the printer is blocked at the gate, leaves no memory.
+fn expect_after_restart(
+    child: fn(&OfficeHandle) -> PrinterHandle,
+    burst: fn(&PrinterHandle, Gate),
+) {
+    alone(120, move || {
+        let system = System::builder().workers(1).quiet().build().unwrap();
+        let office = Office::start(&system, Paper).wait().unwrap();
+        let printer = child(&office);
+        let gate = Gate::default();
+        printer.block(gate.clone()).unwrap();
+        gate.await_arrival();
+        let before = bytes_in_use();
+        burst(&printer, gate);
+        eventually("the mailbox is empty", || printer.queued() == 0);
+        printer.settle().wait().unwrap();
+        let left = bytes_in_use() - before;
+        assert!(left < 4 * LEFT, "{left} bytes are left");
+    });
+}
+
+fn print(printer: &PrinterHandle, pages: usize) {
+    (0..pages).for_each(|_| printer.print([0; _]).unwrap());
+}
+
+#[test]
+fn restart_near_the_end_of_a_burst_frees_a_bounded_queue() {
+    expect_after_restart(OfficeHandle::bounded, |printer, gate| {
+        print(printer, 100);
+        printer.jam().unwrap();
+        print(printer, 4);
+        gate.open();
+    });
+}
+
+#[test]
+fn burst_behind_messages_of_a_crashed_state_is_freed() {
+    expect_after_restart(OfficeHandle::unbounded, |printer, first| {
+        let second = Gate::default();
+        printer.block(second.clone()).unwrap();
+        printer.jam().unwrap();
+        print(printer, 4);
+        first.open();
+        second.await_arrival();
+        print(printer, 100);
+        second.open();
+    });
+}

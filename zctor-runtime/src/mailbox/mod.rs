@@ -247,8 +247,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     /// Takes all messages out of the queue, with its memory. `None` if they have to
     /// be taken one by one. They are still counted in.
     fn drain(&self) -> Option<Drain<'_, T>> {
-        let returned = self.rare.get().map_or(0, |rare| rare.returned.len());
-        if returned > 0 {
+        if self.returned() > 0 {
             return None;
         }
         self.queue.drain()
@@ -262,10 +261,14 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         }
     }
 
+    /// Returns how many messages were put back and are not taken again.
+    fn returned(&self) -> usize {
+        self.rare.get().map_or(0, |rare| rare.returned.len())
+    }
+
     /// Returns how many messages were pushed and are not taken, held ones included.
     fn waiting(&self) -> usize {
-        let returned = self.rare.get().map_or(0, |rare| rare.returned.len());
-        self.queue.len() + returned + self.held()
+        self.queue.len() + self.returned() + self.held()
     }
 
     // ---- the rare parts

@@ -106,17 +106,20 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             if view.counted == 0 {
                 return nothing(view);
             }
+            let mut in_sight = view.counted;
             if Q::DRAINS && view.counted >= FEW {
                 if self.lets_grow(view) {
                     return Next::Behind;
                 }
-                if shrink::is_large::<T>(view.counted)
-                    && let Some(drained) = self.mailbox.drain()
-                {
-                    return self.receive_all(drained);
+                if shrink::is_large::<T>(view.counted) {
+                    match self.mailbox.drain() {
+                        Some(drained) => return self.receive_all(drained),
+                        // The queue is drained after the messages that were put back before it.
+                        None => in_sight = self.mailbox.returned(),
+                    }
                 }
             }
-            self.in_sight = view.counted.min(SIGHT);
+            self.in_sight = in_sight.min(SIGHT);
         }
         match self.mailbox.pop() {
             Some(item) => {
@@ -303,7 +306,8 @@ impl<T, Q: MailQueue<T>> Drop for Inbox<'_, T, Q> {
         }
         // The next incarnation does not know how long the queue was.
         let left = self.mailbox.state.len_of_both();
-        if self.mailbox.room.is_some() && left <= self.longest / shrink::SPARSE {
+        let is_short = left <= self.longest / shrink::SPARSE || !shrink::is_large::<T>(left);
+        if self.mailbox.room.is_some() && is_short {
             self.free_memory(left);
         }
     }
