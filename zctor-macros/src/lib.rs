@@ -60,6 +60,8 @@ use proc_macro::TokenStream;
 ///   variant.
 /// - the enum `CounterKind`: the variants without their fields.
 ///
+/// An enum has at most 2,000 variants.
+///
 /// # Options of the enum
 ///
 /// | option | meaning |
