@@ -18,7 +18,7 @@ const CONTROLS = {
 };
 
 /** Matches a frame of the standard library or of the runtime. */
-const LIBRARY_FRAME = /^ *\d+: <?(std|core|alloc|__rustc|zctor_runtime)::|at \/rustc\/|zctor-runtime/;
+const LIBRARY_FRAME = /^ *\d+: <?(std|core|alloc|__rustc|zctor_runtime)::|at \/rustc\/|zctor-runtime|async[-_]task/;
 
 const close = () => update({ dialog: null });
 
@@ -107,7 +107,7 @@ function workers(frame) {
  */
 function stack(backtrace) {
   const frames = backtrace.split(/\n(?= *\d+: )/);
-  const own = frames.filter((frame) => frame.includes("::") && !LIBRARY_FRAME.test(frame));
+  const own = frames.filter((frame) => /::|\.rs:/.test(frame) && !LIBRARY_FRAME.test(frame));
   return [
     own.length > 0 && h("pre", { tabindex: 0 }, own.join("\n")),
     h(

@@ -56,6 +56,7 @@ function flatten(content) {
 
 /** @param {View} view @param {ChildNode | undefined} existing */
 function element(view, existing) {
+  if (existing && views.get(existing) === view) return existing;
   const namespace = SVG_TAGS.has(view.tag) ? "http://www.w3.org/2000/svg" : "http://www.w3.org/1999/xhtml";
   const node = /** @type {HTMLElement} */ (existing ?? document.createElementNS(namespace, view.tag));
   const before = views.get(node)?.props ?? {};

@@ -9,7 +9,7 @@ import { compareKeys } from "./graph-model.js";
  */
 
 /** The room that a passing edge takes, as a share of a node's. */
-const PASSAGE = 0.6;
+const PASSAGE = 0.45;
 
 /**
  * Returns the slot of each node, and the slots along each edge from the lower layer to the higher.

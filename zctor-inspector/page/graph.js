@@ -156,7 +156,7 @@ function drawing(nodes, edges) {
  */
 function loop([x, y]) {
   const top = y - HEIGHT / 2;
-  return { d: `M${x - 58} ${top}c-4 -26 24 -26 20 0`, middle: [x - 4, top - 15] };
+  return { d: `M${x - 58} ${top}c-4 -26 24 -26 20 0`, middle: [x - 4, top - 18] };
 }
 
 /** @param {GraphEdge} edge */

@@ -30,7 +30,11 @@ export function tabs(frame) {
       h("div", { role: "tablist", onkeydown: (event) => onKey(event, keys) }, TABS.map(tabButton)),
       searchField(),
     ),
-    h("div.panel", { key: state.tab, role: "tabpanel", "aria-labelledby": `tab-${state.tab}` }, VIEWS[index](frame)),
+    h(
+      "div.panel",
+      { id: "panel", key: state.tab, role: "tabpanel", "aria-labelledby": `tab-${state.tab}` },
+      VIEWS[index](frame),
+    ),
   );
 }
 

@@ -1,10 +1,10 @@
 // The supervision tree. Only the rows in view exist as elements.
 
-/** @import { Content } from "./dom.js" */
+/** @import { Content, View } from "./dom.js" */
 /** @import { Row } from "./tree-rows.js" */
 /** @import { Column } from "./state.js" */
 import { select } from "./actions.js";
-import { byId, h, onKey } from "./dom.js";
+import { byId, h, onKey, patch } from "./dom.js";
 import { clamp, duration, number, plural } from "./format.js";
 import { empty, icon, meter, sampledTag } from "./parts.js";
 import { state, update } from "./state.js";
@@ -45,20 +45,25 @@ function figure(row, column) {
   return row.open ? (row.actor[column] ?? 0) : row.branch[column];
 }
 
-/** @param {Frame} frame */
-export function tree(frame) {
+/**
+ * @param {Frame} frame
+ * @param {Map<Row, View>} drawn the lines before a scroll, which `patch` then skips
+ * @returns {Content}
+ */
+export function tree(frame, drawn = new Map()) {
   const all = rows();
   const count = Math.ceil(innerHeight / ROW_HEIGHT) + 2 * SPARE_ROWS;
   const scrolled = document.querySelector(".tree")?.scrollTop ?? 0;
   const first = clamp(Math.floor(scrolled / ROW_HEIGHT) - SPARE_ROWS, 0, all.length - count);
   const inView = all.slice(first, first + count);
+  const lines = new Map(inView.map((row) => [row, drawn.get(row) ?? line(row, frame)]));
   const props = {
     id: "view",
     role: "tree",
     tabindex: 0,
     "aria-label": "Actors",
     "aria-activedescendant": inView.some((row) => row.actor.id === state.cursor) ? `row-${state.cursor}` : null,
-    onscroll: () => update(),
+    onscroll: () => state.tab === "Tree" && patch(/** @type {HTMLElement} */ (byId("panel")), tree(frame, lines)),
     onkeydown: navigate,
   };
   const style = { height: `${all.length * ROW_HEIGHT}px`, paddingTop: `${first * ROW_HEIGHT}px` };
@@ -75,11 +80,7 @@ export function tree(frame) {
     h(
       "div.view.tree",
       props,
-      h(
-        "div",
-        { style },
-        inView.map((row) => line(row, frame)),
-      ),
+      h("div", { style }, [...lines.values()]),
       all.length === 0 &&
         (state.query ? empty("No actor matches", "Search by name, protocol, state or `#id`.") : empty("No actors")),
     ),
