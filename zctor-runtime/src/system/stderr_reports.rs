@@ -17,7 +17,8 @@ impl SystemInner {
     /// Writes a line to stderr, if there is one.
     pub(crate) fn report(&self, line: fmt::Arguments<'_>) {
         if !self.quiet {
-            let _ = writeln!(io::stderr(), "zctor: system `{}`: {line}", self.name);
+            let line = escaped(&format!("zctor: system `{}`: {line}", self.name));
+            let _ = writeln!(io::stderr(), "{line}");
         }
     }
 
@@ -110,5 +111,28 @@ impl SystemInner {
         if let Some(line) = catch_panic::catch(line) {
             self.report(format_args!("{line}"));
         }
+    }
+}
+
+/// Escapes control characters and indents further lines: the text of an error may come from anywhere,
+/// and must neither command a terminal nor pass for another report.
+fn escaped(text: &str) -> String {
+    let mut line = String::with_capacity(text.len());
+    for letter in text.chars() {
+        match letter {
+            '\n' => line.push_str("\n  "),
+            _ if letter.is_control() => line.extend(letter.escape_debug()),
+            _ => line.push(letter),
+        }
+    }
+    line
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn control_characters_in_a_report_are_escaped() {
+        let line = super::escaped("é\x1b[2J\r\nzctor: `a`");
+        assert_eq!(line, "é\\u{1b}[2J\\r\n  zctor: `a`");
     }
 }
