@@ -210,7 +210,8 @@ fn leak_check_lists_crashed_and_killed_actors() {
         blocked.hold(gate.clone()).unwrap();
         failing.fail().unwrap();
         gate.await_arrival();
-        drop((hung, blocked, failing));
+        // Without its handle `failing` would stop, and crash, before the shutdown.
+        drop((hung, blocked));
         let check = LeakCheck::new().allow_handles();
         let text = check.check(system).unwrap_err().to_string();
         for part in [
