@@ -184,6 +184,11 @@ const fn collects<P: Protocol, S: Behavior<P>>() -> bool {
     !S::WHOLE && used_options(P::VARIANTS).batch
 }
 
+/// Returns true if no message overtakes or replaces another.
+const fn takes_mail_in_order<P: Protocol, S: Behavior<P>>() -> bool {
+    !S::HOLDS && !used_options(P::VARIANTS).high && !used_options(P::VARIANTS).latest
+}
+
 /// Begins to handle a message or a batch. (A function, so that the message is not in scope where its
 /// future is awaited.)
 #[inline]
@@ -403,6 +408,11 @@ impl<P: Protocol> Turn<'_, P> {
             return Poll::Pending;
         }
         self.left -= 1;
+        // In a burst, most messages take this short way.
+        if const { takes_mail_in_order::<P, S>() } && self.inbox.has_drained() && !ctx.has_own() {
+            self.from = Origin::Mail;
+            return Poll::Ready(self.inbox.next_drained());
+        }
         // After a message of the actor's own the mailbox has a turn: an actor that keeps itself
         // busy cannot starve it.
         if ctx.has_own() && self.from != Origin::Local {

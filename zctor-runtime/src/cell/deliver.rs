@@ -55,9 +55,8 @@ impl<P: Protocol> Cell<P> {
     // Without optimization, inlining would only add up the stack frames of large messages.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn deliver(&self, mut envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        let meter = self.meter.as_deref();
-        if meter.is_none() || !message_hooks::is_on() {
-            envelope = match self.push(envelope, meter) {
+        if self.meter.is_none() {
+            envelope = match self.push(envelope, None) {
                 Ok(()) => return Ok(()),
                 Err((_, envelope)) => envelope,
             };
@@ -65,13 +64,16 @@ impl<P: Protocol> Cell<P> {
         self.deliver_slowly(envelope)
     }
 
-    /// The rest of [`deliver`](Cell::deliver): for a mailbox that is full or closed, or simulated.
+    /// The rest of [`deliver`](Cell::deliver): for a full or closed mailbox, metrics or a simulation.
     #[cold]
     #[inline(never)]
     fn deliver_slowly(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        match message_hooks::is_on() {
-            true => self.deliver_observed(envelope),
-            false => self.deliver_by_policy(envelope),
+        if message_hooks::is_on() {
+            return self.deliver_observed(envelope);
+        }
+        match self.push(envelope, self.meter.as_deref()) {
+            Ok(()) => Ok(()),
+            Err((_, envelope)) => self.deliver_by_policy(envelope),
         }
     }
 
