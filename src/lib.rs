@@ -65,6 +65,7 @@
 //! | restart them | [`#[supervisor]`](macro@supervisor), [`Supervisor`], [`Child`], [supervision](guide::supervision) |
 //! | send to one of many, or to all | [`ActorPool`], [`Topic`], [routing](guide::routing) |
 //! | protect a busy or failing actor | [`CircuitBreaker`], [`RateLimiter`], [`Retry`], [`Batch`], [flow control](guide::flow_control) |
+//! | see a running system | [`observe`], [metrics](guide::metrics), [snapshots](guide::snapshots); the crate `zctor-inspector` |
 //! | use tokio | [tokio](guide::tokio) |
 //! | reuse memory | [`Pool`], [memory](guide::memory) |
 //! | handle errors | [`AskError`], [`TellError`], [`Failure`], [errors](guide::errors) |
@@ -196,6 +197,12 @@ pub mod guide {
     #[doc = "[snapshot]: crate::guide::snapshots"]
     #[doc = include_str!("../docs/lifecycle.md")]
     pub mod lifecycle {}
+
+    #[doc = "[inspector]: https://docs.rs/zctor-inspector"]
+    #[doc = "[Prometheus]: https://docs.rs/zctor-inspector"]
+    #[doc = "[Speed]: crate::guide::speed#metrics"]
+    #[doc = include_str!("../docs/metrics.md")]
+    pub mod metrics {}
 
     #[doc = include_str!("../docs/snapshots.md")]
     pub mod snapshots {}
