@@ -27,7 +27,11 @@ export function h(selector, props = {}, ...children) {
   return { tag, key: `${selector} ${key ?? props.id ?? ""}`, props: rest, children };
 }
 
-/** Makes the children of `parent` equal to `content`. @param {Element} parent @param {Content} content */
+/**
+ * Makes the children of `parent` equal to `content`.
+ * @param {Element} parent
+ * @param {Content} content
+ */
 export function patch(parent, content) {
   const old = Map.groupBy([...parent.childNodes].reverse(), (node) => views.get(node)?.key ?? "");
   const nodes = flatten(content).map((view) => {
@@ -52,6 +56,7 @@ function flatten(content) {
 
 /** @param {View} view @param {ChildNode | undefined} existing */
 function element(view, existing) {
+  if (existing && views.get(existing) === view) return existing;
   const namespace = SVG_TAGS.has(view.tag) ? "http://www.w3.org/2000/svg" : "http://www.w3.org/1999/xhtml";
   const node = /** @type {HTMLElement} */ (existing ?? document.createElementNS(namespace, view.tag));
   const before = views.get(node)?.props ?? {};
@@ -71,7 +76,10 @@ function element(view, existing) {
   return node;
 }
 
-/** Drops the result of a handler, as `false` would cancel the event. @param {Function} handler */
+/**
+ * Drops the result of a handler, as `false` would cancel the event.
+ * @param {Function} handler
+ */
 function listener(handler) {
   return (/** @type {Event} */ event) => void handler(event);
 }
@@ -81,7 +89,10 @@ export function byId(id) {
   return document.getElementById(id);
 }
 
-/** Returns the value of the field that listens to `event`. @param {Event} event */
+/**
+ * Returns the value of the field that listens to `event`.
+ * @param {Event} event
+ */
 export function valueOf(event) {
   return /** @type {HTMLInputElement} */ (event.currentTarget).value;
 }

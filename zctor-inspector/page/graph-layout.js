@@ -9,7 +9,7 @@ import { compareKeys } from "./graph-model.js";
  */
 
 /** The room that a passing edge takes, as a share of a node's. */
-const PASSAGE = 0.6;
+const PASSAGE = 0.45;
 
 /**
  * Returns the slot of each node, and the slots along each edge from the lower layer to the higher.
@@ -49,7 +49,10 @@ export function layout(unordered) {
   return { slots, routes, depth: layers.length, breadth: Math.max(...all.map((slot) => slot.offset + slot.size / 2)) };
 }
 
-/** Puts each node behind its senders, but for edges that close a cycle. @param {GraphEdge[]} edges */
+/**
+ * Puts each node behind its senders, but for edges that close a cycle.
+ * @param {GraphEdge[]} edges
+ */
 function assignLayers(edges) {
   const outgoing = Map.groupBy(edges, (edge) => edge.from);
   const seen = new Set();
@@ -73,7 +76,10 @@ function assignLayers(edges) {
   return layers;
 }
 
-/** Moves the slots of a layer near those before them, without overlap. @param {Slot[]} layer */
+/**
+ * Moves the slots of a layer near those before them, without overlap.
+ * @param {Slot[]} layer
+ */
 function spread(layer) {
   const wanted = (/** @type {Slot} */ { before }) =>
     before.reduce((sum, slot) => sum + slot.offset, 0) / (before.length || 1);

@@ -7,10 +7,17 @@
  */
 export function matcher(query) {
   const words = query.toLowerCase().split(/\s+/).filter(Boolean);
-  return (text) => words.every((word) => text.toLowerCase().includes(word));
+  return (text) => {
+    const lower = text.toLowerCase();
+    return words.every((word) => lower.includes(word));
+  };
 }
 
-/** Returns the text by which an actor is found. The id counts only after `#`. @param {Actor} actor @param {string} query */
+/**
+ * Returns the text by which an actor is found. The id counts only after `#`.
+ * @param {Actor} actor
+ * @param {string} query
+ */
 export function searchText(actor, query) {
   const id = query.includes("#") ? `#${actor.id}` : "";
   return `${actor.name} ${actor.child_name ?? ""} ${actor.protocol}${id} ${actor.state === "running" ? "" : actor.state}`;

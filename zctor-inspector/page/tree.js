@@ -1,9 +1,10 @@
 // The supervision tree. Only the rows in view exist as elements.
 
+/** @import { Content, View } from "./dom.js" */
 /** @import { Row } from "./tree-rows.js" */
 /** @import { Column } from "./state.js" */
 import { select } from "./actions.js";
-import { byId, h, onKey } from "./dom.js";
+import { byId, h, onKey, patch } from "./dom.js";
 import { clamp, duration, number, plural } from "./format.js";
 import { empty, icon, meter, sampledTag } from "./parts.js";
 import { state, update } from "./state.js";
@@ -35,25 +36,34 @@ function rows() {
   return cache.rows;
 }
 
-/** Returns a figure of a row. A closed row stands for its whole branch. @param {Row} row @param {Column} column */
+/**
+ * Returns a figure of a row. A closed row stands for its whole branch.
+ * @param {Row} row
+ * @param {Column} column
+ */
 function figure(row, column) {
   return row.open ? (row.actor[column] ?? 0) : row.branch[column];
 }
 
-/** @param {Frame} frame */
-export function tree(frame) {
+/**
+ * @param {Frame} frame
+ * @param {Map<Row, View>} drawn the lines before a scroll, which `patch` then skips
+ * @returns {Content}
+ */
+export function tree(frame, drawn = new Map()) {
   const all = rows();
   const count = Math.ceil(innerHeight / ROW_HEIGHT) + 2 * SPARE_ROWS;
   const scrolled = document.querySelector(".tree")?.scrollTop ?? 0;
   const first = clamp(Math.floor(scrolled / ROW_HEIGHT) - SPARE_ROWS, 0, all.length - count);
   const inView = all.slice(first, first + count);
+  const lines = new Map(inView.map((row) => [row, drawn.get(row) ?? line(row, frame)]));
   const props = {
     id: "view",
     role: "tree",
     tabindex: 0,
     "aria-label": "Actors",
     "aria-activedescendant": inView.some((row) => row.actor.id === state.cursor) ? `row-${state.cursor}` : null,
-    onscroll: () => update(),
+    onscroll: () => state.tab === "Tree" && patch(/** @type {HTMLElement} */ (byId("panel")), tree(frame, lines)),
     onkeydown: navigate,
   };
   const style = { height: `${all.length * ROW_HEIGHT}px`, paddingTop: `${first * ROW_HEIGHT}px` };
@@ -70,11 +80,7 @@ export function tree(frame) {
     h(
       "div.view.tree",
       props,
-      h(
-        "div",
-        { style },
-        inView.map((row) => line(row, frame)),
-      ),
+      h("div", { style }, [...lines.values()]),
       all.length === 0 &&
         (state.query ? empty("No actor matches", "Search by name, protocol, state or `#id`.") : empty("No actors")),
     ),
@@ -154,13 +160,17 @@ function line(row, frame) {
   );
 }
 
-/** Tags an actor that does not simply run. @param {Actor} actor @param {Frame} frame */
+/**
+ * Tags an actor that does not simply run.
+ * @param {Actor} actor
+ * @param {Frame} frame
+ */
 function activity(actor, frame) {
   const busy = actor.in_hand ? frame.at - actor.in_hand.since : 0;
   const awaited = actor.waits_for?.[0]?.actor;
-  const tag = (/** @type {string} */ text) => h("span.tag.clip", { class: actor.trouble ?? actor.state }, text);
+  const tag = (/** @type {Content} */ text) => h("span.tag.clip", { class: actor.trouble ?? actor.state }, text);
   if (actor.state !== "running") return tag(actor.state);
-  if (awaited && (busy >= 0.5 || actor.trouble)) return tag(`waits for ${awaited.name}`);
+  if (awaited && (busy >= 0.5 || actor.trouble)) return tag([h("span.waits", {}, "waits for "), awaited.name]);
   if (busy >= 0.5) return tag(`${actor.in_hand?.message} for ${duration(busy)}`);
   return actor.breakers?.some((breaker) => breaker.state === "open") && tag("breaker open");
 }
@@ -170,7 +180,10 @@ function setOpen(row, open) {
   update({ branches: new Map(state.branches).set(row.actor.id, open) });
 }
 
-/** Puts the cursor on a row and scrolls to it. An open side panel follows. @param {number} wanted */
+/**
+ * Puts the cursor on a row and scrolls to it. An open side panel follows.
+ * @param {number} wanted
+ */
 function moveTo(wanted) {
   const index = clamp(wanted, 0, rows().length - 1);
   const [row, view] = [rows()[index], byId("view")];
@@ -180,7 +193,10 @@ function moveTo(wanted) {
   else update({ cursor: row.actor.id });
 }
 
-/** Moves to the actor that is named like the query, else to the first one found. @param {boolean} open */
+/**
+ * Moves to the actor that is named like the query, else to the first one found.
+ * @param {boolean} open
+ */
 export function goToMatch(open) {
   const query = state.query.trim().toLowerCase();
   const row = rows().find((each) => each.actor.name.toLowerCase() === query) ?? rows().find((each) => each.found);

@@ -64,6 +64,8 @@ fn newest_frame_has_all_actors_and_older_ones_fit_the_ring() {
         item(&newest["graph"]["groups"], "kind", "pool")["actors"],
         1000
     );
+    let name = |index: usize| newest["actors"][index]["name"].as_str().unwrap();
+    assert_eq!(name(1), format!("{}[0]", name(0)));
     client.next_frame();
     let older = client.request(&format!("GET /api/frames/{}", newest["n"]));
     assert!(older.body.len() <= (4 << 20) / 300);
@@ -174,7 +176,14 @@ fn saved_page_has_frames_and_backtraces_and_names_stay_text() {
     let n = &item(&news["events"], "has_backtrace", true)["n"];
     let event = client.get(&format!("/api/events/{n}"));
     assert!(event["location"].as_str().unwrap().contains("clerks.rs"));
-    assert!(event["backtrace"].as_str().unwrap().contains("clerks"));
+    let backtrace = event["backtrace"].as_str().unwrap();
+    assert!(
+        backtrace
+            .lines()
+            .take(2)
+            .any(|line| line.contains("clerks")),
+        "{backtrace}"
+    );
 
     let _named = clerk(&client.system, NAME);
     client.next_frame();

@@ -52,21 +52,33 @@ pub(super) fn stamp<P: Protocol>(meter: Option<&ActorMeter>) -> impl FnOnce(&P::
 
 impl<P: Protocol> Cell<P> {
     /// Queues a message without waiting. In a full mailbox the overflow policy is applied.
-    #[inline]
-    pub(crate) fn deliver(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        let meter = self.meter.as_deref();
-        if meter.is_some() && message_hooks::is_on() {
+    // Without optimization, inlining would only add up the stack frames of large messages.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(crate) fn deliver(&self, mut envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
+        if self.meter.is_none() {
+            envelope = match self.push(envelope, None) {
+                Ok(()) => return Ok(()),
+                Err((_, envelope)) => envelope,
+            };
+        }
+        self.deliver_slowly(envelope)
+    }
+
+    /// The rest of [`deliver`](Cell::deliver): for a full or closed mailbox, metrics or a simulation.
+    #[cold]
+    #[inline(never)]
+    fn deliver_slowly(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
+        if message_hooks::is_on() {
             return self.deliver_observed(envelope);
         }
-        match self.push(envelope, meter) {
+        match self.push(envelope, self.meter.as_deref()) {
             Ok(()) => Ok(()),
-            Err((Refused::Full, envelope)) => self.deliver_by_policy(envelope),
-            refused => refused,
+            Err((_, envelope)) => self.deliver_by_policy(envelope),
         }
     }
 
     /// Queues a message if there is room, and wakes the actor if it was idle.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn push(
         &self,
         envelope: P::Envelope,

@@ -113,7 +113,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
 
     /// Queues `item` if there is room. `Ok(true)` asks the caller to schedule
     /// the actor. `entered` is called between the count and the push.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn push(&self, item: T, entered: impl FnOnce(&T)) -> Result<bool, (Refused, T)> {
         match self.enter() {
             Ok(was_idle) => {
@@ -247,8 +247,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     /// Takes all messages out of the queue, with its memory. `None` if they have to
     /// be taken one by one. They are still counted in.
     fn drain(&self) -> Option<Drain<'_, T>> {
-        let returned = self.rare.get().map_or(0, |rare| rare.returned.len());
-        if returned > 0 {
+        if self.returned() > 0 {
             return None;
         }
         self.queue.drain()
@@ -262,10 +261,14 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         }
     }
 
+    /// Returns how many messages were put back and are not taken again.
+    fn returned(&self) -> usize {
+        self.rare.get().map_or(0, |rare| rare.returned.len())
+    }
+
     /// Returns how many messages were pushed and are not taken, held ones included.
     fn waiting(&self) -> usize {
-        let returned = self.rare.get().map_or(0, |rare| rare.returned.len());
-        self.queue.len() + returned + self.held()
+        self.queue.len() + self.returned() + self.held()
     }
 
     // ---- the rare parts
@@ -315,9 +318,17 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
 
     // ---- the end
 
-    /// Hands every message that is in the queue just now to `each`.
+    /// Hands every message that is in the queue just now to `each`, and frees the queue's memory.
     pub(crate) fn clear(&self, each: &mut dyn FnMut(T)) {
         while self.drop_next(each) {}
+        // A queue frees its memory only when it is drained, and handles keep the mailbox of an ended
+        // actor alive. A sender may have pushed since the last pop.
+        if let Some(late) = self.queue.drain() {
+            for item in late {
+                each(item);
+                self.count_out(Lane::Ordinary);
+            }
+        }
     }
 
     /// Closes the mailbox, and hands every message that was counted in to `each`.
@@ -329,9 +340,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
             return;
         }
         loop {
-            if self.drop_next(each) {
-                continue;
-            }
+            self.clear(each);
             if self.counted() == 0 {
                 return;
             }
