@@ -46,7 +46,8 @@ pub(crate) struct SystemInner {
     /// Nothing is written to stderr.
     pub(crate) quiet: bool,
     pub(crate) stderr_limit: LineLimit,
-    pub(crate) spawned: AtomicU64,
+    /// The number of the latest actor. The nodes of a simulation share it.
+    pub(crate) spawned: Arc<AtomicU64>,
 }
 
 impl SystemInner {
@@ -74,7 +75,7 @@ impl SystemInner {
             grace: DEFAULT_GRACE,
             quiet: false,
             stderr_limit: LineLimit::default(),
-            spawned: AtomicU64::new(0),
+            spawned: Arc::default(),
         }
     }
 

@@ -20,7 +20,7 @@ use crate::system::DEFAULT_LIMIT;
 use crate::system::inner::SystemInner;
 use crate::testing::handled::{Answered, Handled, SetTimer};
 use crate::testing::sim::executor::SimExecutor;
-use crate::testing::sim::state::Setup;
+use crate::testing::sim::setup::Setup;
 use crate::testing::sim::wake_flag::WakeFlag;
 
 /// An actor without a task, in a system that runs nothing. Its context is passed to handlers.

@@ -5,34 +5,31 @@
 //! faults that are due, runs the task, and checks the invariants. When nothing is ready,
 //! [`advance`](SimExecutor::advance) moves the clock to the next timer.
 
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, Weak};
-use std::task::Poll;
 use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
 use crate::executor::background::spawn_background;
 use crate::executor::block_on::as_worker;
-use crate::executor::message_hooks::{Addressed, Fate, Handling, MessageHooks, Origin};
-use crate::executor::task::{Runnable, TaskTag};
+use crate::executor::task::Runnable;
 use crate::executor::timer_queue::{TimerAction, TimerId};
 use crate::executor::{Executor, Job};
-use crate::id::{ActorId, ActorLabel};
-use crate::lifecycle::event_kinds::EventKinds;
+use crate::system::System;
+use crate::system::events::Events;
 use crate::system::inner::SystemInner;
-use crate::testing::sim::fault::FaultKind;
 use crate::testing::sim::invariants::{Finding, Invariant};
+use crate::testing::sim::models::machine::ProcessId;
+use crate::testing::sim::models::network::Network;
+use crate::testing::sim::setup::{Limits, Setup};
 use crate::testing::sim::stalled::{Stalled, Why};
-use crate::testing::sim::state::{Limits, Ready, Setup, SimState};
-use crate::testing::sim::trace::{Sender, Trace, TraceRecorder, What};
+use crate::testing::sim::state::{Ready, SimState};
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 
 /// After this many steps at one instant the clock advances all the same, so that a task that is
 /// always ready does not hold off every time limit for ever.
 const STEPS_AT_ONE_INSTANT: u32 = 1_000_000;
-
-/// The text of an injected panic.
-pub(crate) const INJECTED_PANIC: &str = "on purpose, as the simulation was told to";
 
 /// The file in which broken invariants panic. It is no place in the user's code.
 pub(crate) const FILE: &str = file!();
@@ -42,6 +39,10 @@ pub(crate) struct SimExecutor {
     /// Not in the state, as user code runs while they are checked.
     invariants: Mutex<Vec<Invariant>>,
     system: OnceLock<Weak<SystemInner>>,
+    /// The latest system of each node, until the simulation ends.
+    pub(crate) node_systems: Mutex<Vec<Arc<Mutex<System>>>>,
+    /// The events of each start of a node, if the run is checked for crashes.
+    pub(crate) node_events: Mutex<Option<Vec<Events>>>,
     /// The thread that a simulation is bound to.
     thread: ThreadId,
 }
@@ -63,27 +64,60 @@ impl SimExecutor {
             state: Mutex::new(SimState::new(setup)),
             invariants: Mutex::default(),
             system: OnceLock::new(),
+            node_systems: Mutex::default(),
+            node_events: Mutex::default(),
             thread: thread::current().id(),
         })
     }
 
     /// Sets the system that it runs.
     pub(crate) fn set_system(&self, system: &Arc<SystemInner>) {
-        // A trace shows a deadlock by its error.
-        let kinds = EventKinds::ALL.without(EventKinds::DEADLOCKS);
-        self.change_trace(|all| all.reader = Some(system.events.add_reader(kinds, usize::MAX)));
+        let reader = self.add_trace_reader(system);
+        self.change_trace(|all| all.reader = reader);
         let _ = self.system.set(Arc::downgrade(system));
     }
 
-    fn system(&self) -> Option<Arc<SystemInner>> {
+    pub(crate) fn system(&self) -> Option<Arc<SystemInner>> {
         self.system.get()?.upgrade()
     }
 
-    /// Calls `change` with the recorder of the trace, if there is one.
-    fn change_trace(&self, change: impl FnOnce(&mut TraceRecorder)) {
-        if let Some(all) = &mut self.state().trace {
-            change(all);
+    /// Returns its own system and those of the nodes.
+    pub(crate) fn systems(&self) -> Vec<Arc<SystemInner>> {
+        let state = self.state();
+        let nodes = state
+            .machines
+            .iter()
+            .filter_map(|machine| machine.system.upgrade());
+        self.system().into_iter().chain(nodes).collect()
+    }
+
+    /// Returns true if the caller is a task of this process; with none, a task outside the nodes.
+    pub(crate) fn runs_task_of(&self, process: Option<ProcessId>) -> bool {
+        thread::current().id() == self.thread
+            && self
+                .state
+                .try_lock()
+                .is_ok_and(|state| state.running.is_some() && state.running_on == process)
+    }
+
+    /// Calls `work` with the network, delivers the packets that are due, and wakes their readers.
+    pub(crate) fn with_network<T>(&self, work: impl FnOnce(&mut Network) -> T) -> T {
+        let mut state = self.state();
+        state.network.now = state.elapsed;
+        let output = work(&mut state.network);
+        state.network.deliver();
+        let woken = std::mem::take(&mut state.network.woken);
+        let cuts = std::mem::take(&mut state.network.cuts);
+        drop(state);
+        for (from, to) in cuts {
+            let to = self.node_name(to);
+            self.note(
+                Some(from),
+                format_args!("a connection to {} breaks", to.escape_debug()),
+            );
         }
+        catch_panic::wake_all(woken);
+        output
     }
 
     pub(crate) fn state(&self) -> MutexGuard<'_, SimState> {
@@ -106,17 +140,18 @@ impl SimExecutor {
         let jump = state.clock_jump();
         let (task, outcome) = match next {
             Ready::Caller => (None, Step::Caller),
-            Ready::Task(task) => match state.hold(&task) {
-                None => (Some(task), Step::Ran),
+            Ready::Task(task, process) => match state.hold(&task) {
+                None => (Some((task, process)), Step::Ran),
                 Some(fault) => {
                     state.record_fault(&fault);
                     let until = state.after(fault.time);
-                    state.delayed.push((until, task));
+                    state.delayed.push((until, task, process));
                     (None, Step::Ran)
                 }
             },
         };
-        state.running = task.as_ref().map(|task| *task.metadata());
+        state.running = task.as_ref().map(|(task, _)| *task.metadata());
+        state.running_on = task.as_ref().and_then(|(_, process)| *process);
         drop(state);
         if stuck {
             self.advance(None);
@@ -129,10 +164,15 @@ impl SimExecutor {
             drop(state);
             self.fire_timers();
         }
-        if let Some(task) = task {
+        if let Some((task, process)) = task {
             // An actor catches its own panics. This is for those that it cannot catch.
-            catch_panic::catch(|| as_worker(|| task.run()));
+            let ran = catch_unwind(AssertUnwindSafe(|| as_worker(|| task.run())));
             self.state().running = None;
+            match ran {
+                Ok(_) => {}
+                Err(panic) if process.is_some() => resume_unwind(panic),
+                Err(panic) => catch_panic::dispose(panic),
+            }
             self.check_invariants();
         }
         outcome
@@ -158,12 +198,13 @@ impl SimExecutor {
         true
     }
 
-    fn fire_timers(&self) {
+    /// Delivers the packets, and fires the timers, that are due.
+    pub(crate) fn fire_timers(&self) {
+        if self.state().network.next_due.is_some() {
+            as_worker(|| self.with_network(|_| ()));
+        }
         loop {
-            let mut state = self.state();
-            let now = state.now();
-            let due = state.timers.due(now);
-            drop(state);
+            let due = self.state().take_due_timer();
             let Some((id, action)) = due else { return };
             as_worker(|| action.fire(id));
         }
@@ -248,31 +289,7 @@ impl SimExecutor {
         let state = self.state();
         let (why, elapsed) = (state.exceeded().unwrap_or(Why::Idle), state.elapsed);
         drop(state);
-        Stalled::new(why, elapsed, self.system().as_deref())
-    }
-
-    pub(crate) fn trace(&self) -> Trace {
-        self.trace_events();
-        let trace = self.state().trace.as_ref().map(|all| all.trace.clone());
-        trace.unwrap_or_default().with_labels()
-    }
-
-    /// Moves the events of the system to the trace.
-    fn trace_events(&self) {
-        let reader = self.state().trace.as_ref().and_then(|all| all.reader);
-        let (Some(reader), Some(system)) = (reader, self.system()) else {
-            return;
-        };
-        while let Poll::Ready(Some(event)) = system.events.read(reader, None) {
-            let source = event.source.map(|by| (Some(by.actor), by.incarnation));
-            let (actor, incarnation) = source.unwrap_or((None, 1));
-            let what = What::Event(event.kind);
-            self.state().record(event.since, actor, incarnation, what);
-        }
-    }
-
-    fn label(&self, actor: ActorId) -> Option<ActorLabel> {
-        Some(self.system()?.registry.find(actor)?.label())
+        Stalled::new(why, elapsed, &self.systems())
     }
 }
 
@@ -282,11 +299,7 @@ impl Executor for SimExecutor {
     }
 
     fn runs_this_thread(&self) -> bool {
-        thread::current().id() == self.thread
-            && self
-                .state
-                .try_lock()
-                .is_ok_and(|state| state.running.is_some())
+        self.runs_task_of(None)
     }
 
     fn random(&self) -> u64 {
@@ -298,7 +311,7 @@ impl Executor for SimExecutor {
     fn schedule(&self, task: Runnable, _yielded: bool) {
         let mut state = self.state();
         if !state.terminated {
-            return state.ready.push(Ready::Task(task));
+            return state.enqueue(task, None);
         }
         drop(state);
         drop(task);
@@ -324,12 +337,15 @@ impl Executor for SimExecutor {
     }
 
     fn terminate(&self, _join: bool) {
+        self.state().terminated = true;
+        self.end_nodes();
         let mut state = self.state();
-        state.terminated = true;
         let delayed = std::mem::take(&mut state.delayed);
         let ready = std::mem::take(&mut state.ready);
         drop(state);
-        let delayed = delayed.into_iter().map(|(_, task)| Ready::Task(task));
+        let delayed = delayed
+            .into_iter()
+            .map(|(_, task, process)| Ready::Task(task, process));
         for task in delayed.chain(ready) {
             catch_panic::catch(|| as_worker(|| drop(task)));
         }
@@ -351,84 +367,5 @@ impl Executor for SimExecutor {
         };
         let tag = self.state().background_tag();
         spawn_background(Arc::clone(&system.executor), tag, async move { job() }).detach();
-    }
-}
-
-impl MessageHooks for SimExecutor {
-    fn on_send(&self, message: &Addressed) -> Fate {
-        self.state().on_send(message)
-    }
-
-    fn on_queued(&self, message: &Addressed) {
-        if !self.is_traced() {
-            return;
-        }
-        let running = self.state().running;
-        let sender = match running.and_then(TaskTag::owner) {
-            Some(actor) if actor == message.to => Sender::Itself,
-            Some(actor) => self.label(actor).map_or(Sender::Outside, Sender::Actor),
-            None => Sender::Outside,
-        };
-        self.change_trace(|all| all.on_queued(message, sender));
-    }
-
-    fn on_refused(&self, message: &Addressed) {
-        self.state().on_refused(message);
-        self.on_dropped(message, true);
-    }
-
-    fn on_dropped(&self, message: &Addressed, newest: bool) {
-        self.change_trace(|all| drop(all.on_removed(message, newest)));
-    }
-
-    fn on_actor_end(&self, actor: ActorId) {
-        self.state().remove_actor(actor);
-    }
-
-    fn on_signal(&self, origin: Origin) {
-        self.change_trace(|all| all.origin = Some(origin));
-    }
-
-    fn on_batch_items(&self, contents: Vec<String>) {
-        self.change_trace(|all| all.items = contents);
-    }
-
-    fn is_traced(&self) -> bool {
-        self.state().trace.is_some()
-    }
-
-    fn on_handle(&self, message: &Addressed, handling: Handling) {
-        // Events from before the message come first.
-        self.trace_events();
-        let label = match self.is_traced() {
-            true => self.label(message.to),
-            false => None,
-        };
-        let mut state = self.state();
-        let fault = state.on_handle(message, handling.batch);
-        let incarnation = handling.incarnation;
-        let recorder = state.trace.as_mut();
-        let senders = recorder.map(|recorder| recorder.on_handle(message, handling));
-        for (from, contents) in senders.unwrap_or_default() {
-            let what = What::Message {
-                message: message.message,
-                contents,
-                from,
-            };
-            let now = state.elapsed;
-            state.record(now, label.clone(), incarnation, what);
-        }
-        let Some(fault) = fault else { return };
-        state.record_fault(&fault);
-        drop(state);
-        match fault.kind {
-            FaultKind::Kill => {
-                let system = self.system();
-                if let Some(actor) = system.and_then(|system| system.registry.find(message.to)) {
-                    actor.kill();
-                }
-            }
-            _ => panic!("{INJECTED_PANIC}"),
-        }
     }
 }

@@ -13,8 +13,8 @@ use crate::testing::sim::replay::Replay;
 use crate::testing::sim::report::{Found, REPLAY, Repeats, SEED};
 use crate::testing::sim::run::{Outcome, Run, run_once};
 use crate::testing::sim::schedule::Schedule;
+use crate::testing::sim::setup::{Limits, Setup};
 use crate::testing::sim::shrink::{Budget, shrink};
-use crate::testing::sim::state::{Limits, Setup};
 use crate::testing::sim::system::SimSystem;
 use crate::util::lock::lock;
 

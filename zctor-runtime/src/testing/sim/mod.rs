@@ -140,6 +140,12 @@
 //! that it reads itself ([`Context::now`](crate::Context::now) is the simulated
 //! one), and the iteration order of its `HashMap`s.
 //!
+//! # Several nodes
+//!
+//! [`SimSystem::node`] adds a machine to a simulation. Each [`SimNode`] has a system,
+//! a clock and a [`Disk`] of its own, and can be killed, crashed, frozen and
+//! restarted. Nodes talk by [`Connection`]s, whose faults a [`Route`] sets.
+//!
 //! # How a run goes
 //!
 //! A simulation replaces the threads, the clock and the random numbers of a
@@ -155,29 +161,39 @@
 //! In the source, begin with `executor.rs`, which has the loop's body;
 //! `schedule.rs` decides which task runs next, and `simulation.rs` has the loop.
 //! `explore.rs` runs many seeds, each by `run.rs`, and `shrink.rs` looks for the
-//! shortest run.
+//! shortest run. `nodes/` has the nodes, and `models/` their hardware.
 
 pub(crate) mod executor;
 pub(crate) mod explore;
 pub(crate) mod fault;
 pub(crate) mod faults;
+pub(crate) mod hooks;
 pub(crate) mod invariants;
+pub(crate) mod models;
+pub(crate) mod nodes;
 pub(crate) mod panic_hook;
 pub(crate) mod replay;
 pub(crate) mod report;
 pub(crate) mod run;
 pub(crate) mod schedule;
+pub(crate) mod setup;
 pub(crate) mod shrink;
 pub(crate) mod simulation;
 pub(crate) mod stalled;
 pub(crate) mod state;
 pub(crate) mod system;
 pub(crate) mod trace;
+pub(crate) mod trace_recorder;
 pub(crate) mod wake_flag;
 
 pub use crate::testing::sim::explore::{Explored, Explorer, explore};
 pub use crate::testing::sim::fault::Fault;
 pub use crate::testing::sim::faults::Faults;
+pub use crate::testing::sim::nodes::connection::{Connection, Listener};
+pub use crate::testing::sim::nodes::disk::{Disk, DiskFile};
+pub use crate::testing::sim::nodes::node::SimNode;
+pub use crate::testing::sim::nodes::route::Route;
+pub use crate::testing::sim::nodes::task::SimTask;
 pub use crate::testing::sim::replay::{InvalidReplay, Replay};
 pub use crate::testing::sim::report::Found;
 pub use crate::testing::sim::run::Outcome;

@@ -5,13 +5,15 @@ use std::future::Future;
 
 use crate::lifecycle::event::EventKind;
 use crate::system::events::Events;
-use crate::testing::sim::executor::{FILE, INJECTED_PANIC};
+use crate::testing::sim::executor::FILE;
+use crate::testing::sim::hooks::INJECTED_PANIC;
 use crate::testing::sim::panic_hook::{Failure, keeping_panics};
 use crate::testing::sim::replay::Replay;
+use crate::testing::sim::setup::Setup;
 use crate::testing::sim::simulation::Sim;
-use crate::testing::sim::state::Setup;
 use crate::testing::sim::system::SimSystem;
 use crate::testing::sim::trace::Trace;
+use crate::util::lock::lock;
 
 /// The return value of a scenario of [`explore`](crate::testing::sim::explore):
 /// nothing, or a `Result` whose error is a failure.
@@ -79,16 +81,16 @@ where
     let outcome = keeping_panics(|| {
         let sim = Sim::of(setup);
         let events = fail_on_crash.then(|| sim.system().events().capacity(usize::MAX));
+        *lock(&sim.executor.node_events) = fail_on_crash.then(Vec::new);
         let outcome = keeping_panics(|| sim.run(scenario));
         run.steps = sim.steps();
         if let Some(decisions) = sim.executor.state().decisions.clone() {
             run.replay = decisions;
         }
         run.trace = sim.trace();
-        (
-            outcome,
-            events.and_then(|mut events| next_crash(&mut events)),
-        )
+        let of_nodes = lock(&sim.executor.node_events).take();
+        let mut logs = events.into_iter().chain(of_nodes.into_iter().flatten());
+        (outcome, logs.find_map(|mut events| next_crash(&mut events)))
     });
     run.failure = match outcome {
         // A crash is the cause of whatever went wrong after it.

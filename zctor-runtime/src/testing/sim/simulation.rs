@@ -19,8 +19,8 @@ use crate::testing::sim::executor::{SimExecutor, Step};
 use crate::testing::sim::faults::Faults;
 use crate::testing::sim::replay::Replay;
 use crate::testing::sim::schedule::Schedule;
+use crate::testing::sim::setup::Setup;
 use crate::testing::sim::stalled::Stalled;
-use crate::testing::sim::state::Setup;
 use crate::testing::sim::system::SimSystem;
 use crate::testing::sim::trace::Trace;
 use crate::testing::sim::wake_flag::WakeFlag;
@@ -325,6 +325,7 @@ impl Drop for Sim {
     fn drop(&mut self) {
         // Invariants of the run need not hold while the system shuts down.
         self.executor.lift_limits();
+        self.executor.kill_nodes();
         let system = Arc::clone(self.system.inner());
         if !system.executor.is_terminated()
             && let Ok(Err(failure)) = wait(shut_down(Arc::clone(&system)))

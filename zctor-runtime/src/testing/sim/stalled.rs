@@ -1,6 +1,7 @@
 //! The error of a simulation that cannot go on.
 
 use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::deadlock::cycle::{Awaited, Step, WaitCycle};
@@ -37,9 +38,9 @@ struct Pending {
 }
 
 impl Stalled {
-    pub(crate) fn new(why: Why, elapsed: Duration, system: Option<&SystemInner>) -> Stalled {
+    pub(crate) fn new(why: Why, elapsed: Duration, systems: &[Arc<SystemInner>]) -> Stalled {
         let (mut actors, mut waits) = (Vec::new(), Vec::new());
-        for actor in system.map_or_else(Vec::new, |system| system.registry.all()) {
+        for actor in systems.iter().flat_map(|system| system.registry.all()) {
             actors.push(actor.label());
             if !actor.has_waited() {
                 continue;

@@ -6,14 +6,18 @@ use std::time::{Duration, Instant};
 
 use crate::executor::message_hooks::{Addressed, Fate};
 use crate::executor::task::{Runnable, TaskTag};
-use crate::executor::timer_queue::TimerQueue;
+use crate::executor::timer_queue::{TimerAction, TimerId, TimerQueue, never};
 use crate::id::{ActorId, ActorLabel};
 use crate::testing::sim::fault::{Fault, FaultKind};
 use crate::testing::sim::faults::{FaultGenerator, Faults};
+use crate::testing::sim::models::machine::{Machine, ProcessId, Status};
+use crate::testing::sim::models::network::Network;
 use crate::testing::sim::replay::Replay;
-use crate::testing::sim::schedule::{Schedule, Scheduler};
+use crate::testing::sim::schedule::Scheduler;
+use crate::testing::sim::setup::{Limits, Setup};
 use crate::testing::sim::stalled::Why;
-use crate::testing::sim::trace::{TraceEntry, TraceRecorder, What};
+use crate::testing::sim::trace::{TraceEntry, What};
+use crate::testing::sim::trace_recorder::TraceRecorder;
 use crate::util::ordered_map::OrderedMap;
 
 /// Faults and tests do not move the clock further than this, as there are no later instants.
@@ -31,10 +35,16 @@ pub(crate) struct SimState {
     /// In the order in which they became ready.
     pub(crate) ready: Vec<Ready>,
     /// Tasks that a fault delays, each until a time.
-    pub(crate) delayed: Vec<(Duration, Runnable)>,
+    pub(crate) delayed: Vec<(Duration, Runnable, Option<ProcessId>)>,
     /// The task that runs.
     pub(crate) running: Option<TaskTag>,
+    /// The process of that task, if it belongs to a node.
+    pub(crate) running_on: Option<ProcessId>,
     pub(crate) timers: TimerQueue,
+    pub(crate) machines: Vec<Machine>,
+    pub(crate) network: Network,
+    /// Seeds the generators of nodes and routes.
+    pub(crate) nodes_random: fastrand::Rng,
     scheduler: Scheduler,
     /// The places that a replay chooses, by step. They replace the scheduler.
     replayed: Option<OrderedMap<u64, usize>>,
@@ -51,7 +61,7 @@ pub(crate) struct SimState {
 }
 
 pub(crate) enum Ready {
-    Task(Runnable),
+    Task(Runnable, Option<ProcessId>),
     /// The future that the simulation is run for.
     Caller,
 }
@@ -59,7 +69,11 @@ pub(crate) enum Ready {
 impl Ready {
     fn number(&self) -> u64 {
         match self {
-            Ready::Task(task) => task.metadata().number(),
+            // The background tasks of each node have a priority of their own.
+            Ready::Task(task, Some(process)) if *task.metadata() == TaskTag::BACKGROUND => {
+                TaskTag::BACKGROUND.number() - 1 - process.node as u64
+            }
+            Ready::Task(task, _) => task.metadata().number(),
             Ready::Caller => 0,
         }
     }
@@ -91,6 +105,10 @@ impl SimState {
             ready: Vec::new(),
             delayed: Vec::new(),
             running: None,
+            running_on: None,
+            machines: Vec::new(),
+            network: Network::default(),
+            nodes_random: fastrand::Rng::with_seed(!setup.seed),
             timers: TimerQueue::default(),
             generator: FaultGenerator::new(random_faults, random.fork()),
             scheduler: Scheduler::new(setup.schedule, random),
@@ -111,6 +129,42 @@ impl SimState {
         self.epoch + self.elapsed
     }
 
+    /// Returns the time by the clock of a node.
+    pub(crate) fn now_on(&self, node: usize) -> Instant {
+        let monotonic = self.machines[node].clock.monotonic(self.elapsed);
+        self.epoch
+            .checked_add(monotonic)
+            .unwrap_or_else(|| never(self.epoch))
+    }
+
+    pub(crate) fn status(&self, process: ProcessId) -> Status {
+        match &self.machines[process.node] {
+            machine if machine.starts == process.start => machine.status,
+            _ => Status::Ended,
+        }
+    }
+
+    /// Makes a task ready, or parks it if its process does not run.
+    pub(crate) fn enqueue(&mut self, task: Runnable, process: Option<ProcessId>) {
+        match process {
+            Some(id) if self.status(id) != Status::Running => {
+                self.machines[id.node].parked.push(task)
+            }
+            _ => self.ready.push(Ready::Task(task, process)),
+        }
+    }
+
+    /// Takes a timer that is due, of the simulation or of a node that runs.
+    pub(crate) fn take_due_timer(&mut self) -> Option<(TimerId, TimerAction)> {
+        self.timers.due(self.now()).or_else(|| {
+            (0..self.machines.len()).find_map(|node| {
+                let now = self.now_on(node);
+                let machine = &mut self.machines[node];
+                (machine.status == Status::Running).then(|| machine.timers.due(now))?
+            })
+        })
+    }
+
     /// Returns the virtual time after this duration, or the latest one.
     pub(crate) fn after(&self, duration: Duration) -> Duration {
         let after = self.elapsed.saturating_add(duration);
@@ -122,12 +176,21 @@ impl SimState {
         self.steps_at_this_instant = 0;
     }
 
-    /// Returns the time of the next timer or delayed task.
+    /// Returns the time of the next timer, packet or delayed task.
     pub(crate) fn next_due(&self) -> Option<Duration> {
         let timer = self.timers.next();
         let timer = timer.map(|at| at.saturating_duration_since(self.epoch));
-        let delayed = self.delayed.iter().map(|(until, _)| *until);
-        delayed.chain(timer).min()
+        let delayed = self.delayed.iter().map(|(until, ..)| *until);
+        let nodes = self
+            .machines
+            .iter()
+            .filter_map(|machine| machine.next_due(self.epoch));
+        // A slow clock may reach a timer only after the last instant of the simulation.
+        let nodes = nodes
+            .chain(self.network.next_due)
+            .min()
+            .filter(|due| self.epoch.checked_add(*due).is_some());
+        delayed.chain(timer).chain(nodes).min()
     }
 
     /// Returns the limit that the run has exceeded.
@@ -170,9 +233,9 @@ impl SimState {
 
     pub(crate) fn release_delayed(&mut self) {
         let now = self.elapsed;
-        while let Some(place) = self.delayed.iter().position(|(until, _)| *until <= now) {
-            let (_, task) = self.delayed.remove(place);
-            self.ready.push(Ready::Task(task));
+        while let Some(place) = self.delayed.iter().position(|(until, ..)| *until <= now) {
+            let (_, task, process) = self.delayed.remove(place);
+            self.enqueue(task, process);
         }
     }
 
@@ -212,13 +275,14 @@ impl SimState {
         {
             decisions.faults.push(fault.clone());
         }
-        self.record(self.elapsed, None, 1, What::Fault(fault.clone()));
+        self.record(self.elapsed, None, None, 1, What::Fault(fault.clone()));
     }
 
     /// Appends an entry to the trace, if there is one.
     pub(crate) fn record(
         &mut self,
         at: Duration,
+        node: Option<usize>,
         actor: Option<ActorLabel>,
         incarnation: u64,
         what: What,
@@ -228,6 +292,7 @@ impl SimState {
             recorder.trace.entries.push(TraceEntry {
                 at,
                 step,
+                node: node.map(|node| self.machines[node].name.clone()),
                 actor,
                 incarnation,
                 what,
@@ -324,26 +389,4 @@ impl SimState {
         }
         self.actors.remove(&actor.get());
     }
-}
-
-/// The settings of a simulation.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Setup {
-    pub(crate) seed: u64,
-    pub(crate) schedule: Schedule,
-    pub(crate) faults: Faults,
-    /// Replaces the schedule and the faults.
-    pub(crate) replay: Option<Replay>,
-    /// Records the decisions, so that the run can be replayed.
-    pub(crate) records: bool,
-    pub(crate) traces: bool,
-    pub(crate) limits: Limits,
-    /// Writes nothing to stderr.
-    pub(crate) quiet: bool,
-}
-
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Limits {
-    pub(crate) time: Option<Duration>,
-    pub(crate) steps: Option<u64>,
 }

@@ -1,14 +1,13 @@
-//! The trace of a simulation: its entries, its text, and how it is recorded.
+//! The trace of a simulation: its entries and its text.
 
-use std::collections::VecDeque;
 use std::fmt::{self, Write as _};
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::children::tree_format::{self, Entities};
-use crate::executor::message_hooks::{Addressed, Handling, Origin};
+use crate::executor::message_hooks::Origin;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::event::EventKind;
-use crate::lifecycle::event_log::ReaderId;
 use crate::testing::sim::fault::Fault;
 use crate::util::ordered_map::OrderedMap;
 
@@ -63,6 +62,7 @@ pub struct Trace {
 pub struct TraceEntry {
     pub(crate) at: Duration,
     pub(crate) step: u64,
+    pub(crate) node: Option<Arc<str>>,
     pub(crate) actor: Option<ActorLabel>,
     pub(crate) incarnation: u64,
     pub(crate) what: What,
@@ -79,6 +79,8 @@ pub(crate) enum What {
     },
     Event(EventKind),
     Fault(Fault),
+    /// A fault of a node or of the network, as a phrase.
+    NodeFault(String),
 }
 
 /// The sender of a message.
@@ -96,8 +98,10 @@ impl Trace {
     pub(crate) fn with_labels(mut self) -> Trace {
         for place in 0..self.entries.len() {
             if let What::Fault(fault) = &self.entries[place].what {
-                let label = fault.target().and_then(|actor| self.label(actor)).cloned();
-                self.entries[place].actor = label;
+                let first = fault.target().and_then(|actor| self.first_of(actor));
+                let names = first.map(|first| (first.node.clone(), first.actor.clone()));
+                let entry = &mut self.entries[place];
+                (entry.node, entry.actor) = names.unwrap_or_default();
             }
         }
         self
@@ -105,8 +109,12 @@ impl Trace {
 
     /// Returns the label of an actor, if the trace has an entry for it.
     pub(crate) fn label(&self, actor: ActorId) -> Option<&ActorLabel> {
-        let mut labels = self.entries.iter().filter_map(TraceEntry::actor);
-        labels.find(|label| label.id() == actor)
+        self.first_of(actor)?.actor()
+    }
+
+    fn first_of(&self, actor: ActorId) -> Option<&TraceEntry> {
+        self.entries()
+            .find(|entry| entry.actor().is_some_and(|label| label.id() == actor))
     }
 
     /// Returns the entries, the oldest first.
@@ -142,16 +150,16 @@ impl Trace {
         let mut actors = OrderedMap::new();
         for entry in &self.entries {
             if let Some(actor) = &entry.actor {
-                actors.insert(actor.id().get(), actor.clone());
+                actors.insert(actor.id().get(), entry.on_node(actor));
             }
             if let What::Message { from, .. } = &entry.what
                 && let Sender::Actor(from) = from
             {
-                actors.insert(from.id().get(), from.clone());
+                actors.get_or_insert_with(from.id().get(), || from.to_string());
             }
         }
         for (id, actor) in actors.iter() {
-            let name = escaped(&actor.to_string());
+            let name = escaped(actor);
             // Writing to a `String` does not fail.
             let _ = writeln!(text, "    participant a{id} as {name}");
         }
@@ -174,6 +182,9 @@ impl Trace {
                 }
                 What::Event(event) => format!("Note over {at}: {}", escaped(&event.to_string())),
                 What::Fault(fault) => format!("Note over {at}: {}", escaped(&fault.phrase())),
+                What::NodeFault(phrase) => {
+                    format!("Note over {at}: {}", escaped(&entry.on_node(phrase)))
+                }
             };
             let _ = writeln!(text, "    {line} ({:?})", entry.at);
         }
@@ -216,7 +227,13 @@ impl TraceEntry {
         self.step
     }
 
-    /// Returns the actor that it happened to. None if it happened to the
+    /// Returns the name of the [node](crate::testing::sim::SimNode) on which it happened.
+    #[must_use]
+    pub fn node(&self) -> Option<&str> {
+        self.node.as_deref()
+    }
+
+    /// Returns the actor that it happened to. None if it happened to a node or the
     /// simulation as a whole.
     #[must_use]
     pub fn actor(&self) -> Option<&ActorLabel> {
@@ -292,13 +309,25 @@ impl TraceEntry {
         }
     }
 
+    /// Returns `text`, behind the name of the node if there is one.
+    fn on_node(&self, text: impl fmt::Display) -> String {
+        match self.node() {
+            Some(node) => format!("{}: {text}", node.escape_debug()),
+            None => text.to_string(),
+        }
+    }
+
     fn who(&self) -> String {
         match &self.actor {
-            None => "the simulation".to_owned(),
+            None => self
+                .node()
+                .unwrap_or("the simulation")
+                .escape_debug()
+                .to_string(),
             Some(actor) if self.incarnation > 1 => {
-                format!("{actor} (incarnation {})", self.incarnation)
+                self.on_node(format_args!("{actor} (incarnation {})", self.incarnation))
             }
-            Some(actor) => actor.to_string(),
+            Some(actor) => self.on_node(actor),
         }
     }
 }
@@ -347,6 +376,7 @@ impl fmt::Display for What {
             }
             What::Event(event) => f.write_str(&one_line(&event.to_string())),
             What::Fault(fault) => write!(f, "on purpose: {}", fault.phrase()),
+            What::NodeFault(phrase) => write!(f, "on purpose: {phrase}"),
         }
     }
 }
@@ -361,82 +391,3 @@ fn escaped(text: &str) -> String {
 }
 
 const ENTITIES: Entities = &[('#', "#35;"), (';', "#59;"), ('"', "#quot;")];
-
-/// Records a trace. It remembers the sender of each queued message until an actor handles it.
-#[derive(Default)]
-pub(crate) struct TraceRecorder {
-    pub(crate) trace: Trace,
-    /// Reads the events of the system.
-    pub(crate) reader: Option<ReaderId>,
-    /// The source of the next message, if that does not come from the mailbox.
-    pub(crate) origin: Option<Origin>,
-    /// The fields of the messages in the next batch.
-    pub(crate) items: Vec<String>,
-    /// The queued messages of each actor.
-    queued: OrderedMap<u64, VecDeque<Queued>>,
-}
-
-struct Queued {
-    variant: usize,
-    key: u64,
-    sender: Sender,
-}
-
-impl TraceRecorder {
-    pub(crate) fn on_queued(&mut self, message: &Addressed, sender: Sender) {
-        let (variant, key) = (message.index, message.key);
-        let queue = self
-            .queued
-            .get_or_insert_with(message.to.get(), VecDeque::new);
-        queue.push_back(Queued {
-            variant,
-            key,
-            sender,
-        });
-    }
-
-    /// Removes the newest or the oldest message of this kind from the queue. Returns its sender.
-    pub(crate) fn on_removed(&mut self, message: &Addressed, newest: bool) -> Option<Sender> {
-        let queue = self.queued.get_mut(&message.to.get())?;
-        let is_it = |one: &Queued| one.variant == message.index && one.key == message.key;
-        let place = match newest {
-            true => queue.iter().rposition(is_it),
-            false => queue.iter().position(is_it),
-        };
-        Some(queue.remove(place?)?.sender)
-    }
-
-    pub(crate) fn remove_actor(&mut self, actor: ActorId) {
-        self.queued.remove(&actor.get());
-    }
-
-    /// Returns the senders of the messages that an actor begins to handle, each with the fields of
-    /// its messages.
-    pub(crate) fn on_handle(
-        &mut self,
-        message: &Addressed,
-        handling: Handling,
-    ) -> Vec<(Sender, Vec<String>)> {
-        let origin = self.origin.take();
-        if handling.own {
-            let from = origin.map_or(Sender::Itself, Sender::Local);
-            return vec![(from, vec![handling.content])];
-        }
-        let mut contents = std::mem::take(&mut self.items);
-        if handling.batch == 1 && contents.is_empty() {
-            contents.push(handling.content);
-        }
-        let mut contents = contents.into_iter();
-        let mut senders: Vec<(Sender, Vec<String>)> = Vec::new();
-        for _ in 0..handling.batch {
-            // A message that was never queued came by a timer or a pipe.
-            let from = self.on_removed(message, false).unwrap_or(Sender::Itself);
-            let content = contents.next().unwrap_or_default();
-            match senders.iter_mut().find(|(sender, _)| *sender == from) {
-                Some((_, contents)) => contents.push(content),
-                None => senders.push((from, vec![content])),
-            }
-        }
-        senders
-    }
-}

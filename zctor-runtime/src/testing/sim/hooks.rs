@@ -1,0 +1,172 @@
+//! The messages and events of a simulation: they are traced here, and get their faults.
+
+use std::fmt;
+use std::sync::Arc;
+use std::task::Poll;
+
+use crate::executor::message_hooks::{Addressed, Fate, Handling, MessageHooks, Origin};
+use crate::executor::task::TaskTag;
+use crate::id::{ActorId, ActorLabel};
+use crate::lifecycle::event_kinds::EventKinds;
+use crate::lifecycle::event_log::ReaderId;
+use crate::system::inner::SystemInner;
+use crate::system::registry::AnyActor;
+use crate::testing::sim::executor::SimExecutor;
+use crate::testing::sim::fault::FaultKind;
+use crate::testing::sim::trace::{Sender, Trace, What};
+use crate::testing::sim::trace_recorder::TraceRecorder;
+
+/// The text of an injected panic.
+pub(crate) const INJECTED_PANIC: &str = "on purpose, as the simulation was told to";
+
+impl SimExecutor {
+    /// Calls `change` with the recorder of the trace, if there is one.
+    pub(crate) fn change_trace(&self, change: impl FnOnce(&mut TraceRecorder)) {
+        if let Some(all) = &mut self.state().trace {
+            change(all);
+        }
+    }
+
+    /// Subscribes to the events of a system, if there is a trace.
+    pub(crate) fn add_trace_reader(&self, system: &SystemInner) -> Option<ReaderId> {
+        // A trace shows a deadlock by its error.
+        let kinds = EventKinds::ALL.without(EventKinds::DEADLOCKS);
+        self.is_traced()
+            .then(|| system.events.add_reader(kinds, usize::MAX))
+    }
+
+    pub(crate) fn trace(&self) -> Trace {
+        self.trace_events();
+        let trace = self.state().trace.as_ref().map(|all| all.trace.clone());
+        trace.unwrap_or_default().with_labels()
+    }
+
+    /// Moves the events of all systems to the trace.
+    pub(crate) fn trace_events(&self) {
+        let state = self.state();
+        let Some(recorder) = &state.trace else { return };
+        let mut logs = vec![(None, recorder.reader, self.system())];
+        for (node, machine) in state.machines.iter().enumerate() {
+            logs.push((Some(node), machine.reader, machine.system.upgrade()));
+        }
+        let now = state.elapsed;
+        drop(state);
+        for (node, reader, system) in logs {
+            let (Some(reader), Some(system)) = (reader, system) else {
+                continue;
+            };
+            while let Poll::Ready(Some(event)) = system.events.read(reader, None) {
+                let source = event.source.map(|by| (Some(by.actor), by.incarnation));
+                let (actor, incarnation) = source.unwrap_or((None, 1));
+                // The event of a node has the time of that node's clock.
+                let at = node.map_or(event.since, |_| now);
+                self.state()
+                    .record(at, node, actor, incarnation, What::Event(event.kind));
+            }
+        }
+    }
+
+    /// Adds a fault of a node, or of the whole network, to the trace.
+    pub(crate) fn note(&self, node: Option<usize>, phrase: fmt::Arguments<'_>) {
+        if self.is_traced() {
+            self.trace_events();
+            let state = &mut *self.state();
+            state.record(
+                state.elapsed,
+                node,
+                None,
+                1,
+                What::NodeFault(phrase.to_string()),
+            );
+        }
+    }
+
+    fn find(&self, actor: ActorId) -> Option<Arc<dyn AnyActor>> {
+        self.systems()
+            .iter()
+            .find_map(|system| system.registry.find(actor))
+    }
+
+    fn label(&self, actor: ActorId) -> Option<ActorLabel> {
+        Some(self.find(actor)?.label())
+    }
+}
+
+impl MessageHooks for SimExecutor {
+    fn on_send(&self, message: &Addressed) -> Fate {
+        self.state().on_send(message)
+    }
+
+    fn on_queued(&self, message: &Addressed) {
+        if !self.is_traced() {
+            return;
+        }
+        let running = self.state().running;
+        let sender = match running.and_then(TaskTag::owner) {
+            Some(actor) if actor == message.to => Sender::Itself,
+            Some(actor) => self.label(actor).map_or(Sender::Outside, Sender::Actor),
+            None => Sender::Outside,
+        };
+        self.change_trace(|all| all.on_queued(message, sender));
+    }
+
+    fn on_refused(&self, message: &Addressed) {
+        self.state().on_refused(message);
+        self.on_dropped(message, true);
+    }
+
+    fn on_dropped(&self, message: &Addressed, newest: bool) {
+        self.change_trace(|all| drop(all.on_removed(message, newest)));
+    }
+
+    fn on_actor_end(&self, actor: ActorId) {
+        self.state().remove_actor(actor);
+    }
+
+    fn on_signal(&self, origin: Origin) {
+        self.change_trace(|all| all.origin = Some(origin));
+    }
+
+    fn on_batch_items(&self, contents: Vec<String>) {
+        self.change_trace(|all| all.items = contents);
+    }
+
+    fn is_traced(&self) -> bool {
+        self.state().trace.is_some()
+    }
+
+    fn on_handle(&self, message: &Addressed, handling: Handling) {
+        // Events from before the message come first.
+        self.trace_events();
+        let label = match self.is_traced() {
+            true => self.label(message.to),
+            false => None,
+        };
+        let mut state = self.state();
+        let fault = state.on_handle(message, handling.batch);
+        let incarnation = handling.incarnation;
+        let recorder = state.trace.as_mut();
+        let senders = recorder.map(|recorder| recorder.on_handle(message, handling));
+        for (from, contents) in senders.unwrap_or_default() {
+            let what = What::Message {
+                message: message.message,
+                contents,
+                from,
+            };
+            let now = state.elapsed;
+            let node = state.running_on.map(|process| process.node);
+            state.record(now, node, label.clone(), incarnation, what);
+        }
+        let Some(fault) = fault else { return };
+        state.record_fault(&fault);
+        drop(state);
+        match fault.kind {
+            FaultKind::Kill => {
+                if let Some(actor) = self.find(message.to) {
+                    actor.kill();
+                }
+            }
+            _ => panic!("{INJECTED_PANIC}"),
+        }
+    }
+}

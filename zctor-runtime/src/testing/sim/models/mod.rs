@@ -1,0 +1,31 @@
+//! Models of the hardware of simulated nodes: clocks, disks and the network.
+//!
+//! They are pure: the caller passes the time, and wakes the wakers that they return. Each has
+//! random numbers of its own, so that a change of the schedule changes few of their decisions.
+//! `nodes/` has the public handles to them.
+
+pub(crate) mod clock;
+pub(crate) mod disk;
+pub(crate) mod machine;
+pub(crate) mod network;
+pub(crate) mod route;
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+/// Returns the nanoseconds of a duration, at most those of 584 years.
+pub(crate) fn nanos(duration: Duration) -> u64 {
+    duration.as_nanos().try_into().unwrap_or(u64::MAX)
+}
+
+/// Returns a duration in `range`, whole microseconds after its start.
+pub(crate) fn draw(random: &mut fastrand::Rng, range: &RangeInclusive<Duration>) -> Duration {
+    let start = nanos(*range.start());
+    let micros = nanos(*range.end()).saturating_sub(start) / 1000;
+    Duration::from_nanos(start + 1000 * random.u64(..=micros))
+}
+
+/// Returns a number up to `last`, the same on machines with 32 and 64 bits.
+pub(crate) fn up_to(random: &mut fastrand::Rng, last: usize) -> usize {
+    random.u64(..=last as u64) as usize
+}

@@ -1,0 +1,224 @@
+//! A node of a simulation: its process and its clock.
+
+use std::fmt;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, SystemTime};
+
+use crate::executor::Executor;
+use crate::system::System;
+use crate::system::clock::Sleep;
+use crate::testing::sim::executor::SimExecutor;
+use crate::testing::sim::models::clock::Clock;
+use crate::testing::sim::models::machine::Status;
+use crate::testing::sim::nodes::process::Process;
+use crate::testing::sim::system::SimSystem;
+use crate::util::lock::lock;
+
+/// A simulated machine with one process: a [`System`], a clock, connections and a
+/// [disk](SimNode::disk). [`SimSystem::node`] makes it. A clone is the same node.
+///
+/// The scenario runs outside of all nodes, and outlives them. The instants of each
+/// node have an offset that the seed decides, so those of two nodes cannot be
+/// compared. The numbers of actors are unique in the whole simulation. Nodes are
+/// killed when the simulation ends.
+///
+/// ```
+/// use std::time::Duration;
+/// use zctor::sim;
+///
+/// sim::explore(0..10, |system| async move {
+///     let node = system.node("a");
+///     let second = node.spawn(node.sleep(Duration::from_secs(1)));
+///     let hour = node.spawn(node.sleep(Duration::from_secs(3600)));
+///     assert_eq!(second.await, Some(()));
+///     node.crash();
+///     assert_eq!(hour.await, None);
+///     node.restart();
+///     assert_eq!(node.spawn(async { 7 }).await, Some(7));
+/// });
+/// ```
+#[derive(Clone)]
+pub struct SimNode {
+    pub(crate) sim: Arc<SimExecutor>,
+    pub(crate) index: usize,
+    name: Arc<str>,
+    system: Arc<Mutex<System>>,
+}
+
+impl SimSystem {
+    /// Returns the node with this name. The first call for a name makes and starts it.
+    #[must_use]
+    pub fn node(&self, name: &str) -> SimNode {
+        let sim = Arc::clone(&self.executor);
+        let known = sim.state().find_node(name);
+        let index = known.unwrap_or_else(|| sim.state().add_node(name));
+        let system = lock(&sim.node_systems).get(index).cloned();
+        let system = system.unwrap_or_else(|| {
+            let system = Arc::new(Mutex::new(start(&sim, index)));
+            if !sim.is_terminated() {
+                lock(&sim.node_systems).push(Arc::clone(&system));
+            }
+            system
+        });
+        SimNode {
+            sim,
+            index,
+            name: name.into(),
+            system,
+        }
+    }
+}
+
+fn start(sim: &Arc<SimExecutor>, node: usize) -> System {
+    let mut id = sim.state().latest_process(node);
+    id.start += 1;
+    sim.start_process(
+        id,
+        Arc::new(Process {
+            sim: Arc::clone(sim),
+            id,
+        }),
+    )
+}
+
+impl SimNode {
+    /// Returns its name, which is also its address and the name of its system.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns the system of its latest start. A shutdown of that system ends the process.
+    #[must_use]
+    pub fn system(&self) -> System {
+        lock(&self.system).clone()
+    }
+
+    /// Returns true if its process has not ended. It may be frozen.
+    #[must_use]
+    pub fn is_alive(&self) -> bool {
+        !self.process().is_terminated()
+    }
+
+    /// Ends the process, like `SIGKILL`: peers see its connections close, and the
+    /// disk keeps all writes.
+    ///
+    /// No handler or stop hook runs any more. Values are dropped, but their
+    /// destructors reach neither the disk nor the network.
+    pub fn kill(&self) {
+        self.note(format_args!("is killed"));
+        self.sim.kill_node(self.index);
+    }
+
+    /// Cuts the power. Like [`kill`](SimNode::kill), but writes that were not synced
+    /// may be lost or torn, and peers hear nothing. After a restart, the node resets
+    /// each old connection on which a peer has sent more.
+    pub fn crash(&self) {
+        self.note(format_args!("crashes"));
+        self.sim
+            .with_network(|network| network.powered[self.index] = false);
+        self.sim.kill_node(self.index);
+        self.sim.state().machines[self.index].disk.lose_power();
+    }
+
+    /// Starts a new process with an empty system. A node that is alive
+    /// [crashes](SimNode::crash) first. The clock, the disk and the routes stay.
+    ///
+    /// It has no effect in a destructor that the end of this node runs.
+    pub fn restart(&self) {
+        if self.is_alive() {
+            self.crash();
+        }
+        if self.status() == Status::Ended {
+            self.note(format_args!("restarts"));
+            let system = start(&self.sim, self.index);
+            let former = std::mem::replace(&mut *lock(&self.system), system);
+            drop(former);
+        }
+    }
+
+    /// Suspends the process, like `SIGSTOP`: no task runs and no timer fires. Its
+    /// clock goes on, and connections and bytes still arrive in its buffers.
+    pub fn freeze(&self) {
+        self.switch(Status::Running, Status::Frozen, "freezes");
+    }
+
+    /// Resumes a frozen process. Timers that are overdue fire at once.
+    pub fn thaw(&self) {
+        self.switch(Status::Frozen, Status::Running, "thaws");
+        self.sim.fire_timers();
+    }
+
+    fn switch(&self, from: Status, to: Status, phrase: &str) {
+        if self.status() == from {
+            self.note(format_args!("{phrase}"));
+            let id = self.process().id;
+            self.sim.state().set_status(id, to);
+        }
+    }
+
+    /// Waits for `duration` by the clock of this node, like [`System::sleep`].
+    pub fn sleep(&self, duration: Duration) -> Sleep {
+        self.system().sleep(duration)
+    }
+
+    /// Returns its time of day. A simulation starts on 1 January 2000, 00:00 UTC.
+    #[must_use]
+    pub fn time(&self) -> SystemTime {
+        self.with_clock(|clock, now| clock.wall(now))
+    }
+
+    /// Sets its time of day, ahead or back. Instants and timers do not change.
+    pub fn set_time(&self, time: SystemTime) {
+        match time.duration_since(self.time()) {
+            Ok(by) => self.note(format_args!("its time of day goes ahead by {by:?}")),
+            Err(by) => self.note(format_args!(
+                "its time of day goes back by {:?}",
+                by.duration()
+            )),
+        }
+        self.with_clock(|clock, now| clock.set_wall(now, time));
+    }
+
+    /// Lets its clock drift: it counts `rate` seconds in a second of the simulation.
+    /// This applies to instants, to the time of day, and to all timers.
+    ///
+    /// # Panics
+    /// If `rate` is not between 0.01 and 100.
+    #[track_caller]
+    pub fn set_clock_rate(&self, rate: f64) {
+        assert!(
+            (0.01..=100.0).contains(&rate),
+            "the rate of a clock is 0.01 to 100, not {rate}"
+        );
+        self.note(format_args!("its clock runs at the rate {rate}"));
+        self.with_clock(|clock, now| clock.set_rate(now, rate));
+    }
+
+    fn with_clock<T>(&self, work: impl FnOnce(&mut Clock, Duration) -> T) -> T {
+        let state = &mut *self.sim.state();
+        work(&mut state.machines[self.index].clock, state.elapsed)
+    }
+
+    fn status(&self) -> Status {
+        self.sim.state().machines[self.index].status
+    }
+
+    pub(crate) fn process(&self) -> Process {
+        Process {
+            sim: Arc::clone(&self.sim),
+            id: self.sim.state().latest_process(self.index),
+        }
+    }
+
+    /// Adds a fault of this node to the trace.
+    pub(crate) fn note(&self, phrase: fmt::Arguments<'_>) {
+        self.sim.note(Some(self.index), phrase);
+    }
+}
+
+impl fmt::Debug for SimNode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("SimNode").field(&self.name).finish()
+    }
+}

@@ -1,0 +1,133 @@
+//! The executor of a node's system, from one start to its end.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Instant;
+
+use crate::executor::background::spawn_background;
+use crate::executor::message_hooks::{Addressed, Fate, Handling, MessageHooks, Origin};
+use crate::executor::task::Runnable;
+use crate::executor::timer_queue::{TimerAction, TimerId};
+use crate::executor::{Executor, Job};
+use crate::id::ActorId;
+use crate::testing::sim::executor::SimExecutor;
+use crate::testing::sim::models::machine::{ProcessId, Status};
+
+#[derive(Clone)]
+pub(crate) struct Process {
+    pub(crate) sim: Arc<SimExecutor>,
+    pub(crate) id: ProcessId,
+}
+
+impl Process {
+    /// Fails once the process has ended, so that its destructors reach neither disk nor network.
+    pub(crate) fn check_alive(&self) -> io::Result<()> {
+        if !self.is_terminated() {
+            return Ok(());
+        }
+        let name = self.sim.node_name(self.id.node);
+        Err(io::Error::other(format!(
+            "this process of the node {name:?} has ended"
+        )))
+    }
+}
+
+impl Executor for Process {
+    fn now(&self) -> Instant {
+        self.sim.state().now_on(self.id.node)
+    }
+
+    fn runs_this_thread(&self) -> bool {
+        self.sim.runs_task_of(Some(self.id))
+    }
+
+    fn in_actor_task(&self) -> bool {
+        self.runs_this_thread()
+    }
+
+    fn random(&self) -> u64 {
+        self.sim.state().machines[self.id.node].random.u64(..)
+    }
+
+    fn schedule(&self, task: Runnable, _yielded: bool) {
+        let mut state = self.sim.state();
+        if state.status(self.id) != Status::Ended {
+            return state.enqueue(task, Some(self.id));
+        }
+        drop(state);
+        drop(task);
+    }
+
+    fn set_timer(&self, at: Instant, action: TimerAction) -> TimerId {
+        if self.is_terminated() {
+            // No timer in a queue has this number.
+            let id = TimerId { at, number: 0 };
+            action.fire(id);
+            return id;
+        }
+        self.sim.state().machines[self.id.node]
+            .timers
+            .set(at, action)
+    }
+
+    fn cancel_timer(&self, id: TimerId) {
+        let cancelled = self.sim.state().machines[self.id.node].timers.cancel(id);
+        // Dropped without the lock, as it may own anything.
+        drop(cancelled);
+    }
+
+    fn terminate(&self, _join: bool) {
+        self.sim.end_process(self.id);
+    }
+
+    fn is_terminated(&self) -> bool {
+        matches!(
+            self.sim.state().status(self.id),
+            Status::Ending | Status::Ended
+        )
+    }
+
+    fn run_blocking(&self, job: Job) {
+        let tag = self.sim.state().background_tag();
+        spawn_background(Arc::new(self.clone()), tag, async move { job() }).detach();
+    }
+}
+
+/// The numbers of actors are unique in a simulation, so its hooks serve all nodes.
+impl MessageHooks for Process {
+    fn on_send(&self, message: &Addressed) -> Fate {
+        self.sim.on_send(message)
+    }
+
+    fn on_queued(&self, message: &Addressed) {
+        self.sim.on_queued(message);
+    }
+
+    fn on_refused(&self, message: &Addressed) {
+        self.sim.on_refused(message);
+    }
+
+    fn on_dropped(&self, message: &Addressed, newest: bool) {
+        self.sim.on_dropped(message, newest);
+    }
+
+    fn on_signal(&self, origin: Origin) {
+        self.sim.on_signal(origin);
+    }
+
+    fn on_batch_items(&self, contents: Vec<String>) {
+        self.sim.on_batch_items(contents);
+    }
+
+    fn on_handle(&self, message: &Addressed, handling: Handling) {
+        self.sim.on_handle(message, handling);
+    }
+
+    fn on_actor_end(&self, actor: ActorId) {
+        self.sim.on_actor_end(actor);
+    }
+
+    fn is_traced(&self) -> bool {
+        self.sim.is_traced()
+    }
+}
