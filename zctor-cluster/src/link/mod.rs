@@ -10,6 +10,8 @@ mod io_thread;
 mod loopback;
 #[cfg(feature = "nats")]
 mod nats;
+#[cfg(feature = "test")]
+mod simulated;
 mod tls;
 mod traits;
 
@@ -17,5 +19,7 @@ pub use direct::Direct;
 pub use error::{LinkError, LinkErrorKind};
 #[cfg(feature = "nats")]
 pub use nats::Nats;
+#[cfg(feature = "test")]
+pub use simulated::Simulated;
 pub use tls::Tls;
 pub use traits::{Endpoint, Lane, Link, MAX_FRAME, Opening};

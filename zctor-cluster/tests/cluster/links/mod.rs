@@ -10,5 +10,6 @@ mod nats_proxy;
 #[cfg(feature = "nats")]
 pub mod nats_server;
 mod pem;
+mod simulated;
 pub mod support;
 mod tls;
