@@ -9,4 +9,7 @@ pub mod link;
 mod session;
 
 pub use config::Config;
+#[cfg(feature = "test")]
+#[doc(hidden)]
+pub use session::fuzz::fuzz_frames;
 pub use session::{JoinError, Node};

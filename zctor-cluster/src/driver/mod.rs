@@ -11,6 +11,8 @@ mod lane_task;
 mod node_task;
 mod shared;
 mod start;
+#[cfg(test)]
+mod tests;
 mod upper;
 
 pub(crate) use start::Driver;

@@ -107,8 +107,10 @@ impl Session {
             State::Up => {
                 let leave = self.leave.as_ref().map(|leave| leave.expires);
                 // A session that cannot send ticks too, to tell its own pause from the peer's.
-                let idle = self.outgoing.is_empty();
-                let since = if idle { self.last_sent } else { self.last_tick };
+                let since = match self.outgoing.is_empty() {
+                    true => self.last_sent,
+                    false => self.last_sent.max(self.last_tick),
+                };
                 let next = self.expires.min(since + self.timing.heartbeat());
                 Some(leave.map_or(next, |leave| leave.min(next)))
             }

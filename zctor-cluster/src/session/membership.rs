@@ -229,15 +229,13 @@ impl Membership {
         let Some((node, Contact { name, .. })) = &record.peer else {
             return;
         };
-        let target = self
-            .targets
-            .get(&record.address)
-            .filter(|it| record.dialed && !it.is_seed);
+        let target = self.targets.get(&record.address);
+        let expected = target.is_some_and(|it| it.is_seed || it.name.as_ref() == Some(name));
         let holder = self.holders.get(name).copied();
         let holding = holder.and_then(|holder| self.lanes[&holder].peer.as_ref());
         let command = if self.leaving {
             Command::Refuse(Refusal::Leaving)
-        } else if target.is_some_and(|target| target.name.as_ref() != Some(name)) {
+        } else if record.dialed && !expected {
             Command::Refuse(Refusal::WrongNode)
         } else if holding.is_some_and(|(holding, _)| holding == node) {
             Command::Refuse(Refusal::Duplicate)

@@ -11,6 +11,8 @@
 mod end;
 mod event;
 mod frame;
+#[cfg(feature = "test")]
+pub(crate) mod fuzz;
 mod join_error;
 mod joining;
 pub(crate) mod limits;
@@ -20,6 +22,8 @@ mod node;
 mod outgoing;
 mod problems;
 mod targets;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use end::End;
 pub(crate) use event::{Action, Command, Event, LaneId};
