@@ -87,7 +87,15 @@ impl Nats {
 
     /// Logs in with the text of a `.creds` file: a JWT and its seed.
     pub fn credentials(mut self, text: impl Into<String>) -> Self {
-        self.login = Some(Login::Credentials(text.into()));
+        // The client needs an end for each line, and no spaces before it.
+        let text = text.into();
+        let lines = text
+            .split(['\r', '\n'])
+            .map(str::trim)
+            .filter(|line| !line.is_empty());
+        self.login = Some(Login::Credentials(
+            lines.flat_map(|line| [line, "\n"]).collect(),
+        ));
         self
     }
 
@@ -215,4 +223,41 @@ impl fmt::Debug for Nats {
 
 fn invalid(message: impl fmt::Display) -> LinkError {
     LinkError::new(LinkErrorKind::Config, message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Nats;
+
+    #[test]
+    fn credentials_or_insecure_allow_other_servers() {
+        let link = || Nats::new("tls://nats.invalid");
+        assert!(link().servers().is_err());
+        for link in [
+            link().insecure(),
+            link().token("t"),
+            link().user_and_password("u", "p"),
+        ] {
+            assert_eq!(link.servers().unwrap().len(), 1);
+        }
+    }
+
+    #[test]
+    fn creds_file_is_read_with_any_line_ends() {
+        let lines = [
+            "-----BEGIN NATS USER JWT-----",
+            "a.b.c",
+            "------END NATS USER JWT------",
+            "-----BEGIN USER NKEY SEED-----",
+            // A seed of zeros.
+            "SUAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAEQ",
+            "------END USER NKEY SEED------",
+        ];
+        for end in ["\n", "\r\n", "\r", " \n  "] {
+            assert!(
+                Nats::new("").credentials(lines.join(end)).options().is_ok(),
+                "{end:?}"
+            );
+        }
+    }
 }

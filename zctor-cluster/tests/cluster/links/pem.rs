@@ -1,12 +1,14 @@
 //! PEM files as editors save them, and as users mix them up.
 
+use std::process::Command;
+
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use zctor_cluster::link::LinkErrorKind::Config;
 use zctor_cluster::link::{Direct, Link, Tls};
 
 use super::certificates::{Authority, Identity};
-use super::support::{Folder, assert_fails, within};
+use super::support::{Folder, assert_fails, assert_reaches, within};
 
 #[test]
 fn pem_in_common_spellings_is_read() {
@@ -107,4 +109,32 @@ fn key_in_place_of_a_path_is_not_quoted() {
         error.contains("Tls::from_pem") && !error.contains(&key[30..60]),
         "{error}"
     );
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn commands_of_the_manual_make_working_certificates() {
+    let manual = std::fs::read_to_string("../docs/cluster-links.md").unwrap();
+    let commands = manual
+        .split("```")
+        .find_map(|block| block.strip_prefix("sh\n"))
+        .unwrap();
+    for key in ["ec -pkeyopt ec_paramgen_curve:P-256", "ed25519", "rsa:2048"] {
+        let (folder, commands) = (
+            Folder::new(),
+            commands.replace("ec -pkeyopt ec_paramgen_curve:P-256", key),
+        );
+        let output = Command::new("sh")
+            .args(["-ec", &commands])
+            .current_dir(&folder.0)
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+        let [a, b] = ["alpha", "beta"].map(|node| {
+            let own = |extension| folder.0.join(node).with_extension(extension);
+            let tls = Tls::from_files(folder.0.join("ca.pem"), own("pem"), own("key")).unwrap();
+            Direct::new("127.0.0.1:0").tls(tls).listen(node)
+        });
+        within(async { assert_reaches(&*a.await.unwrap(), &*b.await.unwrap()).await });
+    }
 }
