@@ -11,23 +11,38 @@ use quote::quote;
 
 /// Returns the default path to zctor.
 pub(crate) fn root() -> TokenStream {
-    let name = renamed().and_then(|name| syn::parse_str::<Ident>(&name).ok());
-    let name = name.unwrap_or_else(|| Ident::new("zctor", Span::call_site()));
+    path_to("zctor", read().as_deref())
+}
+
+/// Returns the default path to zctor-cluster, or `None` if the manifest does not mention it.
+pub(crate) fn cluster() -> Option<TokenStream> {
+    let (package, manifest) = ("zctor-cluster", read());
+    let mentions = |text: &String| text.replace('_', "-").contains(package);
+    manifest
+        .as_ref()
+        .is_none_or(mentions)
+        .then(|| path_to(package, manifest.as_deref()))
+}
+
+fn path_to(package: &str, manifest: Option<&str>) -> TokenStream {
+    let name = manifest.and_then(|manifest| name_in(manifest, package));
+    let name = name.and_then(|name| syn::parse_str::<Ident>(&name).ok());
+    let name = name.unwrap_or_else(|| Ident::new(&package.replace('-', "_"), Span::call_site()));
     quote!(::#name)
 }
 
-fn renamed() -> Option<String> {
+fn read() -> Option<String> {
     let folder = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR")?);
-    name_in(&fs::read_to_string(folder.join("Cargo.toml")).ok()?)
+    fs::read_to_string(folder.join("Cargo.toml")).ok()
 }
 
 /// Returns the other name of the dependency, unless it is also listed under its own name.
-fn name_in(manifest: &str) -> Option<String> {
+fn name_in(manifest: &str, wanted: &str) -> Option<String> {
     let (mut table, mut found) = ("", None);
     for line in manifest.lines().map(str::trim) {
         if let Some(header) = line.strip_prefix('[') {
             table = header.split(']').next().unwrap_or("");
-            if is_of_dependencies(table, ".zctor") {
+            if is_of_dependencies(table, wanted) {
                 return None;
             }
             continue;
@@ -40,11 +55,11 @@ fn name_in(manifest: &str) -> Option<String> {
             let package = value.split_once("package").map(|(_, package)| package);
             let package = package.and_then(|rest| rest.trim_start().strip_prefix('='));
             match package.map(first_text) {
-                Some("zctor") => found = Some(key),
-                None if key == "zctor" || key.starts_with("zctor.") => return None,
+                Some(package) if package == wanted => found = Some(key),
+                None if key.split('.').next() == Some(wanted) => return None,
                 _ => {}
             }
-        } else if key == "package" && first_text(value) == "zctor" {
+        } else if key == "package" && first_text(value) == wanted {
             let name = table.rsplit_once("dependencies.");
             found = name.map(|(_, name)| unquoted(name)).or(found);
         }
@@ -56,7 +71,7 @@ fn name_in(manifest: &str) -> Option<String> {
 fn is_of_dependencies(table: &str, name: &str) -> bool {
     table
         .strip_suffix(name)
-        .is_some_and(|before| before.ends_with("dependencies"))
+        .is_some_and(|before| before.ends_with("dependencies."))
 }
 
 fn unquoted(key: &str) -> &str {
@@ -87,10 +102,16 @@ mod tests {
             "[target.'cfg(unix)'.dependencies]\n\"actors\" = {package=\"zctor\"}",
             "[dev-dependencies.actors]\npackage = \"zctor\"",
         ] {
-            assert_eq!(name_in(manifest).as_deref(), Some("actors"), "{manifest}");
+            assert_eq!(
+                name_in(manifest, "zctor").as_deref(),
+                Some("actors"),
+                "{manifest}"
+            );
         }
+        let both = "[dependencies]\nzctor = \"1\"\nnodes = { package = \"zctor-cluster\" }";
+        assert_eq!(name_in(both, "zctor-cluster").as_deref(), Some("nodes"));
         let dashed = "[dependencies]\nmy-actors = { package = \"zctor\" }";
-        assert_eq!(name_in(dashed).as_deref(), Some("my_actors"));
+        assert_eq!(name_in(dashed, "zctor").as_deref(), Some("my_actors"));
     }
 
     #[test]
@@ -104,7 +125,7 @@ mod tests {
             "[dependencies]\nactors = { package = \"zctor-like\" }",
             "# [dependencies]\n# actors = { package = \"zctor\" }",
         ] {
-            assert_eq!(name_in(manifest), None, "{manifest}");
+            assert_eq!(name_in(manifest, "zctor"), None, "{manifest}");
         }
     }
 }

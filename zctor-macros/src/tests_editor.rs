@@ -297,8 +297,11 @@ fn all_valid_words_are_completed() {
             .filter(|word| !["crate", "trait"].contains(word));
         words.map(|word| (*word).to_owned()).collect()
     };
-    assert_eq!(names(ACTOR), of(wording::options::OPTIONS));
-    assert_eq!(names(MARKS), of(wording::marks::MARKS));
+    assert_eq!(names(ACTOR), of(&wording::options::names()));
+    assert_eq!(
+        names(MARKS),
+        of(&[wording::marks::MARKS, &["tag"]].concat())
+    );
     let mut options = of(wording::supervisor::OPTIONS);
     options.extend(of(wording::options::OPTIONS));
     options.remove("double");

@@ -44,7 +44,7 @@ pub use crate::messaging::error_text::{ErrorOf, NoText, TextByDebug, TextByDispl
 pub use crate::messaging::flush::{FlushError, configure, flush};
 pub use crate::messaging::handle::{Handle, tell};
 pub use crate::messaging::reply_channel::{
-    AwaitedReply, DeferredPort, Port, Reply, open, open_deferred,
+    AwaitedReply, DeferredPort, Port, Reply, TypedPort, open, open_deferred,
 };
 pub use crate::messaging::retry_ask::{IdempotentAsk, idempotent};
 pub use crate::messaging::tell::{Tell, limit, tell_limited, tell_wait};

@@ -1,3 +1,4 @@
 //! Tests of the cluster, with a module for each topic.
 
+mod codec;
 mod links;

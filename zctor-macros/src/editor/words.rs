@@ -97,6 +97,14 @@ pub(crate) const ACTOR: &[Word] = &[
         "double",
         "Generates a test double with scripted answers: `double`, or `double = Name`.",
     ),
+    word(
+        "remote",
+        "Other nodes can reach the actor, through zctor-cluster. Fields and replies are serde types.",
+    ),
+    word(
+        "evolvable",
+        "With `remote`: fields are sent with their names, so that old and new nodes understand each other.",
+    ),
 ];
 
 /// The options of `#[supervisor(…)]`.
@@ -179,6 +187,7 @@ pub(crate) const MARKS: &[Word] = &[
     word("method", "Another name for its methods: `#[method(name)]`."),
     word("idempotent", "An ask that may be handled twice: its method returns an `IdempotentAsk`, which has `.retry(…)`."),
     word("internal", "A message that the actor sends to itself: the handle has no method for it."),
+    word("tag", "The name of a remote actor's variant for other nodes, to keep it after a rename: `#[tag(\"Add\")]`."),
     word("child", "A child of the supervisor: its first field is the enum of an actor or of another supervisor.").options(&[
         word("restart", "The condition for a restart.").values(&[
             word("permanent", "It is always restarted; the default."),

@@ -18,6 +18,7 @@ mod latest;
 mod locals;
 mod probes;
 mod protocol;
+mod remote;
 mod seal;
 mod supervisor;
 mod trace;
@@ -58,6 +59,7 @@ pub(crate) fn actor(actor: &Actor) -> TokenStream {
         protocol::protocol(actor, vouching),
         dispatch::handled_by(actor, vouching),
         double::implementation(actor).unwrap_or_default(),
+        remote::remote(actor, vouching).unwrap_or_default(),
     ];
     let (cfg, zp) = (&actor.cfg, &actor.names.private);
     let allow = allow_deprecated(actor);

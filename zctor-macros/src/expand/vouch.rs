@@ -264,7 +264,7 @@ impl<'a> Vouching<'a> {
 }
 
 /// Joins a where clause and further predicates. Both end with a comma, unless they are empty.
-fn and(clause: TokenStream, more: TokenStream) -> TokenStream {
+pub(super) fn and(clause: TokenStream, more: TokenStream) -> TokenStream {
     match (clause.is_empty(), more.is_empty()) {
         (_, true) => clause,
         (true, false) => quote!(where #more),

@@ -32,6 +32,8 @@ pub(crate) struct Actor {
     pub(crate) deprecated: bool,
     /// Set for a supervisor.
     pub(crate) supervisor: Option<Supervisor>,
+    /// Set for a remote actor.
+    pub(crate) remote: Option<Remote>,
     /// The fields of a hidden variant that uses all type parameters, if no message does.
     pub(crate) phantom: Option<TokenStream>,
     /// The variants that generated items mirror.
@@ -39,6 +41,20 @@ pub(crate) struct Actor {
     /// Variants without generated items: those with an error, and the hidden one that uses the type
     /// parameters.
     pub(crate) left_out: Vec<(Ident, Attributes)>,
+}
+
+pub(crate) struct Remote {
+    /// `::zctor_cluster`.
+    pub(crate) cluster: TokenStream,
+    pub(crate) evolvable: bool,
+    /// The name of the enum for other nodes.
+    pub(crate) tag: String,
+    /// The type parameters, and associated types of them, that need serde.
+    pub(crate) bounded: Vec<TokenStream>,
+    /// Errors with a `#[cfg]`, for tags that collide only in some builds.
+    pub(crate) conditional_errors: TokenStream,
+    /// True if a reference was reported. The compiler would report each use of its codec again.
+    pub(crate) has_references: bool,
 }
 
 /// Names of generated items, and the paths to the library.
@@ -61,6 +77,8 @@ pub(crate) struct Names {
 pub(crate) struct Variant {
     pub(crate) ident: Ident,
     pub(crate) text: String,
+    /// Its name for other nodes, `None` with `#[internal]`.
+    pub(crate) tag: Option<String>,
     pub(crate) style: Style,
     pub(crate) method: Ident,
     pub(crate) fields: Vec<Field>,
@@ -168,6 +186,10 @@ pub(crate) struct Field {
     pub(crate) ident: Option<Ident>,
     /// Its name as a string: `0`, `1`, … in a tuple variant.
     pub(crate) text: String,
+    /// Its name for other nodes.
+    pub(crate) tag: String,
+    /// The expression of `#[default(…)]`; no tokens for `#[default]`.
+    pub(crate) default: Option<TokenStream>,
     /// Its name in the envelope and in bindings.
     pub(crate) slot: Ident,
     /// Its name as a parameter of methods.

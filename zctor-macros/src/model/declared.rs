@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use proc_macro2::{Ident, Span, TokenStream};
-use syn::{Path, Type};
+use syn::{LitStr, Path, Type};
 
 use crate::syntax::ItemEnum;
 
@@ -36,6 +36,11 @@ pub(crate) struct Options {
     pub(crate) root: Option<Given<Path>>,
     /// Set if a double is wanted, with its name if it differs from the default.
     pub(crate) double: Option<Given<Option<Ident>>>,
+    /// Set for a remote actor, with the path to zctor-cluster if one is given.
+    pub(crate) remote: Option<Given<Path>>,
+    pub(crate) evolvable: Option<Given<()>>,
+    /// The `#[tag]` of the enum.
+    pub(crate) tag: Option<Given<LitStr>>,
     /// Options that only `#[supervisor(…)]` has.
     pub(crate) supervising: Supervising,
     /// True if an option could not be parsed. Checks for missing options are then skipped.
@@ -115,8 +120,18 @@ pub(crate) struct Marks {
     pub(crate) batch: Option<Given<Settings>>,
     pub(crate) latest: Option<Given<LatestMark>>,
     pub(crate) child: Option<Given<ChildMark>>,
+    pub(crate) tag: Option<Given<LitStr>>,
+    /// Our attributes of each field. Empty unless the actor is remote.
+    pub(crate) fields: Vec<FieldMarks>,
     /// True if an attribute could not be parsed. Checks for missing attributes are then skipped.
     pub(crate) uncertain: bool,
+}
+
+/// Our attributes of one field.
+pub(crate) struct FieldMarks {
+    pub(crate) tag: Option<Given<LitStr>>,
+    /// The expression of `#[default(…)]`; no tokens for `#[default]`.
+    pub(crate) default: Option<Given<TokenStream>>,
 }
 
 /// The options of an attribute such as `#[breaker(…)]`.

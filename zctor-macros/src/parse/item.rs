@@ -88,7 +88,7 @@ pub(crate) fn has_too_many(item: &ItemEnum, report: &mut Report) -> bool {
 pub(crate) fn declaration(
     attribute: &str,
     mut item: ItemEnum,
-    options: Options,
+    mut options: Options,
     report: &mut Report,
 ) -> Declaration {
     item.attrs
@@ -112,6 +112,7 @@ pub(crate) fn declaration(
             });
         }
     }
+    super::remote::attributes(&mut item, &mut options, &mut all, report);
     Declaration {
         options,
         item,

@@ -118,7 +118,7 @@ pub(super) fn guess(attr: &Attribute, meant: Option<&str>, marks: &mut Marks, re
     }
 }
 
-fn set<T>(
+pub(super) fn set<T>(
     place: &mut Option<Given<T>>,
     attr: &Attribute,
     report: &mut Report,

@@ -8,7 +8,7 @@ use super::value;
 use crate::diag::Report;
 use crate::model::declared::{Given, Options};
 use crate::tokens;
-use crate::wording::options as say;
+use crate::wording::{options as say, remote};
 
 /// Reads all options. Invalid ones are reported, and have no value.
 pub(crate) fn options(tokens: TokenStream, report: &mut Report) -> Options {
@@ -45,6 +45,17 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
         report.on(entry.tokens, say::not_an_option());
         return;
     };
+    if key == "remote" {
+        let read =
+            |whole: &_, report: &mut _| super::remote::cluster_path(entry.form, whole, report);
+        return set(&mut options.remote, &key, Some(entry.tokens), report, read);
+    }
+    if key == "evolvable" {
+        if !matches!(entry.form, Form::Word) {
+            report.on(&entry.tokens, remote::evolvable_with_value());
+        }
+        return set(&mut options.evolvable, &key, None, report, |_, _| None);
+    }
     if !say::OPTIONS.contains(&key.to_string().as_str()) {
         options.uncertain = true;
         report.at(key.span(), say::unknown(&key.to_string()));

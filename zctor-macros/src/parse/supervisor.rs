@@ -33,6 +33,10 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
         report.at(key.span(), say::double());
         return;
     }
+    if name == "remote" {
+        report.at(key.span(), crate::wording::remote::supervisor());
+        return;
+    }
     if shared::OPTIONS.contains(&name.as_str()) {
         shared_option(key, entry.form, entry.tokens, options, report);
         return;

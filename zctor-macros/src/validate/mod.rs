@@ -10,6 +10,7 @@ mod generics;
 mod given_names;
 mod mail;
 mod methods;
+mod remote;
 mod variants;
 
 pub(crate) use generics::borrows_answer;
@@ -147,6 +148,7 @@ fn messages(declaration: Declaration, report: &mut Report) -> Actor {
             None => left_out.push((variant.ident.clone(), attributes::cfg(&variant.attrs))),
         }
     }
+    let remote = remote::remote(&item, &options, &marks, &variants, &names, report);
     let deprecated = attributes::any_deprecated(&item);
     generics.remove_lifetimes(&mut item);
     Actor {
@@ -161,6 +163,7 @@ fn messages(declaration: Declaration, report: &mut Report) -> Actor {
         tells_wait,
         deprecated,
         supervisor: None,
+        remote,
         phantom: None,
         variants,
         left_out,

@@ -7,6 +7,7 @@ use syn::Fields;
 use super::attributes;
 use super::flow;
 use super::methods::Method;
+use super::remote::tag;
 use crate::diag::Report;
 use crate::model::actor::{Ask, Field, Style, Variant};
 use crate::model::declared::{Marks, Options};
@@ -28,7 +29,7 @@ pub(super) fn variant(
         Fields::Unnamed(_) => Style::Tuple,
         Fields::Named(_) => Style::Struct,
     };
-    let fields = fields(&variant.fields, generics);
+    let fields = fields(&variant.fields, marks, generics);
     if style == Style::Tuple && fields.iter().filter(|field| !field.cfg.is_empty()).count() > 4 {
         report.on(&variant.fields, say::too_many_conditions());
     }
@@ -37,6 +38,10 @@ pub(super) fn variant(
     let documentation = attributes::documentation(&variant.attrs, &generics.actor);
     Variant {
         ident: with_span(&variant.ident, definition_span(variant.ident.span())),
+        tag: marks
+            .internal
+            .is_none()
+            .then(|| tag(marks.tag.as_ref(), &text)),
         text,
         style,
         context: free_name(["ctx", "context", "__zctor_ctx"], &fields),
@@ -96,15 +101,19 @@ fn free_name(names: [&str; 3], fields: &[Field]) -> Ident {
     Ident::new(name, Span::call_site())
 }
 
-fn fields(fields: &Fields, generics: &Generics) -> Vec<Field> {
+fn fields(fields: &Fields, marks: &Marks, generics: &Generics) -> Vec<Field> {
     let single = fields.len() == 1;
     let mut all = Vec::new();
     for (at, field) in fields.iter().enumerate() {
+        let text = field.ident.as_ref().map_or_else(|| at.to_string(), unraw);
+        let marks = marks.fields.get(at);
         all.push(Field {
             cfg: attributes::cfg(&field.attrs),
             docs: attributes::listed(&field.attrs, &generics.actor),
             ident: field.ident.clone(),
-            text: field.ident.as_ref().map_or_else(|| at.to_string(), unraw),
+            tag: tag(marks.and_then(|marks| marks.tag.as_ref()), &text),
+            default: marks.and_then(|marks| marks.default.as_ref()?.value.clone()),
+            text,
             slot: format_ident!("__zctor_f{}", at, span = Span::mixed_site()),
             parameter: match &field.ident {
                 Some(ident) => with_span(ident, call_site_at(ident.span())),

@@ -10,6 +10,7 @@ pub(crate) mod item;
 pub(crate) mod marks;
 mod near;
 pub(crate) mod options;
+pub(crate) mod remote;
 pub(crate) mod shared;
 pub(crate) mod supervisor;
 pub(crate) mod traits;

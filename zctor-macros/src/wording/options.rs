@@ -8,7 +8,7 @@ pub(crate) const OPTIONS: &[&str] = &[
 ];
 const POLICIES: &[&str] = &["wait", "reject", "drop_newest", "drop_oldest"];
 const THREADS: &[&str] = &["shared", "dedicated"];
-const LATER: &[&str] = &["remote", "replicated"];
+const LATER: &[&str] = &["replicated"];
 
 /// Names of options in other libraries, with a fix.
 const FOREIGN: &[(&[&str], &str)] = &[
@@ -130,7 +130,12 @@ const LOCK_FREE: &[&str] = &[
 const POLICY_WORDS: [&str; 4] = ["wait", "reject", "drop_newest", "drop_oldest"];
 
 fn all() -> String {
-    format!("the options of `#[actor]` are {}", list(OPTIONS))
+    format!("the options of `#[actor]` are {}", list(&names()))
+}
+
+/// Returns all options, with those of remote actors.
+pub(crate) fn names() -> Vec<&'static str> {
+    [OPTIONS, super::remote::OPTIONS].concat()
 }
 
 pub(crate) fn unknown(name: &str) -> Message {
@@ -145,7 +150,7 @@ pub(crate) fn unknown(name: &str) -> Message {
         .iter()
         .find(|(words, _)| words.contains(&lower.as_str()))
         .map(|(_, help)| (*help).to_owned());
-    let near = nearest(name, OPTIONS).map(|near| format!("did you mean `{near}`?"));
+    let near = nearest(name, &names()).map(|near| format!("did you mean `{near}`?"));
     let mark = super::marks::MARKS
         .contains(&name)
         .then(|| format!("`#[{name}]` is an attribute of variants"));

@@ -1,0 +1,3 @@
+//! Actors across nodes.
+
+pub(crate) mod handles;

@@ -1,0 +1,58 @@
+//! The state of decoding one message: the memory that is left, and the error on its way out.
+
+use std::cell::Cell;
+
+use serde::de;
+
+use super::error::CodecError;
+
+/// The memory that any decoded message may take, in bytes.
+const BASE: usize = 16 << 20;
+
+/// The memory that each encoded byte adds to that. An empty `HashMap` takes 48 bytes for one.
+const FACTOR: usize = 64;
+
+/// The memory that the values of a message may still take.
+pub struct Budget {
+    left: Cell<usize>,
+    /// Our error, while a placeholder passes through the format. Errors of postcard have no text.
+    error: Cell<Option<CodecError>>,
+}
+
+impl Budget {
+    #[inline]
+    pub(super) fn of(encoded: &[u8]) -> Self {
+        Budget {
+            left: Cell::new(encoded.len().saturating_mul(FACTOR).saturating_add(BASE)),
+            error: Cell::new(None),
+        }
+    }
+
+    #[inline]
+    pub(super) fn spend(&self, bytes: usize) -> Result<(), CodecError> {
+        let left = self.left.get().checked_sub(bytes);
+        self.left.set(left.ok_or_else(exhausted)?);
+        Ok(())
+    }
+
+    /// Stores `error`, and returns a placeholder of the format's type.
+    #[cold]
+    pub(super) fn store<E: de::Error>(&self, error: CodecError) -> E {
+        self.error.set(Some(error));
+        E::custom("invalid value")
+    }
+
+    /// Returns the stored error, or else the format's own.
+    #[cold]
+    pub(super) fn restore(&self, error: impl de::Error) -> CodecError {
+        self.error.take().unwrap_or_else(|| CodecError::new(error))
+    }
+}
+
+#[cold]
+fn exhausted() -> CodecError {
+    CodecError::new(format_args!(
+        "the decoded value would take more than {} MiB and {FACTOR} times its encoded size; send it in pieces",
+        BASE >> 20
+    ))
+}

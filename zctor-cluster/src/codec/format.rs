@@ -1,0 +1,141 @@
+//! The two formats of values: postcard, and MessagePack with the names of fields.
+
+use std::io;
+use std::marker::PhantomData;
+
+use postcard::ser_flavors::Flavor;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::bounded;
+use super::budget::Budget;
+use super::error::CodecError;
+use super::fingerprint::fingerprint;
+
+/// An encoding of serde's values.
+pub trait Format {
+    /// True if fields have names, so that they can be added and removed.
+    const EVOLVABLE: bool;
+
+    /// Appends `value`.
+    fn write<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError>;
+
+    /// Takes a value from the front of `bytes`.
+    fn read<T: DeserializeOwned>(bytes: &mut &[u8], budget: &Budget) -> Result<T, CodecError>;
+
+    /// Returns a hash of those properties of the type on which two nodes must agree.
+    fn fingerprint<T: DeserializeOwned>() -> u64;
+}
+
+/// The format of `#[actor(remote)]`: postcard.
+pub enum Compact {}
+
+impl Format for Compact {
+    const EVOLVABLE: bool = false;
+
+    #[inline]
+    fn write<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError> {
+        postcard::serialize_with_flavor(value, Append(out)).map_err(|error| match error {
+            postcard::Error::SerializeSeqLengthUnknown => needs_names(),
+            // postcard drops the text of the user's error. The other format keeps it.
+            _ => match rmp_serde::encode::write_named(&mut io::sink(), value) {
+                Err(with_text) => CodecError::new(with_text),
+                Ok(()) => CodecError::new(error),
+            },
+        })
+    }
+
+    #[inline]
+    fn read<T: DeserializeOwned>(bytes: &mut &[u8], budget: &Budget) -> Result<T, CodecError> {
+        let mut format = postcard::Deserializer::from_bytes(bytes);
+        let value = bounded::decode(PhantomData, &mut format, budget).map_err(explain)?;
+        *bytes = format.finalize().map_err(CodecError::new)?;
+        Ok(value)
+    }
+
+    fn fingerprint<T: DeserializeOwned>() -> u64 {
+        fingerprint::<T>()
+    }
+}
+
+#[cold]
+fn explain(error: CodecError) -> CodecError {
+    match error == CodecError::new(postcard::Error::WontImplement) {
+        true => needs_names(),
+        false => error,
+    }
+}
+
+fn needs_names() -> CodecError {
+    CodecError::new("the type needs a self-describing format; write `#[actor(remote, evolvable)]`")
+}
+
+/// The output of postcard, at the end of a borrowed buffer.
+struct Append<'a>(&'a mut Vec<u8>);
+
+impl Flavor for Append<'_> {
+    type Output = ();
+
+    #[inline]
+    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+        self.0.push(byte);
+        Ok(())
+    }
+
+    #[inline]
+    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
+        self.0.extend_from_slice(bytes);
+        Ok(())
+    }
+
+    #[inline]
+    fn finalize(self) -> postcard::Result<()> {
+        Ok(())
+    }
+}
+
+/// The format of `#[actor(remote, evolvable)]`: MessagePack, with structs as maps.
+pub enum Evolvable {}
+
+impl Format for Evolvable {
+    const EVOLVABLE: bool = true;
+
+    fn write<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError> {
+        rmp_serde::encode::write_named(out, value).map_err(CodecError::new)
+    }
+
+    /// Takes all of `bytes`: the borrowing deserializer does not tell where a value ends.
+    fn read<T: DeserializeOwned>(bytes: &mut &[u8], budget: &Budget) -> Result<T, CodecError> {
+        let mut format = rmp_serde::Deserializer::from_read_ref(std::mem::take(bytes));
+        bounded::decode(PhantomData, &mut format, budget)
+    }
+
+    fn fingerprint<T: DeserializeOwned>() -> u64 {
+        0
+    }
+}
+
+/// Appends a value that no schema covers. It describes itself, so that a wrong type is an error.
+pub(crate) fn encode_value<T: Serialize + ?Sized>(
+    value: &T,
+    out: &mut Vec<u8>,
+) -> Result<(), CodecError> {
+    Evolvable::write(value, out)
+}
+
+/// Decodes the output of [`encode_value`].
+pub(crate) fn decode_value<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
+    read_all(bytes, Evolvable::read)
+}
+
+/// A function that takes a value from the front of its input.
+pub(super) type Read<T> = fn(&mut &[u8], &Budget) -> Result<T, CodecError>;
+
+/// Decodes a value that fills `bytes`.
+#[inline]
+pub(super) fn read_all<T>(mut bytes: &[u8], read: Read<T>) -> Result<T, CodecError> {
+    let budget = Budget::of(bytes);
+    let value = read(&mut bytes, &budget)?;
+    CodecError::unless_empty(bytes)?;
+    Ok(value)
+}

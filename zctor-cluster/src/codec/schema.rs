@@ -1,0 +1,133 @@
+//! The description of an enum that nodes exchange, and the comparison of two versions.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::error::CodecError;
+use super::fingerprint::Hash;
+use super::format::{Compact, Format, read_all};
+use super::values::{Codec, ReplyCodec};
+
+/// The number of differences that a mismatch lists.
+const MAX_LISTED: usize = 12;
+
+/// The remote variants of an enum, by their tags.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Schema {
+    name: String,
+    evolvable: bool,
+    variants: BTreeMap<String, Variant>,
+}
+
+/// The fingerprints of a variant.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Variant {
+    fields: u64,
+    /// The answer of an ask, and its declared error.
+    reply: Option<(u64, Option<u64>)>,
+}
+
+impl Variant {
+    /// Adds the next field.
+    pub fn field<T>(&mut self, tag: &str, codec: Codec<T>) {
+        let named = Hash::NEW.number(self.fields).text(tag);
+        self.fields = named.number((codec.fingerprint)()).0;
+    }
+
+    /// Makes the variant an ask.
+    pub fn reply<T, E>(&mut self, codec: ReplyCodec<T, E>) {
+        self.reply = Some((codec.fingerprints)());
+    }
+
+    /// Returns the difference that keeps two nodes from using the variant, as a predicate.
+    fn difference(&self, theirs: Option<&Variant>, evolvable: bool) -> Option<&'static str> {
+        let Some(theirs) = theirs else {
+            return (!evolvable).then_some("exists only here");
+        };
+        match (self.reply, theirs.reply) {
+            (Some(_), None) => Some("is an ask here and a tell there"),
+            (None, Some(_)) => Some("is a tell here and an ask there"),
+            _ if evolvable => None,
+            _ if self.fields != theirs.fields => Some("has other fields"),
+            (ours, theirs) => (ours != theirs).then_some("has another reply"),
+        }
+    }
+}
+
+impl Schema {
+    /// Returns a schema without variants.
+    #[must_use]
+    pub fn new<F: Format>(name: &str) -> Self {
+        Schema {
+            name: name.to_owned(),
+            evolvable: F::EVOLVABLE,
+            variants: BTreeMap::new(),
+        }
+    }
+
+    /// Adds a tell without fields, and returns it.
+    pub fn variant(&mut self, tag: &str) -> &mut Variant {
+        self.variants.entry(tag.to_owned()).or_default()
+    }
+
+    /// Returns the tag of the enum.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Encodes the schema.
+    #[must_use]
+    pub fn to_bytes(&self) -> Vec<u8> {
+        postcard::to_stdvec(self).expect("postcard encodes all strings, numbers and maps")
+    }
+
+    /// Decodes the schema of a peer.
+    pub fn from_bytes(bytes: &[u8]) -> Result<Self, CodecError> {
+        read_all(bytes, Compact::read)
+    }
+
+    /// Checks that this node can send to an actor with the schema `theirs`. The caller compares the
+    /// names.
+    pub fn check(&self, theirs: &Schema) -> Result<(), Mismatch> {
+        if self.evolvable != theirs.evolvable {
+            let side = if self.evolvable { "here" } else { "there" };
+            return Err(Mismatch(format!("the enum is `evolvable` only {side}")));
+        }
+        let changed = self.variants.iter().filter_map(|(tag, ours)| {
+            Some((
+                tag,
+                ours.difference(theirs.variants.get(tag), self.evolvable)?,
+            ))
+        });
+        let added = theirs
+            .variants
+            .keys()
+            .filter(|tag| !self.evolvable && !self.variants.contains_key(*tag))
+            .map(|tag| (tag, "exists only there"));
+        let mut differences = changed.chain(added);
+        let mut listed: Vec<String> = differences
+            .by_ref()
+            .take(MAX_LISTED)
+            .map(|(tag, difference)| format!("`{}` {difference}", CodecError::new(tag)))
+            .collect();
+        match differences.count() {
+            0 if listed.is_empty() => return Ok(()),
+            0 => {}
+            more => listed.push(format!("and {more} more")),
+        }
+        Err(Mismatch(listed.join(", ")))
+    }
+}
+
+/// The differences between two versions of an enum.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mismatch(String);
+
+impl fmt::Display for Mismatch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}

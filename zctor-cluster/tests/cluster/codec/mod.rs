@@ -1,0 +1,12 @@
+//! Generated encoders and decoders, without a network.
+
+#![allow(
+    dead_code,
+    reason = "many types here exist only to be decoded or compared"
+)]
+
+mod bad_bytes;
+mod evolvable;
+mod fingerprints;
+mod forms;
+mod support;

@@ -1,0 +1,114 @@
+//! The options `remote` and `evolvable`, and the attributes `#[tag]` and `#[default]`.
+//!
+//! The attributes are ours only in a remote enum. In any other they may belong to a derive macro.
+
+use proc_macro2::{Ident, TokenStream};
+use quote::ToTokens;
+use syn::spanned::Spanned;
+use syn::{Attribute, LitStr, Meta, Path};
+
+use super::argument::argument;
+use super::list::{Entry, Form, entries};
+use super::{marks, value};
+use crate::diag::Report;
+use crate::model::declared::{FieldMarks, Given, Marks, Options};
+use crate::syntax::ItemEnum;
+use crate::wording::remote as say;
+
+/// Reads the path of `remote(crate = path)`. Returns `None` for any other form.
+pub(super) fn cluster_path(form: Form, whole: &TokenStream, report: &mut Report) -> Option<Path> {
+    let inner = match form {
+        Form::Word => return None,
+        Form::List(inner) => entries(inner),
+        _ => Vec::new(),
+    };
+    if let [
+        Entry {
+            key: Some(key),
+            form: Form::Value(path),
+            ..
+        },
+    ] = inner.as_slice()
+        && key == "crate"
+    {
+        return value::path(path, report);
+    }
+    report.on(whole, say::remote_with_value());
+    None
+}
+
+/// Reads the attributes of the enum, its variants and their fields, and removes them.
+pub(super) fn attributes(
+    item: &mut ItemEnum,
+    options: &mut Options,
+    marks: &mut [Marks],
+    report: &mut Report,
+) {
+    // An unknown option may be a misspelled `remote`.
+    let is_remote = options.remote.is_some() || options.evolvable.is_some();
+    if !is_remote && !options.uncertain {
+        return;
+    }
+    let mut discarded = Report::discarded();
+    let report = if is_remote { report } else { &mut discarded };
+    let keeps_serde = !is_remote || item.attrs.iter().any(derives_serde);
+    options.tag = take(&mut item.attrs, "tag", tag, report);
+    for (variant, marks) in item.variants.iter_mut().zip(marks) {
+        marks.tag = take(&mut variant.attrs, "tag", tag, report);
+        if !keeps_serde {
+            refuse_serde(&mut variant.attrs, report);
+        }
+        for field in &mut variant.fields {
+            marks.fields.push(FieldMarks {
+                tag: take(&mut field.attrs, "tag", tag, report),
+                default: take(&mut field.attrs, "default", default, report),
+            });
+            if !keeps_serde {
+                refuse_serde(&mut field.attrs, report);
+            }
+        }
+    }
+}
+
+fn derives_serde(attr: &Attribute) -> bool {
+    let names = ["Serialize", "Deserialize"].map(|name| Ident::new(name, attr.span()));
+    crate::tokens::contain_any(attr.meta.to_token_stream(), &names)
+}
+
+fn refuse_serde(attrs: &mut Vec<Attribute>, report: &mut Report) {
+    for attr in attrs.extract_if(.., |attr| attr.path().is_ident("serde")) {
+        report.at(attr.path().span(), say::serde_attribute());
+    }
+}
+
+fn take<T>(
+    attrs: &mut Vec<Attribute>,
+    name: &str,
+    read: fn(&Attribute, &mut Report) -> Option<T>,
+    report: &mut Report,
+) -> Option<Given<T>> {
+    let mut given = None;
+    for attr in attrs.extract_if(.., |attr| attr.path().is_ident(name)) {
+        marks::set(&mut given, &attr, report, read);
+    }
+    given
+}
+
+fn tag(attr: &Attribute, report: &mut Report) -> Option<LitStr> {
+    let tokens = argument(attr, "#[tag(\"name\")]", report)?;
+    let tag = syn::parse2(tokens.clone()).ok();
+    if tag.is_none() {
+        let word = syn::parse2::<Ident>(tokens.clone());
+        let paste = word.map_or_else(|_| "name".to_owned(), |word| word.to_string());
+        report.on(tokens, say::tag_is_no_string(&paste));
+    }
+    tag
+}
+
+/// Returns the expression of `#[default(…)]`, and no tokens for `#[default]`.
+fn default(attr: &Attribute, report: &mut Report) -> Option<TokenStream> {
+    match attr.meta {
+        Meta::Path(_) => Some(TokenStream::new()),
+        _ => argument(attr, "#[default(value)]", report),
+    }
+}

@@ -1,0 +1,78 @@
+//! Error messages about `remote`, `evolvable`, `#[tag]` and `#[default]`.
+
+use crate::diag::Message;
+
+/// The options of `#[actor]` for remote actors.
+pub(crate) const OPTIONS: &[&str] = &["remote", "evolvable"];
+
+pub(crate) fn remote_with_value() -> Message {
+    Message::new("`remote` takes no value")
+        .help("write `remote`, or `remote, evolvable`")
+        .help("where zctor-cluster is re-exported, write `remote(crate = path)`")
+}
+
+pub(crate) fn evolvable_with_value() -> Message {
+    Message::new("`evolvable` takes no value").help("write `remote, evolvable`")
+}
+
+pub(crate) fn evolvable_alone() -> Message {
+    Message::new("`evolvable` has no effect without `remote`").help("write `remote, evolvable`")
+}
+
+pub(crate) fn supervisor() -> Message {
+    Message::new("a supervisor cannot be reached from other nodes")
+        .help("write `#[actor(remote)]` on the children that other nodes use")
+}
+
+pub(crate) fn no_dependency() -> Message {
+    Message::new("`remote` needs the crate `zctor-cluster`")
+        .help("run `cargo add zctor-cluster`")
+        .help("where it is re-exported, write `remote(crate = path)`")
+}
+
+pub(crate) fn tag_is_no_string(paste: &str) -> Message {
+    Message::new("a tag is a string").help(format!("write `#[tag(\"{paste}\")]`"))
+}
+
+pub(crate) fn tag_length(length: usize) -> Message {
+    Message::new(format!(
+        "a tag has 1 to 255 bytes, and this one has {length}"
+    ))
+    .help("choose another one with `#[tag(\"…\")]`")
+}
+
+pub(crate) fn same_tag(name: &str, other: &str, tag: &str) -> Message {
+    Message::new(format!("`{name}` and `{other}` have the same tag {tag:?}"))
+        .help("give one of them another `#[tag(\"…\")]`")
+        .note("other nodes tell them apart by their tags, which are their names by default")
+}
+
+pub(crate) fn on_internal(attribute: &str, variant: &str) -> Message {
+    Message::new(format!(
+        "`#[{attribute}]` has no effect, since `{variant}` is `#[internal]`"
+    ))
+    .help(format!("remove `#[{attribute}]`"))
+    .note("an internal message never leaves its node")
+}
+
+pub(crate) fn default_without_evolvable() -> Message {
+    Message::new("`#[default]` has no effect without `evolvable`")
+        .help("write `#[actor(remote, evolvable)]`")
+        .note("otherwise all nodes have the same fields, so none is ever missing")
+}
+
+pub(crate) fn serde_attribute() -> Message {
+    Message::new("`#[serde]` has no effect on the messages of an actor")
+        .help(
+            "keep an old name with `#[tag(\"name\")]`, and fill a missing field with `#[default]`",
+        )
+        .help(
+            "for anything else, make the field a struct that derives `Serialize` and `Deserialize`",
+        )
+}
+
+pub(crate) fn reference() -> Message {
+    Message::new("a reference cannot be sent to another node").help(
+        "use an owned type, such as `String` or `Cow<'static, str>` in place of `&'static str`",
+    )
+}
