@@ -1,3 +1,26 @@
-//! Actors across nodes.
+//! Actors across nodes: messages, replies, handles and ends, as records in the payloads of a
+//! session.
+//!
+//! Each direction of a session is one ordered stream, and everything here rests on that: a handle
+//! is lent before it is used, and an end is reported after all that the actor has sent.
+//!
+//! | file | job |
+//! |---|---|
+//! | `record.rs`, `outbox.rs`, `ledger.rs`, `clock.rs` | pure: the format, the queue, unconfirmed tells, deadlines |
+//! | `host.rs`, `peer.rs` | the tables of this node, and of one session |
+//! | `exports.rs`, `imports.rs`, `handles.rs` | handles that leave, handles that arrive, and serde for both |
+//! | `route.rs` | sending, on the sender's thread |
+//! | `reader.rs`, `replies.rs` | receiving, in the driver's task; replying, on the actor's thread |
 
+pub(crate) mod clock;
+pub(crate) mod exports;
 pub(crate) mod handles;
+pub(crate) mod host;
+pub(crate) mod imports;
+pub(crate) mod ledger;
+pub(crate) mod outbox;
+pub(crate) mod peer;
+pub(crate) mod reader;
+pub(crate) mod record;
+pub(crate) mod replies;
+pub(crate) mod route;

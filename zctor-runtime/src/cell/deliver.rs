@@ -68,6 +68,10 @@ impl<P: Protocol> Cell<P> {
     #[cold]
     #[inline(never)]
     fn deliver_slowly(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
+        // Each message to a stand-in passes here. A simulation neither loses nor delays it.
+        if self.mailbox.is_closed() {
+            return Err((Refused::Closed, envelope));
+        }
         if message_hooks::is_on() {
             return self.deliver_observed(envelope);
         }

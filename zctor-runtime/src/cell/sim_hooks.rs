@@ -55,10 +55,6 @@ impl<P: Protocol> Cell<P> {
         &self,
         envelope: P::Envelope,
     ) -> Result<(), (Refused, P::Envelope)> {
-        if self.mailbox.is_closed() {
-            // The simulation neither loses nor delays a message that is refused.
-            return self.deliver_by_policy(envelope);
-        }
         let message = self.addressed(&envelope);
         let Some(envelope) = self.observe_sent(&message, envelope) else {
             return Ok(());

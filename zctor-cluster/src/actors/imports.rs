@@ -1,0 +1,236 @@
+//! Handles that arrive, and their stand-ins.
+//!
+//! A node that passes a remote handle on lends its own stand-in, and names the origin. The receiver
+//! claims the actor there, and gives the stand-in back when that is confirmed, so the actor is held
+//! all the time. A receiver without a session with the origin keeps the stand-in, and its messages
+//! take the way through the middle node.
+
+use std::any::TypeId;
+use std::fmt;
+use std::sync::{Arc, Mutex};
+
+use zctor::__private::remote::{Actor, Hold, stand_in};
+use zctor::Handle;
+
+use crate::actors::peer::{Answer, Peer, Tables};
+use crate::actors::record::{Exited, Key, MAX_ENTRIES, Order, Origin, Record};
+use crate::actors::route::RemoteActor;
+use crate::codec::{Remote, Schema};
+use crate::guard::{lock, plain};
+
+/// A stand-in. It stays until its actor ends, for monitors that outlive the last handle.
+pub(crate) struct Import {
+    pub(super) actor: Actor,
+    /// The incarnation of the actor, as far as it is known.
+    pub(super) incarnation: u64,
+    protocol: TypeId,
+    key: Key,
+    /// The number of times that the handle has arrived since it was last given back.
+    count: u64,
+}
+
+/// A protocol of the other node, and our types that were found to fit it.
+pub(crate) struct TheirSchema {
+    schema: Schema,
+    fitting: Mutex<Vec<TypeId>>,
+}
+
+/// A handle in a message, before serde has shown its type.
+pub(crate) enum Offer {
+    Here(Hold),
+    There(Box<Loan>),
+}
+
+/// A handle of another node. Its drop gives it back, unless a stand-in has counted it.
+pub(crate) struct Loan {
+    pub(super) peer: Arc<Peer>,
+    pub(super) key: Key,
+    pub(super) schema: Arc<TheirSchema>,
+    pub(super) name: String,
+    pub(super) origin: Option<Origin>,
+    pub(super) is_counted: bool,
+}
+
+/// Reason why an offer gives no handle of a type.
+pub(crate) enum Unfit {
+    /// The actor has this other protocol.
+    Protocol(String),
+    /// The two nodes differ in this way about the protocol.
+    Mismatch(String),
+    TooMany,
+}
+
+impl fmt::Display for Unfit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Unfit::Protocol(found) => write!(f, "its actor is a `{found}`"),
+            Unfit::Mismatch(difference) => f.write_str(difference),
+            Unfit::TooMany => write!(f, "{MAX_ENTRIES} actors of its node are known already"),
+        }
+    }
+}
+
+impl TheirSchema {
+    pub(super) fn new(schema: Schema) -> Arc<TheirSchema> {
+        let fitting = Mutex::default();
+        Arc::new(TheirSchema { schema, fitting })
+    }
+
+    fn check<P: Remote>(&self) -> Result<(), Unfit> {
+        if lock(&self.fitting).contains(&TypeId::of::<P>()) {
+            return Ok(());
+        }
+        let ours = P::schema();
+        if ours.name() != self.schema.name() {
+            return Err(Unfit::Protocol(plain(self.schema.name())));
+        }
+        let checked = ours.check(&self.schema);
+        checked.map_err(|mismatch| Unfit::Mismatch(plain(&mismatch.to_string())))?;
+        lock(&self.fitting).push(TypeId::of::<P>());
+        Ok(())
+    }
+}
+
+impl Offer {
+    /// Returns the handle. It must be called before the next record is read, which may be the end
+    /// of the actor.
+    pub(crate) fn accept<P: Remote>(&mut self) -> Result<Handle<P>, Unfit> {
+        let loan = match self {
+            Offer::Here(actor) => return typed(actor),
+            Offer::There(loan) => loan,
+        };
+        loan.schema.check::<P>()?;
+        let handle = match loan.at_home().or_else(|| loan.claim()) {
+            Some(handle) => handle,
+            None => loan.keep().ok_or(Unfit::TooMany)?,
+        };
+        *self = Offer::Here(Actor::of(&handle).hold());
+        Ok(handle)
+    }
+}
+
+pub(crate) fn typed<P: Remote>(actor: &Actor) -> Result<Handle<P>, Unfit> {
+    let other = || Unfit::Protocol(actor.label().protocol().to_owned());
+    actor.handle().ok_or_else(other)
+}
+
+impl Loan {
+    /// Returns the real handle of an actor of this node.
+    fn at_home<P: Remote>(&self) -> Option<Handle<P>> {
+        let host = &self.peer.host;
+        let origin = self.origin.as_ref().filter(|it| it.node == host.name)?;
+        host.exports.redeem(origin.key).ok()?.export.actor.handle()
+    }
+
+    /// Returns a handle that leads straight to the actor of a third node.
+    fn claim<P: Remote>(&mut self) -> Option<Handle<P>> {
+        let origin = self.origin.as_ref()?;
+        let (owner, key) = (self.peer.host.peer(&origin.node)?, origin.key);
+        if owner.node.instance() != origin.instance {
+            return None;
+        }
+        let (lender, actor) = (Arc::clone(&self.peer), self.key.actor);
+        let give_back = move |_: Answer<'_>| lender.push(&Record::Release { actor, count: 1 });
+        let handle = owner.with(|tables| {
+            let handle = tables.import(&owner, key, &self.name, None)?;
+            let request = tables
+                .outbox
+                .request(|request| Record::Claim { request, key }, &[]);
+            tables.requests.insert(request, Box::new(give_back));
+            Some(handle)
+        })??;
+        self.is_counted = true;
+        Some(handle)
+    }
+
+    /// Returns a handle that leads to the node that has sent it.
+    fn keep<P: Remote>(&mut self) -> Option<Handle<P>> {
+        let (peer, origin) = (&self.peer, self.origin.as_ref());
+        let handle = peer.with(|tables| tables.import(peer, self.key, &self.name, origin))??;
+        self.is_counted = true;
+        Some(handle)
+    }
+}
+
+impl Drop for Loan {
+    fn drop(&mut self) {
+        if !self.is_counted {
+            let actor = self.key.actor;
+            self.peer.push(&Record::Release { actor, count: 1 });
+        }
+    }
+}
+
+impl Tables {
+    /// Counts the arrival of a handle. None for a false key, and if the table is full.
+    fn import<P: Remote>(
+        &mut self,
+        peer: &Arc<Peer>,
+        key: Key,
+        name: &str,
+        origin: Option<&Origin>,
+    ) -> Option<Handle<P>> {
+        if self.imports.len() >= MAX_ENTRIES && !self.imports.contains_key(&key.actor) {
+            return None;
+        }
+        let (imports, protocol) = (
+            self.imports.entry(key.actor).or_default(),
+            TypeId::of::<P>(),
+        );
+        if imports.iter().any(|import| import.key != key) {
+            return None;
+        }
+        if let Some(import) = imports.iter_mut().find(|it| it.protocol == protocol) {
+            import.count += 1;
+            return import.actor.handle();
+        }
+        let route = |stand_in| RemoteActor::route::<P>(peer, key, origin, stand_in);
+        let handle = stand_in(&peer.host.system, name, route);
+        imports.reserve_exact(1);
+        imports.push(Import {
+            actor: Actor::of(&handle),
+            incarnation: 1,
+            protocol,
+            key,
+            count: 1,
+        });
+        Some(handle)
+    }
+
+    /// Gives the handles of an actor back, unless one has arrived since the last was dropped.
+    pub(super) fn release(&mut self, actor: u64) {
+        for import in self.imports.get_mut(&actor).into_iter().flatten() {
+            if import.count > 0 && !import.actor.is_held() {
+                let count = std::mem::take(&mut import.count);
+                self.outbox.push(&Record::Release { actor, count }, &[]);
+            }
+        }
+    }
+
+    pub(super) fn stand_in(&self, actor: u64) -> Option<Actor> {
+        Some(self.imports.get(&actor)?.first()?.actor.clone())
+    }
+}
+
+impl Peer {
+    /// Passes the end of an incarnation on to the stand-ins of the actor.
+    pub(super) fn exited(&self, actor: u64, exit: &Exited, for_good: bool) {
+        let mut stand_ins = Vec::new();
+        self.with(|tables| {
+            for import in tables.imports.get_mut(&actor).into_iter().flatten() {
+                import.incarnation = exit.incarnation.saturating_add(1);
+                stand_ins.push(import.actor.clone());
+            }
+            if for_good {
+                tables.imports.remove(&actor);
+            } else {
+                // A link that has crossed this report ends here, and must not stay there.
+                let order = Order::Unlink { with: None };
+                tables.outbox.push(&Record::Order { actor, order }, &[]);
+            }
+        });
+        for stand_in in stand_ins {
+            stand_in.exited(exit.incarnation, exit.report.clone(), for_good);
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! The tells of a session that the other node has not confirmed, in their order.
+
+use std::collections::VecDeque;
+
+/// `T` is the address of a tell. Tells in a row with one address are one run.
+pub(crate) struct Ledger<T> {
+    runs: VecDeque<(T, u64)>,
+    settled: u64,
+}
+
+impl<T> Default for Ledger<T> {
+    fn default() -> Self {
+        Ledger {
+            runs: VecDeque::new(),
+            settled: 0,
+        }
+    }
+}
+
+impl<T: Clone> Ledger<T> {
+    pub(crate) fn add(&mut self, is_same: impl FnOnce(&T) -> bool, make: impl FnOnce() -> T) {
+        match self.runs.back_mut().filter(|(last, _)| is_same(last)) {
+            Some((_, count)) => *count += 1,
+            None => self.runs.push_back((make(), 1)),
+        }
+    }
+
+    /// Takes the runs that remain of the first `tells` of the session.
+    pub(crate) fn settle(&mut self, tells: u64) -> Vec<(T, u64)> {
+        let mut runs = Vec::new();
+        while self.settled < tells
+            && let Some((address, count)) = self.runs.pop_front()
+        {
+            let part = count.min(tells - self.settled);
+            if part < count {
+                self.runs.push_front((address.clone(), count - part));
+            }
+            self.settled += part;
+            runs.push((address, part));
+        }
+        runs
+    }
+
+    pub(crate) fn runs(&self) -> usize {
+        self.runs.len()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_tell_is_settled_once_whatever_the_numbers() {
+        let mut ledger = Ledger::default();
+        for to in "aaabba".chars() {
+            ledger.add(|last| *last == to, || to);
+        }
+        assert_eq!(ledger.settle(2), [('a', 2)]);
+        assert_eq!(ledger.settle(1), []);
+        assert_eq!(ledger.settle(4), [('a', 1), ('b', 1)]);
+        assert_eq!(ledger.settle(u64::MAX), [('b', 1), ('a', 1)]);
+    }
+}

@@ -1,0 +1,282 @@
+//! [`Peer`]: the tables of one session with another node.
+//!
+//! One lock has the tables, the outbox and the end of the session. So an entry is made together
+//! with its record, and none after the end. Nothing is woken under the lock, and no handle, port or
+//! value of users is dropped there.
+
+use std::any::TypeId;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
+use std::sync::{Arc, Mutex};
+use std::task::Waker;
+
+use zctor::__private::remote::{Actor, Ending, Problem, Report, Unanswered};
+
+use crate::Node;
+use crate::actors::exports::{Lease, Lent};
+use crate::actors::host::Host;
+use crate::actors::imports::{Import, Offer};
+use crate::actors::ledger::Ledger;
+use crate::actors::outbox::Outbox;
+use crate::actors::record::Record;
+use crate::actors::replies::OpenAsk;
+use crate::events::ClusterEvent;
+use crate::guard::{catch, lock};
+
+/// Senders are refused when so many runs of tells are not confirmed.
+const MAX_RUNS: usize = 1 << 22;
+
+/// The body of a reply with its handles, or the reason why there is none.
+pub(crate) type Answer<'a> = Result<(&'a [u8], Vec<Offer>), Unanswered>;
+
+/// A request that waits for its answer.
+pub(crate) trait Waiting: Send {
+    fn answer(self: Box<Self>, peer: &Peer, answer: Answer<'_>);
+
+    fn is_withdrawn(&self) -> bool {
+        false
+    }
+}
+
+impl<F: FnOnce(Answer<'_>) + Send> Waiting for F {
+    fn answer(self: Box<Self>, _: &Peer, answer: Answer<'_>) {
+        self(answer);
+    }
+}
+
+/// The stand-in and the variant of a tell.
+pub(crate) type Address = (Option<Actor>, &'static str);
+
+/// Degrees to which the other node fails to read, as multiples of the limit of the queue. Replies
+/// cannot wait for room, so they are bounded by these.
+#[derive(Clone, Copy)]
+pub(crate) enum Backlog {
+    RefuseAsks = 2,
+    DropReplies = 4,
+    EndSession = 8,
+}
+
+pub(crate) struct Peer {
+    pub(crate) host: Arc<Host>,
+    pub(crate) node: Node,
+    /// None when the session has ended.
+    tables: Mutex<Option<Tables>>,
+    /// The session goes on and its queue has room. Like `queued`, it is written under the lock.
+    is_ready: AtomicBool,
+    queued: AtomicUsize,
+    message_limit: AtomicUsize,
+}
+
+#[derive(Default)]
+pub(crate) struct Tables {
+    pub(crate) outbox: Outbox,
+    pub(super) driver: Option<Waker>,
+    /// Senders that wait for room.
+    senders: Vec<Waker>,
+    pub(super) tells: Ledger<Address>,
+    pub(super) requests: BTreeMap<u64, Box<dyn Waiting>>,
+    /// Requests whose cancellation shows only in their reply ports.
+    pub(super) relayed: Vec<u64>,
+    /// The asks of the other node.
+    pub(super) asks: BTreeMap<u64, Arc<dyn OpenAsk>>,
+    /// The actors that the other node may reach.
+    pub(super) leases: BTreeMap<u64, Lease>,
+    /// The stand-ins of its actors: one for each type that an actor is known by.
+    pub(super) imports: BTreeMap<u64, Vec<Import>>,
+    /// The labels of linked actors of the other node, by the numbers of our actor and theirs.
+    pub(super) links: BTreeMap<(u64, u64), String>,
+    /// The numbers of the schemas that were sent.
+    pub(super) schemas: HashMap<TypeId, usize>,
+}
+
+impl Peer {
+    pub(crate) fn new(host: &Arc<Host>, node: Node) -> Arc<Peer> {
+        let mut tables = Tables::default();
+        // The first payload shows the other node our clock.
+        tables.outbox.push(&Record::Taken { tells: 0 }, &[]);
+        Arc::new(Peer {
+            host: Arc::clone(host),
+            node,
+            tables: Mutex::new(Some(tables)),
+            is_ready: AtomicBool::new(true),
+            queued: AtomicUsize::new(0),
+            message_limit: AtomicUsize::new(host.limits.message),
+        })
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        self.node.name()
+    }
+
+    /// Returns the lower of the limits of the two nodes.
+    pub(crate) fn message_limit(&self) -> usize {
+        self.message_limit.load(Relaxed)
+    }
+
+    pub(crate) fn lower_message_limit(&self, bytes: usize) {
+        self.message_limit.fetch_min(bytes, Relaxed);
+    }
+
+    /// Calls `change` under the lock, and then wakes the driver and the senders that can go on.
+    /// None if the session has ended.
+    pub(crate) fn with<R>(&self, change: impl FnOnce(&mut Tables) -> R) -> Option<R> {
+        let mut guard = lock(&self.tables);
+        let tables = guard.as_mut()?;
+        let result = change(tables);
+        let (queued, is_ready) = (tables.outbox.bytes(), self.is_roomy(tables));
+        self.queued.store(queued, Relaxed);
+        self.is_ready.store(is_ready, Relaxed);
+        let driver = tables.driver.take_if(|_| queued > 0);
+        let senders =
+            (is_ready && !tables.senders.is_empty()).then(|| std::mem::take(&mut tables.senders));
+        drop(guard);
+        if let Some(driver) = driver {
+            driver.wake();
+        }
+        if let Some(senders) = senders {
+            wake_all(senders);
+        }
+        Some(result)
+    }
+
+    fn is_roomy(&self, tables: &Tables) -> bool {
+        tables.outbox.bytes() < self.host.limits.queue.max(1) && tables.tells.runs() < MAX_RUNS
+    }
+
+    pub(crate) fn push(&self, record: &Record<'_>) {
+        self.with(|tables| tables.outbox.push(record, &[]));
+    }
+
+    /// Like [`push`](Peer::push), but for a caller with a lock, which wakes the driver later.
+    #[must_use]
+    pub(crate) fn push_locked(&self, record: &Record<'_>) -> Option<Waker> {
+        let mut guard = lock(&self.tables);
+        let tables = guard.as_mut()?;
+        tables.outbox.push(record, &[]);
+        tables.driver.take()
+    }
+
+    /// Sends a request. `waiting` gets exactly one answer, unless the request is cancelled.
+    pub(crate) fn request<'a>(
+        &self,
+        record: impl FnOnce(u64) -> Record<'a>,
+        body: &[u8],
+        handles: &[Lent],
+        waiting: Box<dyn Waiting>,
+    ) -> Option<u64> {
+        let mut waiting = Some(waiting);
+        let request = self.with(|tables| {
+            let request = tables.lend(handles, |outbox| outbox.request(record, body));
+            tables
+                .requests
+                .extend(waiting.take().map(|waiting| (request, waiting)));
+            request
+        });
+        if let Some(waiting) = waiting {
+            waiting.answer(self, Err(Unanswered::Problem(self.unreachable())));
+        }
+        request
+    }
+
+    pub(crate) fn reply(&self, request: u64, body: &[u8], handles: &[Lent]) {
+        let record = Record::Reply { request };
+        self.with(|tables| tables.lend(handles, |outbox| outbox.push(&record, body)));
+    }
+
+    /// Returns false if the queue is full, and wakes `waker` when that has changed.
+    pub(crate) fn has_room(&self, waker: Option<&Waker>) -> Result<bool, Problem> {
+        if self.is_ready.load(Relaxed) {
+            return Ok(true);
+        }
+        let mut waker = waker.cloned();
+        let room = self.with(|tables| {
+            let room = self.is_roomy(tables);
+            let last = tables.senders.last();
+            let new = waker.take_if(|new| !room && !last.is_some_and(|last| last.will_wake(new)));
+            tables.senders.extend(new);
+            room
+        });
+        room.ok_or_else(|| self.unreachable())
+    }
+
+    pub(crate) fn has_backlog(&self, backlog: Backlog) -> bool {
+        let limits = self.host.limits;
+        let unit = limits.queue.max(limits.message).max(1 << 20);
+        self.queued.load(Relaxed) > unit.saturating_mul(backlog as usize)
+    }
+
+    pub(crate) fn unreachable(&self) -> Problem {
+        Problem::Unreachable(self.name().to_owned())
+    }
+
+    /// Counts tells as lost, with one event for each actor.
+    pub(crate) fn report_lost(&self, runs: Vec<(Address, u64)>, reason: &str) {
+        let mut actors = BTreeMap::new();
+        for ((actor, message), count) in runs {
+            let Some(actor) = actor else { continue };
+            actor.record_lost(message, count, reason);
+            actors.entry(actor.id()).or_insert((actor, 0)).1 += count;
+        }
+        for (actor, count) in actors.into_values() {
+            self.host.events.publish(ClusterEvent::Lost {
+                node: self.node.clone(),
+                actor: actor.label().to_string(),
+                count,
+                reason: reason.to_owned(),
+            });
+        }
+    }
+
+    /// Ends the session, and tells all that had something on the way.
+    pub(crate) fn close(&self, reason: &str) {
+        let mut guard = lock(&self.tables);
+        let Some(mut tables) = guard.take() else {
+            return;
+        };
+        self.is_ready.store(false, Relaxed);
+        drop(guard);
+        let node = self.name().to_owned();
+        for ask in tables.asks.values() {
+            ask.withdraw();
+        }
+        let lost = tables.tells.settle(u64::MAX);
+        self.report_lost(lost, &format!("the node `{node}` has left: {reason}"));
+        let left = Report::from(Ending::NodeLeft {
+            node: node.clone(),
+            reason: reason.to_owned(),
+        });
+        for import in tables.imports.values().flatten() {
+            import.actor.exited(import.incarnation, left.clone(), true);
+        }
+        for ((ours, theirs), label) in &tables.links {
+            if let Some(lease) = tables.leases.get(ours) {
+                let stand_in = tables.stand_in(*theirs);
+                lease
+                    .export
+                    .actor
+                    .link_ended(stand_in.as_ref(), label, 1, left.clone());
+            }
+        }
+        for (request, waiting) in tables.requests {
+            let problem = match tables.outbox.was_sent(request) {
+                true => Problem::NodeLeft(node.clone()),
+                false => self.unreachable(),
+            };
+            waiting.answer(self, Err(Unanswered::Problem(problem)));
+        }
+        for mut lease in tables.leases.into_values() {
+            if let Some(lent) = lease.release(u64::MAX) {
+                lent.give_back();
+            }
+        }
+        wake_all(tables.senders);
+    }
+}
+
+pub(crate) fn wake_all(wakers: impl IntoIterator<Item = Waker>) {
+    for waker in wakers {
+        // A waker may belong to any executor.
+        let _ = catch(|| waker.wake());
+    }
+}

@@ -1,0 +1,262 @@
+//! The records that nodes exchange about actors.
+//!
+//! A payload is the sender's clock (8 bytes, little endian, microseconds), then records. A record
+//! is a [`Record`] and the length of its body in postcard, then the body. Variants are sent by
+//! position, so new ones go to the end.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Deserializer, Serialize};
+use zctor::__private::remote::{Ending, Problem, Report, Unanswered};
+
+use crate::guard::plain;
+
+/// The most bytes of the name of an actor, a group or a kind.
+pub(crate) const MAX_NAME: usize = 255;
+/// The most handles in one message, and so the most members of a group on one node.
+pub(crate) const MAX_HANDLES: usize = 1 << 16;
+/// The most names, remote handles, links or open asks that one node has with another, of each.
+pub(crate) const MAX_ENTRIES: usize = 1 << 20;
+
+/// `actor` is the number of an actor on its own node. The sender of a `request` numbers it.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum Record<'a> {
+    Tell {
+        actor: u64,
+    },
+    /// `deadline` is by the sender's clock.
+    Ask {
+        actor: u64,
+        request: u64,
+        deadline: Option<u64>,
+    },
+    Reply {
+        request: u64,
+    },
+    NoReply {
+        request: u64,
+        #[serde(with = "UnansweredForm")]
+        why: Unanswered,
+    },
+    Cancel {
+        request: u64,
+    },
+    /// The first `tells` of the session have reached their mailboxes, or were reported as lost.
+    Taken {
+        tells: u64,
+    },
+    /// Like `Taken`, but the last `count` of the tells were refused.
+    Lost {
+        tells: u64,
+        count: u64,
+        reason: &'a str,
+    },
+    /// The body describes a protocol. Schemas are numbered in their order, from 0.
+    Schema,
+    /// Lends a handle, for the body of the next tell, ask, reply or spawn.
+    Handle {
+        key: Key,
+        schema: usize,
+        name: &'a str,
+        origin: Option<Origin>,
+    },
+    /// Borrows a handle that a third node has passed on.
+    Claim {
+        request: u64,
+        key: Key,
+    },
+    /// Gives back a handle that was lent `count` times.
+    Release {
+        actor: u64,
+        count: u64,
+    },
+    Exited {
+        actor: u64,
+        exit: Exited,
+        for_good: bool,
+    },
+    Order {
+        actor: u64,
+        order: Order<'a>,
+    },
+    Named {
+        name: &'a str,
+        present: bool,
+    },
+    /// Requests the handles under a name, or those in a group.
+    Find {
+        request: u64,
+        is_group: bool,
+        name: &'a str,
+    },
+    /// The body is the argument. An actor that `is_child` stops when its handle is given back.
+    Spawn {
+        request: u64,
+        kind: &'a str,
+        is_child: bool,
+    },
+    /// The body of the reply is one byte: 1 for yes.
+    HasKind {
+        request: u64,
+        kind: &'a str,
+    },
+}
+
+/// A call on a remote handle that is no message. `with` is an actor of the sender.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum Order<'a> {
+    Stop,
+    Kill,
+    Link {
+        with: u64,
+        label: &'a str,
+    },
+    /// Removes one link, or all.
+    Unlink {
+        with: Option<u64>,
+    },
+    LinkEnded {
+        with: u64,
+        exit: Exited,
+    },
+    Batch {
+        message: &'a str,
+        plan: Option<(usize, Duration)>,
+    },
+}
+
+/// The number of an actor, and the proof that its node has lent a handle of it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Key {
+    pub(crate) actor: u64,
+    pub(crate) proof: [u8; 8],
+}
+
+/// The place of an actor whose handle is passed on.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Origin {
+    #[serde(deserialize_with = "text")]
+    pub(crate) node: String,
+    pub(crate) instance: u64,
+    pub(crate) key: Key,
+}
+
+/// The end of an incarnation of an actor.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Exited {
+    pub(crate) incarnation: u64,
+    #[serde(with = "ReportForm")]
+    pub(crate) report: Report,
+}
+
+impl From<&zctor::Exit> for Exited {
+    fn from(exit: &zctor::Exit) -> Exited {
+        Exited {
+            incarnation: exit.incarnation(),
+            report: Report::of(exit.reason()),
+        }
+    }
+}
+
+impl<'a> Record<'a> {
+    pub(crate) fn write(&self, body: &[u8], out: &mut Vec<u8>) {
+        let written = postcard::to_extend(&(self, body.len()), std::mem::take(out));
+        *out = written.expect("postcard can write each type in a record");
+        out.extend_from_slice(body);
+    }
+
+    /// Takes a record and its body from the front of `bytes`.
+    pub(crate) fn read(bytes: &mut &'a [u8]) -> Result<(Record<'a>, &'a [u8]), String> {
+        let ((record, length), rest) = postcard::take_from_bytes::<(Record<'a>, usize)>(bytes)
+            .map_err(|error| format!("a record cannot be read: {error}"))?;
+        let (body, rest) = rest
+            .split_at_checked(length)
+            .ok_or("a record is cut short")?;
+        *bytes = rest;
+        Ok((record, body))
+    }
+}
+
+/// Reads a text that ends up in errors and logs.
+fn text<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
+    <&str>::deserialize(from).map(plain)
+}
+
+fn optional_text<'de, D: Deserializer<'de>>(from: D) -> Result<Option<String>, D::Error> {
+    Ok(Option::<&str>::deserialize(from)?.map(plain))
+}
+
+// The runtime has no serde, so the forms of its types are here.
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Report")]
+struct ReportForm {
+    #[serde(deserialize_with = "optional_text")]
+    linked: Option<String>,
+    #[serde(with = "EndingForm")]
+    ending: Ending,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Ending")]
+enum EndingForm {
+    Normal,
+    Shutdown,
+    ShutdownFor(#[serde(deserialize_with = "text")] String),
+    Killed,
+    Crashed {
+        place: u8,
+        message: String,
+        is_panic: bool,
+        #[serde(deserialize_with = "text")]
+        cause: String,
+    },
+    NodeLeft {
+        #[serde(deserialize_with = "text")]
+        node: String,
+        #[serde(deserialize_with = "text")]
+        reason: String,
+    },
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Unanswered")]
+enum UnansweredForm {
+    Full,
+    Stopped(#[serde(with = "optional_report")] Option<Report>),
+    Crashed(#[serde(with = "optional_report")] Option<Report>),
+    NoReply,
+    Problem(#[serde(with = "ProblemForm")] Problem),
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Problem")]
+enum ProblemForm {
+    Unreachable(#[serde(deserialize_with = "text")] String),
+    NodeLeft(#[serde(deserialize_with = "text")] String),
+    Encoding(#[serde(deserialize_with = "text")] String),
+    Lost {
+        count: u64,
+        #[serde(deserialize_with = "text")]
+        reason: String,
+    },
+}
+
+mod optional_report {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use super::{Report, ReportForm};
+
+    #[derive(Serialize, Deserialize)]
+    struct Form(#[serde(with = "ReportForm")] Report);
+
+    pub(super) fn serialize<S: Serializer>(it: &Option<Report>, to: S) -> Result<S::Ok, S::Error> {
+        it.clone().map(Form).serialize(to)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+        from: D,
+    ) -> Result<Option<Report>, D::Error> {
+        Ok(Option::<Form>::deserialize(from)?.map(|form| form.0))
+    }
+}

@@ -1,0 +1,232 @@
+//! Delivers the messages of another node, and sends the replies.
+//!
+//! An ask has no task. The waker of its reply channel encodes the reply on the thread that answers,
+//! so the reply keeps its place among all that the actor sends.
+
+use std::sync::{Arc, Mutex, Weak};
+use std::task::{Context, Poll, Wake, Waker};
+use std::time::{Duration, Instant};
+
+use zctor::__private::TypedPort;
+use zctor::__private::remote::{
+    Actor, Inlet, Outcome, PendingReply, Problem, Unanswered, no_caller,
+};
+
+use crate::actors::handles::{decode, encode};
+use crate::actors::imports::Offer;
+use crate::actors::peer::{Backlog, Peer};
+use crate::actors::record::{MAX_ENTRIES, Record};
+use crate::codec::{PortSource, Remote, ReplyCodec};
+use crate::guard::{catch, dispose, lock};
+
+/// The mailbox of an export.
+pub(crate) trait Target: Send + Sync {
+    /// Decodes a message and queues it, without waiting. After an error the caller tells the sender.
+    fn deliver(
+        &self,
+        arrival: Arrival<'_>,
+        body: &[u8],
+        offers: Vec<Offer>,
+    ) -> Result<(), Unanswered>;
+    fn stop(&self);
+    fn kill(&self);
+    fn batch(&self, message: &str, plan: Option<(usize, Duration)>);
+}
+
+/// The circumstances of a message.
+#[derive(Clone, Copy)]
+pub(crate) struct Arrival<'a> {
+    pub(super) peer: &'a Arc<Peer>,
+    pub(super) actor: &'a Actor,
+    /// The request and the deadline of an ask.
+    pub(super) ask: Option<(u64, Option<Instant>)>,
+}
+
+/// An ask of another node that is not answered yet.
+pub(crate) trait OpenAsk: Send + Sync {
+    /// Begins to wait for the reply. The port must not be with the actor yet.
+    fn begin(self: Arc<Self>, deadline: Option<Instant>);
+    /// Closes the reply channel, so that the actor skips the message.
+    fn withdraw(&self);
+}
+
+impl<P: Remote> Target for Inlet<P> {
+    fn deliver(
+        &self,
+        arrival: Arrival<'_>,
+        body: &[u8],
+        offers: Vec<Offer>,
+    ) -> Result<(), Unanswered> {
+        let mut ports = Ports(arrival, None);
+        let envelope = decode(offers, || P::decode(body, &mut ports))
+            .map_err(|error| arrival.unreadable(&error))?;
+        if let Err(why) = ports.begin() {
+            dispose(envelope);
+            return Err(why);
+        }
+        // The key of a message with `#[latest]` is users' code.
+        match catch(|| Inlet::deliver(self, envelope)) {
+            // A refused ask is answered through its port.
+            _ if arrival.ask.is_some() => Ok(()),
+            delivered => delivered.map_err(|panic| arrival.unreadable(&panic))?,
+        }
+    }
+
+    fn stop(&self) {
+        Inlet::stop(self);
+    }
+
+    fn kill(&self) {
+        Inlet::kill(self);
+    }
+
+    fn batch(&self, message: &str, plan: Option<(usize, Duration)>) {
+        Inlet::batch(self, message, plan);
+    }
+}
+
+impl Arrival<'_> {
+    fn unreadable(&self, error: &str) -> Unanswered {
+        let node = &self.peer.host.name;
+        let text = format!("the node `{node}` cannot decode the message: {error}");
+        Unanswered::Problem(Problem::Encoding(text))
+    }
+}
+
+/// Makes the port of a message, and keeps the other end.
+struct Ports<'a>(Arrival<'a>, Option<Arc<dyn OpenAsk>>);
+
+impl PortSource for Ports<'_> {
+    fn make<T: TypedPort>(&mut self, codec: ReplyCodec<T::Reply, T::Error>) -> T {
+        let Some((request, _)) = self.0.ask else {
+            return no_caller();
+        };
+        let (port, reply) = PendingReply::open(self.0.actor.clone());
+        self.1 = Some(Arc::new(Replier {
+            peer: Arc::clone(self.0.peer),
+            request,
+            reply: Mutex::new(Some(reply)),
+            codec,
+        }));
+        T::new(port)
+    }
+}
+
+impl Ports<'_> {
+    /// Enters an ask into the table of its session.
+    fn begin(self) -> Result<(), Unanswered> {
+        let Ports(arrival, ask) = self;
+        let Some((request, deadline)) = arrival.ask else {
+            return Ok(());
+        };
+        let ask = ask.ok_or_else(|| arrival.unreadable("it has no reply there"))?;
+        let entered = arrival.peer.with(|tables| {
+            let is_free = tables.asks.len() < MAX_ENTRIES && !tables.asks.contains_key(&request);
+            is_free.then(|| tables.asks.insert(request, Arc::clone(&ask)))
+        });
+        entered.flatten().ok_or(Unanswered::Full)?;
+        ask.begin(deadline);
+        Ok(())
+    }
+}
+
+struct Replier<T, E> {
+    peer: Arc<Peer>,
+    request: u64,
+    /// None when the ask is over, and while it is polled.
+    reply: Mutex<Option<PendingReply<T, E>>>,
+    codec: ReplyCodec<T, E>,
+}
+
+impl<T: Send + 'static, E: Send + 'static> OpenAsk for Replier<T, E> {
+    fn begin(self: Arc<Self>, deadline: Option<Instant>) {
+        self.wake_by_ref();
+        let Some(deadline) = deadline else { return };
+        let expiry = Waker::from(Arc::new(Expiry(Arc::downgrade(&self.peer), self.request)));
+        // Not under the lock: a system that has ended fires a timer at once.
+        let Some(mut reply) = lock(&self.reply).take() else {
+            return;
+        };
+        let in_time = reply.wake_at(deadline, &expiry);
+        *lock(&self.reply) = Some(reply);
+        if !in_time || self.peer.host.system.now() >= deadline {
+            self.withdraw();
+            expiry.wake();
+        }
+    }
+
+    fn withdraw(&self) {
+        let reply = lock(&self.reply).take();
+        dispose(reply);
+    }
+}
+
+impl<T: Send + 'static, E: Send + 'static> Wake for Replier<T, E> {
+    // No wake-up is lost while the reply is out of its place: a poll that stays pending is on the
+    // thread that has the sending end, of the reply or of the reason of a crash.
+    fn wake(self: Arc<Self>) {
+        let Some(mut reply) = lock(&self.reply).take() else {
+            return;
+        };
+        let waker = Waker::from(Arc::clone(&self));
+        match reply.poll(&mut Context::from_waker(&waker)) {
+            Poll::Pending => *lock(&self.reply) = Some(reply),
+            Poll::Ready(outcome) => self.send(outcome),
+        }
+    }
+}
+
+impl<T, E> Replier<T, E> {
+    fn send(&self, outcome: Outcome<T, E>) {
+        let (peer, request) = (&self.peer, self.request);
+        let encoded = outcome.and_then(|reply| {
+            let encoded = match peer.has_backlog(Backlog::DropReplies) {
+                true => Err("was dropped, as too many bytes wait to be sent".to_owned()),
+                false => encode(&peer.host, peer.message_limit(), |out| {
+                    (self.codec.encode)(reply.as_ref(), out)
+                }),
+            };
+            dispose(reply);
+            encoded.map_err(|error| {
+                let text = format!("the reply of the node `{}` {error}", peer.host.name);
+                Unanswered::Problem(Problem::Encoding(text))
+            })
+        });
+        peer.with(|tables| {
+            let ask = tables.asks.remove(&request)?;
+            match &encoded {
+                Ok(reply) => tables.lend(&reply.handles, |outbox| {
+                    outbox.push(&Record::Reply { request }, &reply.bytes)
+                }),
+                Err(why) => tables.outbox.push(
+                    &Record::NoReply {
+                        request,
+                        why: why.clone(),
+                    },
+                    &[],
+                ),
+            }
+            Some(ask)
+        });
+    }
+}
+
+/// The waker of a deadline. The caller has its own timer, and is not told.
+struct Expiry(Weak<Peer>, u64);
+
+impl Wake for Expiry {
+    fn wake(self: Arc<Self>) {
+        if let Some(peer) = self.0.upgrade() {
+            peer.withdraw(self.1);
+        }
+    }
+}
+
+impl Peer {
+    /// Withdraws an ask of the other node.
+    pub(super) fn withdraw(&self, request: u64) {
+        if let Some(ask) = self.with(|tables| tables.asks.remove(&request)).flatten() {
+            ask.withdraw();
+        }
+    }
+}

@@ -1,0 +1,192 @@
+//! [`ClusterError`]: the error of a call on a cluster.
+
+use std::fmt;
+use std::time::Duration;
+
+use zctor::{ActorLabel, WaitInHandler};
+
+use crate::JoinError;
+use crate::actors::record::{MAX_ENTRIES, MAX_HANDLES, MAX_NAME};
+
+/// Error of a call on a [`Cluster`](crate::Cluster). Messages to remote actors fail with zctor's
+/// own [`AskError`](zctor::AskError) and [`TellError`](zctor::TellError).
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum ClusterError {
+    /// The node could not join.
+    Join(JoinError),
+    /// This node has left the cluster, or its system has ended.
+    #[non_exhaustive]
+    Closed {
+        /// The name of the node.
+        node: String,
+    },
+    /// A name is empty, or has more than 255 bytes.
+    #[non_exhaustive]
+    InvalidName {
+        /// The beginning of the name.
+        name: String,
+    },
+    /// Another actor has the name, or this node has the kind already.
+    #[non_exhaustive]
+    NameTaken {
+        /// The name of the actor, group or kind.
+        name: String,
+        /// The name of the node.
+        node: String,
+    },
+    /// The actor belongs to another node or system, so it cannot be listed here.
+    #[non_exhaustive]
+    NotLocal {
+        /// The actor.
+        actor: ActorLabel,
+        /// The name of the node.
+        node: String,
+    },
+    /// No node that was asked has the name.
+    #[non_exhaustive]
+    NotFound {
+        /// The name of the actor, group or kind.
+        name: String,
+        /// The nodes that were asked.
+        nodes: Vec<String>,
+    },
+    /// The actor has another enum.
+    #[non_exhaustive]
+    WrongProtocol {
+        /// The name of the actor, group or kind.
+        name: String,
+        /// The name of the node.
+        node: String,
+        /// The enum that was asked for.
+        expected: &'static str,
+        /// The enum of the actor.
+        found: String,
+    },
+    /// The two nodes have versions of the enum that do not fit.
+    #[non_exhaustive]
+    Mismatch {
+        /// The name of the actor, group or kind.
+        name: String,
+        /// The name of the node.
+        node: String,
+        /// The variants that differ.
+        difference: String,
+    },
+    /// The node is not in the cluster. Nothing was sent.
+    #[non_exhaustive]
+    Unreachable {
+        /// The name of the actor, group or kind.
+        name: String,
+        /// The name of the node.
+        node: String,
+    },
+    /// The node left before it answered. It may have started the actor.
+    #[non_exhaustive]
+    NodeLeft {
+        /// The name of the actor, group or kind.
+        name: String,
+        /// The name of the node.
+        node: String,
+    },
+    /// The node has not registered the kind.
+    #[non_exhaustive]
+    UnknownKind {
+        /// The kind.
+        kind: String,
+        /// The name of the node.
+        node: String,
+    },
+    /// The argument, the function of the kind, or `on_start` has failed.
+    #[non_exhaustive]
+    SpawnFailed {
+        /// The kind.
+        kind: String,
+        /// The name of the node.
+        node: String,
+        /// The description of the failure.
+        reason: String,
+    },
+    /// A node has reached its limit of names, members of a group, or remote handles.
+    #[non_exhaustive]
+    TooMany {
+        /// The name of the actor, group or kind.
+        name: String,
+        /// The name of the node.
+        node: String,
+    },
+    /// The limit of [`Pending::timeout`](crate::Pending::timeout) was over.
+    #[non_exhaustive]
+    Timeout {
+        /// The description of the call.
+        call: String,
+        /// The time limit.
+        limit: Duration,
+    },
+    /// `.wait()` was called where a thread must not block.
+    WaitInHandler(WaitInHandler),
+}
+
+impl fmt::Display for ClusterError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ClusterError::Join(error) => error.fmt(f),
+            ClusterError::Closed { node } => write!(f, "this node `{node}` has left the cluster"),
+            ClusterError::InvalidName { name } => {
+                write!(f, "the name {name:?} must have 1 to {MAX_NAME} bytes")
+            }
+            ClusterError::NameTaken { name, node } => write!(
+                f,
+                "the name {name:?} is taken on the node `{node}`; choose another"
+            ),
+            ClusterError::NotLocal { actor, node } => write!(
+                f,
+                "{actor} is no actor of the node `{node}`; list it where it runs"
+            ),
+            ClusterError::NotFound { name, nodes } => write!(
+                f,
+                "no actor is registered as {name:?} on the nodes {nodes:?}; `wait_for` waits for one"
+            ),
+            ClusterError::WrongProtocol {
+                name,
+                node,
+                expected,
+                found,
+            } => write!(
+                f,
+                "{name:?} on the node `{node}` is a `{found}`, not the expected `{expected}`"
+            ),
+            ClusterError::Mismatch {
+                name,
+                node,
+                difference,
+            } => write!(
+                f,
+                "{name:?} on the node `{node}` has another version: {difference}"
+            ),
+            ClusterError::Unreachable { name, node } => write!(
+                f,
+                "the node `{node}` is not in the cluster, so it was not asked for {name:?}"
+            ),
+            ClusterError::NodeLeft { name, node } => write!(
+                f,
+                "the node `{node}` has left since it was asked for {name:?}"
+            ),
+            ClusterError::UnknownKind { kind, node } => write!(
+                f,
+                "the node `{node}` has no kind {kind:?}; call `register_kind` there"
+            ),
+            ClusterError::SpawnFailed { kind, node, reason } => {
+                write!(f, "{kind:?} did not start on the node `{node}`: {reason}")
+            }
+            ClusterError::TooMany { name, node } => write!(
+                f,
+                "{name:?} is one too many: the node `{node}` can have {MAX_ENTRIES} names or shared actors, and {MAX_HANDLES} members of a group"
+            ),
+            ClusterError::Timeout { call, limit } => write!(f, "{call} took longer than {limit:?}"),
+            ClusterError::WaitInHandler(error) => error.fmt(f),
+        }
+    }
+}
+
+impl std::error::Error for ClusterError {}

@@ -1,0 +1,168 @@
+//! [`ClusterEvent`], and its delivery to subscribers.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::fmt;
+use std::sync::Mutex;
+
+use zctor::{OrDrop, Recipient, WeakRecipient};
+
+use crate::Node;
+use crate::guard::{catch, lock};
+
+/// A change or a failure in a cluster: see [`Cluster::subscribe`](crate::Cluster::subscribe).
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ClusterEvent {
+    /// A node can be reached.
+    #[non_exhaustive]
+    Joined {
+        /// The node.
+        node: Node,
+    },
+    /// A node has left, or counts as dead. Its names are free, and its handles have ended.
+    #[non_exhaustive]
+    Left {
+        /// The node.
+        node: Node,
+        /// The reason why it counts as gone.
+        reason: String,
+    },
+    /// Tells of this node were refused by another, or not confirmed before that left.
+    #[non_exhaustive]
+    Lost {
+        /// The node that they were for.
+        node: Node,
+        /// The label of the actor that they were for.
+        actor: String,
+        /// The number of tells.
+        count: u64,
+        /// The reason of the loss.
+        reason: String,
+    },
+    /// Another node has a name that is registered here too.
+    #[non_exhaustive]
+    NameConflict {
+        /// The name.
+        name: String,
+        /// The other node.
+        node: Node,
+    },
+    /// A connection has failed or was refused.
+    #[non_exhaustive]
+    Problem {
+        /// The description, for a log.
+        text: String,
+    },
+}
+
+impl fmt::Display for ClusterEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ClusterEvent::Joined { node } => write!(f, "the node `{}` has joined", node.name()),
+            ClusterEvent::Left { node, reason } => {
+                write!(f, "the node `{}` has left: {reason}", node.name())
+            }
+            ClusterEvent::Lost {
+                actor,
+                count,
+                reason,
+                ..
+            } => write!(f, "{count} of the tells to {actor} got lost: {reason}"),
+            ClusterEvent::NameConflict { name, node } => {
+                write!(f, "the node `{}` has the name {name:?} too", node.name())
+            }
+            ClusterEvent::Problem { text } => f.write_str(text),
+        }
+    }
+}
+
+/// Delivers events in one order and under no lock: the thread that finds no other at work delivers
+/// all that are queued.
+pub(crate) struct Subscribers(Mutex<Queue>);
+
+struct Queue {
+    steps: VecDeque<Step>,
+    /// None while a thread delivers.
+    audience: Option<Audience>,
+}
+
+enum Step {
+    Publish(ClusterEvent),
+    Subscribe(WeakRecipient<ClusterEvent>),
+}
+
+#[derive(Default)]
+struct Audience {
+    recipients: Vec<WeakRecipient<ClusterEvent>>,
+    nodes: BTreeSet<Node>,
+}
+
+impl Default for Subscribers {
+    fn default() -> Subscribers {
+        Subscribers(Mutex::new(Queue {
+            steps: VecDeque::new(),
+            audience: Some(Audience::default()),
+        }))
+    }
+}
+
+impl Subscribers {
+    pub(crate) fn publish(&self, event: ClusterEvent) {
+        self.run(Step::Publish(event));
+    }
+
+    pub(crate) fn subscribe(&self, to: &Recipient<ClusterEvent>) {
+        self.run(Step::Subscribe(to.downgrade()));
+    }
+
+    fn run(&self, step: Step) {
+        let mut queue = lock(&self.0);
+        queue.steps.push_back(step);
+        let Some(mut audience) = queue.audience.take() else {
+            return;
+        };
+        while let Some(step) = queue.steps.pop_front() {
+            drop(queue);
+            audience.apply(step);
+            queue = lock(&self.0);
+        }
+        queue.audience = Some(audience);
+    }
+}
+
+impl Audience {
+    fn apply(&mut self, step: Step) {
+        match step {
+            Step::Subscribe(to) => {
+                for node in self.nodes.iter().cloned() {
+                    tell(&to, &ClusterEvent::Joined { node });
+                }
+                if self.recipients.len() == self.recipients.capacity() {
+                    self.recipients.retain(|it| alive(it).is_some());
+                    self.recipients.reserve(self.recipients.len());
+                }
+                self.recipients.push(to);
+            }
+            Step::Publish(event) => {
+                if let ClusterEvent::Joined { node } = &event {
+                    self.nodes.insert(node.clone());
+                } else if let ClusterEvent::Left { node, .. } = &event {
+                    self.nodes.remove(node);
+                }
+                self.recipients.retain(|to| tell(to, &event));
+            }
+        }
+    }
+}
+
+fn alive(to: &WeakRecipient<ClusterEvent>) -> Option<Recipient<ClusterEvent>> {
+    to.upgrade().filter(Recipient::is_alive)
+}
+
+/// Returns false if the subscriber has ended.
+fn tell(to: &WeakRecipient<ClusterEvent>, event: &ClusterEvent) -> bool {
+    // The function that makes the message is users' code.
+    alive(to)
+        .map(|to| catch(|| to.tell(event.clone()).or_drop()))
+        .is_some()
+}

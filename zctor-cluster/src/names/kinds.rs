@@ -1,0 +1,200 @@
+//! Kinds: actors that a node starts when another asks for one.
+
+use std::pin::Pin;
+use std::sync::Arc;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use zctor::{Handle, System};
+
+use crate::actors::exports::Lent;
+use crate::actors::handles::{decode, encode};
+use crate::actors::host::Host;
+use crate::actors::imports::{Offer, typed};
+use crate::actors::peer::{Answer, Peer};
+use crate::actors::reader::Names;
+use crate::actors::record::Record;
+use crate::codec::{Remote, decode_value, encode_value};
+use crate::error::ClusterError;
+use crate::guard::{catch, lock, plain};
+use crate::names::directory::{Directory, check_name};
+use crate::names::find::{Subject, request};
+
+/// The future that calls the user's function, and waits for the start of the actor.
+type Start = Pin<Box<dyn Future<Output = Result<Lent, String>> + Send>>;
+
+/// Decodes an argument.
+pub(crate) type Factory = Arc<dyn Fn(Arc<Host>, &[u8], Vec<Offer>) -> Start + Send + Sync>;
+
+pub(crate) fn factory<P, A>(
+    spawn: impl Fn(&System, A) -> P::Handle + Send + Sync + 'static,
+) -> Factory
+where
+    P: Remote,
+    A: DeserializeOwned + Send + 'static,
+{
+    let spawn = Arc::new(spawn);
+    Arc::new(move |host, body, offers| {
+        let (argument, spawn) = (decode(offers, || decode_value(body)), Arc::clone(&spawn));
+        Box::pin(async move {
+            let argument =
+                argument.map_err(|it| format!("its argument cannot be decoded: {it}"))?;
+            let actor = catch(|| spawn(&host.system, argument))
+                .map_err(|panic| format!("its function {panic}"))?;
+            let actor: &Handle<P> = &actor;
+            actor.started().await.map_err(|error| {
+                catch(|| plain(&error.to_string())).unwrap_or_else(|panic| panic)
+            })?;
+            let lent = host.export(actor, None);
+            lent.ok_or_else(|| "it is in another system than the cluster's".to_owned())
+        })
+    })
+}
+
+impl Subject {
+    /// An empty reason means that the node has no such kind.
+    fn not_started(&self, reason: String) -> ClusterError {
+        let Subject { name: kind, node } = self.clone();
+        match reason.is_empty() {
+            true => ClusterError::UnknownKind { kind, node },
+            false => ClusterError::SpawnFailed { kind, node, reason },
+        }
+    }
+}
+
+impl Directory {
+    pub(crate) fn add_kind(&self, kind: &str, factory: &Factory) -> Result<(), ClusterError> {
+        check_name(kind)?;
+        let mut lists = lock(&self.lists);
+        self.check_open(&lists)?;
+        if lists.kinds.contains_key(kind) {
+            let Subject { name, node } = Subject::new(kind, &self.host.name);
+            return Err(ClusterError::NameTaken { name, node });
+        }
+        lists.kinds.insert(kind.to_owned(), Arc::clone(factory));
+        Ok(())
+    }
+
+    fn start(&self, kind: &str, body: &[u8], offers: Vec<Offer>) -> Option<Start> {
+        let factory = lock(&self.lists).kinds.get(kind).cloned()?;
+        Some(factory(Arc::clone(&self.host), body, offers))
+    }
+
+    /// Starts an actor for another node, in a task of its own. The reply has its handle, or as its
+    /// body the reason why there is none.
+    pub(super) fn serve_spawn(
+        &self,
+        peer: &Arc<Peer>,
+        request: u64,
+        kind: &str,
+        is_child: bool,
+        (body, offers): (&[u8], Vec<Offer>),
+    ) {
+        let Some(start) = self.start(kind, body, offers) else {
+            return peer.reply(request, &[], &[]);
+        };
+        let peer = Arc::clone(peer);
+        self.host.system.spawn(async move {
+            match start.await {
+                Ok(mut lent) => {
+                    lent.is_child = is_child;
+                    peer.reply(request, &[], std::slice::from_ref(&lent));
+                    if peer.has_room(None).is_err() {
+                        // The node of the supervisor has left meanwhile.
+                        lent.give_back();
+                    }
+                }
+                Err(reason) => peer.reply(request, reason.as_bytes(), &[]),
+            }
+        });
+    }
+
+    pub(crate) async fn spawn_on<P: Remote>(
+        &self,
+        node: &str,
+        kind: &str,
+        argument: &(impl Serialize + Sync),
+        is_child: bool,
+    ) -> Result<Handle<P>, ClusterError> {
+        self.check(kind)?;
+        let subject = Subject::new(kind, node);
+        let peer = self.host.peer(node);
+        let limit = peer
+            .as_ref()
+            .map_or(self.host.limits.message, |it| it.message_limit());
+        let encoded = encode(&self.host, limit, |out| encode_value(argument, out))
+            .map_err(|error| subject.not_started(format!("its argument {error}")))?;
+        if node == self.host.name {
+            let here = |lent: &Lent| Offer::Here(lent.export.actor.hold());
+            let start = self.start(
+                kind,
+                &encoded.bytes,
+                encoded.handles.iter().map(here).collect(),
+            );
+            let start = start.ok_or_else(|| subject.not_started(String::new()))?;
+            let lent = start.await.map_err(|reason| subject.not_started(reason))?;
+            return typed(&lent.export.actor).map_err(|unfit| subject.unfit::<P>(unfit));
+        }
+        let peer = peer.ok_or_else(|| subject.unreachable())?;
+        let record = |request| Record::Spawn {
+            request,
+            kind,
+            is_child,
+        };
+        let answer = request(
+            &peer,
+            record,
+            (&encoded.bytes, &encoded.handles),
+            move |answer| {
+                let (reason, mut offers) = answer.map_err(|why| subject.unanswered(&why))?;
+                match offers.pop() {
+                    Some(mut offer) => offer.accept().map_err(|unfit| subject.unfit::<P>(unfit)),
+                    None => Err(subject.not_started(plain(&String::from_utf8_lossy(reason)))),
+                }
+            },
+        );
+        drop(encoded);
+        answer.await.unwrap_or_else(|_| Err(self.closed()))
+    }
+
+    /// Returns the nodes that have a kind: at least one, the lowest first.
+    async fn nodes_with(&self, kind: &str) -> Result<Vec<String>, ClusterError> {
+        self.check(kind)?;
+        let mut answers = Vec::new();
+        for peer in self.host.peers() {
+            let record = |request| Record::HasKind { request, kind };
+            let read = |answer: Answer<'_>| matches!(answer, Ok(([1], _)));
+            answers.push((request(&peer, record, (&[], &[]), read), peer));
+        }
+        let here = &self.host.name;
+        let mut nodes = Vec::from_iter(self.has_kind(kind).then(|| here.clone()));
+        for (answer, peer) in answers {
+            if answer.await.unwrap_or(false) {
+                nodes.push(peer.name().to_owned());
+            }
+        }
+        nodes.sort();
+        match nodes.is_empty() {
+            true => Err(Subject::new(kind, here).not_started(String::new())),
+            false => Ok(nodes),
+        }
+    }
+
+    /// Starts the worker `index` of a pool. The nodes that have the kind take turns.
+    pub(crate) async fn spawn_worker<P: Remote>(
+        &self,
+        index: usize,
+        kind: &str,
+        argument: &(impl Serialize + Sync),
+    ) -> Result<Handle<P>, ClusterError> {
+        let mut nodes = self.nodes_with(kind).await?;
+        loop {
+            let node = nodes.remove(index % nodes.len());
+            match self.spawn_on(&node, kind, argument, true).await {
+                Err(ClusterError::Unreachable { .. } | ClusterError::NodeLeft { .. })
+                    if !nodes.is_empty() => {}
+                started => return started,
+            }
+        }
+    }
+}

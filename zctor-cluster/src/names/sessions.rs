@@ -1,0 +1,138 @@
+//! The upper side of the driver: the beginning, the records and the end of each session.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use crate::Node;
+use crate::actors::imports::Offer;
+use crate::actors::peer::Peer;
+use crate::actors::reader::{Names, Reader};
+use crate::actors::record::{MAX_ENTRIES, MAX_NAME, Record};
+use crate::driver::{Conversation, Upper};
+use crate::events::ClusterEvent;
+use crate::guard::lock;
+use crate::names::directory::{Directory, Title};
+
+pub(crate) struct Sessions(pub(crate) Arc<Directory>);
+
+impl Upper for Sessions {
+    fn joined(&self, node: Node) -> Box<dyn Conversation> {
+        let host = &self.0.host;
+        let peer = Peer::new(host, node.clone());
+        self.0.change(|lists, later| {
+            for Title { name, .. } in lists.own.keys().filter(|title| !title.is_group) {
+                later.drivers.extend(peer.push_locked(&Record::Named {
+                    name,
+                    present: true,
+                }));
+            }
+            lock(&host.peers).insert(node.name().to_owned(), Arc::clone(&peer));
+            lists.theirs.insert(node.name().to_owned(), BTreeSet::new());
+            lists.wake(node.name(), later);
+        });
+        host.events.publish(ClusterEvent::Joined { node });
+        Box::new(Session {
+            directory: Arc::clone(&self.0),
+            reader: Reader::new(peer),
+            reason: "this system has ended".to_owned(),
+        })
+    }
+
+    fn problem(&self, text: String) {
+        self.0.host.events.publish(ClusterEvent::Problem { text });
+    }
+}
+
+struct Session {
+    directory: Arc<Directory>,
+    reader: Reader,
+    /// The reason of the end.
+    reason: String,
+}
+
+impl Conversation for Session {
+    fn received(&mut self, payload: &[u8]) -> Result<(), String> {
+        self.reader.read(payload, &*self.directory)
+    }
+
+    fn poll_payload(&mut self, cx: &mut Context<'_>) -> Poll<Vec<u8>> {
+        self.reader.poll_payload(cx)
+    }
+
+    fn peer_limit(&mut self, bytes: usize) {
+        self.reader.peer.lower_message_limit(bytes);
+    }
+
+    fn closing(&mut self) {
+        self.reader.is_closing = true;
+    }
+
+    fn left(mut self: Box<Self>, why: String) {
+        self.reason = why;
+    }
+}
+
+impl Drop for Session {
+    /// The node and its names are gone before its handles end, and those before the event: an actor
+    /// that reacts to either can take a name over.
+    fn drop(&mut self) {
+        let peer = &self.reader.peer;
+        self.directory.change(|lists, _| {
+            lock(&peer.host.peers).remove(peer.name());
+            lists.theirs.remove(peer.name())
+        });
+        peer.close(&self.reason);
+        peer.host.events.publish(ClusterEvent::Left {
+            node: peer.node.clone(),
+            reason: std::mem::take(&mut self.reason),
+        });
+    }
+}
+
+impl Names for Directory {
+    fn named(&self, peer: &Peer, name: &str, present: bool) -> Result<(), String> {
+        let is_conflict = self.change(|lists, later| {
+            let Some(names) = lists.theirs.get_mut(peer.name()) else {
+                return Ok(false);
+            };
+            if !present {
+                names.remove(name);
+                return Ok(false);
+            }
+            if name.len() > MAX_NAME || names.len() > MAX_ENTRIES {
+                return Err("its names are too long or too many");
+            }
+            let is_new = names.insert(name.to_owned());
+            lists.wake(name, later);
+            Ok(is_new && lists.alive(&Title::name(name)).next().is_some())
+        })?;
+        if is_conflict {
+            self.host.events.publish(ClusterEvent::NameConflict {
+                name: name.to_owned(),
+                node: peer.node.clone(),
+            });
+        }
+        Ok(())
+    }
+
+    fn find(&self, peer: &Peer, request: u64, is_group: bool, name: &str) {
+        let name = name.to_owned();
+        peer.reply(request, &[], &self.listed(&Title { is_group, name }));
+    }
+
+    fn has_kind(&self, kind: &str) -> bool {
+        lock(&self.lists).kinds.contains_key(kind)
+    }
+
+    fn spawn(
+        &self,
+        peer: &Arc<Peer>,
+        request: u64,
+        kind: &str,
+        is_child: bool,
+        argument: (&[u8], Vec<Offer>),
+    ) {
+        self.serve_spawn(peer, request, kind, is_child, argument);
+    }
+}
