@@ -2,3 +2,7 @@
 
 mod codec;
 mod links;
+#[cfg(all(target_os = "linux", feature = "nats"))]
+mod partitions;
+#[cfg(unix)]
+mod processes;
