@@ -3,6 +3,7 @@
 pub mod certificates;
 pub mod conformance;
 mod direct;
+mod joining;
 #[cfg(feature = "nats")]
 mod nats;
 #[cfg(feature = "nats")]

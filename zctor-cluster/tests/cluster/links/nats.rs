@@ -334,6 +334,12 @@ fn tls_checks_the_server_and_shows_a_certificate() {
                 link().authority(authority.pem()).listen("a").await.is_err(),
                 verify
             );
+            let public = Nats::new(server.url().replace("nats:", "tls:"));
+            assert_fails(
+                public.listen("a").await,
+                Authentication,
+                &["not signed by an authority"],
+            );
             let distrusting = link().authority(Authority::new().pem());
             assert_fails(
                 distrusting.listen("a").await,
