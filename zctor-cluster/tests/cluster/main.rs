@@ -1,6 +1,7 @@
 //! Tests of the cluster, with a module for each topic.
 
 mod codec;
+mod joining;
 mod links;
 #[cfg(all(target_os = "linux", feature = "nats"))]
 mod partitions;

@@ -9,4 +9,5 @@ mod bad_bytes;
 mod evolvable;
 mod fingerprints;
 mod forms;
+mod fuzz;
 mod support;
