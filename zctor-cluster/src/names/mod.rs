@@ -9,3 +9,5 @@ pub(crate) mod directory;
 pub(crate) mod find;
 pub(crate) mod kinds;
 pub(crate) mod sessions;
+#[cfg(test)]
+mod sessions_tests;

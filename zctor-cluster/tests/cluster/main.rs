@@ -1,5 +1,6 @@
 //! Tests of the cluster, with a module for each topic.
 
+mod actors;
 mod codec;
 mod joining;
 mod links;

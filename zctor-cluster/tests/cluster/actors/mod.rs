@@ -1,0 +1,11 @@
+//! The guarantees of docs/cluster.md: in simulation, and in `threads` with real threads and sockets.
+
+mod bad_input;
+mod children;
+mod ends;
+mod handles;
+mod messages;
+mod names;
+mod net;
+mod store;
+mod threads;
