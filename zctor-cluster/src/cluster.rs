@@ -24,11 +24,34 @@ use crate::{Config, Node};
 /// This node of a cluster: it finds actors on other nodes, and lets them find its own.
 ///
 /// A clone is cheap. The node stays until [`leave`](Cluster::leave) or the end of its system, also
-/// without a `Cluster`. The [guide](crate::guide) has examples and the guarantees.
+/// without a `Cluster`. The guarantees are in zctor's `docs/cluster.md`.
 ///
 /// Names of actors, groups and kinds have 1 to 255 bytes. Each call fails with
 /// [`ClusterError::InvalidName`] for others, and with [`ClusterError::Closed`] when this node has
 /// left.
+///
+/// ```
+/// use zctor::prelude::*;
+/// use zctor_cluster::link::Direct;
+/// use zctor_cluster::{Cluster, Config};
+///
+/// #[actor(remote)]
+/// enum Oracle { #[reply(u32)] Answer }
+/// struct Deep;
+/// #[handlers]
+/// impl OracleActor for Deep { fn answer(&self) -> u32 { 42 } }
+///
+/// # fn main() -> zctor::Result<()> {
+/// let (first, second) = (System::new()?, System::new()?);
+/// let config = |name| Config::new(name, Direct::new("127.0.0.1:0"));
+/// let a = Cluster::join(&first, config("a")).wait()?;
+/// let b = Cluster::join(&second, config("b").seed(a.address())).wait()?;
+///
+/// a.register("oracle", &Oracle::spawn(&first, Deep))?;
+/// let oracle: OracleHandle = b.lookup::<Oracle>("oracle").wait()?;
+/// assert_eq!(oracle.answer().wait()?, 42);
+/// # Ok(()) }
+/// ```
 #[derive(Clone)]
 pub struct Cluster {
     directory: Arc<Directory>,

@@ -1,4 +1,7 @@
 //! zctor's actors across processes and machines.
+//!
+//! Mark an enum with `#[actor(remote)]`, and make its system a node with [`Cluster::join`].
+//! [`Cluster`] has an example, [`Config`] the settings, and [`link`] the ways to connect nodes.
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]
@@ -32,3 +35,8 @@ pub use pending::Pending;
 #[doc(hidden)]
 pub use session::fuzz::fuzz_frames;
 pub use session::{JoinError, Node};
+
+/// The programs in the manual of clusters, as doc tests.
+#[cfg(doctest)]
+#[doc = include_str!("../../docs/cluster.md")]
+struct ClusterManual;

@@ -38,7 +38,10 @@ fn node(sim: &Sim) -> (Sessions, CounterHandle) {
     };
     let directory = Directory::new(sim.system(), "here", limits);
     let counter = Counter::spawn(sim.system(), Tally(0));
-    let lent = directory.host.export(&counter, None).unwrap();
+    let lent = directory
+        .host
+        .export(&counter, Some(&"x".repeat(255)))
+        .unwrap();
     directory.add(&Title::name("main"), &lent).unwrap();
     (Sessions(Arc::clone(&directory)), counter)
 }
