@@ -2,6 +2,7 @@
 
 mod actors;
 mod codec;
+mod exploration;
 mod joining;
 mod links;
 #[cfg(all(target_os = "linux", feature = "nats"))]
