@@ -234,7 +234,7 @@ impl Directory {
         let _ = self.until("", |_| None::<()>).await;
     }
 
-    /// Lets go of all actors and factories, and fails all waits.
+    /// Releases all actors and factories, and fails all waits.
     pub(crate) fn close(&self) {
         let closed = Lists {
             is_closed: true,
