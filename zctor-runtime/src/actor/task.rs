@@ -317,7 +317,8 @@ fn take_children(actor: &dyn AnyActor, goes_on: bool) -> Option<StopChildren> {
     let mut batches = Vec::new();
     if let Some(table) = rare.child_table.get() {
         // The engine of a supervisor that was killed or has crashed.
-        drop(table.take_engine());
+        let engine = lock(&table.engine).take();
+        drop(engine);
         if goes_on {
             table.pause();
         }

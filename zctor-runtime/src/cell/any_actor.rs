@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use crate::cell::Cell;
 use crate::cell::core::Core;
 use crate::cell::flags::{ENDING, GIVEN_UP, KILLED, KILLED_BELOW, SHUTDOWN, WAITED};
-use crate::children::parent_link::ParentLink;
+use crate::cell::parent_link::ParentLink;
 use crate::deadlock::cycle::WaitCycle;
 use crate::deadlock::{Wait, Waiter, Waits};
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
@@ -55,10 +55,7 @@ impl<P: Protocol> Waiter for Cell<P> {
     }
 
     fn by_state(&self, _home: &Arc<dyn Waiter>) -> Vec<Wait> {
-        let wait = self
-            .parent_link()
-            .and_then(|parent_link| parent_link.wait_for_state(|| self.waits_for_state()));
-        wait.into_iter().collect()
+        self.wait_for_state().into_iter().collect()
     }
 
     fn is_told_to_end(&self) -> bool {

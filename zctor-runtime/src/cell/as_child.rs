@@ -1,43 +1,31 @@
-//! An actor as the child of a supervisor, or of the actor that has spawned it.
+//! An actor as the child of a supervisor, or of the actor that has spawned it. Its restart is
+//! in `parent_link.rs`.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::{AcqRel, Acquire};
 use std::task::{Context, Poll};
 
 use super::{Cell, Core};
-use crate::cell::flags::{
-    ENDING, FAILED, FINAL, GIVEN_UP, KILLED, KILLED_BELOW, PAUSED, REGISTERED_EARLY, SUSPENDED,
-};
-use crate::children::parent_link::{ParentLink, Phase};
+use crate::cell::flags::{FINAL, KILLED, KILLED_BELOW, PAUSED, REGISTERED_EARLY, SUSPENDED};
+use crate::cell::parent_link::Phase;
 use crate::children::spec::Supervision;
 use crate::children::wait_node::{PlanNode, plan_key};
 use crate::deadlock::Waiter;
-use crate::exit::{Exit, ExitKind, ExitReason};
+use crate::exit::ExitReason;
 use crate::id::ActorLabel;
-use crate::lifecycle::event::EventKind;
-use crate::lifecycle::event_kinds::EventKinds;
-use crate::lifecycle::state::MessageLoop;
-use crate::lifecycle::watchers::Scope;
 use crate::protocol::Protocol;
 use crate::system::inner::SystemInner;
 use crate::system::registry::{AnyActor, Refusal};
-use crate::util::lock::lock;
 use crate::util::wait_queue::Ticket;
 
 impl<P: Protocol> Cell<P> {
     /// Makes the cell of a supervised child, which has no state yet.
-    pub(crate) fn of_child(
-        system: Arc<SystemInner>,
-        capacity: Option<usize>,
-        link: ParentLink,
-    ) -> Arc<dyn AnyActor> {
+    pub(crate) fn of_child(system: Arc<SystemInner>, capacity: Option<usize>) -> Arc<dyn AnyActor> {
         let mailbox = match capacity {
             Some(capacity) => P::MAILBOX.resized(capacity),
             None => P::MAILBOX,
         };
         let cell = Cell::<P>::new(system, None, mailbox);
-        // It is the first link, so there is none to be returned.
-        let _ = cell.rare().parent_link.set(Box::new(link));
         cell.reserve();
         cell
     }
@@ -58,42 +46,6 @@ impl Core {
     pub(crate) fn starts_before_stop(&self) -> bool {
         self.child_table()
             .is_some_and(|table| table.starts_before_stop.load(Acquire))
-    }
-
-    /// Returns true if an actor whose incarnation ends in this way may have another one. Every end
-    /// of an incarnation is decided here.
-    pub(crate) fn may_go_on(&self, kind: ExitKind) -> bool {
-        !self.has_signal(FINAL | GIVEN_UP)
-            && self.parent_link().is_some_and(|link| {
-                link.is_supervised() && (self.is_suspended() || link.restart.is_after(kind))
-            })
-    }
-
-    /// Returns true if an actor that has stopped may have another incarnation: false once it is
-    /// known to end for good.
-    pub(crate) fn may_be_back(&self) -> bool {
-        self.stage.reason().is_none() && self.may_go_on(ExitKind::Killed)
-    }
-
-    /// Ends an incarnation, after its state and its children are gone, and waits for the
-    /// supervisor. Returns false if the actor may not have another one.
-    pub(crate) fn pause(&self, reason: &ExitReason) -> bool {
-        let Some(rare) = self.rare.get().filter(|_| self.may_go_on(reason.kind())) else {
-            return false;
-        };
-        let Some(link) = rare.parent_link.get() else {
-            return false;
-        };
-        if let Some(table) = rare.child_table.get() {
-            table.forget_passing();
-        }
-        let exit = Exit::new(self.label(), link.incarnation(), reason.clone());
-        lock(&rare.links.children).forget_stopped();
-        let sets = EventKinds::RESTARTS | EventKinds::of_reason(reason);
-        self.record(sets, || EventKind::Exited(reason.clone()));
-        rare.links.announce(Scope::Incarnation, self.peer(), &exit);
-        link.report_pause(exit, || self.signal(PAUSED));
-        true
     }
 
     /// Returns the plan of a supervisor, as a node of the wait-for graph.
@@ -122,15 +74,6 @@ impl Core {
         }
     }
 
-    /// Reports that `on_start` has returned, and all children have started.
-    pub(crate) fn set_started(&self) {
-        self.record(EventKinds::STARTS, || EventKind::Started);
-        self.stage.set_started();
-        if let Some(link) = self.parent_link() {
-            link.set_started();
-        }
-    }
-
     /// Stores that the last handle of this supervisor above the actor was dropped, as the reason of
     /// its end and of the ends below it.
     pub(crate) fn set_dropped_supervisor(&self, supervisor: &ActorLabel) {
@@ -143,7 +86,7 @@ impl Core {
     }
 }
 
-/// Methods that the parent calls: the supervisor of a child that has a [`ParentLink`], or the actor
+/// Methods that the parent calls: the supervisor of a child that has a `ParentLink`, or the actor
 /// that has spawned it.
 impl dyn AnyActor {
     /// Registers the actor before it begins, so that it can begin while its system shuts down.
@@ -162,22 +105,6 @@ impl dyn AnyActor {
         }
         // Its supervisor may have been restarted before it came to this child.
         self.signals.fetch_and(!SUSPENDED, AcqRel);
-        Ok(())
-    }
-
-    /// Opens the mailbox of a paused actor again, and gives its task the next state, as the start
-    /// with this number. Returns the state if the actor is not paused.
-    pub(crate) fn resume(&self, start: u64, next: MessageLoop) -> Result<(), MessageLoop> {
-        let paused = !self.has_ended() && self.is_paused();
-        let Some(link) = self.parent_link().filter(|_| paused) else {
-            return Err(next);
-        };
-        let over = KILLED | KILLED_BELOW | FAILED | ENDING | SUSPENDED | PAUSED;
-        self.signals.fetch_and(!over, AcqRel);
-        *lock(&self.links().kill_reason) = None;
-        self.reopen();
-        link.begin(start, Some(next));
-        self.core().wake();
         Ok(())
     }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 use crate::cell::batches::AnyBatches;
 use crate::cell::flow_control::Flow;
 use crate::cell::inspection::Inspection;
-use crate::children::parent_link::ParentLink;
+use crate::cell::parent_link::ParentLink;
 use crate::children::stop::SpawnedChildren;
 use crate::children::table::ChildTable;
 use crate::deadlock::Waits;

@@ -20,6 +20,7 @@ pub(crate) mod flow_control;
 pub(crate) mod inspection;
 pub(crate) mod links;
 pub(crate) mod metrics;
+pub(crate) mod parent_link;
 pub(crate) mod post;
 pub(crate) mod sim_hooks;
 pub(crate) mod terminate;

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::AcqRel;
 use crate::cell::core::Core;
 use crate::cell::core::Links;
 use crate::cell::flags::RESERVED;
-use crate::children::parent_link::ParentLink;
+use crate::cell::parent_link::ParentLink;
 use crate::executor::message_hooks;
 use crate::exit::{Exit, ExitReason, ShutdownReason};
 use crate::lifecycle::watchers::Scope;

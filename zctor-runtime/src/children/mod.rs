@@ -1,5 +1,5 @@
-//! The children of actors: the table in which a supervisor keeps its own, their link back to it,
-//! and how children are stopped.
+//! The children of actors: the table in which a supervisor keeps its own, the queue of their
+//! reports, and how children are stopped.
 //!
 //! A [`ChildSpec`](spec::ChildSpec) is a declaration, a [`ChildRecord`](record::ChildRecord) the
 //! child itself. Decisions are made in `supervision`. This folder uses `system` and the folders
@@ -10,7 +10,6 @@ pub(crate) mod error;
 pub(crate) mod factory;
 pub(crate) mod info;
 pub(crate) mod options;
-pub(crate) mod parent_link;
 pub(crate) mod pool_workers;
 pub(crate) mod queue;
 pub(crate) mod record;

@@ -10,8 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 
 use crate::child_name::ChildName;
-use crate::children::parent_link::Key;
-use crate::children::record::Origin;
+use crate::children::record::{Key, Origin};
 use crate::children::table::ChildTable;
 use crate::lifecycle::stats::Stats;
 use crate::system::registry::Refusal;

@@ -7,12 +7,24 @@ use std::sync::{Arc, Mutex};
 
 use crate::child_name::ChildName;
 use crate::children::error::ChildError;
-use crate::children::parent_link::{ExitReport, Key};
+use crate::children::record::Key;
+use crate::exit::ExitReason;
 use crate::util::lock::lock;
 
 pub(crate) enum Queued {
     Exited(ExitReport),
     Command(Command),
+}
+
+/// The report of a child that its incarnation has ended. The actor may be started again if it has
+/// not ended for good.
+pub(crate) struct ExitReport {
+    pub(crate) child: Key,
+    /// The number of the start that is over.
+    pub(crate) start: u64,
+    /// `on_start` had returned.
+    pub(crate) started: bool,
+    pub(crate) reason: ExitReason,
 }
 
 pub(crate) struct Command {

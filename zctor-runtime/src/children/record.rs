@@ -19,6 +19,9 @@ use crate::exit::ExitKind;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 
+/// The place of a child among those of its supervisor, in the order in which they start.
+pub(crate) type Key = u64;
+
 pub(crate) struct ChildRecord {
     pub(crate) name: ChildName,
     pub(crate) spec: ChildSpec,

@@ -5,9 +5,8 @@ use std::sync::Arc;
 
 use crate::child_name::ChildName;
 use crate::children::error::{ChildError, StartArguments};
-use crate::children::parent_link::Key;
 use crate::children::queue::{Command, Request, Stage};
-use crate::children::record::Origin;
+use crate::children::record::{Key, Origin};
 use crate::children::spec::ChildSpec;
 use crate::children::table::ChildTable;
 use crate::id::ActorLabel;
@@ -17,7 +16,9 @@ impl ChildTable {
     /// Gives a command to the supervisor, or gives it back if the supervisor has ended.
     pub(crate) fn command(&self, command: Command) -> Result<(), Command> {
         let Err((command, stage)) = self.queue.command(command) else {
-            self.wake_supervisor();
+            if let Some(supervisor) = self.supervisor.upgrade() {
+                supervisor.wake();
+            }
             return Ok(());
         };
         match stage {

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use crate::children::factory::AnyChild;
 use crate::children::options::{AutoShutdown, Patience, Restart, Strategy};
-use crate::children::parent_link::ParentLink;
 use crate::resilience::backoff::Backoff;
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
@@ -100,7 +99,7 @@ pub(crate) struct ChildRules {
 #[derive(Debug)]
 pub(crate) struct ChildFunctions {
     /// Makes the cell of a child, whose mailbox has this capacity unless its enum decides that.
-    pub(crate) cell: fn(Arc<SystemInner>, Option<usize>, ParentLink) -> Arc<dyn AnyActor>,
+    pub(crate) cell: fn(Arc<SystemInner>, Option<usize>) -> Arc<dyn AnyActor>,
     /// Makes the [`Child`](crate::Child) that was given to `start_child`, to give it back.
     pub(crate) child: fn(AnyChild) -> Box<dyn Any + Send>,
 }

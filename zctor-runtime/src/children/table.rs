@@ -12,9 +12,8 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 use crate::child_name::ChildName;
 use crate::children::info::{ChildInfo, ChildState};
-use crate::children::parent_link::{Key, ParentLink};
 use crate::children::queue::{Stage, SupervisorQueue};
-use crate::children::record::{ChildRecord, Origin};
+use crate::children::record::{ChildRecord, Key, Origin};
 use crate::children::restart_times::RestartTimes;
 use crate::children::spec::{ChildSpec, Supervision};
 use crate::children::stop::Entry;
@@ -36,8 +35,8 @@ pub(crate) struct ChildTable {
     pub(crate) supervisor: Weak<dyn AnyActor>,
     records: Mutex<Records>,
     pub(crate) restart_times: RestartTimes,
-    /// The engine of the supervisor, between two polls.
-    engine: Mutex<Option<Box<dyn AnyEngine>>>,
+    /// The engine of the supervisor, between two polls. It is never dropped under this lock.
+    pub(crate) engine: Mutex<Option<Box<dyn AnyEngine>>>,
     /// The supervisor starts all children before it stops: see
     /// [`set_starts_before_stop`](ChildTable::set_starts_before_stop).
     pub(crate) starts_before_stop: AtomicBool,
@@ -51,10 +50,9 @@ pub(crate) struct ChildTable {
 
 /// The engine of a supervisor, for the deadlock search. It is a trait as the engine is defined
 /// further up, in `supervision`.
-pub(crate) trait AnyEngine: Send {
+pub(crate) trait AnyEngine: Any + Send {
     /// Returns the waits of the plan that is carried out.
     fn waits(&self, home: &Arc<dyn Waiter>) -> Vec<Wait>;
-    fn into_any(self: Box<Self>) -> Box<dyn Any + Send>;
 }
 
 #[derive(Default)]
@@ -159,12 +157,6 @@ impl ChildTable {
         Some(self.supervisor.upgrade()?.core().label())
     }
 
-    pub(crate) fn wake_supervisor(&self) {
-        if let Some(supervisor) = self.supervisor.upgrade() {
-            supervisor.wake();
-        }
-    }
-
     /// Adds a child that is not started yet. None if another child has its name.
     pub(crate) fn add(
         &self,
@@ -215,9 +207,10 @@ impl ChildTable {
 
     fn make_cell(&self, key: Key, spec: &ChildSpec, name: Option<ChildName>) -> Arc<dyn AnyActor> {
         let supervisor = Weak::clone(&self.supervisor);
-        let link = ParentLink::new(supervisor, key, spec.rules.restart, name);
         let capacity = spec.capacity.or(self.supervision().capacity);
-        (spec.functions.cell)(Arc::clone(&self.system), capacity, link)
+        let actor = (spec.functions.cell)(Arc::clone(&self.system), capacity);
+        actor.set_supervisor(supervisor, key, spec.rules.restart, name);
+        actor
     }
 
     /// Calls `look` with all records, under their lock.
@@ -391,16 +384,6 @@ impl ChildTable {
             (child.start == start && child.is_over(kind)).then(|| child.origin.take())
         });
         catch_panic::dispose(unneeded);
-    }
-
-    pub(crate) fn put_engine(&self, engine: Box<dyn AnyEngine>) {
-        let before = lock(&self.engine).replace(engine);
-        drop(before);
-    }
-
-    pub(crate) fn take_engine(&self) -> Option<Box<dyn Any + Send>> {
-        let engine = lock(&self.engine).take();
-        engine.map(AnyEngine::into_any)
     }
 
     /// Returns the waits of the plan that the supervisor carries out.

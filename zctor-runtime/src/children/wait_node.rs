@@ -2,7 +2,6 @@
 
 use std::sync::{Arc, Weak};
 
-use crate::children::parent_link::ParentLink;
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::{Wait, Waiter, Waits};
 use crate::id::{ActorId, ActorLabel};
@@ -54,18 +53,5 @@ impl Waiter for PlanNode {
             waits.push(Wait::by_state(0, supervisor, Awaited::Turn));
         }
         waits
-    }
-}
-
-impl ParentLink {
-    /// Returns the wait of a child for its supervisor to give it a state, if it `has_none`.
-    pub(crate) fn wait_for_state(&self, has_none: impl FnOnce() -> bool) -> Option<Wait> {
-        // The number is read first: it grows before the child can pause once more.
-        let number = self.incarnations();
-        if !has_none() || !self.is_supervised() {
-            return None;
-        }
-        let plan = PlanNode::of(Weak::clone(&self.supervisor));
-        Some(Wait::by_state(number, plan, Awaited::Begin))
     }
 }

@@ -5,9 +5,9 @@
 use std::sync::Arc;
 
 use crate::cell::Core;
+use crate::cell::parent_link::ParentLink;
 use crate::child_name::ChildName;
 use crate::children::options::Restart;
-use crate::children::parent_link::ParentLink;
 use crate::children::queue::Stage;
 use crate::children::table::ChildTable;
 use crate::deadlock::Waiter;

@@ -17,14 +17,14 @@ use std::task::{Context, Poll};
 use std::vec;
 
 use crate::actor::behavior::Behavior;
+use crate::cell::parent_link::Phase;
 use crate::cell::{Cell, Core};
 use crate::child_name::ChildName;
 use crate::children::arguments::Arguments;
 use crate::children::error::ChildError;
 use crate::children::factory::AnyChild;
-use crate::children::parent_link::{ExitReport, Key, Phase};
-use crate::children::queue::{Command, Queued, Request};
-use crate::children::record::ChildRecord;
+use crate::children::queue::{Command, ExitReport, Queued, Request};
+use crate::children::record::{ChildRecord, Key};
 use crate::children::stop::StopChildren;
 use crate::children::table::{AnyEngine, ChildTable};
 use crate::children::wait_node::plan_key;
@@ -42,6 +42,7 @@ use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::supervision::plan::{Action, Event};
 use crate::supervision::planner::Planner;
+use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
 /// The number of reports and actions in one poll, after which other actors have a turn: many
@@ -125,10 +126,6 @@ impl AnyEngine for Engine {
             }
         }
     }
-
-    fn into_any(self: Box<Self>) -> Box<dyn Any + Send> {
-        self
-    }
 }
 
 impl Engine {
@@ -136,7 +133,7 @@ impl Engine {
     /// table of the children: so other actors need no space for one.
     pub(crate) fn install(supervisor: &Core) {
         if let Some(table) = supervisor.child_table() {
-            table.put_engine(Box::new(Engine::new(table)));
+            Box::new(Engine::new(table)).put();
         }
     }
 
@@ -157,16 +154,21 @@ impl Engine {
         };
         engine.work(supervisor, factory, cx);
         let (waits, ends) = (!matches!(engine.step, Step::Next), engine.end.is_some());
-        let table = Arc::clone(&engine.table);
-        table.put_engine(engine);
+        engine.put();
         if waits && let Some(plan) = supervisor.plan() {
             search(plan);
         }
         if ends { Poll::Ready(()) } else { Poll::Pending }
     }
 
+    fn put(self: Box<Self>) {
+        let table = Arc::clone(&self.table);
+        let before = lock(&table.engine).replace(self);
+        drop(before);
+    }
+
     fn take(supervisor: &Core) -> Option<Box<Engine>> {
-        let engine = supervisor.child_table()?.take_engine()?;
+        let engine: Box<dyn Any> = lock(&supervisor.child_table()?.engine).take()?;
         engine.downcast::<Engine>().ok()
     }
 

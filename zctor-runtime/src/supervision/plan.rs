@@ -1,6 +1,6 @@
 //! The events that the planner of a supervisor gets, and the actions that it returns.
 
-use crate::children::parent_link::Key;
+use crate::children::record::Key;
 pub(crate) use crate::children::spec::{ChildRules, Rules};
 use crate::exit::ExitKind;
 

@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::children::options::{AutoShutdown, Restart, Strategy};
-use crate::children::parent_link::Key;
+use crate::children::record::Key;
 use crate::exit::ExitKind;
 use crate::resilience::backoff::Backoff;
 use crate::supervision::plan::{Action, ChildRules, Down, Event, Refused, Rules};

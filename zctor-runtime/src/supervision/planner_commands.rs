@@ -1,7 +1,7 @@
 //! The plans for commands: those of OTP, such as `start_child`, and the resizing of pools.
 
 use crate::children::options::Restart;
-use crate::children::parent_link::Key;
+use crate::children::record::Key;
 use crate::supervision::plan::{Action, ChildRules, Refused};
 use crate::supervision::planner::{Child, Planner, Purpose, State};
 

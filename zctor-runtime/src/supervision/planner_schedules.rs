@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use crate::children::{options::*, parent_link::Key};
+use crate::children::{options::*, record::Key};
 use crate::exit::ExitKind;
 use crate::supervision::plan::{Action, ChildRules, Down, Event, Refused, Rules};
 use crate::supervision::planner::Planner;

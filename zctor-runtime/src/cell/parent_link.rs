@@ -1,4 +1,4 @@
-//! The link of a child to the supervisor that restarts it.
+//! The link of a child to the supervisor that restarts it, and the child's side of a restart.
 //!
 //! A child reports its end to the queue of its supervisor, and the supervisor gives the paused task
 //! of the child its next state. Each start of a child has a number, which the report names. So a
@@ -8,28 +8,26 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::{AcqRel, Acquire};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
+use crate::cell::core::Core;
+use crate::cell::flags::{
+    ENDING, FAILED, FINAL, GIVEN_UP, KILLED, KILLED_BELOW, PAUSED, SUSPENDED,
+};
 use crate::child_name::ChildName;
 use crate::children::options::Restart;
-use crate::exit::{Exit, ExitReason};
+use crate::children::queue::ExitReport;
+use crate::children::record::Key;
+use crate::children::wait_node::PlanNode;
+use crate::deadlock::Wait;
+use crate::deadlock::cycle::Awaited;
+use crate::exit::{Exit, ExitKind, ExitReason};
 use crate::id::ActorLabel;
+use crate::lifecycle::event::EventKind;
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::MessageLoop;
+use crate::lifecycle::watchers::Scope;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
-
-/// The place of a child among those of its supervisor, in the order in which they start.
-pub(crate) type Key = u64;
-
-/// The report of a child that its incarnation has ended. The actor may be started again if it has
-/// not ended for good.
-pub(crate) struct ExitReport {
-    pub(crate) child: Key,
-    /// The number of the start that is over.
-    pub(crate) start: u64,
-    /// `on_start` had returned.
-    pub(crate) started: bool,
-    pub(crate) reason: ExitReason,
-}
 
 pub(crate) struct ParentLink {
     pub(crate) supervisor: Weak<dyn AnyActor>,
@@ -63,14 +61,16 @@ pub(crate) enum Phase {
     Ended,
 }
 
-impl ParentLink {
-    pub(crate) fn new(
+impl Core {
+    /// Makes the actor the child of a supervisor, before any other thread has it.
+    pub(crate) fn set_supervisor(
+        &self,
         supervisor: Weak<dyn AnyActor>,
         key: Key,
         restart: Restart,
         name: Option<ChildName>,
-    ) -> ParentLink {
-        ParentLink {
+    ) {
+        let link = ParentLink {
             supervisor,
             key,
             restart,
@@ -83,17 +83,90 @@ impl ParentLink {
                 previous: None,
             }),
             dropped_supervisor: OnceLock::new(),
+        };
+        // It is the first link, so there is none to be returned.
+        let _ = self.rare().parent_link.set(Box::new(link));
+    }
+
+    /// Reports that `on_start` has returned, and all children have started.
+    pub(crate) fn set_started(&self) {
+        self.record(EventKinds::STARTS, || EventKind::Started);
+        self.stage.set_started();
+        if let Some(link) = self.parent_link() {
+            link.set_started();
         }
     }
 
-    /// Returns how many incarnations have begun.
-    pub(crate) fn incarnations(&self) -> u64 {
-        self.incarnations.load(Acquire)
+    /// Returns true if an actor whose incarnation ends in this way may have another one. Every end
+    /// of an incarnation is decided here.
+    pub(crate) fn may_go_on(&self, kind: ExitKind) -> bool {
+        !self.has_signal(FINAL | GIVEN_UP)
+            && self.parent_link().is_some_and(|link| {
+                link.is_supervised() && (self.is_suspended() || link.restart.is_after(kind))
+            })
     }
 
+    /// Returns true if an actor that has stopped may have another incarnation: false once it is
+    /// known to end for good.
+    pub(crate) fn may_be_back(&self) -> bool {
+        self.stage.reason().is_none() && self.may_go_on(ExitKind::Killed)
+    }
+
+    /// Ends an incarnation, after its state and its children are gone, and waits for the
+    /// supervisor. Returns false if the actor may not have another one.
+    pub(crate) fn pause(&self, reason: &ExitReason) -> bool {
+        let Some(link) = self.parent_link().filter(|_| self.may_go_on(reason.kind())) else {
+            return false;
+        };
+        if let Some(table) = self.child_table() {
+            table.forget_passing();
+        }
+        let exit = Exit::new(self.label(), link.incarnation(), reason.clone());
+        let links = self.links();
+        lock(&links.children).forget_stopped();
+        let sets = EventKinds::RESTARTS | EventKinds::of_reason(reason);
+        self.record(sets, || EventKind::Exited(reason.clone()));
+        links.announce(Scope::Incarnation, self.peer(), &exit);
+        let report = link.end(Phase::Stateless, Some(exit), reason.clone());
+        // From here on the next incarnation may begin, also before the report is sent.
+        self.signal(PAUSED);
+        link.send(report);
+        true
+    }
+
+    /// Returns the wait of a child for its supervisor to give it a state, if it has none.
+    pub(crate) fn wait_for_state(&self) -> Option<Wait> {
+        let link = self.parent_link()?;
+        // The number is read first: it grows before the child can pause once more.
+        let number = link.incarnations.load(Acquire);
+        let waits = self.waits_for_state() && link.is_supervised();
+        let plan = waits.then(|| PlanNode::of(Weak::clone(&link.supervisor)))?;
+        Some(Wait::by_state(number, plan, Awaited::Begin))
+    }
+}
+
+impl dyn AnyActor {
+    /// Opens the mailbox of a paused actor again, and gives its task the next state, as the start
+    /// with this number. Returns the state if the actor is not paused.
+    pub(crate) fn resume(&self, start: u64, next: MessageLoop) -> Result<(), MessageLoop> {
+        let paused = !self.has_ended() && self.is_paused();
+        let Some(link) = self.parent_link().filter(|_| paused) else {
+            return Err(next);
+        };
+        let over = KILLED | KILLED_BELOW | FAILED | ENDING | SUSPENDED | PAUSED;
+        self.signals.fetch_and(!over, AcqRel);
+        *lock(&self.links().kill_reason) = None;
+        self.reopen();
+        link.begin(start, Some(next));
+        self.core().wake();
+        Ok(())
+    }
+}
+
+impl ParentLink {
     /// Returns the number of the incarnation that runs, from 1. Before the first it is 1, too.
     pub(crate) fn incarnation(&self) -> u64 {
-        self.incarnations().max(1)
+        self.incarnations.load(Acquire).max(1)
     }
 
     /// Returns the name of the child among its siblings.
@@ -141,15 +214,6 @@ impl ParentLink {
         }
         drop(current);
         self.wake_supervisor();
-    }
-
-    /// Ends the incarnation. `pause` makes the actor ready for the next one, which may begin
-    /// before the report is sent.
-    pub(crate) fn report_pause(&self, exit: Exit, pause: impl FnOnce()) {
-        let reason = exit.reason().clone();
-        let report = self.end(Phase::Stateless, Some(exit), reason);
-        pause();
-        self.send(report);
     }
 
     /// Ends the actor for good: `by_itself`, or because its supervisor has stopped it.
