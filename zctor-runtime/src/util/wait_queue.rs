@@ -141,6 +141,10 @@ impl Entries {
 mod tests {
     use super::*;
 
+    fn count(wakers: Wakers) -> usize {
+        wakers.first.iter().count() + wakers.rest.map_or(0, |rest| rest.len())
+    }
+
     #[test]
     fn ticket_keeps_its_turn_across_polls() {
         let mut waiters = WaitQueue::new();
@@ -172,7 +176,7 @@ mod tests {
             assert!(waiters.leave(ticket.unwrap()).is_none(), "it was first");
         }
         assert!(waiters.leave(tickets[3].unwrap()).is_some());
-        assert_eq!(waiters.take_all().0.len(), 1);
+        assert_eq!(count(waiters.take_all()), 1);
         let mut late = None;
         let _ = waiters.register(&mut late, Waker::noop().clone());
         assert!(
@@ -189,7 +193,7 @@ mod tests {
         let mut ticket = None;
         let _ = waiters.register(&mut ticket, Waker::noop().clone());
         let _ = waiters.register(&mut ticket, Waker::noop().clone());
-        assert_eq!(waiters.take_all().0.len(), 1);
+        assert_eq!(count(waiters.take_all()), 1);
         assert_eq!(waiters.len(), 0);
     }
 }
