@@ -117,3 +117,19 @@ fn pauses_and_reads_under_load_lose_no_message_and_no_wake_up() {
         }
     });
 }
+
+#[test]
+fn paused_pool_handles_nothing_until_it_is_resumed() {
+    let sim = Sim::new(1);
+    let system = sim.system();
+    let pool = Count::pool(system, 3, |_| Number(0));
+    sim.run_until_idle();
+    let id = system.snapshot().roots().next().unwrap().label.id();
+    assert!(system.pause_actor(id));
+    (0..6).for_each(|_| pool.next().add().unwrap());
+    sim.advance(SECOND);
+    assert_eq!(system.metrics().unwrap().handled(), 0);
+    assert!(system.resume_actor(id));
+    sim.run_until_idle();
+    assert_eq!(system.metrics().unwrap().handled(), 6);
+}

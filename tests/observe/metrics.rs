@@ -1,5 +1,7 @@
 //! Counts and times of messages: exact in virtual time, and sampled with threads.
 
+use std::pin::Pin;
+use std::task::{self, Poll};
 use std::time::Duration;
 
 use crate::support::{Gate, eventually, rounds, within};
@@ -24,7 +26,18 @@ enum Job {
     #[reply(())]
     Ping,
     Later,
+    Read,
     Crash,
+}
+
+struct Endless;
+
+impl zctor::Stream for Endless {
+    type Item = u32;
+
+    fn poll_next(self: Pin<&mut Self>, _: &mut task::Context<'_>) -> Poll<Option<u32>> {
+        Poll::Ready(Some(10))
+    }
 }
 
 struct Worker;
@@ -46,6 +59,9 @@ impl JobActor for Worker {
     fn ping(&mut self) {}
     fn later(&mut self, ctx: &mut Context<Job>) {
         ctx.send_after(MS, Job::Quick);
+    }
+    fn read(&mut self, ctx: &mut Context<Job>) {
+        ctx.attach(Endless, Job::Sleep);
     }
     fn crash(&mut self) -> Result<(), Failure> {
         Err(Failure::msg("on purpose"))
@@ -139,7 +155,7 @@ fn refused_and_own_messages_do_not_shift_the_waits_of_others() {
     job.recipient(|()| Job::Quick).tell(()).unwrap();
     sim.advance(50 * MS);
     let quick = of(sim.system(), "Quick");
-    assert_eq!((quick.handled, quick.dropped), (2, 1));
+    assert_eq!((quick.handled, quick.dropped), (2, 0));
     assert_eq!((quick.waiting.count(), quick.waiting.max()), (1, 5 * MS));
     assert_eq!(sim.system().metrics().unwrap().protocols[0].returned, 2);
 }
@@ -292,4 +308,22 @@ fn blocked_worker_is_counted_and_an_idle_one_is_not_busy() {
             std::mem::replace(&mut busy, read().workers[0].busy) == busy
         });
     });
+}
+
+#[test]
+fn pending_stream_items_are_lost_only_without_an_orderly_stop() {
+    for is_killed in [false, true] {
+        let sim = Sim::new(1);
+        let job = Job::spawn(sim.system(), Worker);
+        job.read().unwrap();
+        sim.advance(15 * MS);
+        if is_killed {
+            job.kill();
+        } else {
+            job.stop();
+        }
+        job.stopped().wait().unwrap();
+        assert!(job.stats().dropped() > 0);
+        assert_eq!(of(sim.system(), "Sleep").dropped > 0, is_killed);
+    }
 }

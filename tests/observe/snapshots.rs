@@ -180,12 +180,16 @@ fn snapshot_changes_no_breaker_and_wakes_no_actor() {
             [("Fetch", CircuitState::Closed)]
         );
         node.fetch().wait().unwrap_err();
+        assert_eq!(
+            look(&sim, node.id()).breakers,
+            [("Fetch", CircuitState::Open)]
+        );
         sim.advance(Duration::from_secs(5));
         let (steps, mut events) = (sim.steps(), sim.system().events());
         for _ in 0..3 {
             assert_eq!(
                 look(&sim, node.id()).breakers,
-                [("Fetch", CircuitState::Open)]
+                [("Fetch", CircuitState::HalfOpen)]
             );
         }
         assert_eq!((sim.steps(), events.try_iter().count()), (steps, 0));

@@ -13,7 +13,7 @@ use crate::actor::pipes::{PIPED, Pipes};
 use crate::actor::timers::Timers;
 use crate::cell::Cell;
 use crate::executor::message_hooks;
-use crate::exit::Exit;
+use crate::exit::{Exit, Place};
 use crate::failure::Failure;
 use crate::lifecycle::signals::{Signal, Tag};
 use crate::lifecycle::watchers::Ticket;
@@ -125,7 +125,9 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
             monitoring.remove();
         }
         self.signals.extend(links.arrivals.close());
+        let is_orderly = cell.place() == Place::Stop;
         for signal in std::mem::take(&mut self.signals) {
+            let is_unwanted = is_orderly && matches!(signal, Signal::StreamItem(..));
             let message = match signal {
                 Signal::PipeDone(tag) => self.pipes.take_piped(tag),
                 Signal::StreamItem(tag, number) => self.pipes.take_item(tag, number),
@@ -134,8 +136,10 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
                     None
                 }
             };
-            if let Some(message) = message {
-                cell.discard(message.seal(), Fault::Stopped);
+            match message {
+                Some(message) if is_unwanted => cell.discard_unwanted(message.seal()),
+                Some(message) => cell.discard(message.seal(), Fault::Stopped),
+                None => {}
             }
         }
         self.pipes.close();

@@ -207,6 +207,15 @@ impl<P: Protocol> Cell<P> {
         self.discard_unobserved(envelope, fault);
     }
 
+    /// Like [`discard`](Cell::discard), for an item of a stream that the actor reads no further.
+    pub(crate) fn discard_unwanted(&self, envelope: P::Envelope) {
+        if message_hooks::is_on() {
+            self.observe_dropped(&envelope, Fault::Stopped);
+        }
+        self.record_unwanted(P::kind(&envelope).name(), Fault::Stopped);
+        catch_panic::catch(|| P::refuse(envelope, Fault::Stopped));
+    }
+
     /// Like [`discard`](Cell::discard), but without the hooks of simulations.
     pub(crate) fn discard_unobserved(&self, envelope: P::Envelope, fault: Fault) {
         self.record_dropped(P::kind(&envelope).name(), fault);

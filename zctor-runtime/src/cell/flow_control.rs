@@ -59,7 +59,7 @@ impl Core {
         for (index, variant) in self.profile.variants.iter().enumerate() {
             if variant.breaker().is_some() {
                 let breaker = rows.and_then(|rows| rows.get(index)?.breaker.get());
-                let state = breaker.map_or(CircuitState::Closed, CircuitBreaker::state);
+                let state = breaker.map_or(CircuitState::Closed, CircuitBreaker::state_for_call);
                 states.push((variant.name(), state));
             }
         }

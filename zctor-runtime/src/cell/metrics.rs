@@ -53,9 +53,10 @@ impl Core {
         self.measure(ActorMeter::returned);
     }
 
-    /// Counts a returned message as dropped instead: its sender ignores the error.
-    pub(crate) fn count_returned_as_dropped(&self, message: Option<&str>) {
-        self.count_dropped(message);
+    /// Counts a returned message as dropped instead: its sender ignores the error. In the metrics
+    /// it stays returned, as it was never accepted.
+    pub(crate) fn count_returned_as_dropped(&self) {
+        self.tally().dropped.fetch_add(1, Relaxed);
         self.tally().returned.fetch_sub(1, Relaxed);
     }
 
@@ -73,7 +74,13 @@ impl Core {
 
     /// Counts and records a dropped message.
     pub(crate) fn record_dropped(&self, message: &'static str, fault: Fault) {
-        self.count_dropped(Some(message));
+        self.measure(|meter| meter.dropped(Some(message)));
+        self.record_unwanted(message, fault);
+    }
+
+    /// Counts and records a dropped message that is no loss for the metrics.
+    pub(crate) fn record_unwanted(&self, message: &'static str, fault: Fault) {
+        self.tally().dropped.fetch_add(1, Relaxed);
         self.record(EventKinds::DROPS, || EventKind::Dropped {
             message,
             reason: match fault {

@@ -292,7 +292,7 @@ impl<T> RecipientError<T> {
 impl<T> OrDrop for Result<(), RecipientError<T>> {
     fn or_drop(self) {
         if let Err(error) = self {
-            error.0.refusal.cell.core().count_returned_as_dropped(None);
+            error.0.refusal.cell.core().count_returned_as_dropped();
         }
     }
 }

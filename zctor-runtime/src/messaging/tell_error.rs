@@ -110,7 +110,7 @@ impl<P> TellError<P> {
     pub(crate) fn count_as_dropped(self) {
         let facts = &self.0.facts;
         let actor = facts.refusal.cell.core();
-        actor.count_returned_as_dropped(Some(facts.message_name));
+        actor.count_returned_as_dropped();
     }
 
     /// Returns the message.

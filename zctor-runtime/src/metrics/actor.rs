@@ -32,6 +32,9 @@ pub struct ActorMetrics {
     /// The age of its oldest waiting message. If metrics are sampled it may be too low, at most by
     /// the time between two snapshots.
     pub oldest_mail: Option<Duration>,
+    /// A key of that message. It differs in a later snapshot if the message has left the mailbox,
+    /// which a sampled age does not show.
+    pub oldest_mail_key: Option<u64>,
     /// The number of dropped messages, without those that a newer one has replaced.
     pub lost: u64,
 }
@@ -327,9 +330,10 @@ impl ActorMeter {
         } = &*self.protocol;
         let (mut mail, mut oldest) = (Vec::new(), None);
         for (index, variant) in variants.iter().enumerate() {
-            if let Some((count, since)) = self.stamps.waiting(index, clock) {
+            if let Some((count, number, since)) = self.stamps.waiting(index, clock) {
                 mail.push((variant.name, count.into()));
-                oldest = Some(since.min(oldest.unwrap_or(since)));
+                let first = (since, (index as u64) << 32 | u64::from(number));
+                oldest = Some(first.min(oldest.unwrap_or(first)));
             }
         }
         let age = |since| Duration::from_nanos(clock.now().saturating_sub(since));
@@ -342,7 +346,8 @@ impl ActorMeter {
                 since: Duration::from_nanos(since),
             }),
             mail,
-            oldest_mail: oldest.map(age),
+            oldest_mail: oldest.map(|(since, _)| age(since)),
+            oldest_mail_key: oldest.map(|(_, key)| key),
             lost: self.lost.load(Relaxed),
         }
     }

@@ -26,7 +26,7 @@ pub struct ProtocolMetrics {
     /// The number of dropped messages: those of all variants, and values of topics and recipients
     /// that were dropped before a message was made of them.
     pub dropped: u64,
-    /// The number of messages that were refused, and returned to their senders.
+    /// The number of messages that were refused, and returned to their senders, also to `or_drop`.
     pub returned: u64,
     /// One entry for each variant, in the order of the enum.
     pub messages: Vec<MessageMetrics>,
@@ -43,8 +43,8 @@ pub struct MessageMetrics {
     pub handled: u64,
     /// The number of handlers that crashed, or answered with their declared error.
     pub failed: u64,
-    /// The number of messages that were dropped: by an overflow policy, by `or_drop`, or at the
-    /// end of their actor.
+    /// The number of messages that were accepted and dropped: by an overflow policy, or at the end
+    /// of their actor. Items of streams at an orderly stop do not count.
     pub dropped: u64,
     /// The number of `#[latest]` messages that a newer one has replaced.
     pub replaced: u64,

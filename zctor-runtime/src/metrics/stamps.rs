@@ -166,9 +166,10 @@ impl Stamps {
         found
     }
 
-    /// Returns the number of waiting messages of a variant, if there are any, and a time at which
-    /// the oldest was there already. Stamps the newest, so that the next reader knows more.
-    pub(super) fn waiting(&self, variant: usize, clock: &MeterClock) -> Option<(u32, u64)> {
+    /// Returns the count of waiting messages of a variant, if there are any, the number of the
+    /// oldest, and a time at which it was there already. Stamps the newest, so that the next reader
+    /// knows more.
+    pub(super) fn waiting(&self, variant: usize, clock: &MeterClock) -> Option<(u32, u32, u64)> {
         let taken = self.taken(variant).next.load(Acquire);
         let sent = self.sent(variant).load(Relaxed);
         if !is_before(taken, sent) {
@@ -186,7 +187,7 @@ impl Stamps {
             self.insert(stamps, variant, newest);
         }
         let oldest = stamps.iter().find(|it| !is_before(it.number, taken))?;
-        Some((sent.wrapping_sub(taken), oldest.time))
+        Some((sent.wrapping_sub(taken), taken, oldest.time))
     }
 }
 

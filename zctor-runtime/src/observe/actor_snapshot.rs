@@ -24,12 +24,20 @@ pub struct ActorSnapshot {
     pub role: Role,
     /// The stage of its life.
     pub state: ActorState,
+    /// The hook that it is in: `on_start`, `on_restart` or `on_stop`. The start and the stop of its
+    /// children may count as part of it.
+    pub hook: Option<&'static str>,
     /// True if it has a thread of its own.
     pub dedicated: bool,
     /// The capacity of its mailbox, if that is bounded. A pool has none; its workers may.
     pub capacity: Option<usize>,
     /// Its message counts and its age. Those of a pool do not include its workers.
     pub stats: Stats,
+    /// The number of messages that have left its mailbox, and wait in or behind an open batch.
+    /// `stats` counts them as queued; the mail of `metrics` does not have them.
+    pub collected: u64,
+    /// The number of states that it has had under this id. A child that was replaced begins anew.
+    pub incarnation: u64,
     /// The number of times that its supervisor has started it again, for any reason.
     pub restarts: u64,
     /// The restart limit of a supervisor or pool, which all its children share.
@@ -40,8 +48,8 @@ pub struct ActorSnapshot {
     /// The actors that it waits for: at most 64 of a handler. Waits in piped futures do not hold
     /// the actor up, and are not listed.
     pub waits_for: Vec<WaitsFor>,
-    /// The variants with `#[breaker]`, and the states of their breakers. An open breaker stays
-    /// open until the first call after its recovery time.
+    /// The variants with `#[breaker]`, and the states of their breakers. After its recovery time a
+    /// breaker is shown as half open, as the next call would find it.
     pub breakers: Vec<(&'static str, CircuitState)>,
     /// Its times, its mail by variant and the message in hand. None if metrics are off.
     pub metrics: Option<ActorMetrics>,

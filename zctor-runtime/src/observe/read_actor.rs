@@ -36,6 +36,7 @@ pub(super) fn read<'a>(
     let parent = supervisor.and_then(|supervisor| earlier(supervisor.id));
     let is_restarted = link.is_some_and(|link| link.restart != Restart::Temporary);
     let parent_budget = parent.and_then(|parent| parent.restart_budget);
+    let state = state(&**actor);
     ActorSnapshot {
         label: core.label(),
         parent: parent.map(|parent| parent.label.id()),
@@ -45,10 +46,13 @@ pub(super) fn read<'a>(
             Some(table) if table.supervision().is_of_a_pool() => Role::Pool,
             Some(_) => Role::Supervisor,
         },
-        state: state(&**actor),
+        state,
+        hook: hook(core, state),
         dedicated: core.is_dedicated(),
         capacity: actor.room().map(|room| room.capacity),
         stats: actor.stats(),
+        collected: core.collected() as u64,
+        incarnation: core.incarnation(),
         restarts: restarts.unwrap_or(0),
         restart_budget: table.map(|table| budget(table)),
         restarts_left: parent_budget
@@ -101,6 +105,22 @@ fn state(actor: &dyn AnyActor) -> ActorState {
         ActorState::Restarting
     } else {
         ActorState::Starting
+    }
+}
+
+fn hook(core: &Core, state: ActorState) -> Option<&'static str> {
+    // The place stays when its hook has returned.
+    if matches!(state, ActorState::Running | ActorState::Paused)
+        || core.is_paused()
+        || core.is_reserved()
+    {
+        return None;
+    }
+    match core.place() {
+        Place::Start => Some("on_start"),
+        Place::Restart => Some("on_restart"),
+        Place::Stop => Some("on_stop"),
+        _ => None,
     }
 }
 

@@ -41,6 +41,8 @@ impl System {
     /// Its mail and the messages of its timers wait, and its state can be read. A supervisor still
     /// restarts its children. The pause ends with [`resume_actor`](System::resume_actor), and when
     /// the actor is stopped, killed or restarted, or loses its last handle.
+    ///
+    /// A pool is paused and resumed with its present workers. A worker that starts later runs.
     pub fn pause_actor(&self, actor: ActorId) -> bool {
         self.set_on_hold(actor, true)
     }
@@ -51,8 +53,18 @@ impl System {
     }
 
     fn set_on_hold(&self, actor: ActorId, on_hold: bool) -> bool {
-        let actor = self.inner().registry.find(actor);
-        actor.map(|actor| actor.set_on_hold(on_hold)).is_some()
+        let Some(actor) = self.inner().registry.find(actor) else {
+            return false;
+        };
+        actor.set_on_hold(on_hold);
+        if let Some(table) = actor.child_table()
+            && table.supervision().is_of_a_pool()
+        {
+            for worker in table.actors() {
+                worker.set_on_hold(on_hold);
+            }
+        }
+        true
     }
 }
 

@@ -208,6 +208,14 @@ impl BreakerMachine {
         }
     }
 
+    /// Returns the state that a call would find.
+    pub(crate) fn state_at(&self, now: Instant) -> CircuitState {
+        match self.state {
+            State::Open(Some(until)) if until <= now => CircuitState::HalfOpen,
+            _ => self.state(),
+        }
+    }
+
     /// Takes the change of the last step.
     pub(crate) fn take_change(&mut self) -> Option<CircuitChange> {
         self.changed.take()

@@ -170,6 +170,12 @@ impl CircuitBreaker {
         lock(&self.0.state).machine.state()
     }
 
+    /// Returns the state that a call would find, and changes nothing.
+    pub(crate) fn state_for_call(&self) -> CircuitState {
+        let now = (self.0.clock)();
+        lock(&self.0.state).machine.state_at(now)
+    }
+
     /// Returns the counts of calls.
     #[must_use]
     pub fn metrics(&self) -> BreakerMetrics {
