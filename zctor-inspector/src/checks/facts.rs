@@ -19,10 +19,11 @@ pub(crate) struct Facts<'a> {
     pub(crate) ended_losses: &'a BTreeMap<&'static str, RecentFaults>,
 }
 
-/// A recent event that leaves no trace in a snapshot: a broken deadlock, or a supervisor that gave
-/// up.
+/// A recent event that leaves no trace in a snapshot: a broken deadlock, a factory that panicked,
+/// or a supervisor that gave up.
 pub(crate) struct Incident {
     pub(crate) check: Check,
+    pub(crate) predicate: &'static str,
     pub(crate) at: f64,
     pub(crate) who: ActorRef,
     pub(crate) others: Vec<ActorRef>,
@@ -61,19 +62,25 @@ impl Facts<'_> {
         self.is_long_ago(actor.track.progress_at)
     }
 
-    pub(super) fn incidents_of(
-        &self,
-        check: Check,
-        predicate: &str,
-    ) -> impl Iterator<Item = Finding> {
-        let incidents = self
-            .incidents
-            .iter()
-            .filter(move |incident| incident.check == check);
-        incidents.map(move |incident| Finding {
-            check,
+    /// Returns true if the oldest message stays, whatever else the actor handles meanwhile.
+    pub(super) fn mail_stands_still(&self, actor: &Actor) -> bool {
+        let oldest = actor.track.oldest;
+        self.is_stalled(actor) || oldest.is_some_and(|(_, since)| self.is_long_ago(since))
+    }
+
+    /// Returns true if waits take most of the actor's time: it waited in four of the last five
+    /// frames, or in the last two while it is stalled. One snapshot may catch a short wait.
+    pub(super) fn mostly_waits(&self, actor: &Actor) -> bool {
+        let frames = actor.track.waited_in;
+        (frames & 0b1_1111).count_ones() >= 4
+            || (frames.trailing_ones() >= 2 && self.is_stalled(actor))
+    }
+
+    pub(super) fn incident_findings(&self) -> impl Iterator<Item = Finding> {
+        self.incidents.iter().map(|incident| Finding {
+            check: incident.check,
             who: Some(incident.who.clone()),
-            predicate: predicate.to_owned(),
+            predicate: incident.predicate.to_owned(),
             detail: incident.detail.clone(),
             since: incident.at,
             hurts: Hurts::Known(incident.others.clone()),

@@ -36,7 +36,7 @@ const NO_METRICS: &str = "metrics are off: build the system with `.metrics(Metri
 /// Runs all checks, and returns with their result the ids of the actors in trouble. A problem of
 /// `before` that lasts keeps its beginning.
 pub(crate) fn run(facts: &Facts<'_>, before: &Health) -> (Health, Vec<(u64, Trouble)>) {
-    let waits = Waits::new(facts.actors);
+    let waits = Waits::new(facts);
     let mut findings = find(facts, &waits);
     let checks = CHECKS.map(|(check, title)| outcome(facts, &findings, check, title));
 
@@ -113,8 +113,7 @@ fn find(facts: &Facts<'_>, waits: &Waits) -> Vec<Finding> {
     for (protocol, losses) in facts.ended_losses {
         findings.extend(faults::lost_at_end(protocol, losses));
     }
-    findings.extend(facts.incidents_of(Check::Circle, "was in a deadlock"));
-    findings.extend(facts.incidents_of(Check::Restarts, "gave up restarting its children"));
+    findings.extend(facts.incident_findings());
     findings
 }
 
@@ -149,7 +148,7 @@ fn rule(facts: &Facts<'_>, check: Check) -> String {
         }
         Check::Breaker => "a circuit breaker is open".to_owned(),
         Check::Restarts => format!(
-            "{} restarts within a minute, or no restart is left",
+            "{} restarts or a panic of a factory within a minute, or no restart is left",
             faults::REPEATED
         ),
         Check::Lost => "an accepted message was dropped within a minute".to_owned(),

@@ -10,10 +10,9 @@ use crate::model::text::{counted, span};
 /// producer under backpressure is healthy, and behind a blocked actor it is a victim.
 pub(super) fn blocked(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<Finding> {
     let actor = &facts.actors[index];
-    let (code, since) = match (&actor.in_hand, actor.state) {
-        (Some(in_hand), _) => (in_hand.message, in_hand.since),
-        (None, State::Stopping) => ("on_stop", actor.track.hook_blocks_since?),
-        (None, _) => ("on_start", actor.track.hook_blocks_since?),
+    let (code, since) = match &actor.in_hand {
+        Some(in_hand) => (in_hand.message, in_hand.since),
+        None => actor.track.hook?,
     };
     // A thread of its own is there for long work.
     let harmless = actor.dedicated && actor.mail == 0 && waits.direct_waiters(index).is_empty();
@@ -38,8 +37,8 @@ pub(super) fn blocked(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<
 /// Finds mail that waits for long. A mailbox with a capacity that moves is backpressure at work.
 pub(super) fn old_mail(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<Finding> {
     let actor = &facts.actors[index];
-    let stalled = facts.is_stalled(actor);
-    if actor.mail == 0 || (actor.capacity.is_some() && !stalled) {
+    let stalled = facts.mail_stands_still(actor);
+    if actor.in_mailbox() == 0 || (actor.capacity.is_some() && !stalled) {
         return None;
     }
     let mut since = facts.now - actor.oldest_mail;
@@ -79,12 +78,13 @@ pub(super) fn full_mailbox(facts: &Facts<'_>, waits: &Waits, index: usize) -> Op
         .filter(|since| facts.is_long_ago(*since))?;
     let effect = match actor.track.refused {
         0 if facts.is_stalled(actor) => "none is handled".to_owned(),
+        0 if facts.mail_stands_still(actor) => "the oldest is not handled".to_owned(),
         0 => return None,
         refused => format!("{} just went back to senders", counted(refused, "message")),
     };
     let detail = format!(
         "{} of {} taken for {}; {effect}",
-        actor.mail,
+        actor.in_mailbox(),
         counted(actor.capacity?, "place"),
         span(facts.now - since)
     );

@@ -39,6 +39,7 @@ fn waits(all: &mut [Actor], from: usize, to: usize, kind: Awaited) {
         kind,
     });
     all[from].track.waited_at = NOW;
+    all[from].track.waited_in = u8::MAX;
 }
 
 fn fills(actor: &mut Actor) {
@@ -126,7 +127,7 @@ fn short_handler_and_long_dedicated_work_are_silent() {
 #[test]
 fn hook_that_blocks_is_reported() {
     let mut all = actors(&["bank"]);
-    (all[0].state, all[0].track.hook_blocks_since) = (State::Starting, Some(94.0));
+    (all[0].state, all[0].track.hook) = (State::Starting, Some(("on_start", 94.0)));
     let problem = only_problem(&all, Check::Blocked, "bank is stuck in a handler");
     assert_eq!(problem.detail, "bank is starting; `on_start` runs for 6 s");
 }
@@ -142,6 +143,18 @@ fn old_mail_is_blamed_on_the_end_of_the_waits() {
         problem.detail,
         "at stock, 3 messages wait, the oldest for 8 s"
     );
+}
+
+#[test]
+fn actor_with_progress_passes_the_blame_on_only_if_it_mostly_waits() {
+    let mut all = actors(&["stock", "bank"]);
+    (all[0].mail, all[0].oldest_mail) = (3, 8.0);
+    waits(&mut all, 0, 1, Awaited::Answer);
+    handles(&mut all[0], NOW);
+    all[0].track.waited_in = 0b0_0011;
+    only_problem(&all, Check::OldMail, "stock is behind with its mail");
+    all[0].track.waited_in = 0b1_1101;
+    only_problem(&all, Check::OldMail, "bank holds up stock");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use super::facts::Facts;
 use crate::model::actor::{Actor, Awaited, State, position};
 use crate::model::health::Link;
 
@@ -19,8 +20,9 @@ pub(super) struct Waits {
 
 impl Waits {
     /// Follows each wait once. Of several awaited actors, a path takes the one that has made no
-    /// progress for longest.
-    pub(super) fn new(actors: &[Actor]) -> Waits {
+    /// progress for longest. It ends at an actor that waits only now and then.
+    pub(super) fn new(facts: &Facts<'_>) -> Waits {
+        let actors = facts.actors;
         let mut waits = Waits::default();
         let mut next = BTreeMap::new();
         let progress = |index: &usize| actors[*index].track.progress_at;
@@ -36,7 +38,9 @@ impl Waits {
             for target in awaited.clone() {
                 waits.waiters.entry(target).or_default().push(index);
             }
-            if let Some(target) = awaited.min_by(|a, b| progress(a).total_cmp(&progress(b))) {
+            if facts.mostly_waits(actor)
+                && let Some(target) = awaited.min_by(|a, b| progress(a).total_cmp(&progress(b)))
+            {
                 next.insert(index, target);
             }
         }

@@ -74,7 +74,7 @@ impl Reading {
 /// Returns the number of messages that wait for an actor.
 pub(super) fn mail(actor: &ActorSnapshot) -> u64 {
     match &actor.metrics {
-        Some(metrics) => metrics.mail.iter().map(|(_, count)| count).sum(),
+        Some(metrics) => actor.collected + metrics.mail.iter().map(|(_, count)| count).sum::<u64>(),
         None => actor.stats.queued(),
     }
 }

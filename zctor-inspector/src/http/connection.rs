@@ -53,7 +53,8 @@ pub(crate) async fn accept(listener: TcpListener, server: Rc<Server>) {
 }
 
 /// Serves a connection until it ends, or makes no progress for too long. Progress is a whole
-/// request or a whole part of an answer, so single bytes do not keep it open.
+/// request or a whole part of an answer, so single bytes do not keep it open. The time in which
+/// the server makes an answer does not count.
 async fn converse(stream: TcpStream, server: &Rc<Server>, is_surplus: bool) {
     let _ = stream.set_nodelay(true);
     let limit = if is_surplus {
@@ -62,13 +63,16 @@ async fn converse(stream: TcpStream, server: &Rc<Server>, is_surplus: bool) {
         server.settings.client_timeout
     };
     let progress = Rc::new(Cell::new(Instant::now()));
+    let is_answering = &Cell::new(false);
     let service = service_fn(|request| {
         let progress = Rc::clone(&progress);
         async move {
-            progress.set(Instant::now());
+            is_answering.set(true);
             let response = answer(server, request, is_surplus).await;
             // Pipelined requests must not starve the frames and the other clients.
             tokio::task::yield_now().await;
+            is_answering.set(false);
+            progress.set(Instant::now());
             Ok::<_, Infallible>(response.map(|content| Sending { content, progress }))
         }
     });
@@ -82,8 +86,13 @@ async fn converse(stream: TcpStream, server: &Rc<Server>, is_surplus: bool) {
     while timeout_at(progress.get() + limit, &mut connection)
         .await
         .is_err()
-        && progress.get().elapsed() < limit
-    {}
+    {
+        if is_answering.get() {
+            progress.set(Instant::now());
+        } else if progress.get().elapsed() >= limit {
+            break;
+        }
+    }
 }
 
 async fn answer(

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use hyper::Method;
 use hyper::header::{CONTENT_SECURITY_POLICY, HeaderValue};
 use hyper::http::request::Parts;
+use zctor::System;
 
 use super::answer::{Answer, HTML, Refusal, respond};
 use super::server::Server;
@@ -67,14 +68,17 @@ fn page() -> Answer {
 }
 
 fn metrics(server: &Server, by: Option<&str>) -> Answer {
-    let text = match by {
-        None => export::prometheus_text(server.running()?),
-        Some("actor") => export::prometheus_text_by_actor(server.running()?),
+    let (index, write): (_, fn(&System) -> String) = match by {
+        None => (0, export::prometheus_text),
+        Some("actor") => (1, export::prometheus_text_by_actor),
         Some(_) => return Err(Refusal::BadRequest("`by` must be `actor`".to_owned())),
     };
+    let system = server.running()?;
+    let mut exports = server.exports.borrow_mut();
+    let text = exports[index].get_or_insert_with(|| write(system).into());
     Ok(respond(
         "text/plain; version=0.0.4; charset=utf-8",
-        [text.into()],
+        [text.clone()],
     ))
 }
 

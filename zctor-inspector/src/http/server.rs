@@ -37,6 +37,8 @@ pub(crate) struct Server {
     pub(super) follows: RefCell<Leases<Following, 8>>,
     /// The states of this frame: an actor is asked once, for all clients.
     pub(super) states: RefCell<BTreeMap<u64, Rc<OnceCell<Bytes>>>>,
+    /// The Prometheus texts of this frame, without and with the series of actors.
+    pub(super) exports: RefCell<[Option<Bytes>; 2]>,
     pub(super) last_follow: Cell<u64>,
     pub(super) paused: RefCell<BTreeSet<u64>>,
     pub(super) streams: Arc<Semaphore>,
@@ -99,6 +101,7 @@ impl Server {
             watches: RefCell::new(Leases::new()),
             follows: RefCell::new(Leases::new()),
             states: RefCell::default(),
+            exports: RefCell::default(),
             last_follow: Cell::new(0),
             paused: RefCell::default(),
             streams: Arc::new(Semaphore::new(STREAMS)),
@@ -113,6 +116,7 @@ impl Server {
         self.watches.borrow_mut().expire(self.settings.lease());
         self.follows.borrow_mut().expire(FOLLOW_LEASE);
         self.states.borrow_mut().clear();
+        self.exports.take();
         self.paused
             .borrow_mut()
             .retain(|id| position(&recorder.actors, *id).is_some());

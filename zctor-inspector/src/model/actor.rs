@@ -66,6 +66,9 @@ pub(crate) struct Actor {
     pub(crate) trouble: Option<Trouble>,
     #[serde(skip)]
     pub(crate) age: f64,
+    /// The part of `mail` that waits in an open batch.
+    #[serde(skip)]
+    pub(crate) collected: u64,
     #[serde(skip)]
     pub(crate) mail_by_variant: Vec<(&'static str, u64)>,
     #[serde(skip)]
@@ -147,6 +150,10 @@ pub(crate) enum Circuit {
 }
 
 impl Actor {
+    pub(crate) fn in_mailbox(&self) -> u64 {
+        self.mail.saturating_sub(self.collected)
+    }
+
     pub(crate) fn reference(&self) -> ActorRef {
         ActorRef {
             id: self.id,

@@ -21,14 +21,18 @@ pub(crate) struct Track {
     pub(crate) progress_at: f64,
     /// The last time that it waited for another actor.
     pub(crate) waited_at: f64,
+    /// A bit for each of the last frames in which it waited. The lowest is the newest frame.
+    pub(crate) waited_in: u8,
+    /// The key of its oldest message, and the time since which that is the oldest.
+    pub(crate) oldest: Option<(u64, f64)>,
     pub(crate) mail_since: Option<f64>,
     pub(crate) full_since: Option<f64>,
     /// The number of messages that it refused within the window.
     pub(crate) refused: u64,
     /// The first and the last time that a breaker was open, until all are closed.
     pub(crate) open: Option<(f64, f64)>,
-    /// The time since which `on_start` or `on_stop` blocks a worker.
-    pub(crate) hook_blocks_since: Option<f64>,
+    /// The hook that it is in, and the time since which it is.
+    pub(crate) hook: Option<(&'static str, f64)>,
     /// The last time that it ended for a reason of its own, not by its supervisor.
     pub(crate) exited_at: Option<f64>,
     /// The number of the event of its last crash.

@@ -71,11 +71,12 @@ pub(super) fn update(rows: &mut Vec<Actor>, snapshot: Vec<ActorSnapshot>, tick: 
         let index = if cursor < known && rows[cursor].id == id {
             cursor
         } else {
-            rows.push(new_row(&actor.label, tick));
+            rows.push(new_row(&actor, tick));
             rows.len() - 1
         };
         let row = &mut rows[index];
         describe(row, &mut actor);
+        note_standstill(row, &actor, tick.now);
         count(row, &actor, tick, &mut changes);
         note_conditions(row, !actor.waits_for.is_empty(), tick.now);
         if !actor.waits_for.is_empty() {
@@ -101,7 +102,8 @@ pub(super) fn update(rows: &mut Vec<Actor>, snapshot: Vec<ActorSnapshot>, tick: 
     changes
 }
 
-fn new_row(label: &ActorLabel, tick: Tick) -> Actor {
+fn new_row(actor: &ActorSnapshot, tick: Tick) -> Actor {
+    let label = &actor.label;
     let mut row = Actor {
         id: label.id().get(),
         name: name(label, None),
@@ -109,6 +111,10 @@ fn new_row(label: &ActorLabel, tick: Tick) -> Actor {
         ..Actor::default()
     };
     row.track.progress_at = tick.now;
+    if tick.n > 1 {
+        // A child that was replaced brings the restarts of its earlier ids.
+        row.restarts = actor.restarts.saturating_sub(actor.incarnation.max(1));
+    }
     row
 }
 
@@ -118,16 +124,13 @@ fn describe(row: &mut Actor, actor: &mut ActorSnapshot) {
         row.child_name = Some(bounded(child_name, NAME_BYTES).into());
         row.name = name(&actor.label, row.child_name.as_ref());
     }
-    let state = match actor.state {
+    row.state = match actor.state {
         ActorState::Starting => State::Starting,
         ActorState::Paused => State::Paused,
         ActorState::Restarting => State::Restarting,
         ActorState::Stopping => State::Stopping,
         _ => State::Running,
     };
-    if std::mem::replace(&mut row.state, state) != state {
-        row.track.hook_blocks_since = None;
-    }
     row.role = match actor.role {
         observe::Role::Supervisor => Role::Supervisor,
         observe::Role::Pool => Role::Pool,
@@ -156,10 +159,11 @@ fn describe(row: &mut Actor, actor: &mut ActorSnapshot) {
                 CircuitState::HalfOpen => Circuit::HalfOpen,
             },
         }));
-    row.mail = actor.stats.queued();
+    (row.mail, row.collected) = (actor.stats.queued(), actor.collected);
     if let Some(metrics) = &mut actor.metrics {
         row.mail_by_variant = std::mem::take(&mut metrics.mail);
         row.mail = row.mail_by_variant.iter().map(|(_, count)| count).sum();
+        row.mail += row.collected;
         row.oldest_mail = metrics.oldest_mail.map_or(0.0, seconds);
         row.max = seconds(metrics.handling_max);
         row.in_hand = metrics.in_hand.as_ref().map(|in_hand| InHand {
@@ -167,6 +171,18 @@ fn describe(row: &mut Actor, actor: &mut ActorSnapshot) {
             since: seconds(in_hand.since),
         });
     }
+}
+
+/// Notes since when the actor is in the same hook, and has the same oldest message.
+fn note_standstill(row: &mut Actor, actor: &ActorSnapshot, now: f64) {
+    fn since<T: PartialEq>(old: Option<(T, f64)>, new: Option<T>, now: f64) -> Option<(T, f64)> {
+        let new = new?;
+        old.filter(|(old, _)| *old == new).or(Some((new, now)))
+    }
+    let hook = row.track.hook.filter(|_| row.restarts == actor.restarts);
+    row.track.hook = since(hook, actor.hook, now);
+    let oldest = actor.metrics.as_ref().and_then(|it| it.oldest_mail_key);
+    row.track.oldest = since(row.track.oldest, oldest, now);
 }
 
 /// Updates the counts, and the figures of the window.
@@ -225,17 +241,19 @@ fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Chang
 
 /// Notes since when the conditions hold that the checks ask for.
 fn note_conditions(row: &mut Actor, waits: bool, now: f64) {
+    let mail = row.in_mailbox();
     let track = &mut row.track;
+    track.waited_in = track.waited_in << 1 | u8::from(waits);
     if waits {
         track.waited_at = now;
-    } else if row.mail == 0 && row.in_hand.is_none() {
+    } else if mail == 0 && row.in_hand.is_none() {
         track.progress_at = now;
     }
-    track.mail_since = (row.mail > 0).then(|| track.mail_since.unwrap_or(now));
+    track.mail_since = (mail > 0).then(|| track.mail_since.unwrap_or(now));
     // An overloaded mailbox has a few free places between two sends.
     let is_full = row
         .capacity
-        .is_some_and(|places| row.mail >= places - places / 10);
+        .is_some_and(|places| mail >= places - places / 10);
     track.full_since = is_full.then(|| track.full_since.unwrap_or(now));
     track.open = match row.breakers.iter().map(|breaker| breaker.state).max() {
         Some(Circuit::Open) => Some((track.open.map_or(now, |(since, _)| since), now)),
@@ -254,7 +272,7 @@ fn retire(rows: &mut Vec<Actor>, tick: Tick, changes: &mut Changes) {
             0 => true,
             1..=ENDED_FRAMES => {
                 (row.state, row.mail, row.in_hand) = (State::Ended, 0, None);
-                (row.rate, row.oldest_mail, row.track.hook_blocks_since) = (0.0, 0.0, None);
+                (row.rate, row.oldest_mail, row.track.hook) = (0.0, 0.0, None);
                 row.mail_by_variant.clear();
                 row.breakers.clear();
                 note_conditions(row, false, tick.now);

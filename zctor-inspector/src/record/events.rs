@@ -4,12 +4,12 @@ use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use zctor::observe::{Backtraces, EventKinds};
-use zctor::{Crash, EventKind, Events, ExitReason, Place, ShutdownReason, System};
+use zctor::{Crash, EventKind, Events, ExitReason, ShutdownReason, System};
 
 use super::actors::{Tick, reference};
 use super::lists::top;
 use crate::checks::Incident;
-use crate::model::actor::{Actor, ActorRef, State, position};
+use crate::model::actor::{Actor, ActorRef, position};
 use crate::model::encode::seconds;
 use crate::model::event::{Event, Kind, Level};
 use crate::model::health::Check;
@@ -39,7 +39,8 @@ pub(super) struct EventReader {
 struct Draft {
     event: Event,
     panic: Option<Crash>,
-    incident: Option<(Check, Vec<ActorRef>)>,
+    /// The check, the predicate and the actors that are hurt.
+    incident: Option<(Check, &'static str, Vec<ActorRef>)>,
 }
 
 impl From<Event> for Draft {
@@ -92,7 +93,7 @@ impl EventReader {
                 self.missed += count;
                 continue;
             }
-            note(actors, &event);
+            note_exit(actors, &event);
             drafts.extend(draft(actors, &event));
             // This may drop a user's error.
             let _ = catch_unwind(AssertUnwindSafe(move || drop(event)));
@@ -149,8 +150,8 @@ impl EventReader {
                 *crash = Some(event.n);
             }
         }
-        if let Some((check, mut others)) = draft.incident {
-            if check == Check::Restarts {
+        if let Some((check, predicate, mut others)) = draft.incident {
+            if check == Check::Restarts && others.is_empty() {
                 let children = actors.iter().filter(|actor| actor.parent == Some(who.id));
                 others.extend(children.map(Actor::reference));
             }
@@ -161,6 +162,7 @@ impl EventReader {
             }
             self.incidents.push(Incident {
                 check,
+                predicate,
                 at: event.at,
                 who: who.clone(),
                 others,
@@ -172,28 +174,15 @@ impl EventReader {
     }
 }
 
-/// Notes an event in the row of its actor.
-fn note(actors: &mut [Actor], event: &zctor::Event) {
-    let Some(index) = event
-        .actor()
-        .and_then(|label| position(actors, label.id().get()))
-    else {
-        return;
-    };
-    let (actor, at) = (&mut actors[index], seconds(event.since_start()));
-    match event.kind() {
-        EventKind::Exited(ExitReason::Shutdown)
-        | EventKind::Blocked {
-            place: Place::Message(_),
-            ..
-        } => {}
-        EventKind::Exited(_) => actor.track.exited_at = Some(at),
-        EventKind::Blocked { so_long, .. }
-            if matches!(actor.state, State::Starting | State::Stopping) =>
-        {
-            actor.track.hook_blocks_since = Some(at - seconds(*so_long));
-        }
-        _ => {}
+/// Notes in its row that an actor has ended for a reason of its own.
+fn note_exit(actors: &mut [Actor], event: &zctor::Event) {
+    if let EventKind::Exited(reason) = event.kind()
+        && !matches!(reason, ExitReason::Shutdown)
+        && let Some(index) = event
+            .actor()
+            .and_then(|label| position(actors, label.id().get()))
+    {
+        actors[index].track.exited_at = Some(seconds(event.since_start()));
     }
 }
 
@@ -234,17 +223,29 @@ fn draft(actors: &[Actor], source: &zctor::Event) -> Option<Draft> {
             draft.event.has_backtrace = crash.is_panic() && crash.backtrace().is_some();
             draft.panic = draft.event.has_backtrace.then(|| crash.clone());
         }
+        EventKind::ChildNotStarted {
+            actor,
+            reason: ExitReason::Crashed(_),
+            ..
+        } => {
+            let child = vec![reference(actors, actor)];
+            draft.incident = Some((Check::Restarts, "could not start a child", child));
+        }
         EventKind::Deadlock { cycle, .. } => {
             let members = cycle.actors().map(|label| reference(actors, label));
             let others = members.filter(|member| Some(member.id) != id);
-            draft.incident = Some((Check::Circle, others.collect()));
+            draft.incident = Some((Check::Circle, "was in a deadlock", others.collect()));
         }
         EventKind::Stopped(ExitReason::ShutdownFor(reason))
         | EventKind::Exited(ExitReason::ShutdownFor(reason))
             if matches!(**reason, ShutdownReason::GaveUp { .. }) =>
         {
             draft.event.level = Level::Error;
-            draft.incident = Some((Check::Restarts, Vec::new()));
+            draft.incident = Some((
+                Check::Restarts,
+                "gave up restarting its children",
+                Vec::new(),
+            ));
         }
         _ => {}
     }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use zctor::prelude::*;
 
 use crate::clerks::{Clerk, Desk, Office, Rooms, block, clerk};
-use crate::client::{Client, Response, item, items, quick, system};
+use crate::client::{Client, Response, eventually, item, items, quick, system};
 
 #[test]
 fn news_have_only_the_frames_after_the_given_one() {
@@ -166,13 +166,9 @@ fn saved_page_has_frames_and_backtraces_and_names_stay_text() {
     const NAME: &str = "</script><!--<img src=x onerror=alert(1)>";
     let client = Client::new(quick());
     let is_traced = |news: &Value| !item(&news["events"], "has_backtrace", true).is_null();
-    // Other tests panic at the same place, which gets one backtrace a second.
-    let news = client.until("/api/live", |news| {
-        let crasher = clerk(&client.system, NAME);
-        crasher.panic(NAME).unwrap();
-        crasher.stopped().wait().unwrap();
-        is_traced(news)
-    });
+    let crasher = clerk(&client.system, NAME);
+    crasher.panic(NAME).unwrap();
+    let news = client.until("/api/live", is_traced);
     let n = &item(&news["events"], "has_backtrace", true)["n"];
     let event = client.get(&format!("/api/events/{n}"));
     assert!(event["location"].as_str().unwrap().contains("clerks.rs"));
@@ -232,4 +228,25 @@ fn follow_and_edges_need_tracing() {
         .map(|step| json!([step["parent"], step["actor"]["name"]]))
         .collect();
     assert_eq!(steps, json!([[null, "till"], [0, "bank"]]));
+}
+
+#[test]
+fn prometheus_text_is_made_once_for_a_frame() {
+    let has_clerk = |client: &Client| client.request("GET /metrics").body.contains("Clerk");
+    let still = Client::new(quick().interval(Duration::from_secs(3600)));
+    let moving = Client::new(quick());
+    assert!(!has_clerk(&still) && !has_clerk(&moving));
+    let _clerks = [&still, &moving].map(|client| clerk(&client.system, "bank"));
+    moving.next_frame();
+    assert!(!has_clerk(&still) && has_clerk(&moving));
+    assert!(still.request("GET /metrics?by=actor").body.contains("bank"));
+}
+
+#[test]
+fn answer_that_takes_longer_than_the_client_timeout_arrives() {
+    let client = Client::new(quick().client_timeout(Duration::from_millis(100)));
+    let bank = clerk(&client.system, "bank");
+    let _gate = block(&bank);
+    let line = format!("GET /api/actors/{}/state", bank.id().get());
+    eventually(|| client.request(&line).body.contains("busy").then_some(()));
 }

@@ -1,12 +1,13 @@
 //! The first line, about real actors. The rules have their own tests beside the checks.
 
+use std::future::pending;
 use std::time::Duration;
 
 use serde_json::Value;
 use zctor::prelude::*;
 
-use crate::clerks::{Office, Rooms, block, clerk};
-use crate::client::{Client, item, items, quick};
+use crate::clerks::{Clerk, Desk, Office, Rooms, block, clerk};
+use crate::client::{Client, eventually, item, items, quick, system};
 
 #[actor(mailbox = 4)]
 enum Belt {
@@ -37,6 +38,71 @@ impl GaugeActor for Machine {
     fn value(&mut self) {}
 }
 
+#[actor(mailbox = 4)]
+enum Press {
+    Refused,
+    #[every("5ms")]
+    Tick,
+    #[batch(max = 100, within = "1h")]
+    Sheet(u32),
+}
+
+#[handlers]
+impl PressActor for Machine {
+    fn ready(&self, next: PressKind) -> bool {
+        next != PressKind::Refused
+    }
+    fn refused(&mut self) {}
+    fn tick(&mut self) {}
+    fn sheet(&mut self, _: Batch<u32>) {}
+}
+
+/// A state that never leaves the hook with this name.
+struct Hanging(&'static str);
+
+#[handlers]
+impl GaugeActor for Hanging {
+    async fn on_start(&mut self) {
+        if self.0 == "on_start" {
+            pending::<()>().await;
+        }
+    }
+    async fn on_stop(&mut self) {
+        if self.0 == "on_stop" {
+            pending::<()>().await;
+        }
+    }
+    fn value(&mut self) {}
+}
+
+#[supervisor(max_restarts = 1000, backoff(min = "50ms", max = "1s"))]
+enum Plant {
+    #[child(shutdown = brutal)]
+    Gauge(Gauge),
+    #[child]
+    Keeper(Clerk),
+}
+
+/// Makes children that start only once.
+#[derive(Default)]
+struct Worn {
+    gauges: u32,
+    keepers: u32,
+}
+
+impl PlantChildren for Worn {
+    fn gauge(&mut self, _: &PlantHandle) -> Child<Gauge> {
+        self.gauges += 1;
+        Gauge::child(Hanging(if self.gauges > 1 { "on_start" } else { "" }))
+    }
+
+    fn keeper(&mut self, _: &PlantHandle) -> Child<Clerk> {
+        self.keepers += 1;
+        assert_eq!(self.keepers, 1, "expected");
+        Clerk::child(Desk::default())
+    }
+}
+
 fn impatient() -> Client {
     Client::new(quick().stuck_after(Duration::from_millis(200)))
 }
@@ -51,6 +117,14 @@ fn problem(client: &Client, check: &str, text: &str) -> Value {
             && health["text"].as_str().unwrap().ends_with(text)
     });
     frame["health"]["problems"][0].take()
+}
+
+#[track_caller]
+fn await_detail(client: &Client, part: &str) {
+    client.frame(|frame| {
+        let detail = frame["health"]["problems"][0]["detail"].as_str();
+        detail.is_some_and(|detail| detail.contains(part))
+    });
 }
 
 #[test]
@@ -81,10 +155,12 @@ fn lasting_backpressure_is_well_until_the_consumer_pauses() {
     producer.feed(consumer.clone()).wait().unwrap();
     let is_full = |frame: &Value| frame["actors"][0]["waits_for"][0]["kind"] == "capacity";
     let since = client.frame(is_full)["at"].as_f64().unwrap();
-    client.frame(|frame| {
-        is_full(frame)
-            && frame["at"].as_f64() > Some(since + 0.6)
-            && frame["health"]["status"] == "well"
+    // A run of frames, three times as long as the limit. A stall of the machine starts it anew.
+    client.until("/api/live", |news| {
+        let points = items(&news["points"]).iter().rev();
+        let well = points
+            .take_while(|point| point["problems"] == 0 && point["at"].as_f64() > Some(since + 0.2));
+        is_full(&news["frame"]) && well.count() >= 15
     });
 
     client.system.pause_actor(consumer.id());
@@ -172,4 +248,86 @@ fn checks_without_metrics_say_not_checked() {
         "not_checked"
     );
     assert!(frame["totals"]["handling"].is_null());
+}
+
+#[test]
+fn refused_mail_is_reported_although_ticks_are_handled() {
+    let client = impatient();
+    let press = Press::spawn(&client.system, Machine);
+    press.refused().wait().unwrap();
+    problem(&client, "old_mail", "does not take its mail");
+    (0..3).for_each(|_| press.refused().wait().unwrap());
+    problem(&client, "full_mailbox", "has a full mailbox");
+}
+
+#[test]
+fn open_batch_counts_as_mail_and_is_well() {
+    let client = impatient();
+    let press = Press::spawn(&client.system, Machine);
+    (0..9).for_each(|sheet| press.sheet(sheet).wait().unwrap());
+    let since = client.frame(|frame| frame["actors"][0]["mail"] == 9)["at"]
+        .as_f64()
+        .unwrap();
+    client.frame(|frame| {
+        frame["at"].as_f64() > Some(since + 0.6) && frame["health"]["status"] == "well"
+    });
+    let text = client.request("GET /metrics").body;
+    assert!(text.contains("zctor_mailbox_messages{protocol=\"Press\"} 9"));
+}
+
+#[test]
+fn start_or_stop_that_awaits_for_ever_is_reported() {
+    for hook in ["on_start", "on_stop"] {
+        let client = impatient();
+        let gauge = Gauge::spawn(&client.system, Hanging(hook));
+        if hook == "on_stop" {
+            gauge.stop();
+        }
+        await_detail(&client, &format!("`{hook}` runs"));
+        gauge.kill();
+    }
+}
+
+#[test]
+fn restart_that_hangs_is_reported() {
+    let client = impatient();
+    let plant = Plant::start(&client.system, Worn::default())
+        .wait()
+        .unwrap();
+    plant.gauge().kill();
+    await_detail(&client, "gauge is restarting; `on_start` runs");
+    plant.kill();
+}
+
+#[test]
+fn factory_that_keeps_panicking_is_reported() {
+    let client = Client::new(quick());
+    let plant = Plant::start(&client.system, Worn::default())
+        .wait()
+        .unwrap();
+    plant.keeper().kill();
+    let problem = problem(&client, "restarts", "could not start a child");
+    assert_eq!(problem["hurts"][0]["name"], "keeper");
+    plant.kill();
+}
+
+#[test]
+fn earlier_restarts_of_a_replaced_child_are_not_recent() {
+    let system = system();
+    let office = Office::start(&system, Rooms).wait().unwrap();
+    let old = office.porter();
+    for restarts in 1..=3 {
+        system.restart_actor(old.id()).unwrap();
+        eventually(|| (system.snapshot().get(old.id())?.restarts == restarts).then_some(()));
+        old.count().wait().unwrap();
+    }
+    let client = Client::of(system, quick());
+    let _gate = block(&old);
+    client.frame(|frame| frame["actors"][1]["in_hand"]["message"] == "Block");
+    old.kill();
+    client.frame(|frame| item(&frame["actors"], "restarts", 4)["state"] == "running");
+    assert_ne!(office.porter().id(), old.id());
+    office.porter().panic("expected").unwrap();
+    client.frame(|frame| item(&frame["actors"], "restarts", 5).is_object());
+    assert_eq!(client.next_frame()["health"]["text"], "All well: 7 checks");
 }

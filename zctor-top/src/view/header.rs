@@ -26,7 +26,8 @@ pub fn first_line(state: &State) -> Line<'static> {
         (_, Some(error)) => Span::styled(format!("Not connected: {error}"), WRONG),
         (None, _) => Span::styled("Not checked yet", FAINT),
         (Some(Frame { health, .. }), _) if health.status == "well" => {
-            Span::styled(health.text.clone(), WELL)
+            let all_ran = health.checks.iter().all(|check| check.status == "well");
+            Span::styled(health.text.clone(), if all_ran { WELL } else { WARNING })
         }
         (Some(Frame { health, .. }), _) => Span::styled(health.text.clone(), WRONG.bold()),
     });

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use ratatui::crossterm::event::KeyCode;
+use ratatui::style::Color;
 use zctor::Metrics;
 use zctor::prelude::*;
 use zctor_inspector::Inspector;
@@ -224,4 +225,15 @@ fn stopped_inspector_leaves_tree_and_withdraws_all_well() {
         screen.contains("▾ Shop") && !screen.contains("All well"),
         "{screen}"
     );
+}
+
+#[test]
+fn first_line_is_green_only_if_all_checks_ran() {
+    for (metrics, color) in [
+        (Metrics::Exact, Color::Green),
+        (Metrics::Off, Color::Yellow),
+    ] {
+        let program = Program::with(metrics, Inspector::builder());
+        assert_eq!(program.top().color_at(10, 0), color);
+    }
 }

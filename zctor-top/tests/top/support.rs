@@ -6,6 +6,7 @@ use std::{fmt, thread};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::crossterm::event::KeyCode;
+use ratatui::style::Color;
 use zctor::Metrics;
 use zctor::prelude::*;
 use zctor_inspector::{Builder, Inspector};
@@ -150,6 +151,12 @@ impl Top {
             screen += &(line.split_whitespace().collect::<Vec<_>>().join(" ") + "\n");
         }
         screen
+    }
+
+    pub fn color_at(&mut self, column: u16, row: u16) -> Color {
+        let mut terminal = Terminal::new(TestBackend::new(self.size.0, self.size.1)).unwrap();
+        terminal.draw(|frame| self.app.draw(frame)).unwrap();
+        terminal.backend().buffer()[(column, row)].fg
     }
 
     pub fn press(&mut self, key: KeyCode) -> String {
