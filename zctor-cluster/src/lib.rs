@@ -20,6 +20,8 @@ mod driver;
 mod error;
 mod events;
 mod guard;
+#[cfg(feature = "inspector")]
+mod inspector;
 pub mod link;
 mod names;
 mod pending;

@@ -2,6 +2,7 @@
 
 /** @import { Content } from "./dom.js" */
 import { control, deselect, follow } from "./actions.js";
+import { OTHER_NODE } from "./client.js";
 import { h } from "./dom.js";
 import { eventLine, eventsUntil } from "./events.js";
 import { duration, number } from "./format.js";
@@ -177,6 +178,6 @@ function detail(actor, { watched_since, handling, waiting, mail, recent }) {
 
 /** @param {Actor} actor @param {string} message */
 function followLink(actor, message) {
-  if (!state.info?.tracing || !isLive()) return message;
+  if (!state.info?.tracing || OTHER_NODE || !isLive()) return message;
   return h("button.link", { title: "Follow the next one", onclick: () => follow(actor.protocol, message) }, message);
 }

@@ -15,7 +15,21 @@ interface Info {
   controls: boolean;
 }
 
+interface Cluster {
+  own: string | null;
+  nodes: ClusterNode[];
+}
+
+interface ClusterNode {
+  name: string;
+  status: "well" | "wrong" | "unknown" | "left";
+  text: string;
+  left_ago: number | null;
+  figures: { actors: number; rate: number; mail: number; p99: number | null; busy: number | null; lost: number } | null;
+}
+
 interface Live {
+  node?: string | null;
   info: Info;
   n: number;
   oldest: number;

@@ -3,6 +3,9 @@
 const TOKEN_KEY = `zctor-token ${location.pathname}`;
 const TIME_LIMIT_MS = 15_000;
 
+/** The node that the page shows, unless that is the one that serves it. */
+export const OTHER_NODE = new URLSearchParams(location.search).get("node");
+
 let token = "";
 
 export class RequestError extends Error {
@@ -41,7 +44,9 @@ export function hasToken() {
 /** @param {string} path below `api/` @param {string} method */
 export async function request(path, method = "GET") {
   if (/[^ -~]/.test(token)) throw new RequestError(401, "A token has only ASCII characters.");
-  const response = await fetch(`api/${path}`, {
+  const url = new URL(`api/${path}`, location.href);
+  if (OTHER_NODE && path !== "nodes") url.searchParams.set("node", OTHER_NODE);
+  const response = await fetch(url, {
     method,
     cache: "no-store",
     headers: token ? { Authorization: `Bearer ${token}` } : {},

@@ -1,6 +1,7 @@
 // One message and all that it causes, as a waterfall with waiting and handling apart.
 
 import { follow } from "./actions.js";
+import { OTHER_NODE } from "./client.js";
 import { h, valueOf } from "./dom.js";
 import { duration, plural } from "./format.js";
 import { messageKinds } from "./messages.js";
@@ -12,7 +13,7 @@ import { depthFirst } from "./tree-rows.js";
 export function followView(frame) {
   const followed = state.follow;
   return [
-    state.info?.tracing && state.connection === "live" && chooser(frame),
+    state.info?.tracing && !OTHER_NODE && state.connection === "live" && chooser(frame),
     h(
       "div.view.follow",
       { id: "view", tabindex: 0 },
@@ -24,6 +25,7 @@ export function followView(frame) {
 
 /** @param {Follow | null} followed */
 function explanation(followed) {
+  if (OTHER_NODE) return empty("Following is off", "It needs the node’s own inspector.");
   if (!state.info?.tracing) return empty("Following is off", "It needs the feature `tracing` of `zctor-inspector`.");
   if (state.connection !== "live") return empty("No message was followed");
   if (followed) return empty(`Waiting for the next ${followed.protocol}.${followed.message}…`);

@@ -1,5 +1,6 @@
 // The first line, which says that all is well or what is wrong, and the notices below it.
 
+import { OTHER_NODE } from "./client.js";
 import { h } from "./dom.js";
 import { duration, number, plural } from "./format.js";
 import { badge, icon, iconButton, sentence } from "./parts.js";
@@ -47,7 +48,7 @@ export function header() {
       "h1",
       {},
       h("span.logo", { title: "zctor inspector" }, icon("logo")),
-      h("span.clip", {}, state.info?.system ?? "zctor"),
+      h("span.clip", {}, state.node ?? OTHER_NODE ?? state.info?.system ?? "zctor"),
     ),
     h(
       "button.verdict",

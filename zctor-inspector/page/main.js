@@ -11,6 +11,7 @@ import { figures } from "./figures.js";
 import { header, notices, verdict } from "./header.js";
 import { onPageKey } from "./keys.js";
 import { lists } from "./lists.js";
+import { nodes } from "./nodes.js";
 import { empty } from "./parts.js";
 import { poll } from "./poll.js";
 import { problems } from "./problems.js";
@@ -35,7 +36,12 @@ function draw() {
 }
 
 function drawPage() {
-  patch(/** @type {HTMLElement} */ (byId("page")), [header(), body(), h("div.toast", { role: "status" }, state.toast)]);
+  patch(/** @type {HTMLElement} */ (byId("page")), [
+    header(),
+    nodes(),
+    body(),
+    h("div.toast", { role: "status" }, state.toast),
+  ]);
 }
 
 function body() {

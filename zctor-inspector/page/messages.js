@@ -1,6 +1,7 @@
 // The table of all kinds of messages, with counts and times.
 
 import { follow } from "./actions.js";
+import { OTHER_NODE } from "./client.js";
 import { h } from "./dom.js";
 import { duration, number, plural } from "./format.js";
 import { empty, sampledTag, table } from "./parts.js";
@@ -26,7 +27,7 @@ export function messageKinds(frame) {
 export function messages(frame) {
   const matches = matcher(state.query);
   const found = messageKinds(frame).filter((each) => matches(each.kind));
-  const canFollow = state.info?.tracing && state.connection === "live";
+  const canFollow = state.info?.tracing && !OTHER_NODE && state.connection === "live";
   const losses = (/** @type {number} */ count) => h("span", { class: count ? "bad" : "none" }, number(count));
   const rows = found
     .slice(0, MOST_ROWS)

@@ -1,8 +1,9 @@
 // Asks for news once an interval. A held stream would take one of the browser's six connections for each tab.
 
 import { refreshActor, refreshFollow } from "./actions.js";
-import { json, RequestError } from "./client.js";
+import { json, OTHER_NODE, RequestError } from "./client.js";
 import { keep, kept } from "./history.js";
+import { refreshNodes } from "./nodes.js";
 import { emptyRun, state, toast, update } from "./state.js";
 
 const MOST_EVENTS = 3000;
@@ -16,6 +17,7 @@ export async function poll() {
   if (asking || (document.hidden && state.newest)) return;
   const began = performance.now();
   asking = true;
+  void refreshNodes();
   await news().then(accept).catch(fail);
   asking = false;
   if (state.connection === "token") return;
@@ -43,13 +45,15 @@ function accept(live) {
   if (live.frame) keep(live.frame);
   update({
     connection: live.ended ? "ended" : "live",
-    info: live.info,
+    info: { ...live.info, controls: live.info.controls && !OTHER_NODE },
+    node: live.node ?? null,
     points: [...state.points, ...live.points].filter((point) => point.n >= live.oldest),
     events: [...state.events, ...live.events].slice(-MOST_EVENTS),
     newest,
     frame: state.moment === null ? newest : state.frame,
     arrived: live.frame ? Date.now() : state.arrived,
   });
+  if (!state.cluster) void refreshNodes();
   void refreshActor();
   void refreshFollow();
 }

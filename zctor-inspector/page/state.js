@@ -45,6 +45,9 @@ export const state = {
   failure: "",
   /** The arrival of the newest frame by the browser's clock, which may differ from the server's. */
   arrived: 0,
+  /** The name of the node on the page, and all nodes, in a cluster. */
+  node: /** @type {string | null} */ (null),
+  cluster: /** @type {Cluster | null} */ (null),
   tab: TABS[0],
   query: "",
   sort: /** @type {Column | null} */ (null),

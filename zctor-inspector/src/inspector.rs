@@ -8,12 +8,14 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use tokio::sync::Notify;
+use tokio::sync::mpsc::{Receiver, channel};
 use tokio::task::LocalSet;
 use tokio::time::{Instant, timeout, timeout_at};
 use zctor::System;
 
 use crate::error::ServeError;
 use crate::http::{self, Server};
+use crate::nodes::{Membership, Nodes, READS, Read, Reader};
 use crate::settings::Settings;
 
 /// The time for which clients can still learn that the system has ended.
@@ -28,6 +30,7 @@ struct Running {
     system: System,
     address: SocketAddr,
     stop: Notify,
+    cluster: Membership,
 }
 
 /// A running inspector: see [`serve`](crate::serve).
@@ -38,6 +41,7 @@ struct Running {
 pub struct Inspector {
     address: SocketAddr,
     running: Weak<Running>,
+    reader: Reader,
     thread: JoinHandle<()>,
 }
 
@@ -59,14 +63,18 @@ impl Inspector {
             system: system.unowned(),
             address,
             stop: Notify::new(),
+            cluster: Membership::default(),
         });
         let running = Arc::downgrade(&entry);
         all.push(Weak::clone(&running));
         drop(all);
 
+        let (reader, reads) = channel(READS);
         let (report, started) = mpsc::channel();
         let body = move || {
-            if let Err(error) = run(&entry, settings, listener, || drop(report.send(Ok(())))) {
+            if let Err(error) = run(&entry, settings, listener, reads, || {
+                drop(report.send(Ok(())))
+            }) {
                 let _ = report.send(Err(error));
             }
         };
@@ -80,6 +88,7 @@ impl Inspector {
         Ok(Inspector {
             address,
             running,
+            reader: Reader(reader),
             thread,
         })
     }
@@ -110,6 +119,21 @@ impl Inspector {
         !self.thread.is_finished()
     }
 
+    /// Returns the access for other nodes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reader(&self) -> Reader {
+        self.reader.clone()
+    }
+
+    /// Shows other nodes. `nodes` is dropped when the inspector stops.
+    #[doc(hidden)]
+    pub fn show_nodes(&self, nodes: impl Nodes + 'static) {
+        if let Some(running) = self.running.upgrade() {
+            running.cluster.replace(Arc::new(nodes));
+        }
+    }
+
     /// Closes the port and all connections, and waits for the thread. Actors that were paused
     /// through this inspector resume.
     pub fn stop(self) {
@@ -125,6 +149,7 @@ fn run(
     running: &Running,
     settings: Settings,
     listener: TcpListener,
+    reads: Receiver<Read>,
     started: impl FnOnce(),
 ) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -135,8 +160,13 @@ fn run(
     let tasks = LocalSet::new();
     tasks.block_on(&runtime, async {
         let listener = tokio::net::TcpListener::from_std(listener)?;
-        let server = Rc::new(Server::new(running.system.unowned(), settings));
+        let server = Rc::new(Server::new(
+            running.system.unowned(),
+            settings,
+            running.cluster.clone(),
+        ));
         tasks.spawn_local(http::accept(listener, Rc::clone(&server)));
+        tasks.spawn_local(http::answer_nodes(reads, Rc::clone(&server)));
         started();
         take_frames(&server, running).await;
         Ok(())

@@ -25,6 +25,8 @@ mod export;
 mod http;
 mod inspector;
 mod model;
+#[doc(hidden)]
+pub mod nodes;
 mod page;
 mod record;
 mod serde_state;

@@ -3,6 +3,8 @@
 mod actors;
 mod codec;
 mod exploration;
+#[cfg(feature = "inspector")]
+mod inspector;
 mod joining;
 mod links;
 #[cfg(all(target_os = "linux", feature = "nats"))]

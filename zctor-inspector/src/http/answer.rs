@@ -59,6 +59,7 @@ pub(super) enum Refusal {
     ForeignHost,
     ForeignOrigin,
     ControlsOff,
+    ReadOnly,
     NotFound,
     NoSuchActor,
     NoSuchFrame,
@@ -71,6 +72,7 @@ pub(super) enum Refusal {
     Ended,
     Body,
     Internal(String),
+    Unreachable(String),
     TooMany(&'static str),
 }
 
@@ -98,6 +100,7 @@ impl Refusal {
                 "controls_off",
                 "controls need `Inspector::builder().controls(true)`",
             ),
+            Self::ReadOnly => (403, "read_only", "this needs the node's own inspector"),
             Self::NotFound => (404, "not_found", "no such path; begin with / or /api/live"),
             Self::NoSuchActor => (404, "no_such_actor", "no running actor has this id"),
             Self::NoSuchFrame => (404, "no_such_frame", "this frame is not kept"),
@@ -113,6 +116,7 @@ impl Refusal {
             Self::Ended => (410, "ended", "the system has ended"),
             Self::Body => (413, "body", "requests have no body"),
             Self::Internal(text) => (500, "internal", text),
+            Self::Unreachable(text) => (502, "unreachable", text),
             Self::TooMany(things) => (
                 503,
                 "too_many",

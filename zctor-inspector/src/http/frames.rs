@@ -19,6 +19,7 @@ use crate::page;
 #[derive(Serialize)]
 struct News<'a> {
     info: &'a Info,
+    node: Option<String>,
     n: u64,
     oldest: u64,
     ended: bool,
@@ -40,6 +41,7 @@ fn news(server: &Server, since: u64) -> [Bytes; 3] {
     let since = if since > n { 0 } else { since };
     let mut head = encode_open(&News {
         info: &server.info,
+        node: server.cluster.get().map(|nodes| nodes.name().to_owned()),
         n,
         oldest: history.since(0).next().map_or(n, |moment| moment.point.n),
         ended: server.ended.get(),

@@ -3,20 +3,19 @@
 use std::borrow::Cow;
 use std::rc::Rc;
 
-use hyper::Method;
 use hyper::header::{CONTENT_SECURITY_POLICY, HeaderValue};
 use hyper::http::request::Parts;
+use hyper::{Method, Uri};
 use zctor::System;
 
-use super::answer::{Answer, HTML, Refusal, respond};
+use super::answer::{Answer, HTML, Refusal, respond, respond_json};
 use super::server::Server;
-use super::{actor, events, follow, frames};
+use super::{actor, events, follow, frames, nodes};
 use crate::model::text::NAME_BYTES;
 use crate::{export, page};
 
 pub(super) async fn route(server: &Rc<Server>, request: &Parts) -> Answer {
-    let path: Vec<&str> = request.uri.path().splitn(6, '/').skip(1).collect();
-    let query = Query(request.uri.query().unwrap_or_default());
+    let (path, query) = split(&request.uri);
     let changes = match path[..] {
         ["api", "actors", _, action] => action != "state",
         ["api", "follows"] => true,
@@ -27,8 +26,49 @@ pub(super) async fn route(server: &Rc<Server>, request: &Parts) -> Answer {
         (true, _) => return Err(Refusal::Method("POST")),
         (false, _) => return Err(Refusal::Method("GET, HEAD")),
     }
+    let is_own = |node: &str| {
+        server
+            .cluster
+            .get()
+            .is_some_and(|nodes| nodes.name() == node)
+    };
+    match query.get("node") {
+        Some(node) if path != [""] && !is_own(&node) => {
+            require_shared(&path)?;
+            nodes::forward(server, &node, &request.uri.to_string()).await
+        }
+        _ => answer(server, &path, query).await,
+    }
+}
+
+/// Answers another node. Its request is never forwarded again.
+pub(super) async fn route_for_node(server: &Rc<Server>, target: &str) -> Answer {
+    let uri: Uri = target.parse().map_err(|_| Refusal::NotFound)?;
+    let (path, query) = split(&uri);
+    require_shared(&path)?;
+    answer(server, &path, query).await
+}
+
+fn split(uri: &Uri) -> (Vec<&str>, Query<'_>) {
+    let path = uri.path().splitn(6, '/').skip(1).collect();
+    (path, Query(uri.query().unwrap_or_default()))
+}
+
+/// Refuses the paths that other nodes cannot read.
+fn require_shared(path: &[&str]) -> Result<(), Refusal> {
+    match path {
+        ["api", "live" | "summary"]
+        | ["api", "frames" | "actors" | "events", _]
+        | ["api", "actors", _, "state"] => Ok(()),
+        _ => Err(Refusal::ReadOnly),
+    }
+}
+
+async fn answer(server: &Rc<Server>, path: &[&str], query: Query<'_>) -> Answer {
     match path[..] {
         [""] => page(),
+        ["api", "nodes"] => Ok(nodes::list(server).await),
+        ["api", "summary"] => Ok(respond_json(&nodes::summary(server))),
         ["metrics"] => metrics(server, query.get("by").as_deref()),
         ["api", "live"] => {
             let flows = query.number("flows")?.is_some_and(|flows| flows > 0);

@@ -18,6 +18,7 @@ use crate::model::actor::position;
 use crate::model::encode::{rounded, seconds};
 use crate::model::frame::FRAMES;
 use crate::model::text::{NAME_BYTES, bounded};
+use crate::nodes::Membership;
 use crate::record::Recorder;
 use crate::settings::Settings;
 
@@ -39,6 +40,9 @@ pub(crate) struct Server {
     pub(super) states: RefCell<BTreeMap<u64, Rc<OnceCell<Bytes>>>>,
     /// The Prometheus texts of this frame, without and with the series of actors.
     pub(super) exports: RefCell<[Option<Bytes>; 2]>,
+    pub(super) cluster: Membership,
+    /// The list of nodes of this frame: each is asked once, for all clients.
+    pub(super) nodes: RefCell<Rc<OnceCell<Bytes>>>,
     pub(super) last_follow: Cell<u64>,
     pub(super) paused: RefCell<BTreeSet<u64>>,
     pub(super) streams: Arc<Semaphore>,
@@ -72,7 +76,7 @@ pub(super) struct Info {
 }
 
 impl Server {
-    pub(crate) fn new(system: System, settings: Settings) -> Server {
+    pub(crate) fn new(system: System, settings: Settings, cluster: Membership) -> Server {
         let recorder = Recorder::start(&system, &settings);
         let unix_time = UNIX_EPOCH.elapsed().unwrap_or_default();
         let info = Info {
@@ -102,6 +106,8 @@ impl Server {
             follows: RefCell::new(Leases::new()),
             states: RefCell::default(),
             exports: RefCell::default(),
+            cluster,
+            nodes: RefCell::default(),
             last_follow: Cell::new(0),
             paused: RefCell::default(),
             streams: Arc::new(Semaphore::new(STREAMS)),
@@ -117,6 +123,7 @@ impl Server {
         self.follows.borrow_mut().expire(FOLLOW_LEASE);
         self.states.borrow_mut().clear();
         self.exports.take();
+        self.nodes.take();
         self.paused
             .borrow_mut()
             .retain(|id| position(&recorder.actors, *id).is_some());

@@ -191,3 +191,33 @@ fn ninth_event_stream_is_refused_until_one_ends() {
     clerk(&client.system, "clerk").panic("expected").unwrap();
     eventually(|| (client.request("GET /api/events?limit=0").status == 200).then_some(()));
 }
+
+#[test]
+fn other_node_can_only_read() {
+    let client = Client::new(quick().controls(true));
+    let bank = clerk(&client.system, "bank");
+    let kill = format!("/api/actors/{}/kill", bank.id().get());
+    for (target, status) in [
+        ("/api/live?node=c", 200),
+        (&kill, 403),
+        ("/api/events", 403),
+        ("/api/nodes", 403),
+        ("no path", 404),
+    ] {
+        let (sender, answer) = std::sync::mpsc::channel();
+        client
+            .inspector
+            .reader()
+            .read(target.to_owned(), move |it| sender.send(it).unwrap());
+        assert_eq!(answer.recv().unwrap().unwrap().0, status, "{target}");
+    }
+    assert_eq!(
+        client.request(&format!("POST {kill}?node=b")).outcome(),
+        "403 read_only"
+    );
+    assert_eq!(
+        client.request("GET /api/live?node=b").outcome(),
+        "502 unreachable"
+    );
+    bank.count().wait().unwrap();
+}

@@ -1,0 +1,181 @@
+//! Connects the inspectors of all nodes, through one registered actor on each.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::pin::Pin;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use zctor::prelude::*;
+use zctor_inspector::Inspector;
+use zctor_inspector::nodes::{Document, Nodes, Reader};
+
+use crate::cluster::Cluster;
+use crate::error::ClusterError;
+use crate::events::ClusterEvent;
+use crate::guard::lock;
+
+/// The most nodes that are remembered after they have left.
+const DEPARTURES: usize = 100;
+/// The limit of an ask, beyond those of the inspector.
+const ASK_TIME: Duration = Duration::from_secs(15);
+
+impl Cluster {
+    /// Shows all nodes in `inspector`, and this node in the inspectors of the others, until
+    /// `inspector` stops. It needs the feature `inspector`.
+    ///
+    /// All nodes can then read what `inspector` shows, without its token. They cannot use its
+    /// controls.
+    ///
+    /// ```
+    /// # use zctor_cluster::{Cluster, Config, link::Direct};
+    /// # fn main() -> zctor::Result<()> {
+    /// # let system = zctor::System::new()?;
+    /// let cluster = Cluster::join(&system, Config::new("a", Direct::new("127.0.0.1:0"))).wait()?;
+    /// let inspector = zctor_inspector::serve(&system, "127.0.0.1:0")?;
+    /// cluster.inspect(&inspector)?;
+    /// # system.shutdown().wait() }
+    /// ```
+    ///
+    /// # Errors
+    /// [`ClusterError::NameTaken`] if this node is connected to an inspector already.
+    pub fn inspect(&self, inspector: &Inspector) -> Result<(), ClusterError> {
+        let known = Arc::default();
+        let agent = Agent {
+            reader: inspector.reader(),
+            known: Arc::clone(&known),
+        };
+        let agent = NodeInspector::spawn(self.system(), agent);
+        self.register(&agent_name(self.name()), &agent)?;
+        self.subscribe(agent.recipient(NodeInspector::Changed));
+        inspector.show_nodes(View {
+            cluster: self.clone(),
+            agent,
+            known,
+        });
+        Ok(())
+    }
+}
+
+fn agent_name(node: &str) -> String {
+    format!("zctor-inspector/{node}")
+}
+
+#[actor(remote)]
+enum NodeInspector {
+    #[reply(Document, deferred)]
+    Read(String),
+    #[internal]
+    Changed(ClusterEvent),
+}
+
+#[derive(Default)]
+struct Known {
+    /// The agents of other nodes that were looked up.
+    agents: BTreeMap<String, NodeInspectorHandle>,
+    /// The name, the time and the reason of each departure, the oldest first.
+    departed: VecDeque<(String, Instant, String)>,
+}
+
+struct Agent {
+    reader: Reader,
+    known: Arc<Mutex<Known>>,
+}
+
+#[handlers]
+impl NodeInspectorActor for Agent {
+    fn read(&mut self, target: String, reply: Reply<Document>) {
+        self.reader.read(target, |document| reply.send(document));
+    }
+
+    fn changed(&mut self, event: ClusterEvent, ctx: &mut Context<NodeInspector>) {
+        let mut known = lock(&self.known);
+        match event {
+            ClusterEvent::Joined { node } => {
+                known.departed.retain(|(name, ..)| name != node.name())
+            }
+            ClusterEvent::Left { node, reason } => {
+                known.agents.remove(node.name());
+                if known.departed.len() == DEPARTURES {
+                    known.departed.pop_front();
+                }
+                known
+                    .departed
+                    .push_back((node.name().to_owned(), ctx.now(), reason));
+            }
+            _ => {}
+        }
+    }
+}
+
+/// The cluster, as the inspector's thread uses it.
+struct View {
+    cluster: Cluster,
+    agent: NodeInspectorHandle,
+    known: Arc<Mutex<Known>>,
+}
+
+impl View {
+    async fn agent_of(&self, node: &str) -> Result<NodeInspectorHandle, String> {
+        let known = lock(&self.known).agents.get(node).cloned();
+        if let Some(agent) = known.filter(|agent| agent.is_alive()) {
+            return Ok(agent);
+        }
+        let found = self
+            .cluster
+            .lookup_on::<NodeInspector>(node, &agent_name(node))
+            .await;
+        let agent = found.map_err(|error| match error {
+            ClusterError::NotFound { .. } => {
+                "it has no inspector: call `cluster.inspect` there".to_owned()
+            }
+            ClusterError::Unreachable { .. } => "it is not in the cluster".to_owned(),
+            other => other.to_string(),
+        })?;
+        lock(&self.known)
+            .agents
+            .insert(node.to_owned(), agent.clone());
+        Ok(agent)
+    }
+}
+
+impl Nodes for View {
+    fn name(&self) -> &str {
+        self.cluster.name()
+    }
+
+    fn others(&self) -> Vec<String> {
+        self.cluster
+            .nodes()
+            .iter()
+            .map(|node| node.name().to_owned())
+            .collect()
+    }
+
+    fn departed(&self) -> Vec<(String, Duration, String)> {
+        let now = self.cluster.system().now();
+        let departed = lock(&self.known).departed.clone().into_iter();
+        departed
+            .map(|(name, at, why)| (name, now.saturating_duration_since(at), why))
+            .collect()
+    }
+
+    fn read<'a>(
+        &'a self,
+        node: &'a str,
+        target: &'a str,
+    ) -> Pin<Box<dyn Future<Output = Document> + 'a>> {
+        Box::pin(async move {
+            let agent = self.agent_of(node).await?;
+            let answer = agent.read(target.to_owned()).timeout(ASK_TIME).await;
+            answer.map_err(|error| error.to_string())?
+        })
+    }
+}
+
+/// Makes room for the next inspector. Other nodes have handles that would keep the agent alive.
+impl Drop for View {
+    fn drop(&mut self) {
+        self.cluster.unregister(&agent_name(self.name()));
+        self.agent.stop();
+    }
+}
