@@ -106,6 +106,13 @@ impl Guest {
         Ok(())
     }
 
+    /// Leaves the cluster. The archive stops first, or it would report all other nodes as gone.
+    pub fn leave(self) -> Result<()> {
+        self.archive.stop();
+        self.archive.stopped().wait()?;
+        Ok(self.cluster.leave().wait()?)
+    }
+
     pub fn show_present(&self) {
         let others: String = self
             .present

@@ -98,7 +98,7 @@ fn chat(options: &Options) -> zctor::Result<()> {
             }
         }
     }
-    cluster.leave().wait()?;
+    guest.leave()?;
     system.shutdown().wait()
 }
 
