@@ -1,6 +1,6 @@
 //! The encoding of frames. Decoding takes time and memory linear in the length of the frame.
 //!
-//! Number and kind are at the end of a frame, so that a payload becomes a frame where it is.
+//! Stamp and kind are at the end of a frame, so that a payload becomes a frame where it is.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::link::MAX_FRAME;
 
 /// The first bytes of a hello. They and the version behind them stay in all versions.
 const MAGIC: &[u8] = b"zctor";
-const TRAILER: usize = 5;
+const TRAILER: usize = 6;
 const _: () = assert!(MAX_PEERS * 2 * (MAX_TEXT + 1) + TRAILER <= MAX_FRAME);
 
 /// The first frame in each direction.
@@ -28,6 +28,14 @@ pub(crate) struct Hello {
 pub(crate) struct Contact {
     pub(super) name: String,
     pub(super) address: String,
+}
+
+/// The fields that each frame after the hello has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Stamp {
+    pub(super) number: u32,
+    /// The time since the sender last heard the receiver, in 256ths of the failure timeout.
+    pub(super) silence: u8,
 }
 
 /// A frame after the hello.
@@ -93,7 +101,7 @@ impl Hello {
 
 impl<'a> Frame<'a> {
     /// Appends the frame to `out`.
-    pub(super) fn encode(&self, number: u32, out: &mut Vec<u8>) {
+    pub(super) fn encode(&self, stamp: Stamp, out: &mut Vec<u8>) {
         match self {
             Self::Payload(bytes) | Self::Part(bytes) => out.extend_from_slice(bytes),
             Self::Heartbeat | Self::Accept | Self::Goodbye => {}
@@ -107,8 +115,8 @@ impl<'a> Frame<'a> {
             Self::Ping(probe) | Self::Pong(probe) => out.extend(probe.to_le_bytes()),
             Self::Abort(reason) => out.extend(limits::printable(reason).bytes()),
         }
-        out.extend(number.to_le_bytes());
-        out.push(self.kind());
+        out.extend(stamp.number.to_le_bytes());
+        out.extend([stamp.silence, self.kind()]);
     }
 
     pub(super) fn kind(&self) -> u8 {
@@ -126,13 +134,12 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// Returns the number of the frame, and the frame.
-    pub(super) fn decode(bytes: &'a [u8]) -> Result<(u32, Self), Violation> {
+    pub(super) fn decode(bytes: &'a [u8]) -> Result<(Stamp, Self), Violation> {
         if bytes.len() > MAX_FRAME {
             return Err(Violation::LongFrame(bytes.len()));
         }
         let split = bytes.split_last_chunk::<TRAILER>();
-        let (body, &[number @ .., kind]) = split.ok_or(Violation::Truncated)?;
+        let (body, &[number @ .., silence, kind]) = split.ok_or(Violation::Truncated)?;
         let mut reader = Reader(body);
         let frame = match kind {
             0 => Self::Payload(reader.rest()),
@@ -150,7 +157,8 @@ impl<'a> Frame<'a> {
         if !reader.0.is_empty() {
             return Err(Violation::Invalid("length"));
         }
-        Ok((u32::from_le_bytes(number), frame))
+        let number = u32::from_le_bytes(number);
+        Ok((Stamp { number, silence }, frame))
     }
 }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::event::{Action, Event};
-use super::frame::{Frame, Hello};
+use super::frame::{Frame, Hello, Stamp};
 use super::limits::{PAYLOAD_ROOM, Timing};
 use super::machine::Session;
 use super::membership::Membership;
@@ -23,7 +23,7 @@ pub(super) fn hello(name: &str, instance: u64) -> Hello {
 
 pub(super) fn encoded(number: u32, frame: &Frame<'_>) -> Vec<u8> {
     let mut bytes = Vec::new();
-    frame.encode(number, &mut bytes);
+    frame.encode(Stamp { number, silence: 0 }, &mut bytes);
     bytes
 }
 
@@ -50,7 +50,7 @@ pub fn fuzz_frames(mut input: &[u8]) -> String {
         input = rest;
         let number = victim.frames.to_le_bytes();
         match operation % 16 {
-            kind @ 0..=10 => victim.receive(&[body, &number, &[kind]].concat()),
+            kind @ 0..=10 => victim.receive(&[body, &number, &[operation & 0xf0, kind]].concat()),
             11 if victim.end.is_none() => {
                 victim.receive(&encoded(victim.frames, &Frame::Part(&body.repeat(1100))));
             }
@@ -74,8 +74,10 @@ fn check_decoder(bytes: &[u8]) {
     if let Ok(hello) = Hello::decode(bytes) {
         assert!(bytes.starts_with(&hello.encode()));
     }
-    if let Ok((number, frame)) = Frame::decode(bytes) {
-        assert_eq!(Frame::decode(&encoded(number, &frame)), Ok((number, frame)));
+    if let Ok((stamp, frame)) = Frame::decode(bytes) {
+        let mut again = Vec::new();
+        frame.encode(stamp, &mut again);
+        assert_eq!(Frame::decode(&again), Ok((stamp, frame)));
     }
 }
 

@@ -52,6 +52,19 @@ impl Timing {
         self.0 - 2 * self.heartbeat()
     }
 
+    /// Like [`fence`](Self::fence), but after a frame whose sender reports `silence`: a peer that
+    /// does not hear this node declares it dead so much earlier.
+    pub(crate) fn fence_after(self, silence: u8) -> Duration {
+        let until_dead = self.0 - self.0 * silence.into() / 256;
+        self.fence()
+            .min(until_dead.saturating_sub(self.heartbeat()))
+    }
+
+    /// Returns `time` in 256ths of the failure timeout.
+    pub(crate) fn fraction(self, time: Duration) -> u8 {
+        u8::try_from(time.as_nanos() * 256 / self.0.as_nanos()).unwrap_or(u8::MAX)
+    }
+
     /// Returns the time limit for opening a lane, for its hello, and for its close.
     pub(crate) fn handshake(self) -> Duration {
         self.0.max(Duration::from_secs(1))

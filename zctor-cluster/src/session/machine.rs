@@ -26,6 +26,7 @@ pub(crate) struct Session {
     state: State,
     /// The time limit of the state. Each frame of an established session moves it.
     expires: Duration,
+    last_heard: Duration,
     last_sent: Duration,
     last_tick: Duration,
     /// The number of the last frame of the peer.
@@ -72,6 +73,7 @@ impl Session {
             peer_limit: 0,
             state: State::AwaitHello,
             expires: now + local.timing.handshake(),
+            last_heard: now,
             last_sent: now,
             last_tick: now,
             received: 0,
@@ -126,7 +128,7 @@ impl Session {
                     true => End::Paused(pause),
                     false => End::Silent(self.timing.0),
                 });
-                self.expires += self.timing.0 - self.timing.fence();
+                self.expires = self.last_heard + self.timing.0;
             } else if let Some(leave) = self.leave.take_if(|leave| now >= leave.expires) {
                 self.end_at_once(leave.end);
             } else if self.outgoing.is_empty() && now >= self.last_sent + self.timing.heartbeat() {
@@ -184,15 +186,16 @@ impl Session {
         now: Duration,
         bytes: &'a [u8],
     ) -> Result<Option<Cow<'a, [u8]>>, Violation> {
-        let (found, frame) = Frame::decode(bytes)?;
-        let expected = self.received.wrapping_add(1);
+        let (stamp, frame) = Frame::decode(bytes)?;
+        let (expected, found) = (self.received.wrapping_add(1), stamp.number);
         if found != expected {
             return Err(Violation::Gap { expected, found });
         }
         self.received = found;
         let up = matches!(self.state, State::Up);
         if up {
-            self.expires = now + self.timing.fence();
+            self.last_heard = now;
+            self.expires = now + self.timing.fence_after(stamp.silence);
         }
         let open = up && !self.leave.as_ref().is_some_and(|leave| leave.received);
         match (frame, &self.state) {
@@ -291,7 +294,11 @@ impl Session {
 
     /// Returns the frame to send, and the same one until [`frame_sent`](Self::frame_sent).
     pub(crate) fn next_frame(&mut self) -> Option<&[u8]> {
-        self.needs_lane().then(|| self.outgoing.peek())?
+        if self.outgoing.is_empty() || !self.needs_lane() {
+            return None;
+        }
+        let silence = self.last_tick.saturating_sub(self.last_heard);
+        self.outgoing.peek(self.timing.fraction(silence))
     }
 
     pub(crate) fn frame_sent(&mut self, now: Duration) {
@@ -306,6 +313,7 @@ impl Session {
 
     fn establish(&mut self, now: Duration, peer: Node) {
         self.state = State::Up;
+        self.last_heard = now;
         self.expires = now + self.timing.fence();
         let message_limit = self.peer_limit;
         self.events.push_back(Event::Up {

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::frame::{Frame, Hello};
+use super::frame::{Frame, Hello, Stamp};
 use super::limits::PART;
 
 /// Holds at most one payload, and one control frame of each kind.
@@ -46,12 +46,13 @@ impl Outgoing {
     }
 
     /// Returns the next frame, and the same one until [`advance`](Self::advance) is called.
-    pub(super) fn peek(&mut self) -> Option<&[u8]> {
+    pub(super) fn peek(&mut self, silence: u8) -> Option<&[u8]> {
         if self.frame.is_empty() {
             let number = self.number.wrapping_add(1);
+            let stamp = Stamp { number, silence };
             match self.control.pop_front() {
-                Some(control) => control.encode(number, &mut self.frame),
-                None => self.encode_part(number)?,
+                Some(control) => control.encode(stamp, &mut self.frame),
+                None => self.encode_part(stamp)?,
             }
             self.number = number;
         }
@@ -62,16 +63,16 @@ impl Outgoing {
         self.frame.clear();
     }
 
-    fn encode_part(&mut self, number: u32) -> Option<()> {
+    fn encode_part(&mut self, stamp: Stamp) -> Option<()> {
         let (payload, done) = self.payload.take()?;
         if payload.len() <= PART {
             // The payload's own buffer becomes the frame, and gets only the trailer.
             self.frame = payload;
-            Frame::Payload(&[]).encode(number, &mut self.frame);
+            Frame::Payload(&[]).encode(stamp, &mut self.frame);
         } else if payload.len() - done <= PART {
-            Frame::Payload(&payload[done..]).encode(number, &mut self.frame);
+            Frame::Payload(&payload[done..]).encode(stamp, &mut self.frame);
         } else {
-            Frame::Part(&payload[done..done + PART]).encode(number, &mut self.frame);
+            Frame::Part(&payload[done..done + PART]).encode(stamp, &mut self.frame);
             self.payload = Some((payload, done + PART));
         }
         Some(())

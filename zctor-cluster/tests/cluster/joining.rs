@@ -65,7 +65,7 @@ fn hello(address: &str) -> Vec<u8> {
 }
 
 fn frame(body: &[u8], number: u32, kind: u8) -> Vec<u8> {
-    [body, &number.to_le_bytes(), &[kind]].concat()
+    [body, &number.to_le_bytes(), &[0, kind]].concat()
 }
 
 /// Reads to the end of the lane, and returns the last frame as text.
@@ -225,7 +225,7 @@ fn bad_frames_end_only_their_link() {
             (frame(b"", 2, 200), "unknown kind 200"),
             (frame(b"", 9, 2), "frame 9 instead of frame 2"),
             (
-                frame(&vec![0; MAX_FRAME - 5], 2, 1),
+                frame(&vec![0; MAX_FRAME - 6], 2, 1),
                 "message_limit of 100000",
             ),
             (frame(&[0xff; 100], 2, 0), "cannot be read"),
@@ -233,7 +233,10 @@ fn bad_frames_end_only_their_link() {
             let mut lane = open(&*peer, &node).await;
             send(&mut lane, &hello(peer.address())).await.unwrap();
             send(&mut lane, &frame(b"", 1, 3)).await.unwrap();
-            assert_eq!(receive(&mut lane).await.unwrap(), frame(b"", 1, 3));
+            assert!(matches!(
+                receive(&mut lane).await.unwrap()[..],
+                [1, 0, 0, 0, _, 3]
+            ));
             send(&mut lane, &bad).await.unwrap();
             let reason = last_words(lane).await;
             assert!(reason.contains(words), "{reason}");

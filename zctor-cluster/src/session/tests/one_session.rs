@@ -101,9 +101,9 @@ fn bad_frame_ends_the_session_and_tells_the_peer() {
     let crowd = vec![hello("c", 3).contact(); MAX_PEERS + 1];
     for (frame, violation) in [
         (vec![], Violation::Truncated),
-        (vec![1, 2, 0, 0, 0, 6], Violation::Truncated),
-        (vec![1, 2, 0, 0, 0, 2], Violation::Invalid("length")),
-        (vec![2, 0, 0, 0, 99], Violation::UnknownKind(99)),
+        (vec![1, 2, 0, 0, 0, 0, 6], Violation::Truncated),
+        (vec![1, 2, 0, 0, 0, 0, 2], Violation::Invalid("length")),
+        (vec![2, 0, 0, 0, 0, 99], Violation::UnknownKind(99)),
         (vec![0; MAX_FRAME + 1], Violation::LongFrame(MAX_FRAME + 1)),
         (encoded(2, &Frame::Accept), Violation::Unexpected(3)),
         (

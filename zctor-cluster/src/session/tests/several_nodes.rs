@@ -125,13 +125,19 @@ fn node_that_was_declared_dead_handles_nothing_old_and_is_a_new_incarnation() {
         let offset = TIMEOUT * net.random.u32(..10) / 80;
         net.run(offset);
         let pause = TIMEOUT * net.random.u32(30..90) / 80;
+        // For a part of the pause, the node may still run and hear, but not be heard.
+        let unheard = Duration::from_millis(10) * net.random.u32(..2) * net.random.u32(..30);
+        if !unheard.is_zero() {
+            net.blocked.insert((1, 0));
+            net.run(unheard);
+        }
         if net.random.bool() {
-            net.hosts[1].frozen_until = net.now + pause;
+            net.hosts[1].frozen_until = net.now + pause - unheard;
         } else {
             net.blocked.extend([(0, 1), (1, 0)]);
         }
         net.talk(4);
-        net.run(pause);
+        net.run(pause - unheard);
         net.blocked.clear();
         net.run(TIMEOUT * 2);
         net.assert_full_mesh();

@@ -330,7 +330,6 @@ fn node_that_was_declared_dead_handles_nothing_from_its_sockets() {
 }
 
 #[test]
-#[ignore = "fails: a session knows when it last heard its peer, not when it was last heard"]
 fn node_that_was_unheard_before_its_outage_handles_nothing_from_its_sockets() {
     explore(150, |system| outage(system, TIMEOUT * 7 / 10));
 }
