@@ -8,7 +8,7 @@ use zctor::sim::SimSystem;
 
 use super::faults::{self, Fault};
 use super::world::{NAMES, Process, World};
-use super::{MS, TIMEOUT, explore, generator};
+use super::{MS, TIMEOUT, explore, explore_with, generator};
 
 #[actor(remote)]
 enum Token {
@@ -141,7 +141,8 @@ fn under_all_faults_actors_without_handles_end_on_all_nodes() {
 
 #[test]
 fn under_all_faults_a_pool_serves_again_and_leaves_no_worker_behind() {
-    explore(100, |system| async move {
+    // A worker whose start fails crashes, and is restarted.
+    explore_with(100, std::convert::identity, |system| async move {
         let world = World::start(&system, |process| {
             register_kind(process);
             process.spawn(use_pool(process.clone()));

@@ -19,8 +19,17 @@ const MS: Duration = Duration::from_millis(1);
 /// The failure timeout of all nodes.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Explores a twentieth of `seeds`, or a multiple of them with `ZCTOR_LONG_TESTS`.
+/// Like [`explore_with`], but the crash of an actor is a failure.
 fn explore<F: Future<Output = ()>>(seeds: u64, scenario: impl Fn(SimSystem) -> F + Sync) {
+    explore_with(seeds, Explorer::fail_on_crash, scenario);
+}
+
+/// Explores a twentieth of `seeds`, or a multiple of them with `ZCTOR_LONG_TESTS`.
+fn explore_with<F: Future<Output = ()>>(
+    seeds: u64,
+    settings: fn(Explorer) -> Explorer,
+    scenario: impl Fn(SimSystem) -> F + Sync,
+) {
     let seeds = match std::env::var("ZCTOR_LONG_TESTS") {
         Ok(times) => seeds * times.parse::<u64>().expect("a number"),
         Err(_) => seeds.div_ceil(20),
@@ -30,10 +39,9 @@ fn explore<F: Future<Output = ()>>(seeds: u64, scenario: impl Fn(SimSystem) -> F
         (0..random, Schedule::Random),
         (random..seeds, Schedule::pct(3, 1000)),
     ] {
-        Explorer::new(seeds)
+        settings(Explorer::new(seeds))
             .schedule(schedule)
             .time_limit(120 * TIMEOUT)
-            .fail_on_crash()
             .check(&scenario);
     }
 }
