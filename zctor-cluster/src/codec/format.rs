@@ -11,6 +11,7 @@ use super::bounded;
 use super::budget::Budget;
 use super::error::CodecError;
 use super::fingerprint::fingerprint;
+use super::lossless::{Lossless, Refusal};
 
 /// An encoding of serde's values.
 pub trait Format {
@@ -35,8 +36,12 @@ impl Format for Compact {
 
     #[inline]
     fn write<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError> {
-        postcard::serialize_with_flavor(value, Append(out)).map_err(|error| match error {
-            postcard::Error::SerializeSeqLengthUnknown => needs_names(),
+        let refusal = Refusal::default();
+        let checked = Lossless::<_, false>::new(value, &refusal);
+        let written = postcard::serialize_with_flavor(&checked, Append(out));
+        written.map_err(|error| match (refusal.get(), &error) {
+            (Some(reason), _) => CodecError::new(reason),
+            (_, postcard::Error::SerializeSeqLengthUnknown) => needs_names(),
             // postcard drops the text of the user's error. The other format keeps it.
             _ => match rmp_serde::encode::write_named(&mut io::sink(), value) {
                 Err(with_text) => CodecError::new(with_text),
@@ -101,7 +106,9 @@ impl Format for Evolvable {
     const EVOLVABLE: bool = true;
 
     fn write<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError> {
-        rmp_serde::encode::write_named(out, value).map_err(CodecError::new)
+        let refusal = Refusal::default();
+        let checked = Lossless::<_, true>::new(value, &refusal);
+        rmp_serde::encode::write_named(out, &checked).map_err(CodecError::new)
     }
 
     /// Takes all of `bytes`: the borrowing deserializer does not tell where a value ends.

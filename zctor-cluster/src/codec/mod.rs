@@ -2,14 +2,19 @@
 //!
 //! Begin with `remote.rs`: the trait that `#[actor(remote)]` implements. Generated code lists the
 //! variants and their fields, and `message.rs` lays them out. Each value is in one of the two
-//! formats of `format.rs`, and is decoded through `bounded.rs`, which limits depth and memory.
+//! formats of `format.rs`; it is encoded through `lossless.rs` and decoded through `bounded.rs`.
 //! Nodes compare their enums by `schema.rs`. The folder uses nothing else of the crate.
+
+#[cfg(doctest)]
+#[doc = include_str!("../../../docs/cluster-messages.md")]
+struct Guide;
 
 mod bounded;
 mod budget;
 mod error;
 mod fingerprint;
 mod format;
+mod lossless;
 mod message;
 mod probe;
 mod remote;

@@ -143,3 +143,11 @@ fn other_types_of_the_same_structure_are_no_mismatch() {
     assert!(!differ::<(Vec<u8>, Vec<u8>), (Vec<u8>, VecDeque<u8>)>());
     assert!(!differ::<HashMap<u8, u8>, BTreeMap<u8, u8>>());
 }
+
+/// Nodes with different versions of zctor or of the compiler rely on these bytes.
+#[test]
+fn schema_is_the_same_in_each_build() {
+    let schema = <Short<Result<Vec<u8>, String>> as zctor_cluster::Remote>::schema();
+    let expected = b"\x05Short\0\x01\x03Put\xc4\x84\xa9\x9c\xe6\xc5\xf0\x9f\xb8\x01\0";
+    assert_eq!(schema.to_bytes(), expected);
+}

@@ -153,3 +153,28 @@ fn self_describing_types_need_evolvable() {
         assert_eq!(send(Named::Put(value())), Ok(Named::Put(value())));
     }
 }
+
+#[test]
+fn skipped_field_is_refused_unless_evolvable() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct Sparse {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        note: Option<u8>,
+    }
+    let value = || vec![Sparse { note: None }];
+    assert_fails(encode(Short::Put(value())), "`skip_serializing_if` needs");
+    assert_eq!(send(Named::Put(value())), Ok(Named::Put(value())));
+}
+
+#[test]
+fn nested_none_is_refused_where_it_would_change() {
+    assert_fails(
+        encode(Named::Put([Some(None::<u8>)])),
+        "would arrive as `None`",
+    );
+    assert_fails(encode(Named::Put(Some(()))), "would arrive as `None`");
+    let distinct = (Some(Some(1)), Some([None::<u8>]), Some(PhantomData::<u8>));
+    assert_eq!(send(Named::Put(distinct)), Ok(Named::Put(distinct)));
+    let nested = (Some(None::<u8>), Some(()));
+    assert_eq!(send(Short::Put(nested)), Ok(Short::Put(nested)));
+}

@@ -1,4 +1,4 @@
-//! Generated encoders and decoders, without a network.
+//! Generated encoders and decoders.
 
 #![allow(
     dead_code,
@@ -11,3 +11,4 @@ mod fingerprints;
 mod forms;
 mod fuzz;
 mod support;
+mod upgrade;

@@ -1,0 +1,180 @@
+//! An adapter for serde's serializers that refuses values which would arrive as other values.
+//!
+//! postcard leaves no trace of a skipped field, so the next bytes would be read in its place.
+//! MessagePack writes `None`, `Some(None)` and `Some(())` alike.
+
+use std::cell::Cell;
+
+use serde::ser::{self, Serialize, Serializer};
+
+const SKIPPED: &str =
+    "`skip_serializing_if` needs a self-describing format; write `#[actor(remote, evolvable)]`";
+const NESTED_NIL: &str =
+    "`Some(None)` and `Some(())` would arrive as `None`; use an enum or a `bool`";
+
+/// The reason of a refusal. Errors of postcard have no text.
+pub(super) type Refusal = Cell<Option<&'static str>>;
+
+/// A value or a serializer, which wraps in turn all that it hands on.
+pub(super) struct Lossless<'a, T, const EVOLVABLE: bool> {
+    inner: T,
+    refusal: &'a Refusal,
+    /// True directly inside a `Some`.
+    in_some: bool,
+}
+
+impl<'a, T, const EVOLVABLE: bool> Lossless<'a, T, EVOLVABLE> {
+    #[inline]
+    pub(super) fn new(inner: T, refusal: &'a Refusal) -> Self {
+        Lossless {
+            inner,
+            refusal,
+            in_some: false,
+        }
+    }
+
+    #[inline]
+    fn wrap<U>(&self, inner: U, in_some: bool) -> Lossless<'a, U, EVOLVABLE> {
+        Lossless {
+            inner,
+            refusal: self.refusal,
+            in_some,
+        }
+    }
+
+    #[inline]
+    fn refuse_if<E: ser::Error>(&self, is_lossy: bool, reason: &'static str) -> Result<(), E> {
+        if is_lossy {
+            self.refusal.set(Some(reason));
+            return Err(E::custom(reason));
+        }
+        Ok(())
+    }
+}
+
+impl<T: Serialize, const EVOLVABLE: bool> Serialize for Lossless<'_, T, EVOLVABLE> {
+    #[inline]
+    fn serialize<S: Serializer>(&self, format: S) -> Result<S::Ok, S::Error> {
+        self.inner.serialize(self.wrap(format, self.in_some))
+    }
+}
+
+type Name = &'static str;
+
+macro_rules! plain {
+    ($($method:ident($($name:ident: $type:ty),*))*) => {$(
+        #[inline]
+        fn $method(self, $($name: $type),*) -> Result<S::Ok, S::Error> {
+            self.inner.$method($($name),*)
+        }
+    )*};
+}
+
+macro_rules! compound {
+    ($($method:ident($($name:ident: $type:ty),*) -> $parts:ident)*) => {$(
+        type $parts = Lossless<'a, S::$parts, EVOLVABLE>;
+
+        #[inline]
+        fn $method(self, $($name: $type),*) -> Result<Self::$parts, S::Error> {
+            Ok(Lossless::new(self.inner.$method($($name),*)?, self.refusal))
+        }
+    )*};
+}
+
+impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EVOLVABLE> {
+    type Ok = S::Ok;
+    type Error = S::Error;
+
+    plain! {
+        serialize_bool(v: bool) serialize_char(v: char) serialize_f32(v: f32) serialize_f64(v: f64)
+        serialize_i8(v: i8) serialize_i16(v: i16) serialize_i32(v: i32) serialize_i64(v: i64)
+        serialize_u8(v: u8) serialize_u16(v: u16) serialize_u32(v: u32) serialize_u64(v: u64)
+        serialize_i128(v: i128) serialize_u128(v: u128)
+        serialize_str(v: &str) serialize_bytes(v: &[u8]) serialize_unit_struct(name: Name)
+        serialize_unit_variant(name: Name, index: u32, variant: Name)
+    }
+
+    compound! {
+        serialize_seq(length: Option<usize>) -> SerializeSeq
+        serialize_map(length: Option<usize>) -> SerializeMap
+        serialize_tuple(length: usize) -> SerializeTuple
+        serialize_tuple_struct(name: Name, length: usize) -> SerializeTupleStruct
+        serialize_struct(name: Name, length: usize) -> SerializeStruct
+        serialize_tuple_variant(name: Name, index: u32, variant: Name, length: usize)
+            -> SerializeTupleVariant
+        serialize_struct_variant(name: Name, index: u32, variant: Name, length: usize)
+            -> SerializeStructVariant
+    }
+
+    fn serialize_none(self) -> Result<S::Ok, S::Error> {
+        self.refuse_if::<S::Error>(EVOLVABLE && self.in_some, NESTED_NIL)?;
+        self.inner.serialize_none()
+    }
+
+    fn serialize_unit(self) -> Result<S::Ok, S::Error> {
+        self.refuse_if::<S::Error>(EVOLVABLE && self.in_some, NESTED_NIL)?;
+        self.inner.serialize_unit()
+    }
+
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<S::Ok, S::Error> {
+        let value = self.wrap(value, true);
+        self.inner.serialize_some(&value)
+    }
+
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(
+        self,
+        name: Name,
+        value: &T,
+    ) -> Result<S::Ok, S::Error> {
+        let value = self.wrap(value, self.in_some);
+        self.inner.serialize_newtype_struct(name, &value)
+    }
+
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        name: Name,
+        index: u32,
+        variant: Name,
+        value: &T,
+    ) -> Result<S::Ok, S::Error> {
+        let value = self.wrap(value, false);
+        self.inner
+            .serialize_newtype_variant(name, index, variant, &value)
+    }
+
+    fn is_human_readable(&self) -> bool {
+        false
+    }
+}
+
+macro_rules! parts {
+    ($parts:ident: $($method:ident($($key:ident)?))* $(, $skip:ident)?) => {
+        impl<S: ser::$parts, const EVOLVABLE: bool> ser::$parts for Lossless<'_, S, EVOLVABLE> {
+            type Ok = S::Ok;
+            type Error = S::Error;
+
+            $(#[inline]
+            fn $method<T: Serialize + ?Sized>(&mut self, $($key: Name,)? value: &T) -> Result<(), S::Error> {
+                let value = self.wrap(value, false);
+                self.inner.$method($($key,)? &value)
+            })*
+
+            $(fn $skip(&mut self, _: Name) -> Result<(), S::Error> {
+                self.refuse_if(!EVOLVABLE, SKIPPED)
+            })?
+
+            #[inline]
+            fn end(self) -> Result<S::Ok, S::Error> {
+                self.inner.end()
+            }
+        }
+    };
+}
+
+parts!(SerializeSeq: serialize_element());
+parts!(SerializeMap: serialize_key() serialize_value());
+parts!(SerializeTuple: serialize_element());
+parts!(SerializeTupleStruct: serialize_field());
+parts!(SerializeTupleVariant: serialize_field());
+parts!(SerializeStruct: serialize_field(key), skip_field);
+parts!(SerializeStructVariant: serialize_field(key), skip_field);
