@@ -40,6 +40,8 @@ mod tests_catalogue;
 #[cfg(test)]
 mod tests_editor;
 #[cfg(test)]
+mod tests_remote;
+#[cfg(test)]
 mod tests_robust;
 #[cfg(test)]
 mod tests_supervisor;
@@ -80,6 +82,8 @@ use proc_macro::TokenStream;
 /// | `handle = Name`, `trait = Name` | other names for the handle and the trait |
 /// | `crate = path` | the path to zctor, if it is renamed or re-exported |
 /// | `double`, `double = Name` | also generates a test double with scripted answers, `CounterDouble`: see [below](#doubles) |
+/// | `remote` | other nodes can reach the actor, through the crate `zctor-cluster`. Fields and replies are serde types. `remote(crate = path)` gives the path to that crate, if it is re-exported |
+/// | `remote, evolvable` | fields are sent with their names, so that old and new nodes understand each other. A field that was not sent is `None`, or the value of its `#[default]` or `#[default(value)]` |
 ///
 /// # Attributes of variants
 ///
@@ -98,6 +102,7 @@ use proc_macro::TokenStream;
 /// | `#[every("1s")]` | a message without fields that the actor sends to itself with this period. The handle has its method as well, unless it is internal |
 /// | `#[internal]` | a message that the actor sends to itself: the handle has no method for it (`handle.tell(Enum::Variant)` still sends it) |
 /// | `#[method(name)]` | another name for its methods |
+/// | `#[tag("Name")]` | with `remote`: its name for other nodes, to keep it after a rename. Also for fields, and for the enum |
 ///
 /// Messages of high priority have a queue of their own. They are handled before all ordinary
 /// messages and in order among themselves, and no overflow policy drops them. Their methods return

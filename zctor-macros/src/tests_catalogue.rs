@@ -204,6 +204,7 @@ fn expected() -> Vec<Expected> {
     let folder = workspace().join("ui-tests/fail");
     files(&folder, "stderr")
         .into_iter()
+        .chain(files(&workspace().join("ui-tests/remote/fail"), "stderr"))
         .map(|path| {
             let case = path.strip_prefix(&folder).unwrap_or(&path);
             let all = text(&path);
@@ -364,7 +365,8 @@ fn every_kind_of_mistake_has_ui_tests() {
             "no test runs {kind}"
         );
     }
-    let programs = files(&workspace().join("ui-tests/fail"), "rs").len();
+    let count = |folder| files(&workspace().join(folder), "rs").len();
+    let programs = count("ui-tests/fail") + count("ui-tests/remote/fail");
     assert_eq!(programs, expected.len(), "each program has its .stderr");
     let what: BTreeSet<Template> = messages().into_values().flat_map(|one| one.what).collect();
     let right = files(&workspace().join("ui-tests/pass"), "rs").len();

@@ -1,6 +1,6 @@
 use zctor::prelude::*;
 
-#[actor(remote = true)]
+#[actor(replicated = true)]
 enum Counter {
     Add(i64),
     #[reply(i64)]

@@ -1,0 +1,13 @@
+use zctor::prelude::*;
+
+#[actor]
+enum Guest {
+    Hear(String),
+}
+
+#[actor(remote)]
+enum Room {
+    Enter(GuestHandle),
+}
+
+fn main() {}

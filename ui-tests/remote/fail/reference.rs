@@ -1,0 +1,8 @@
+use zctor::prelude::*;
+
+#[actor(remote)]
+enum Room {
+    Say(Option<&'static str>),
+}
+
+fn main() {}
