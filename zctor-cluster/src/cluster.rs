@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use zctor::__private::remote::{self, Actor};
+use zctor::__private::remote::{self, Actor, Predecessors};
 use zctor::{ActorPoolBuilder, Child, Handle, Recipient, System};
 
 use crate::actors::host::Limits;
@@ -56,9 +56,10 @@ use crate::{Config, Node};
 pub struct Cluster {
     directory: Arc<Directory>,
     driver: Arc<Driver>,
+    killed: Predecessors,
 }
 
-/// Closes the directory when the system ends, and drops its task.
+/// Closes the directory when the node has left, or the system ends and drops its task.
 struct Keeper(Arc<Directory>);
 
 impl Drop for Keeper {
@@ -85,12 +86,16 @@ impl Cluster {
             let sessions = Arc::new(Sessions(Arc::clone(&directory)));
             let driver = Driver::start(&system, config, sessions).await;
             let driver = Arc::new(driver.map_err(ClusterError::Join)?);
-            let keeper = Keeper(Arc::clone(&directory));
+            let (keeper, left) = (Keeper(Arc::clone(&directory)), driver.left());
             system.spawn(async move {
-                keeper.0.wait_for_close().await;
+                left.await;
                 drop(keeper);
             });
-            Ok(Cluster { directory, driver })
+            Ok(Cluster {
+                directory,
+                driver,
+                killed: Predecessors::default(),
+            })
         })
     }
 
@@ -298,7 +303,7 @@ impl Cluster {
         argument: impl Serialize + Send + Sync + 'static,
     ) -> Child<P> {
         let plan = Arc::new((self.clone(), node.to_owned(), kind.to_owned(), argument));
-        remote::child(move || {
+        remote::child(plan.0.killed.clone(), move || {
             let plan = Arc::clone(&plan);
             async move {
                 let (cluster, node, kind, argument) = &*plan;
@@ -320,7 +325,7 @@ impl Cluster {
         let plan = Arc::new((self.clone(), kind.to_owned(), argument));
         remote::pool::<P, Workers<P>>(Box::new(move |index| {
             let plan = Arc::clone(&plan);
-            remote::child(move || {
+            remote::child(plan.0.killed.clone(), move || {
                 let plan = Arc::clone(&plan);
                 async move {
                     let (cluster, kind, argument) = &*plan;

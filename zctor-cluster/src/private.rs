@@ -8,6 +8,6 @@ pub use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 pub use crate::actors::handles::{deserialize_handle, serialize_handle};
 pub use crate::codec::{
-    CodecError, Compact, Evolvable, PortSink, PortSource, Reader, Remote, ReplyCodec, Schema,
+    CodecError, Compact, Evolvable, PortSink, PortSource, Reader, Remote, ReplyCodec, Schema, Tags,
     Writer, fallible_reply, field, reply,
 };

@@ -3,7 +3,8 @@
 //! A node reaches an actor only through a [`Lease`] in its own session, so the number of an actor
 //! opens nothing. A lease counts how often the handle was sent, and the other node gives back the
 //! count that it has received: a handle that crosses the release keeps its actor alive. The lease
-//! itself stays until the actor ends, since monitors and links need no handle.
+//! itself stays until the actor ends or the other node forgets it, since monitors and links need
+//! no handle.
 
 use std::any::TypeId;
 use std::collections::{BTreeMap, HashMap, VecDeque};
@@ -189,11 +190,13 @@ impl Observer for Watch {
     fn exited(&self, exit: &Exit, for_good: bool) {
         let Some(host) = self.0.upgrade() else { return };
         let (actor, exit) = (exit.id().get(), Exited::from(exit));
+        let mut abandoned = None;
         if for_good {
             (host.at_end)(actor);
             let mut table = lock(&host.exports.table);
             if let Some(export) = table.alive.remove(&actor) {
                 export.end.get_or_init(|| exit.clone());
+                abandoned = export.actor.is_given_up().then(|| exit.report.clone());
             }
             table.ended.truncate(RECENT_ENDS - 1);
             table.ended.push_front((actor, exit.clone()));
@@ -204,6 +207,9 @@ impl Observer for Watch {
             for_good,
         };
         for peer in host.peers() {
+            if let Some(report) = &abandoned {
+                peer.fail_asks_of(actor, report);
+            }
             peer.with(|tables| {
                 tables.leases.get(&actor)?;
                 tables.outbox.push(&record, &[]);
@@ -268,6 +274,14 @@ impl Tables {
 }
 
 impl Peer {
+    /// Ends a lease, unless a handle has crossed the record that asks for this.
+    pub(super) fn forget(&self, actor: u64) {
+        self.with(|tables| {
+            let is_free = !tables.leases.get(&actor)?.is_held();
+            is_free.then(|| tables.leases.remove(&actor))
+        });
+    }
+
     /// Lends the actor of `key`, which the other node has got from a third one.
     pub(super) fn grant(&self, request: u64, key: Key) {
         match self.host.exports.redeem(key) {

@@ -4,12 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use tokio::sync::Semaphore;
 use zctor::System;
 
 use crate::actors::exports::Exports;
 use crate::actors::peer::Peer;
 use crate::events::Subscribers;
 use crate::guard::lock;
+
+/// The most actors that other nodes have asked for, and whose start has not ended.
+pub(crate) const MAX_STARTS: usize = 1 << 14;
 
 /// Sizes in bytes.
 #[derive(Clone, Copy)]
@@ -28,6 +32,8 @@ pub(crate) struct Host {
     pub(crate) peers: Mutex<BTreeMap<String, Arc<Peer>>>,
     /// Called with the number of an exported actor that has ended, before other nodes are told.
     pub(super) at_end: Box<dyn Fn(u64) + Send + Sync>,
+    /// The places of starts for other nodes. A start can outlive its session.
+    pub(crate) starts: Arc<Semaphore>,
     began: Instant,
 }
 
@@ -46,6 +52,7 @@ impl Host {
             events: Subscribers::default(),
             peers: Mutex::default(),
             at_end: Box::new(at_end),
+            starts: Arc::new(Semaphore::new(MAX_STARTS)),
             began: system.now(),
         })
     }

@@ -6,6 +6,7 @@
 //! take the way through the middle node.
 
 use std::any::TypeId;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Arc, Mutex};
 
@@ -18,7 +19,10 @@ use crate::actors::route::RemoteActor;
 use crate::codec::{Remote, Schema};
 use crate::guard::{lock, plain};
 
-/// A stand-in. It stays until its actor ends, for monitors that outlive the last handle.
+/// The fewest new imports between two sweeps.
+const MIN_SWEEP: usize = 256;
+
+/// A stand-in. It outlives its last handle, for monitors, until a sweep finds it unused.
 pub(crate) struct Import {
     pub(super) actor: Actor,
     /// The incarnation of the actor, as far as it is known.
@@ -170,8 +174,14 @@ impl Tables {
         name: &str,
         origin: Option<&Origin>,
     ) -> Option<Handle<P>> {
-        if self.imports.len() >= MAX_ENTRIES && !self.imports.contains_key(&key.actor) {
-            return None;
+        if !self.imports.contains_key(&key.actor) {
+            match self.until_sweep {
+                0 => self.sweep(),
+                _ => self.until_sweep -= 1,
+            }
+            if self.imports.len() >= MAX_ENTRIES {
+                return None;
+            }
         }
         let (imports, protocol) = (
             self.imports.entry(key.actor).or_default(),
@@ -195,6 +205,23 @@ impl Tables {
             count: 1,
         });
         Some(handle)
+    }
+
+    /// Removes the stand-ins that nothing refers to. They have no value of users.
+    fn sweep(&mut self) {
+        let linked: BTreeSet<u64> = self.links.keys().map(|(_, theirs)| *theirs).collect();
+        let is_unused = |import: &Import| import.count == 0 && import.actor.is_unused();
+        let unused = self.imports.extract_if(.., |actor, imports| {
+            !linked.contains(actor) && imports.iter().all(is_unused)
+        });
+        for (actor, _) in unused {
+            self.outbox.push(&Record::Forget { actor }, &[]);
+        }
+        let (cost, room) = (
+            self.imports.len() + self.links.len(),
+            MAX_ENTRIES - self.imports.len(),
+        );
+        self.until_sweep = cost.min(room).max(MIN_SWEEP);
     }
 
     /// Gives the handles of an actor back, unless one has arrived since the last was dropped.

@@ -46,7 +46,13 @@ impl<F: FnOnce(Answer<'_>) + Send> Waiting for F {
 }
 
 /// The stand-in and the variant of a tell.
-pub(crate) type Address = (Option<Actor>, &'static str);
+#[derive(Clone)]
+pub(crate) struct Address {
+    pub(super) to: Option<Actor>,
+    pub(super) message: &'static str,
+    /// The tell was passed on, so its loss is no error for the senders of the stand-in.
+    pub(super) is_relayed: bool,
+}
 
 /// Degrees to which the other node fails to read, as multiples of the limit of the queue. Replies
 /// cannot wait for room, so they are bounded by these.
@@ -65,7 +71,7 @@ pub(crate) struct Peer {
     /// The session goes on and its queue has room. Like `queued`, it is written under the lock.
     is_ready: AtomicBool,
     queued: AtomicUsize,
-    message_limit: AtomicUsize,
+    message_limit: usize,
 }
 
 #[derive(Default)]
@@ -74,16 +80,19 @@ pub(crate) struct Tables {
     pub(super) driver: Option<Waker>,
     /// Senders that wait for room.
     senders: Vec<Waker>,
+    is_closing: bool,
     pub(super) tells: Ledger<Address>,
     pub(super) requests: BTreeMap<u64, Box<dyn Waiting>>,
     /// Requests whose cancellation shows only in their reply ports.
     pub(super) relayed: Vec<u64>,
-    /// The asks of the other node.
-    pub(super) asks: BTreeMap<u64, Arc<dyn OpenAsk>>,
+    /// The asks of the other node, each with the number of its actor.
+    pub(super) asks: BTreeMap<u64, (u64, Arc<dyn OpenAsk>)>,
     /// The actors that the other node may reach.
     pub(super) leases: BTreeMap<u64, Lease>,
     /// The stand-ins of its actors: one for each type that an actor is known by.
     pub(super) imports: BTreeMap<u64, Vec<Import>>,
+    /// The number of new imports until unused ones are removed.
+    pub(super) until_sweep: usize,
     /// The labels of linked actors of the other node, by the numbers of our actor and theirs.
     pub(super) links: BTreeMap<(u64, u64), String>,
     /// The numbers of the schemas that were sent.
@@ -91,7 +100,7 @@ pub(crate) struct Tables {
 }
 
 impl Peer {
-    pub(crate) fn new(host: &Arc<Host>, node: Node) -> Arc<Peer> {
+    pub(crate) fn new(host: &Arc<Host>, node: Node, their_limit: usize) -> Arc<Peer> {
         let mut tables = Tables::default();
         // The first payload shows the other node our clock.
         tables.outbox.push(&Record::Taken { tells: 0 }, &[]);
@@ -101,7 +110,7 @@ impl Peer {
             tables: Mutex::new(Some(tables)),
             is_ready: AtomicBool::new(true),
             queued: AtomicUsize::new(0),
-            message_limit: AtomicUsize::new(host.limits.message),
+            message_limit: host.limits.message.min(their_limit),
         })
     }
 
@@ -111,11 +120,16 @@ impl Peer {
 
     /// Returns the lower of the limits of the two nodes.
     pub(crate) fn message_limit(&self) -> usize {
-        self.message_limit.load(Relaxed)
+        self.message_limit
     }
 
-    pub(crate) fn lower_message_limit(&self, bytes: usize) {
-        self.message_limit.fetch_min(bytes, Relaxed);
+    /// Refuses all further messages, since one of the nodes leaves. Replies are still sent.
+    pub(crate) fn refuse_senders(&self) {
+        let senders = self.with(|tables| {
+            tables.is_closing = true;
+            std::mem::take(&mut tables.senders)
+        });
+        wake_all(senders.unwrap_or_default());
     }
 
     /// Calls `change` under the lock, and then wakes the driver and the senders that can go on.
@@ -141,7 +155,9 @@ impl Peer {
     }
 
     fn is_roomy(&self, tables: &Tables) -> bool {
-        tables.outbox.bytes() < self.host.limits.queue.max(1) && tables.tells.runs() < MAX_RUNS
+        !tables.is_closing
+            && tables.outbox.bytes() < self.host.limits.queue.max(1)
+            && tables.tells.runs() < MAX_RUNS
     }
 
     pub(crate) fn push(&self, record: &Record<'_>) {
@@ -191,13 +207,16 @@ impl Peer {
         }
         let mut waker = waker.cloned();
         let room = self.with(|tables| {
+            if tables.is_closing {
+                return None;
+            }
             let room = self.is_roomy(tables);
             let last = tables.senders.last();
             let new = waker.take_if(|new| !room && !last.is_some_and(|last| last.will_wake(new)));
             tables.senders.extend(new);
-            room
+            Some(room)
         });
-        room.ok_or_else(|| self.unreachable())
+        room.flatten().ok_or_else(|| self.unreachable())
     }
 
     pub(crate) fn has_backlog(&self, backlog: Backlog) -> bool {
@@ -213,9 +232,10 @@ impl Peer {
     /// Counts tells as lost, with one event for each actor.
     pub(crate) fn report_lost(&self, runs: Vec<(Address, u64)>, reason: &str) {
         let mut actors = BTreeMap::new();
-        for ((actor, message), count) in runs {
-            let Some(actor) = actor else { continue };
-            actor.record_lost(message, count, reason);
+        for (address, count) in runs {
+            let Some(actor) = address.to else { continue };
+            let error = (!address.is_relayed).then_some(reason);
+            actor.record_lost(address.message, count, error);
             actors.entry(actor.id()).or_insert((actor, 0)).1 += count;
         }
         for (actor, count) in actors.into_values() {
@@ -237,7 +257,7 @@ impl Peer {
         self.is_ready.store(false, Relaxed);
         drop(guard);
         let node = self.name().to_owned();
-        for ask in tables.asks.values() {
+        for (_, ask) in tables.asks.values() {
             ask.withdraw();
         }
         let lost = tables.tells.settle(u64::MAX);

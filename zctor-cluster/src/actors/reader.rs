@@ -149,6 +149,7 @@ impl Reader {
                     lent.give_back();
                 }
             }
+            Record::Forget { actor } => peer.forget(actor),
             Record::Exited {
                 actor,
                 exit,
@@ -332,7 +333,7 @@ fn apply_order(peer: &Peer, actor: u64, order: Order<'_>) -> Result<(), String> 
         (_, None) => {}
         (Order::Stop, Some(export)) => export.target.stop(),
         (Order::Kill, Some(export)) => export.target.kill(),
-        (Order::Batch { message, plan }, Some(export)) => export.target.batch(message, plan),
+        (Order::Batch { tag, plan }, Some(export)) => export.target.batch(tag, plan),
         (Order::Link { with, label }, Some(_)) => {
             let links = peer.with(|tables| {
                 if tables.leases.contains_key(&actor) {

@@ -100,6 +100,10 @@ pub(crate) enum Record<'a> {
         request: u64,
         kind: &'a str,
     },
+    /// The sender has no stand-in of the actor any more, and needs no report of its end.
+    Forget {
+        actor: u64,
+    },
 }
 
 /// A call on a remote handle that is no message. `with` is an actor of the sender.
@@ -120,7 +124,7 @@ pub(crate) enum Order<'a> {
         exit: Exited,
     },
     Batch {
-        message: &'a str,
+        tag: &'a str,
         plan: Option<(usize, Duration)>,
     },
 }
@@ -206,6 +210,7 @@ enum EndingForm {
     Killed,
     Crashed {
         place: u8,
+        #[serde(deserialize_with = "text")]
         message: String,
         is_panic: bool,
         #[serde(deserialize_with = "text")]
@@ -258,5 +263,27 @@ mod optional_report {
         from: D,
     ) -> Result<Option<Report>, D::Error> {
         Ok(Option::<Form>::deserialize(from)?.map(|form| form.0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_texts_of_a_crash_are_cut_when_they_are_read() {
+        let long = "x".repeat(100_000);
+        let crash = Ending::Crashed {
+            place: 0,
+            message: long.clone(),
+            is_panic: true,
+            cause: long,
+        };
+        let why = Unanswered::Crashed(Some(crash.into()));
+        let (mut sent, mut passed_on) = (Vec::new(), Vec::new());
+        Record::NoReply { request: 1, why }.write(&[], &mut sent);
+        let (record, _) = Record::read(&mut &sent[..]).unwrap();
+        record.write(&[], &mut passed_on);
+        assert!(passed_on.len() < 3_000);
     }
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use zctor::__private::TypedPort;
 use zctor::__private::remote::{
-    Actor, Inlet, Outcome, PendingReply, Problem, Unanswered, no_caller,
+    Actor, Inlet, Outcome, PendingReply, Problem, Report, Unanswered, no_caller,
 };
 
 use crate::actors::handles::{decode, encode};
@@ -30,7 +30,7 @@ pub(crate) trait Target: Send + Sync {
     ) -> Result<(), Unanswered>;
     fn stop(&self);
     fn kill(&self);
-    fn batch(&self, message: &str, plan: Option<(usize, Duration)>);
+    fn batch(&self, tag: &str, plan: Option<(usize, Duration)>);
 }
 
 /// The circumstances of a message.
@@ -64,8 +64,9 @@ impl<P: Remote> Target for Inlet<P> {
             dispose(envelope);
             return Err(why);
         }
+        let deadline = arrival.ask.and_then(|(_, deadline)| deadline);
         // The key of a message with `#[latest]` is users' code.
-        match catch(|| Inlet::deliver(self, envelope)) {
+        match catch(|| Inlet::deliver(self, envelope, deadline)) {
             // A refused ask is answered through its port.
             _ if arrival.ask.is_some() => Ok(()),
             delivered => delivered.map_err(|panic| arrival.unreadable(&panic))?,
@@ -80,8 +81,10 @@ impl<P: Remote> Target for Inlet<P> {
         Inlet::kill(self);
     }
 
-    fn batch(&self, message: &str, plan: Option<(usize, Duration)>) {
-        Inlet::batch(self, message, plan);
+    fn batch(&self, tag: &str, plan: Option<(usize, Duration)>) {
+        if let Some((message, _)) = P::ZCTOR_TAGS.iter().find(|(_, it)| *it == tag) {
+            Inlet::batch(self, message, plan);
+        }
     }
 }
 
@@ -120,9 +123,10 @@ impl Ports<'_> {
             return Ok(());
         };
         let ask = ask.ok_or_else(|| arrival.unreadable("it has no reply there"))?;
+        let actor = arrival.actor.id().get();
         let entered = arrival.peer.with(|tables| {
             let is_free = tables.asks.len() < MAX_ENTRIES && !tables.asks.contains_key(&request);
-            is_free.then(|| tables.asks.insert(request, Arc::clone(&ask)))
+            is_free.then(|| tables.asks.insert(request, (actor, Arc::clone(&ask))))
         });
         entered.flatten().ok_or(Unanswered::Full)?;
         ask.begin(deadline);
@@ -169,10 +173,16 @@ impl<T: Send + 'static, E: Send + 'static> Wake for Replier<T, E> {
             return;
         };
         let waker = Waker::from(Arc::clone(&self));
-        match reply.poll(&mut Context::from_waker(&waker)) {
-            Poll::Pending => *lock(&self.reply) = Some(reply),
-            Poll::Ready(outcome) => self.send(outcome),
+        if let Poll::Ready(outcome) = reply.poll(&mut Context::from_waker(&waker)) {
+            return self.send(outcome);
         }
+        if let Some(limit) = reply.crash_limit() {
+            let late = Arc::new(NoReason(Arc::downgrade(&self.peer), self.request));
+            if !reply.wake_at(self.peer.host.system.now() + limit, &Waker::from(late)) {
+                return self.send(Err(Unanswered::Crashed(None)));
+            }
+        }
+        *lock(&self.reply) = Some(reply);
     }
 }
 
@@ -222,10 +232,43 @@ impl Wake for Expiry {
     }
 }
 
+/// The waker that ends the wait for the reason of a crash.
+struct NoReason(Weak<Peer>, u64);
+
+impl Wake for NoReason {
+    fn wake(self: Arc<Self>) {
+        if let Some(peer) = self.0.upgrade() {
+            peer.fail_ask(self.1, Unanswered::Crashed(None));
+        }
+    }
+}
+
 impl Peer {
+    /// Answers the asks of an abandoned actor, whose ports stay on the thread that it blocks.
+    pub(super) fn fail_asks_of(&self, actor: u64, end: &Report) {
+        let requests = self.with(|tables| {
+            let asks = tables.asks.iter().filter(|(_, (to, _))| *to == actor);
+            Vec::from_iter(asks.map(|(request, _)| *request))
+        });
+        for request in requests.unwrap_or_default() {
+            self.fail_ask(request, Unanswered::Stopped(Some(end.clone())));
+        }
+    }
+
+    fn fail_ask(&self, request: u64, why: Unanswered) {
+        let ask = self.with(|tables| {
+            let (_, ask) = tables.asks.remove(&request)?;
+            tables.outbox.push(&Record::NoReply { request, why }, &[]);
+            Some(ask)
+        });
+        if let Some(ask) = ask.flatten() {
+            ask.withdraw();
+        }
+    }
+
     /// Withdraws an ask of the other node.
     pub(super) fn withdraw(&self, request: u64) {
-        if let Some(ask) = self.with(|tables| tables.asks.remove(&request)).flatten() {
+        if let Some((_, ask)) = self.with(|tables| tables.asks.remove(&request)).flatten() {
             ask.withdraw();
         }
     }

@@ -3,6 +3,7 @@
 use std::any::Any;
 use std::sync::Arc;
 use std::task::Waker;
+use std::time::Duration;
 
 use zctor::__private::TypedPort;
 use zctor::__private::remote::{
@@ -13,7 +14,7 @@ use zctor::Kind;
 use crate::actors::handles::{Encoded, decode, encode};
 use crate::actors::peer::{Address, Answer, Peer, Waiting};
 use crate::actors::record::{Key, Order, Origin, Record};
-use crate::codec::{PortSink, Remote, ReplyCodec};
+use crate::codec::{PortSink, Remote, ReplyCodec, Tags};
 use crate::guard::{catch, plain};
 
 type Sent = Result<Option<u64>, Problem>;
@@ -23,6 +24,7 @@ pub(crate) struct RemoteActor {
     pub(super) origin: Origin,
     actor: u64,
     stand_in: WeakActor,
+    tags: Tags,
     /// The part that depends on the protocol.
     send: fn(&RemoteActor, &mut dyn Any, Caller) -> Sent,
 }
@@ -43,6 +45,7 @@ impl RemoteActor {
             }),
             actor: key.actor,
             stand_in,
+            tags: P::ZCTOR_TAGS,
             send: RemoteActor::send_as::<P>,
         })
     }
@@ -74,16 +77,29 @@ impl RemoteActor {
         });
         match port.0 {
             Some(waiting) => return Ok(self.ask(&encoded, caller, waiting)),
-            None => self.tell(&encoded, message),
+            None => self.tell(&encoded, message, matches!(caller, Caller::Relays(_))),
         }
         Ok(None)
     }
 
-    fn tell(&self, encoded: &Encoded, message: &'static str) {
+    fn address(&self, message: &'static str, is_relayed: bool) -> Address {
+        Address {
+            to: self.stand_in.upgrade(),
+            message,
+            is_relayed,
+        }
+    }
+
+    fn lose(&self, address: Address, reason: &str) {
+        self.peer.report_lost(vec![(address, 1)], reason);
+    }
+
+    fn tell(&self, encoded: &Encoded, message: &'static str, is_relayed: bool) {
         let record = Record::Tell { actor: self.actor };
-        let address = || (self.stand_in.upgrade(), message);
-        let is_same = |(to, name): &Address| {
-            *name == message && to.as_ref().is_some_and(|to| self.stand_in.is(to))
+        let address = || self.address(message, is_relayed);
+        let is_same = |last: &Address| {
+            (last.message, last.is_relayed) == (message, is_relayed)
+                && last.to.as_ref().is_some_and(|to| self.stand_in.is(to))
         };
         let queued = self.peer.with(|tables| {
             tables.lend(&encoded.handles, |outbox| {
@@ -93,8 +109,7 @@ impl RemoteActor {
         });
         if queued.is_none() {
             // The session has ended while the message was encoded.
-            self.peer
-                .report_lost(vec![(address(), 1)], &self.peer.unreachable().to_string());
+            self.lose(address(), &self.peer.unreachable().to_string());
         }
     }
 
@@ -104,8 +119,8 @@ impl RemoteActor {
         }
         let (peer, actor) = (&self.peer, self.actor);
         let deadline = match caller {
-            Caller::Asks(deadline) => deadline.map(|at| peer.host.micros(at)),
-            Caller::Tells | Caller::Relays => None,
+            Caller::Asks(at) | Caller::Relays(at) => at.map(|at| peer.host.micros(at)),
+            Caller::Tells => None,
         };
         let record = |request| Record::Ask {
             actor,
@@ -113,7 +128,7 @@ impl RemoteActor {
             deadline,
         };
         let request = peer.request(record, &encoded.bytes, &encoded.handles, waiting)?;
-        if caller == Caller::Relays {
+        if let Caller::Relays(_) = caller {
             // The driver sets the timer by which it looks at these.
             let driver = peer.with(|tables| {
                 tables.relayed.push(request);
@@ -122,6 +137,12 @@ impl RemoteActor {
             driver??.wake();
         }
         Some(request)
+    }
+
+    fn batch(&self, message: &str, plan: Option<(usize, Duration)>) {
+        if let Some((_, tag)) = self.tags.iter().find(|(name, _)| *name == message) {
+            self.order(Order::Batch { tag, plan });
+        }
     }
 
     fn order(&self, order: Order<'_>) {
@@ -156,14 +177,9 @@ impl Route for RemoteActor {
                 with: exit.id().get(),
                 exit: exit.into(),
             }),
-            Command::Flush(message) => self.order(Order::Batch {
-                message,
-                plan: None,
-            }),
-            Command::Configure(message, max, within) => self.order(Order::Batch {
-                message,
-                plan: Some((max, within)),
-            }),
+            Command::Lost(message, reason) => self.lose(self.address(message, false), reason),
+            Command::Flush(message) => self.batch(message, None),
+            Command::Configure(message, max, within) => self.batch(message, Some((max, within))),
         }
     }
 }

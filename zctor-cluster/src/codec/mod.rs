@@ -25,6 +25,6 @@ pub use error::CodecError;
 pub use format::{Compact, Evolvable};
 pub(crate) use format::{decode_value, encode_value};
 pub use message::{Reader, Writer};
-pub use remote::{PortSink, PortSource, Remote};
+pub use remote::{PortSink, PortSource, Remote, Tags};
 pub use schema::Schema;
 pub use values::{ReplyCodec, fallible_reply, field, reply};

@@ -9,6 +9,9 @@ use super::error::CodecError;
 use super::schema::Schema;
 use super::values::ReplyCodec;
 
+/// Pairs of a name and a tag.
+pub type Tags = &'static [(&'static str, &'static str)];
+
 /// The enum of an actor that other nodes can reach.
 ///
 /// `#[actor(remote)]` implements this trait. Its items are private to zctor: use it as a bound, and
@@ -19,6 +22,10 @@ use super::values::ReplyCodec;
     note = "write `#[actor(remote)]` on the enum"
 )]
 pub trait Remote: Protocol<Handle: From<Handle<Self>> + Deref<Target = Handle<Self>>> {
+    /// The name and the tag of each variant that is not internal.
+    #[doc(hidden)]
+    const ZCTOR_TAGS: Tags;
+
     /// Describes the enum. This calls `Deserialize` of its types, so no lock may be held.
     #[doc(hidden)]
     fn schema() -> Schema;

@@ -79,10 +79,8 @@ impl LaneTask {
                     peer,
                     message_limit,
                 } => {
-                    let conversation = self.registration.upper.joined(peer.clone());
-                    self.conversation
-                        .insert(conversation)
-                        .peer_limit(*message_limit);
+                    let upper = &self.registration.upper;
+                    self.conversation = Some(upper.joined(peer.clone(), *message_limit));
                 }
                 Event::Closing => {
                     if let Some(conversation) = &mut self.conversation {

@@ -95,11 +95,17 @@ impl Driver {
     /// Sends the payloads that are ready, exchanges goodbyes, and frees the address and the name.
     /// The first poll begins this, and a drop does not stop it.
     pub(crate) fn leave(&self) -> impl Future<Output = ()> + Send + use<> {
-        let (shared, running) = (Arc::clone(&self.shared), Arc::clone(&self.running));
+        let (shared, left) = (Arc::clone(&self.shared), self.left());
         async move {
             shared.input(|membership, _| membership.leave());
-            drop(running.read().await);
+            left.await;
         }
+    }
+
+    /// Waits until the node has left.
+    pub(crate) fn left(&self) -> impl Future<Output = ()> + Send + use<> {
+        let running = Arc::clone(&self.running);
+        async move { drop(running.read().await) }
     }
 }
 

@@ -22,7 +22,7 @@ struct Recorder {
 }
 
 impl Upper for Recorder {
-    fn joined(&self, _: Node) -> Box<dyn Conversation> {
+    fn joined(&self, _: Node, _: usize) -> Box<dyn Conversation> {
         Box::new(self.clone())
     }
 

@@ -7,7 +7,7 @@ use crate::session::Node;
 /// The receiver of a node's sessions.
 pub(crate) trait Upper: Send + Sync + 'static {
     /// Begins a session, after the end of each earlier session with a node of that name.
-    fn joined(&self, peer: Node) -> Box<dyn Conversation>;
+    fn joined(&self, peer: Node, message_limit: usize) -> Box<dyn Conversation>;
 
     /// Reports a fault that ends no session, such as a refused peer or a dead seed.
     fn problem(&self, text: String);
@@ -15,16 +15,14 @@ pub(crate) trait Upper: Send + Sync + 'static {
 
 /// The payloads of one session. Each side receives a prefix of those that the other has sent.
 pub(crate) trait Conversation: Send {
-    /// Learns the message limit of the peer, before the first payload.
-    fn peer_limit(&mut self, _bytes: usize) {}
-
     /// Handles a payload. An error ends the session.
     fn received(&mut self, payload: &[u8]) -> Result<(), String>;
 
     /// Returns the next payload to send. It is called only when the lane has taken the last one.
     fn poll_payload(&mut self, cx: &mut Context<'_>) -> Poll<Vec<u8>>;
 
-    /// Learns that one of the nodes leaves: the next `Pending` of `poll_payload` is its last.
+    /// Learns that one of the nodes leaves: from now on a `Pending` of `poll_payload` may be its
+    /// last, but it is called after the payloads that the peer had queued.
     fn closing(&mut self) {}
 
     /// Ends the session. When the system ends, the conversation is dropped instead.

@@ -230,10 +230,6 @@ impl Directory {
         self.until(name, |_| self.host.peer(name)).await
     }
 
-    pub(crate) async fn wait_for_close(&self) {
-        let _ = self.until("", |_| None::<()>).await;
-    }
-
     /// Releases all actors and factories, and fails all waits.
     pub(crate) fn close(&self) {
         let closed = Lists {

@@ -9,7 +9,7 @@ use zctor::{Handle, System};
 
 use crate::actors::exports::Lent;
 use crate::actors::handles::{decode, encode};
-use crate::actors::host::Host;
+use crate::actors::host::{Host, MAX_STARTS};
 use crate::actors::imports::{Offer, typed};
 use crate::actors::peer::{Answer, Peer};
 use crate::actors::reader::Names;
@@ -90,12 +90,18 @@ impl Directory {
         is_child: bool,
         (body, offers): (&[u8], Vec<Offer>),
     ) {
+        let Ok(place) = Arc::clone(&self.host.starts).try_acquire_owned() else {
+            let reason = format!("{MAX_STARTS} actors are still starting there; try again later");
+            return peer.reply(request, reason.as_bytes(), &[]);
+        };
         let Some(start) = self.start(kind, body, offers) else {
             return peer.reply(request, &[], &[]);
         };
         let peer = Arc::clone(peer);
         self.host.system.spawn(async move {
-            match start.await {
+            let started = start.await;
+            drop(place);
+            match started {
                 Ok(mut lent) => {
                     lent.is_child = is_child;
                     peer.reply(request, &[], std::slice::from_ref(&lent));

@@ -17,9 +17,9 @@ use crate::names::directory::{Directory, Title};
 pub(crate) struct Sessions(pub(crate) Arc<Directory>);
 
 impl Upper for Sessions {
-    fn joined(&self, node: Node) -> Box<dyn Conversation> {
+    fn joined(&self, node: Node, message_limit: usize) -> Box<dyn Conversation> {
         let host = &self.0.host;
-        let peer = Peer::new(host, node.clone());
+        let peer = Peer::new(host, node.clone(), message_limit);
         self.0.change(|lists, later| {
             for Title { name, .. } in lists.own.keys().filter(|title| !title.is_group) {
                 later.drivers.extend(peer.push_locked(&Record::Named {
@@ -60,12 +60,9 @@ impl Conversation for Session {
         self.reader.poll_payload(cx)
     }
 
-    fn peer_limit(&mut self, bytes: usize) {
-        self.reader.peer.lower_message_limit(bytes);
-    }
-
     fn closing(&mut self) {
         self.reader.is_closing = true;
+        self.reader.peer.refuse_senders();
     }
 
     fn left(mut self: Box<Self>, why: String) {

@@ -7,11 +7,12 @@ use zctor::prelude::*;
 use zctor::sim::Sim;
 
 use crate::Node;
-use crate::actors::host::Limits;
+use crate::actors::host::{Limits, MAX_STARTS};
 use crate::actors::record::{Key, MAX_HANDLES, Order, Record};
 use crate::codec::Remote;
 use crate::driver::{Conversation, Upper};
 use crate::names::directory::{Directory, Title};
+use crate::names::kinds::Factory;
 use crate::names::sessions::Sessions;
 
 #[actor(remote)]
@@ -108,12 +109,12 @@ fn guessed_number_reaches_no_actor() {
             order: Order::Kill,
         },
     ]);
-    let mut holder = sessions.joined(Node::new("holder", 1));
+    let mut holder = sessions.joined(Node::new("holder", 1), 1_000);
     holder
         .received(&payload(&[FIND, Record::Tell { actor }]))
         .unwrap();
     sessions
-        .joined(Node::new("other", 2))
+        .joined(Node::new("other", 2), 1_000)
         .received(&guesses)
         .unwrap();
     holder
@@ -164,7 +165,7 @@ fn damaged_payloads_end_the_session_at_most() {
             bytes[random.usize(..valid.len())] = random.u8(..) >> random.u8(..6);
         }
         bytes.truncate(random.usize(..valid.len() * 3));
-        let mut session = sessions.joined(Node::new("other", 1));
+        let mut session = sessions.joined(Node::new("other", 1), 1_000);
         refused += u32::from(session.received(&bytes).is_err());
         drain(&mut *session);
     }
@@ -181,10 +182,40 @@ fn endless_handles_schemas_or_unread_answers_end_the_session() {
         (Record::Schema, 40_000, "schemas"),
         (FIND, 1 << 20, "does not read"),
     ] {
-        let mut session = sessions.joined(Node::new("other", 1));
+        let mut session = sessions.joined(Node::new("other", 1), 1_000);
         session.received(&payload(&[Record::Schema])).unwrap();
         let bytes = payload(&[record]);
         let error = (0..most).find_map(|_| session.received(&bytes).err());
         assert!(error.unwrap().contains(text));
     }
+}
+
+#[test]
+fn starts_beyond_the_limit_are_refused_also_in_a_later_session() {
+    let sim = Sim::new(0);
+    let (sessions, _counter) = node(&sim);
+    let never: Factory = Arc::new(|_, _, _| Box::pin(std::future::pending()));
+    sessions.0.add_kind("slow", &never).unwrap();
+    let spawn = payload(&[Record::Spawn {
+        request: 1,
+        kind: "slow",
+        is_child: false,
+    }]);
+    for (count, is_refused) in [(MAX_STARTS, false), (1, true)] {
+        let mut session = sessions.joined(Node::new("other", 1), 1_000);
+        drain(&mut *session);
+        for _ in 0..count {
+            session.received(&spawn).unwrap();
+        }
+        let reply = session.poll_payload(&mut TaskContext::from_waker(Waker::noop()));
+        assert_eq!(reply.is_ready(), is_refused);
+    }
+}
+
+#[test]
+fn peer_has_its_message_limit_as_soon_as_it_is_known() {
+    let sim = Sim::new(0);
+    let (sessions, _counter) = node(&sim);
+    let _session = sessions.joined(Node::new("other", 1), 10);
+    assert_eq!(sessions.0.host.peer("other").unwrap().message_limit(), 10);
 }

@@ -54,12 +54,16 @@ enum State {
     Closed,
 }
 
+/// The goodbyes of each node. The first follows its queued payloads, and the second its answers
+/// to those of the peer.
+const GOODBYES: u8 = 2;
+
 /// The exchange of goodbyes.
 struct Leave {
     end: End,
     expires: Duration,
-    sent: bool,
-    received: bool,
+    sent: u8,
+    received: u8,
 }
 
 impl Session {
@@ -197,7 +201,7 @@ impl Session {
             self.last_heard = now;
             self.expires = now + self.timing.fence_after(stamp.silence);
         }
-        let open = up && !self.leave.as_ref().is_some_and(|leave| leave.received);
+        let open = up && self.leave.as_ref().is_none_or(|it| it.received < GOODBYES);
         match (frame, &self.state) {
             (Frame::Payload(last), _) if open => {
                 self.check_length(last)?;
@@ -212,7 +216,7 @@ impl Session {
                 self.parts.extend_from_slice(part);
             }
             (Frame::Goodbye, _) if open && self.parts.is_empty() => {
-                self.begin_leave(now, End::PeerLeft).received = true;
+                self.begin_leave(now, End::PeerLeft).received += 1;
                 self.finish_leave(now);
             }
             (Frame::Heartbeat, State::Up) => {}
@@ -277,7 +281,7 @@ impl Session {
 
     /// Returns true if the caller is to [`offer`](Self::offer) a payload.
     pub(crate) fn wants_payload(&self) -> bool {
-        let said_goodbye = self.leave.as_ref().is_some_and(|leave| leave.sent);
+        let said_goodbye = self.leave.as_ref().is_some_and(|it| it.sent == GOODBYES);
         matches!(self.state, State::Up) && self.outgoing.is_empty() && !said_goodbye
     }
 
@@ -285,8 +289,8 @@ impl Session {
     pub(crate) fn offer(&mut self, now: Duration, payload: Option<Vec<u8>>) {
         if let Some(payload) = payload {
             self.outgoing.set_payload(payload);
-        } else if let Some(leave) = &mut self.leave {
-            leave.sent = true;
+        } else if let Some(leave) = self.leave.as_mut().filter(|it| it.sent <= it.received) {
+            leave.sent += 1;
             self.outgoing.push_control(Frame::Goodbye);
             self.finish_leave(now);
         }
@@ -328,14 +332,17 @@ impl Session {
             Leave {
                 end,
                 expires: now + self.timing.leave(),
-                sent: false,
-                received: false,
+                sent: 0,
+                received: 0,
             }
         })
     }
 
     fn finish_leave(&mut self, now: Duration) {
-        if let Some(leave) = self.leave.take_if(|leave| leave.sent && leave.received) {
+        if let Some(leave) = self
+            .leave
+            .take_if(|it| it.sent.min(it.received) == GOODBYES)
+        {
             self.end(now, leave.end);
         }
     }

@@ -39,12 +39,19 @@ pub(super) fn remote(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStre
             false => quote!(#signature { #body }),
         }
     });
+    let tags = tokens::each(&actor.variants, |variant| {
+        let (cfg, text, tag) = (&variant.cfg, &variant.text, variant.tag.as_ref()?);
+        Some(quote!(#cfg (#text, #tag),))
+    });
     let handle = handle(actor, &clause);
     Some(quote! {
         #errors
         use #private as __zctor_cluster;
         type __ZctorFormat = __zctor_cluster::#format;
-        impl #parameters __zctor_cluster::Remote for #protocol #clause { #methods }
+        impl #parameters __zctor_cluster::Remote for #protocol #clause {
+            const ZCTOR_TAGS: __zctor_cluster::Tags = &[#tags];
+            #methods
+        }
         #handle
     })
 }

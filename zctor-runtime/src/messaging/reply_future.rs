@@ -53,7 +53,7 @@ struct Crashed {
 
 /// Time limit of that wait. The reason is known when the panic has been caught. That may never
 /// happen: a handler may catch it itself and go on, and the drop of a state may wait for this task.
-const CRASH_REASON_LIMIT: Duration = Duration::from_millis(100);
+pub(crate) const CRASH_REASON_LIMIT: Duration = Duration::from_millis(100);
 
 impl Crashed {
     fn new(reason: oneshot::AsyncReceiver<Crash>, actor: &dyn AnyActor) -> Crashed {

@@ -14,6 +14,7 @@ use crate::remote::report::{Report, foreign_label};
 use crate::remote::route::{Command, Route, StandIn};
 use crate::system::System;
 use crate::system::registry::AnyActor;
+use crate::util::lock::lock;
 
 /// An actor or a stand-in. It does not keep the actor alive.
 #[derive(Clone)]
@@ -75,6 +76,16 @@ impl Actor {
         self.0.is_ending()
     }
 
+    /// Returns true if the actor counts as dead while it blocks a thread.
+    pub fn is_given_up(&self) -> bool {
+        self.0.is_given_up()
+    }
+
+    /// Returns true if this is the only reference, and the actor has no monitor or link.
+    pub fn is_unused(&self) -> bool {
+        Arc::strong_count(&self.0) == 1 && lock(&self.0.links().watchers).len() == 0
+    }
+
     pub fn has_ended(&self) -> bool {
         self.0.has_ended()
     }
@@ -116,8 +127,8 @@ impl Actor {
         self.0.exit_signal(&Exit::new(label, start, reason));
     }
 
-    /// Counts tells of a stand-in as lost.
-    pub fn record_lost(&self, message: &'static str, count: u64, reason: &str) {
+    /// Counts tells of a stand-in as lost. With a `reason`, the next sender gets an error.
+    pub fn record_lost(&self, message: &'static str, count: u64, reason: Option<&str>) {
         self.0.record_lost(message, count, reason);
     }
 

@@ -13,6 +13,7 @@ use crate::mailbox::batch_settings::BatchPlan;
 use crate::mailbox::refused::Refused;
 use crate::messaging::handle::Handle;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
+use crate::messaging::reply_future::CRASH_REASON_LIMIT;
 use crate::protocol::any_reply::{AnyPort, Nobody, PortTaker};
 use crate::protocol::{Fault, Protocol};
 use crate::remote::actor::Actor;
@@ -31,16 +32,20 @@ impl<P: Protocol> Inlet<P> {
         Inlet(Arc::clone(handle.cell()))
     }
 
-    /// Queues a message without waiting.
+    /// Queues a message without waiting. A stand-in passes the `deadline` of an ask on.
     ///
     /// # Errors
     /// If it is refused. An ask is answered with the same error.
-    pub fn deliver(&self, envelope: P::Envelope) -> Result<(), Unanswered> {
+    pub fn deliver(
+        &self,
+        envelope: P::Envelope,
+        deadline: Option<Instant>,
+    ) -> Result<(), Unanswered> {
         let Err((refused, envelope)) = self.0.post(envelope) else {
             return Ok(());
         };
-        let mut slot = Some(envelope);
-        let Err(refused) = self.0.send_remote_now(refused, &mut slot, Caller::Relays) else {
+        let (mut slot, caller) = (Some(envelope), Caller::Relays(deadline));
+        let Err(refused) = self.0.send_remote_now(refused, &mut slot, caller) else {
             return Ok(());
         };
         self.0.count_returned();
@@ -80,19 +85,22 @@ impl<P: Protocol> Inlet<P> {
     }
 }
 
-/// Drops a message, and answers it if it is an ask.
-pub(super) fn refuse<P: Protocol>(envelope: Option<P::Envelope>, why: &Unanswered) {
-    struct Refuse<'a>(&'a Unanswered);
+/// Drops a message, and answers it if it is an ask. Returns true if it has or had a caller.
+pub(super) fn refuse<P: Protocol>(envelope: Option<P::Envelope>, why: &Unanswered) -> bool {
+    struct Refuse<'a>(&'a Unanswered, bool);
 
     impl PortTaker for Refuse<'_> {
         fn take<T: AnyPort>(&mut self, port: T) {
+            self.1 = port.is_awaited() || port.is_withdrawn();
             port.refuse_remote(self.0.clone());
         }
     }
 
+    let mut taker = Refuse(why, false);
     if let Some(envelope) = envelope {
-        catch_panic::catch(|| drop(P::open_with(envelope, &mut Refuse(why))));
+        catch_panic::catch(|| drop(P::open_with(envelope, &mut taker)));
     }
+    taker.1
 }
 
 /// Returns a port whose reply is discarded.
@@ -145,6 +153,11 @@ impl<T, E> PendingReply<T, E> {
         let timer = Deadline::new(Arc::clone(self.actor.0.executor()), Some(at));
         let cx = &mut Context::from_waker(waker);
         self.timer.insert(timer).poll_passed(cx).is_pending()
+    }
+
+    /// Returns the time limit of the wait for the reason, if the handler has crashed.
+    pub fn crash_limit(&self) -> Option<Duration> {
+        self.crash.as_ref().map(|_| CRASH_REASON_LIMIT)
     }
 
     pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Outcome<T, E>> {

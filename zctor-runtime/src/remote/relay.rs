@@ -16,23 +16,26 @@ use crate::actor::spawn::Spawn;
 use crate::cell::Cell;
 use crate::exit::{ExitReason, Place};
 use crate::failure::Failure;
+use crate::id::ActorId;
 use crate::lifecycle::state::{End, MessageLoop};
 use crate::mailbox::refused::Problem;
 use crate::messaging::handle::Handle;
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::protocol::{Kind, Protocol};
+use crate::remote::actor::Actor;
 use crate::remote::inbound::refuse;
+use crate::remote::predecessors::Predecessors;
 use crate::remote::report::Unanswered;
-use crate::remote::route::Caller;
+use crate::remote::route::{Caller, Command};
 use crate::routing::pool_builder::ActorPoolBuilder;
 
 /// Returns a child that awaits a future of `start` at each start, and relays to its actor.
-pub fn child<P, F>(start: impl FnMut() -> F + Send + 'static) -> Child<P>
+pub fn child<P, F>(killed: Predecessors, mut start: impl FnMut() -> F + Send + 'static) -> Child<P>
 where
     P: Protocol,
     F: Future<Output = Result<Handle<P>, Failure>> + Send + 'static,
 {
-    Child::again(start, incarnation::<P, F>)
+    Child::again(move || (killed.clone(), start()), incarnation::<P, F>)
 }
 
 /// Returns the builder of a pool whose workers are the children that `worker` returns.
@@ -44,7 +47,7 @@ where
     ActorPoolBuilder::new(worker, |worker, index| worker(index))
 }
 
-fn incarnation<P, F>(cell: &Arc<Cell<P>>, start: F) -> MessageLoop
+fn incarnation<P, F>(cell: &Arc<Cell<P>>, (killed, start): (Predecessors, F)) -> MessageLoop
 where
     P: Protocol,
     F: Future<Output = Result<Handle<P>, Failure>> + Send + 'static,
@@ -52,6 +55,7 @@ where
     cell.at_opening();
     let cell = Arc::clone(cell);
     Box::pin(async move {
+        killed.wait(&cell).await;
         let target = match start.await {
             Ok(target) => target,
             Err(failure) => return End::failed(Place::State, failure),
@@ -61,7 +65,14 @@ where
             let _ = stand_in.relay.set(Arc::<Cell<P>>::downgrade(&cell));
         }
         cell.at_start();
-        let mut relay = boxed(&cell, Relay(target.clone()));
+        let mut relay = boxed(
+            &cell,
+            Relay {
+                target: target.clone(),
+                id: cell.id,
+                killed,
+            },
+        );
         let (mut ticket, mut started) = (None, false);
         poll_fn(|cx| {
             // The end comes first, so that the mail stays for the next incarnation.
@@ -80,14 +91,18 @@ where
     })
 }
 
-struct Relay<P: Protocol>(Handle<P>);
+struct Relay<P: Protocol> {
+    target: Handle<P>,
+    id: ActorId,
+    killed: Predecessors,
+}
 
 impl<P: Protocol> Behavior<P> for Relay<P> {
     const WHOLE: bool = true;
     const SUPERVISES: bool = false;
 
     fn on_stop<'a>(&'a mut self, _: &'a mut Context<P>) -> impl HookFuture + 'a {
-        self.0.stop();
+        self.target.stop();
         // The end of the target ends the incarnation.
         pending()
     }
@@ -98,13 +113,16 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
         ctx: &'a mut Context<P>,
     ) -> impl HookFuture + 'a {
         let message = P::kind(&envelope).name();
-        let state = (Delivery::new(&self.0, envelope), Unanswered::Stopped(None));
-        let relay = ctx.cell();
+        let state = (
+            Delivery::new(&self.target, envelope),
+            Unanswered::Stopped(None),
+        );
+        let (relay, target) = (ctx.cell(), self.target.cell());
         // Also runs if the incarnation ends while the message waits for room.
         let mut state = scopeguard::guard(state, move |(mut delivery, why)| {
-            if delivery.is_pending() {
-                relay.record_lost(message, 1, "");
-                refuse::<P>(delivery.take(), &why);
+            let is_lost = delivery.is_pending() && !refuse::<P>(delivery.take(), &why);
+            if is_lost && !target.command_remote(Command::Lost(message, &why.to_string())) {
+                relay.record_lost(message, 1, None);
             }
         });
         async move {
@@ -113,11 +131,11 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
                 Ok(()) => Poll::Ready(Ok(None)),
                 Err(refused) => {
                     let (target, slot) = delivery.parts();
-                    target.send_remote(refused, slot, Caller::Relays, Some(cx.waker()))
+                    target.send_remote(refused, slot, Caller::Relays(None), Some(cx.waker()))
                 }
             });
             if let Err(refused) = sent.await {
-                *why = Unanswered::refused(refused, self.0.cell());
+                *why = Unanswered::refused(refused, target);
                 if let Unanswered::Stopped(_) | Unanswered::Problem(Problem::Unreachable(_)) = why {
                     // The target is about to end, and would refuse the rest of the mail too.
                     drop(state);
@@ -131,8 +149,9 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
 
 impl<P: Protocol> Drop for Relay<P> {
     fn drop(&mut self) {
-        if self.0.is_alive() {
-            self.0.kill();
+        if self.target.is_alive() {
+            self.killed.add(self.id, &Actor::of(&self.target));
+            self.target.kill();
         }
     }
 }

@@ -42,8 +42,9 @@ pub enum Caller {
     Tells,
     /// An ask with its deadline, which reports its own cancellation.
     Asks(Option<Instant>),
-    /// Code that passes the messages of others on. Only the reply port shows a cancellation.
-    Relays,
+    /// Code that passes the messages of others on, with the deadline of an ask if that is known.
+    /// Only the reply port shows a cancellation.
+    Relays(Option<Instant>),
 }
 
 /// A call on a stand-in that means its actor.
@@ -58,6 +59,8 @@ pub enum Command<'a> {
     Link(&'a ActorLabel),
     Unlink(ActorId),
     LinkEnded(&'a Exit),
+    /// A tell was neither sent nor given back, for this reason.
+    Lost(&'static str, &'a str),
     Flush(&'static str),
     Configure(&'static str, usize, Duration),
 }
@@ -131,7 +134,8 @@ impl Core {
         let (Refused::Closed, Some(stand_in)) = (&refused, self.stand_in()) else {
             return Poll::Ready(Err(refused));
         };
-        let waker = waker.filter(|_| self.overflow == Overflow::Wait || caller == Caller::Relays);
+        let may_wait = self.overflow == Overflow::Wait || matches!(caller, Caller::Relays(_));
+        let waker = waker.filter(|_| may_wait);
         match stand_in.admit(self, caller, waker) {
             Err(Refused::Full) if waker.is_some() => return Poll::Pending,
             admitted => admitted?,
@@ -165,19 +169,22 @@ impl Core {
     /// Sends an admitted tell. It cannot be given back, so it is lost if it cannot be encoded.
     pub(crate) fn send_admitted(&self, to: &StandIn, message: &'static str, slot: &mut dyn Any) {
         if let Err(problem) = to.route.send(slot, Caller::Tells) {
-            self.record_lost(message, 1, &problem.to_string());
+            self.command_remote(Command::Lost(message, &problem.to_string()));
         }
     }
 
-    /// Counts and records tells that did not reach the mailbox on the other node.
-    pub(crate) fn record_lost(&self, message: &'static str, count: u64, reason: &str) {
+    /// Counts and records tells that did not reach the mailbox on the other node. With a `reason`,
+    /// the next sender gets an error.
+    pub(crate) fn record_lost(&self, message: &'static str, count: u64, reason: Option<&str>) {
         if let Some(stand_in) = self.stand_in() {
             if let Some(relay) = stand_in.relay.get().and_then(Weak::upgrade) {
                 return relay.record_lost(message, count, reason);
             }
-            let mut lost = lock(&stand_in.lost);
-            *lost = (lost.0 + count, reason.to_owned());
-            stand_in.has_lost.store(true, Release);
+            if let Some(reason) = reason {
+                let mut lost = lock(&stand_in.lost);
+                *lost = (lost.0 + count, reason.to_owned());
+                stand_in.has_lost.store(true, Release);
+            }
         }
         for _ in 0..count {
             self.count_dropped(Some(message));

@@ -72,7 +72,7 @@ impl<T: 'static> Subscribers<T> {
             subscribed: AtomicBool::new(true),
             monitor: OnceLock::new(),
         });
-        subscriber.monitor_actor();
+        subscriber.monitor_actor(recipient);
         let weak = Arc::downgrade(&subscriber);
         let mut list = lock(&self.list);
         if subscriber.is_subscribed() {
@@ -108,13 +108,20 @@ pub(crate) struct Subscriber<T: 'static> {
 }
 
 impl<T: 'static> Subscriber<T> {
-    fn monitor_actor(self: &Arc<Self>) {
-        let at_end = Arc::new(UnsubscribeAtEnd(Arc::downgrade(self)));
+    fn monitor_actor(self: &Arc<Self>, recipient: &Recipient<T>) {
+        let actor = self.to.actor();
+        let mut at_end = Waker::from(Arc::new(UnsubscribeAtEnd(Arc::downgrade(self))));
+        if actor.as_ref().is_some_and(|it| it.stand_in().is_some()) {
+            at_end = Waker::from(Arc::new(HoldUntilEnd {
+                at_end,
+                _held: recipient.clone(),
+            }));
+        }
         let monitor = Monitor {
-            watcher: Watcher::Topic(Waker::from(at_end)),
+            watcher: Watcher::Topic(at_end),
             scope: Scope::Actor,
         };
-        let ticket = self.to.actor().and_then(|actor| actor.watch(monitor).ok());
+        let ticket = actor.and_then(|actor| actor.watch(monitor).ok());
         match ticket {
             Some(ticket) => drop(self.monitor.set(ticket)),
             None => drop(self.leave()),
@@ -208,6 +215,18 @@ impl<T: 'static> Wake for UnsubscribeAtEnd<T> {
     }
 }
 
+/// The waker for an actor on another node, which can be reached only while it has a handle here.
+struct HoldUntilEnd<T> {
+    at_end: Waker,
+    _held: Recipient<T>,
+}
+
+impl<T> Wake for HoldUntilEnd<T> {
+    fn wake(self: Arc<Self>) {
+        self.at_end.wake_by_ref();
+    }
+}
+
 impl<T: 'static> Drop for Subscriber<T> {
     fn drop(&mut self) {
         if let (Some(ticket), Some(actor)) = (self.monitor.get(), self.to.actor()) {
@@ -263,7 +282,7 @@ pub(crate) trait AnySubscriber: Send + Sync {
 ///
 /// An actor that subscribes keeps it in its state: so it ends with that state, and
 /// the next incarnation may subscribe anew. It keeps neither the topic nor the
-/// subscriber alive.
+/// subscriber alive, except for a subscriber on another node.
 ///
 /// Values that are published after its drop do not arrive. Queued values still do,
 /// and so may a value that another thread publishes at the same time.

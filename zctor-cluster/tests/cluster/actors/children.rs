@@ -5,7 +5,7 @@ use zctor::prelude::*;
 use zctor_cluster::{Cluster, ClusterError};
 
 use super::net::{MOMENT, SECOND, simulate};
-use super::store::{Shelf, Store, assert_names};
+use super::store::{Shelf, Store, assert_names, log, lost};
 
 /// Registers a kind whose actors begin with `mark` and their argument.
 fn offer(node: &Cluster, mark: u32) {
@@ -148,6 +148,44 @@ fn pool_spreads_over_the_nodes_with_its_kind_and_replaces_lost_workers() {
         c.leave().wait()?;
         net.pass(SECOND);
         assert_eq!(marks(), [2; 4]);
+        Ok(())
+    });
+}
+
+#[test]
+fn large_tell_that_cannot_be_given_back_is_reported_with_its_reason() {
+    simulate(|net, _, b| {
+        let c = &net.node_with("c", |config| config.message_limit(100_000));
+        c.wait_for_node("b").wait()?;
+        offer(b, 2);
+        let (shop, log) = (Shop::start(c.system(), Premises(c.clone())).wait()?, log(c));
+        shop.stock().blob(0, "x".repeat(200_000))?;
+        let other = c.spawn_on::<Store>("b", "store", 7_u32).wait()?;
+        let blobs = other.recipient(|size| Store::Blob(0, "x".repeat(size)));
+        blobs.tell(200_000)?;
+        net.pass(MOMENT);
+        assert_eq!((shop.stock().dropped(), lost(&log)), (1, 2));
+        for event in log.all().wait()?.iter().rev().take(2) {
+            assert_names(&format!("{event:?}"), &["`b`", "message_limit"]);
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn successor_of_a_killed_remote_child_starts_after_its_end() {
+    simulate(|net, a, b| {
+        b.register_kind::<Store, u32>("store", |system, _| {
+            let others = u32::try_from(system.actor_count()).unwrap();
+            Store::spawn(system, Shelf::with(vec![others]))
+        })?;
+        let shop = Shop::start(a.system(), Premises(a.clone())).wait()?;
+        // The kill and a start that did not wait for it would be read together.
+        net.freeze(b);
+        shop.stock().kill();
+        net.pass(SECOND / 2);
+        net.thaw(b);
+        assert_eq!(shop.stock().items().timeout(SECOND).wait()?, [0]);
         Ok(())
     });
 }

@@ -1,9 +1,10 @@
 //! Handles inside messages.
 
-use zctor::ExitReason;
+use zctor::{ExitReason, Spawn, Topic};
+use zctor_cluster::Cluster;
 
-use super::net::{SECOND, simulate};
-use super::store::{end, share, shared, store};
+use super::net::{MOMENT, Net, SECOND, simulate, simulate_once};
+use super::store::{Shelf, Store, StoreHandle, Tie, end, share, shared, store};
 
 #[test]
 fn sent_handle_keeps_its_actor_alive_until_it_is_dropped_or_its_node_leaves() {
@@ -119,6 +120,83 @@ fn handle_in_a_refused_message_is_given_back() {
         );
         net.pass(SECOND);
         assert_eq!(actor.holders(), 1);
+        Ok(())
+    });
+}
+
+/// Returns the handles of an actor of `a` on `b`, and on a new node that has a link only to `b`.
+fn through(net: &Net, actor: &StoreHandle, a: &Cluster, b: &Cluster) -> [StoreHandle; 2] {
+    let c = &net.node("c");
+    net.cut(a, c);
+    net.pass(SECOND * 10);
+    let (middle, (real, keeper)) = (share(actor, a, b), shared(b, c));
+    real.keep(Some(middle.clone())).wait().unwrap();
+    [middle, keeper.take().wait().unwrap().unwrap()]
+}
+
+#[test]
+fn tell_lost_behind_a_middle_node_is_counted_there_and_refuses_none_of_its_senders() {
+    simulate(|net, a, b| {
+        let actor = Store::builder(Shelf::default())
+            .mailbox(2)
+            .spawn(a.system())?;
+        let [middle, far] = through(net, &actor, a, b);
+        actor.sleep(SECOND)?;
+        net.pass(MOMENT);
+        (0..3).try_for_each(|item| far.push(item))?;
+        net.pass(SECOND * 2);
+        assert_eq!(middle.dropped(), 1);
+        middle.push(3)?;
+        assert_eq!(middle.items().wait()?, [0, 1, 3]);
+        Ok(())
+    });
+}
+
+#[test]
+fn ask_whose_time_is_over_behind_a_middle_node_is_not_handled() {
+    simulate(|net, a, b| {
+        let [_, far] = through(net, &store(a), a, b);
+        net.slow_down(b, a, SECOND / 2);
+        let _late = far.append(1).timeout(SECOND / 4).send();
+        assert!(far.items().wait()?.is_empty());
+        Ok(())
+    });
+}
+
+#[test]
+fn subscription_holds_a_remote_actor_until_it_ends() {
+    simulate(|net, a, b| {
+        let ((real, remote), topic) = (shared(b, a), Topic::new());
+        let subscription = topic.subscribe(remote.recipient(Store::Push));
+        drop(remote);
+        assert_eq!(topic.publish(1).delivered(), 1);
+        net.pass(MOMENT);
+        assert_eq!(real.items().wait()?, [1]);
+        let holders = real.holders();
+        drop(subscription);
+        net.pass(MOMENT);
+        assert_eq!(real.holders(), holders - 1);
+        Ok(())
+    });
+}
+
+#[test]
+fn stand_in_without_a_handle_is_freed_unless_its_end_is_awaited() {
+    simulate_once(|net, a, b| {
+        let (watcher, [unused, awaited, monitored]) = (store(a), [b; 3].map(store));
+        let id = share(&unused, b, a).id();
+        let stopped = share(&awaited, b, a).stopped();
+        watcher.tie(Tie::Monitor, share(&monitored, b, a)).wait()?;
+        (0..300).try_for_each(|_| b.join_group("many", &store(b)))?;
+        assert_eq!(a.members::<Store>("many").wait()?.len(), 300);
+        let again = share(&unused, b, a);
+        assert_ne!(again.id(), id);
+        assert_eq!(again.append(1).wait()?, 1);
+        awaited.kill();
+        monitored.kill();
+        net.pass(MOMENT);
+        assert!(matches!(stopped.wait()?, ExitReason::Killed));
+        assert_eq!(watcher.ends().wait()?.len(), 1);
         Ok(())
     });
 }

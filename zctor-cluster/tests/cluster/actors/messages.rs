@@ -281,3 +281,61 @@ fn thawed_node_is_new_and_does_not_handle_old_messages() {
         Ok(())
     });
 }
+
+#[test]
+fn node_that_leaves_confirms_tells_on_their_way_and_refuses_new_ones() {
+    simulate(|net, a, b| {
+        let ((real, to_a), (_, to_b)) = (shared(a, b), shared(b, a));
+        net.slow_down(b, a, SECOND / 2);
+        to_a.push(1)?;
+        assert!(a.leave().timeout(MOMENT).wait().is_err());
+        for remote in [&to_a, &to_b] {
+            assert_eq!(
+                remote.push(2).unwrap_err().reason(),
+                Undelivered::Unreachable
+            );
+        }
+        end(&to_a);
+        assert_eq!((real.items().wait()?, to_a.dropped()), (vec![1], 0));
+        Ok(())
+    });
+}
+
+#[test]
+fn leave_that_times_out_still_frees_registered_actors() {
+    simulate(|net, a, b| {
+        let stopped = shared(a, b).0.stopped();
+        net.freeze(b);
+        assert!(a.leave().timeout(MOMENT).wait().is_err());
+        let waited = a.wait_for_node("c").wait();
+        assert!(matches!(waited, Err(ClusterError::Closed { .. })));
+        assert!(matches!(stopped.wait()?, ExitReason::Normal));
+        net.thaw(b);
+        Ok(())
+    });
+}
+
+#[actor(remote)]
+#[tag("Sink")]
+enum Renamed {
+    Pour(String),
+    #[tag("Drip")]
+    #[batch(max = 100, within = "1h")]
+    Trickle(u8),
+    #[reply(usize)]
+    Level,
+}
+
+#[test]
+fn renamed_batch_is_flushed_by_its_tag() {
+    simulate(|net, a, b| {
+        let real = Sink::spawn(b.system(), Basin(0));
+        b.register("sink", &real)?;
+        let sink = a.lookup::<Renamed>("sink").wait()?;
+        sink.trickle(1)?;
+        sink.flush_trickle()?;
+        net.pass(MOMENT);
+        assert_eq!(real.stats().handled(), 1);
+        Ok(())
+    });
+}

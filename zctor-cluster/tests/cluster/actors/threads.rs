@@ -2,6 +2,7 @@
 
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 
@@ -96,4 +97,59 @@ fn end_of_a_system_ends_its_remote_handles_and_waits() {
     assert!(ask.wait().is_err());
     assert!(!remote.is_alive());
     assert!(a.wait_for_node("c").wait().is_err());
+}
+
+#[actor(remote)]
+enum Gate {
+    #[reply(())]
+    Block,
+    #[reply((), deferred)]
+    PanicAndBlock,
+}
+
+struct Blocker {
+    entered: mpsc::Sender<()>,
+    released: mpsc::Receiver<()>,
+}
+
+#[handlers]
+impl GateActor for Blocker {
+    fn block(&mut self) {
+        self.wait();
+    }
+
+    fn panic_and_block(&mut self, reply: Reply<()>) {
+        let _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(move || {
+            let _reply = reply;
+            panic!("as asked");
+        }));
+        self.wait();
+    }
+}
+
+impl Blocker {
+    fn wait(&self) {
+        self.entered.send(()).unwrap();
+        let _ = self.released.recv();
+    }
+}
+
+#[test]
+fn ask_ends_although_its_crashed_or_abandoned_actor_blocks_a_thread() {
+    let (_a, a) = node("a", None);
+    let (system, b) = node("b", Some(&a));
+    let ((entered, has_entered), (release, released)) = (mpsc::channel(), mpsc::channel());
+    let real = Gate::spawn(&system, Blocker { entered, released });
+    b.register("gate", &real).unwrap();
+    let gate = a.lookup::<Gate>("gate").wait().unwrap();
+
+    let error = gate.panic_and_block().timeout(LIMIT).wait().unwrap_err();
+    assert!(matches!(error, AskError::Crashed { .. }), "{error}");
+    has_entered.recv().unwrap();
+    release.send(()).unwrap();
+
+    let ask = gate.block().timeout(LIMIT).send();
+    has_entered.recv().unwrap();
+    gate.kill();
+    assert!(ask.wait().unwrap_err().is_stopped());
 }

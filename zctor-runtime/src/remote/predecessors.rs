@@ -1,0 +1,63 @@
+//! The actors that relays have killed and that have not ended yet.
+//!
+//! A kill is only queued for the other node, while the supervisor restarts the relay at once. The
+//! new incarnation waits here, since the old actor may have a name or a file that the new one needs.
+
+use std::collections::BTreeMap;
+use std::future::{Future, poll_fn};
+use std::pin::Pin;
+use std::sync::{Arc, Mutex};
+use std::task::Poll;
+use std::time::Duration;
+
+use crate::cell::Core;
+use crate::executor::deadline::Deadline;
+use crate::exit::Exit;
+use crate::id::ActorId;
+use crate::lifecycle::watchers::Observer;
+use crate::remote::actor::Actor;
+use crate::util::lock::lock;
+
+/// Time limit of the wait.
+const LIMIT: Duration = Duration::from_secs(10);
+
+/// For each relay, a channel that is closed at the end of its killed actor.
+#[derive(Clone, Default)]
+pub struct Predecessors(Arc<Mutex<BTreeMap<ActorId, oneshot::AsyncReceiver<()>>>>);
+
+struct AtEnd {
+    all: Predecessors,
+    relay: ActorId,
+    sender: Mutex<Option<oneshot::Sender<()>>>,
+}
+
+impl Observer for AtEnd {
+    fn exited(&self, _: &Exit, _: bool) {
+        let sender = lock(&self.sender).take();
+        if sender.is_some() {
+            lock(&self.all.0).remove(&self.relay);
+        }
+    }
+}
+
+impl Predecessors {
+    pub(super) fn add(&self, relay: ActorId, killed: &Actor) {
+        let (sender, ended) = oneshot::async_channel();
+        lock(&self.0).insert(relay, ended);
+        let (all, sender) = (self.clone(), Mutex::new(Some(sender)));
+        killed.observe(Arc::new(AtEnd { all, relay, sender }));
+    }
+
+    pub(super) async fn wait(&self, relay: &Core) {
+        let Some(mut ended) = lock(&self.0).remove(&relay.id) else {
+            return;
+        };
+        let executor = &relay.system.executor;
+        let mut limit = Deadline::new(Arc::clone(executor), executor.now().checked_add(LIMIT));
+        poll_fn(|cx| match Pin::new(&mut ended).poll(cx) {
+            Poll::Ready(_) => Poll::Ready(()),
+            Poll::Pending => limit.poll_passed(cx),
+        })
+        .await;
+    }
+}
