@@ -75,7 +75,7 @@ fn old_and_new_nodes_serve_each_other_after_an_unknown_variant() -> zctor::Resul
         (to_old.negate().wait(), "`Negate`"),
     ] {
         let error = result.unwrap_err();
-        assert!(matches!(error, zctor::AskError::Encoding { .. }), "{error}");
+        assert!(matches!(error, AskError::Encoding { .. }), "{error}");
         assert!(error.to_string().contains(variant), "{error}");
     }
     assert_eq!(to_new.add(5).wait()?, 10);
