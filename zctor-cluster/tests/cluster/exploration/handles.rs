@@ -8,7 +8,7 @@ use zctor::sim::SimSystem;
 
 use super::faults::{self, Fault};
 use super::world::{NAMES, Process, World};
-use super::{MS, TIMEOUT, explore, explore_with, generator};
+use super::{MS, explore, explore_with, generator};
 
 #[actor(remote)]
 enum Token {
