@@ -5,11 +5,11 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
 use super::{Cell, Core};
+use crate::cell::route::Command;
 use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};
 use crate::mailbox::batch_shared::SharedBatches;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol, Variant};
-use crate::remote::route::Command;
 
 pub(crate) type Batches<P> = SharedBatches<<P as Protocol>::Envelope, <P as Protocol>::Kind>;
 

@@ -78,7 +78,7 @@ pub(crate) struct Rare {
     pub(crate) flow: OnceLock<Flow>,
     pub(crate) batches: OnceLock<Box<AnyBatches>>,
     /// A [`Latest`](crate::mailbox::conflate::Latest). A stand-in queues nothing, and has its
-    /// [`StandIn`](crate::remote::route::StandIn) here, so that other actors need no room for one.
+    /// [`StandIn`](crate::cell::route::StandIn) here, so that other actors need no room for one.
     pub(crate) latest: OnceLock<Box<dyn Any + Send + Sync>>,
     /// The memory that handlers have for the time of a message.
     #[cfg(feature = "arena")]

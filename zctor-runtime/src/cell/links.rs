@@ -6,10 +6,10 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 
 use crate::cell::core::{Core, Links};
 use crate::cell::flags::ARRIVED;
+use crate::cell::route::Command;
 use crate::exit::{Exit, ExitReason};
 use crate::lifecycle::signals::Signal;
 use crate::lifecycle::watchers::{Monitor, Peer, Scope, Ticket, Watcher, Watchers};
-use crate::remote::route::Command;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;

@@ -22,6 +22,8 @@ pub(crate) mod links;
 pub(crate) mod metrics;
 pub(crate) mod parent_link;
 pub(crate) mod post;
+pub(crate) mod remote_report;
+pub(crate) mod route;
 pub(crate) mod sim_hooks;
 pub(crate) mod terminate;
 #[cfg(feature = "tracing")]

@@ -3,11 +3,11 @@
 use std::fmt;
 use std::time::Duration;
 
+use crate::cell::route::Command;
 use crate::id::ActorLabel;
 use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};
 use crate::messaging::handle::Handle;
 use crate::protocol::{Kind, Protocol};
-use crate::remote::route::Command;
 
 /// Hands the batch that is being collected over to its handler, without waiting for more messages.
 ///

@@ -8,13 +8,13 @@ use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Weak};
 
 use crate::cell::Cell;
+use crate::cell::route::{Caller, Command};
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::stats::Stats;
 use crate::mailbox::refused::Refused;
 use crate::messaging::started_stopped::{Started, Stopped};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::Protocol;
-use crate::remote::route::{Caller, Command};
 use crate::resilience::circuit_breaker::CircuitBreaker;
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::System;

@@ -6,6 +6,7 @@ use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
+use crate::cell::route::{Caller, Outstanding};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
 use crate::deadlock::{HandedOver, Waiter};
@@ -15,7 +16,6 @@ use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Outcome};
 use crate::messaging::send::AnyDelivery;
-use crate::remote::route::{Caller, Outstanding};
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::wait_queue::Ticket;

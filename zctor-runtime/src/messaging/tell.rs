@@ -5,6 +5,7 @@ use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
+use crate::cell::route::Caller;
 use crate::executor::block_on::wait;
 use crate::mailbox::refused::Refused;
 use crate::messaging::admission::Throttle;
@@ -12,7 +13,6 @@ use crate::messaging::handle::{Handle, tell, tell_refused};
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::Protocol;
-use crate::remote::route::Caller;
 use crate::resilience::rate_limiter::RateLimiter;
 
 /// Future of a message to an actor with a bounded mailbox and the policy `wait`.

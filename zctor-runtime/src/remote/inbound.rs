@@ -7,6 +7,8 @@ use std::task::{Context, Poll, Waker, ready};
 use std::time::{Duration, Instant};
 
 use crate::cell::Cell;
+use crate::cell::remote_report::{Report, Unanswered};
+use crate::cell::route::{Caller, Command};
 use crate::executor::deadline::Deadline;
 use crate::exit::{Crash, ExitReason};
 use crate::mailbox::batch_settings::BatchPlan;
@@ -17,8 +19,6 @@ use crate::messaging::reply_future::CRASH_REASON_LIMIT;
 use crate::protocol::any_reply::{AnyPort, Nobody, PortTaker};
 use crate::protocol::{Fault, Protocol};
 use crate::remote::actor::Actor;
-use crate::remote::report::{Report, Unanswered};
-use crate::remote::route::{Caller, Command};
 use crate::util::catch_panic;
 
 /// The result of an ask: the reply or the declared error, or the reason why there is neither.

@@ -14,6 +14,8 @@ use crate::actor::context::Context;
 use crate::actor::message_loop::boxed;
 use crate::actor::spawn::Spawn;
 use crate::cell::Cell;
+use crate::cell::remote_report::Unanswered;
+use crate::cell::route::{Caller, Command};
 use crate::exit::{ExitReason, Place};
 use crate::failure::Failure;
 use crate::id::ActorId;
@@ -25,8 +27,6 @@ use crate::protocol::{Kind, Protocol};
 use crate::remote::actor::Actor;
 use crate::remote::inbound::refuse;
 use crate::remote::predecessors::Predecessors;
-use crate::remote::report::Unanswered;
-use crate::remote::route::{Caller, Command};
 use crate::routing::pool_builder::ActorPoolBuilder;
 
 /// Returns a child that awaits a future of `start` at each start, and relays to its actor.
