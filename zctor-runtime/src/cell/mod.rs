@@ -22,7 +22,9 @@ pub(crate) mod links;
 pub(crate) mod metrics;
 pub(crate) mod parent_link;
 pub(crate) mod post;
+#[doc(hidden)]
 pub(crate) mod remote_report;
+#[doc(hidden)]
 pub(crate) mod route;
 pub(crate) mod sim_hooks;
 pub(crate) mod terminate;
