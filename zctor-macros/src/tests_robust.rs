@@ -347,9 +347,15 @@ fn changed(random: &mut Random, whole: &TokenStream) -> TokenStream {
     trees.into_iter().collect()
 }
 
+/// Returns all of these seeds in a long run, and else a tenth.
+fn seeds(all: u64) -> std::ops::RangeInclusive<u64> {
+    let is_long = std::env::var_os("ZCTOR_LONG_TESTS").is_some();
+    1..=if is_long { all } else { all / 10 }
+}
+
 #[test]
 fn changed_input_does_not_panic() {
-    for seed in 1..=300 {
+    for seed in seeds(300) {
         let mut random = Random(0x9E37_79B9_7F4A_7C15_u64.wrapping_mul(seed));
         for (number, arguments, item) in VALID {
             let (mut arguments, mut item) = (tokens(arguments), tokens(item));
@@ -367,7 +373,7 @@ fn changed_input_does_not_panic() {
 #[test]
 fn random_tokens_do_not_panic() {
     let (enums, impls) = ("enum A { B }", "impl AActor for S { fn b(&self) {} }");
-    for seed in 1..=800 {
+    for seed in seeds(800) {
         let mut random = Random(0xD1B5_4A32_D192_ED03_u64.wrapping_mul(seed));
         for number in 0..MACROS.len() {
             let item = if number == 2 { impls } else { enums };
