@@ -45,9 +45,9 @@ pub(super) struct Finding {
 
 /// The actors that a finding hurts. They are looked up only for the findings that are shown.
 pub(super) enum Hurts {
-    /// Those that wait, directly or not, for the actor at this index.
+    /// The actors that wait, directly or not, for the actor at this index.
     Waiters(usize),
-    /// Those that restart, or would end, with the actor at this index.
+    /// The actors that restart, or would end, with the actor at this index.
     Relatives(usize),
     Known(Vec<ActorRef>),
 }

@@ -38,7 +38,7 @@ pub type Inspect<S> = fn(&S, &mut dyn fmt::Write) -> fmt::Result;
 /// Writes a state for `#[handlers(inspect)]`.
 ///
 /// # Errors
-/// Those of the writer.
+/// If the writer fails.
 pub fn inspect_by_debug<S: fmt::Debug>(state: &S, out: &mut dyn fmt::Write) -> fmt::Result {
     write!(out, "{state:#?}")
 }
