@@ -85,6 +85,7 @@ where
             }
             let mut turn = Turn::<P> {
                 inbox: Inbox::new(&cell.mailbox),
+                meter: cell.meter.as_deref(),
                 refusals: Refusals::new(),
                 batches: if const { collects::<P, S>() } {
                     Some(Box::new(Box::new(Collecting::new(&cell))))
@@ -119,7 +120,9 @@ where
                         }
                     };
                     let handled = handle::<P, S>(work, &mut *state, &mut ctx, &mut turn).await;
-                    cell.measure(ActorMeter::end);
+                    if let Some(meter) = turn.meter {
+                        meter.end();
+                    }
                     if let Err(failure) = handled {
                         break 'life End::failed(cell.place(), failure);
                     }
@@ -210,7 +213,7 @@ where
         Work::One(envelope) => {
             let (cell, kind) = (ctx.cell(), P::kind(&envelope));
             cell.at_message(kind);
-            if let Some(meter) = &cell.meter {
+            if let Some(meter) = turn.meter {
                 let own = turn.from == Origin::Local;
                 meter.begin(kind.index(), !own && !const { collects::<P, S>() });
                 if message_hooks::is_on() {
@@ -259,8 +262,9 @@ where
 
 struct Turn<'a, P: Protocol> {
     inbox: Inbox<'a, P::Envelope, QueueOf<P>>,
-    /// Of an actor that has some.
-    /// (In a box of its own, since most have none.)
+    /// A copy of the cell's, which shares a cache line with the counter that senders write.
+    meter: Option<&'a ActorMeter>,
+    /// The batches that are being collected. Boxed twice, so that other actors pay one word.
     batches: Option<Box<Box<dyn Collects<P>>>>,
     /// The kinds that were not ready since the last message.
     refusals: Refusals<P::Kind>,

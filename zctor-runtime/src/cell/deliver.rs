@@ -11,11 +11,15 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use crate::cell::Cell;
 use crate::executor::message_hooks;
+use crate::mailbox::Lane;
+use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
 use crate::metrics::actor::ActorMeter;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Overflow, Protocol, is_high};
 use crate::util::catch_panic;
+#[cfg(feature = "tracing")]
+use crate::{cell::traces::take_trace, trace::scope::Sender};
 
 /// Limits how often a sender looks for the oldest message of a full mailbox.
 ///
@@ -40,13 +44,12 @@ impl Retries {
     }
 }
 
-/// Returns the function that shows a meter a message that has got its place in the mailbox.
+/// Returns the lane of the mailbox that a message takes.
 #[inline]
-pub(super) fn stamp<P: Protocol>(meter: Option<&ActorMeter>) -> impl FnOnce(&P::Envelope) {
-    move |envelope| {
-        if let Some(meter) = meter {
-            meter.queued(P::kind(envelope).index());
-        }
+fn lane_of<P: Protocol>(envelope: &P::Envelope) -> Lane {
+    match const { used_options(P::VARIANTS).high } && is_high::<P>(envelope) {
+        true => Lane::High,
+        false => Lane::Ordinary,
     }
 }
 
@@ -54,31 +57,46 @@ impl<P: Protocol> Cell<P> {
     /// Queues a message without waiting. In a full mailbox the overflow policy is applied.
     // Without optimization, inlining would only add up the stack frames of large messages.
     #[cfg_attr(not(debug_assertions), inline(always))]
+    #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
     pub(crate) fn deliver(&self, mut envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        if self.meter.is_none() {
-            envelope = match self.push(envelope, None) {
-                Ok(()) => return Ok(()),
-                Err((_, envelope)) => envelope,
-            };
+        #[cfg(feature = "tracing")]
+        let kind = self.add_trace(&mut envelope);
+        let mut delivered = match &self.meter {
+            Some(meter) => self.deliver_metered(envelope, meter),
+            None => self
+                .push(envelope, None)
+                .or_else(|it| self.apply_policy(it)),
+        };
+        #[cfg(feature = "tracing")]
+        match &mut delivered {
+            Ok(()) => self.count_flow(Sender::current, kind),
+            // It leaves no step and no count, since its sender may try again.
+            Err((_, envelope)) => take_trace::<P>(envelope).withdraw(),
         }
-        self.deliver_slowly(envelope)
+        delivered
     }
 
-    /// The rest of [`deliver`](Cell::deliver): for a full or closed mailbox, metrics or a simulation.
-    #[cold]
+    /// Puts the sender's trace into an envelope. Returns the index of its variant.
+    #[cfg(feature = "tracing")]
+    #[inline]
+    fn add_trace(&self, envelope: &mut P::Envelope) -> usize {
+        self.stamp(envelope);
+        P::kind(envelope).index()
+    }
+
+    /// The part of [`deliver`](Cell::deliver) for a system with metrics, and so for a simulation.
     #[inline(never)]
-    fn deliver_slowly(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        // Each message to a stand-in passes here. A simulation neither loses nor delays it.
-        if self.mailbox.is_closed() {
-            return Err((Refused::Closed, envelope));
-        }
-        if message_hooks::is_on() {
+    fn deliver_metered(
+        &self,
+        envelope: P::Envelope,
+        meter: &ActorMeter,
+    ) -> Result<(), (Refused, P::Envelope)> {
+        // The mailbox of a stand-in is closed: a simulation neither loses nor delays its messages.
+        if message_hooks::is_on() && !self.mailbox.is_closed() {
             return self.deliver_observed(envelope);
         }
-        match self.push(envelope, self.meter.as_deref()) {
-            Ok(()) => Ok(()),
-            Err((_, envelope)) => self.deliver_by_policy(envelope),
-        }
+        let pushed = self.push(envelope, Some(meter));
+        pushed.or_else(|refusal| self.apply_policy(refusal))
     }
 
     /// Queues a message if there is room, and wakes the actor if it was idle.
@@ -92,10 +110,8 @@ impl<P: Protocol> Cell<P> {
             && let Some(key) = P::latest(&envelope)
         {
             self.push_latest(key, envelope)?
-        } else if const { used_options(P::VARIANTS).high } && is_high::<P>(&envelope) {
-            self.mailbox.push_high(envelope, stamp::<P>(meter))?
         } else {
-            self.mailbox.push(envelope, stamp::<P>(meter))?
+            self.enqueue(envelope, meter)?
         };
         if was_idle {
             self.wake();
@@ -103,29 +119,60 @@ impl<P: Protocol> Cell<P> {
         Ok(())
     }
 
+    /// Counts a message in, and then queues it. Returns true if the caller must wake the actor.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(super) fn enqueue(
+        &self,
+        envelope: P::Envelope,
+        meter: Option<&ActorMeter>,
+    ) -> Result<bool, (Refused, P::Envelope)> {
+        let (mailbox, lane) = (&self.mailbox, lane_of::<P>(&envelope));
+        let was_idle = match mailbox.state.enter(lane, mailbox.capacity()) {
+            Ok(was_idle) => was_idle,
+            Err(refused) => return Err((refused, envelope)),
+        };
+        if let Some(meter) = meter {
+            meter.queued(P::kind(&envelope).index());
+        }
+        if const { used_options(P::VARIANTS).high } && lane == Lane::High {
+            mailbox.high().push(envelope);
+        } else {
+            mailbox.queue.push(envelope);
+        }
+        Ok(was_idle)
+    }
+
     /// Like [`deliver`](Cell::deliver), but without the hooks of simulations.
     #[cold]
-    pub(crate) fn deliver_by_policy(
+    pub(crate) fn deliver_unobserved(
         &self,
-        mut envelope: P::Envelope,
+        envelope: P::Envelope,
+    ) -> Result<(), (Refused, P::Envelope)> {
+        let pushed = self.push(envelope, self.meter.as_deref());
+        pushed.or_else(|refusal| self.apply_policy(refusal))
+    }
+
+    /// Applies the overflow policy to a message that a full mailbox has refused.
+    #[cold]
+    #[inline(never)]
+    fn apply_policy(
+        &self,
+        mut refusal: (Refused, P::Envelope),
     ) -> Result<(), (Refused, P::Envelope)> {
         let mut retries = Retries::default();
-        loop {
-            envelope = match self.push(envelope, self.meter.as_deref()) {
-                Err((Refused::Full, envelope)) => envelope,
-                pushed => return pushed,
-            };
-            if self.make_room(&mut retries) {
-                continue;
+        while let (Refused::Full, Overflow::DropNewest | Overflow::DropOldest) =
+            (&refusal.0, self.overflow)
+        {
+            if !self.make_room(&mut retries) {
+                self.discard(refusal.1, Fault::Full);
+                return Ok(());
             }
-            return match self.overflow {
-                Overflow::Wait | Overflow::Reject => Err((Refused::Full, envelope)),
-                Overflow::DropNewest | Overflow::DropOldest => {
-                    self.discard(envelope, Fault::Full);
-                    Ok(())
-                }
+            refusal = match self.push(refusal.1, self.meter.as_deref()) {
+                Ok(()) => return Ok(()),
+                Err(refusal) => refusal,
             };
         }
+        Err(refusal)
     }
 
     /// Drops the oldest message of a full mailbox if that is the policy. Returns false if the
@@ -150,9 +197,16 @@ impl<P: Protocol> Cell<P> {
         value: T,
         make: impl FnOnce(T) -> P::Envelope,
     ) -> Result<(), (Refused, T)> {
-        let mut retries = Retries::default();
+        #[cfg(feature = "tracing")]
+        let make = |value| {
+            let mut envelope = make(value);
+            self.count_flow(Sender::current, self.add_trace(&mut envelope));
+            envelope
+        };
+        let (mut retries, capacity) = (Retries::default(), self.mailbox.capacity());
         let was_idle = loop {
-            match (self.mailbox.enter(), self.overflow) {
+            let entered = self.mailbox.state.enter(Lane::Ordinary, capacity);
+            match (entered, self.overflow) {
                 (Ok(was_idle), _) => break was_idle,
                 (Err(Refused::Full), _) if self.make_room(&mut retries) => {}
                 (Err(Refused::Full), Overflow::DropNewest | Overflow::DropOldest) => {
@@ -211,11 +265,11 @@ impl<P: Protocol> Cell<P> {
 
     /// Pushes a message that was counted in.
     pub(crate) fn append(&self, envelope: P::Envelope) {
-        stamp::<P>(self.meter.as_deref())(&envelope);
+        self.measure(|meter| meter.queued(P::kind(&envelope).index()));
         if const { used_options(P::VARIANTS).high } && is_high::<P>(&envelope) {
             self.mailbox.append_high(envelope);
         } else {
-            self.mailbox.append(envelope);
+            self.mailbox.queue.push(envelope);
         }
     }
 

@@ -8,7 +8,6 @@ use std::convert::Infallible;
 use std::hash::Hash;
 
 use crate::cell::Cell;
-use crate::cell::deliver::stamp;
 use crate::cell::sim_hooks::hash;
 use crate::executor::message_hooks;
 use crate::lifecycle::event::{DropReason, EventKind};
@@ -16,7 +15,7 @@ use crate::lifecycle::event_kinds::EventKinds;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::refused::Refused;
 use crate::protocol::variant::used_options;
-use crate::protocol::{Fault, Kind, Overflow, Protocol, is_high};
+use crate::protocol::{Fault, Kind, Overflow, Protocol};
 use crate::util::catch_panic;
 
 impl<P: Protocol> Cell<P> {
@@ -40,14 +39,7 @@ impl<P: Protocol> Cell<P> {
         }
         let kind = P::kind(&envelope);
         let observed = observed(&key);
-        let push = |envelope| {
-            let stamp = stamp::<P>(self.meter.as_deref());
-            if const { used_options(P::VARIANTS).high } && is_high::<P>(&envelope) {
-                self.mailbox.push_high(envelope, stamp)
-            } else {
-                self.mailbox.push(envelope, stamp)
-            }
-        };
+        let push = |envelope| self.enqueue(envelope, self.meter.as_deref());
         let mut oldest = None;
         // Room is made under the lock of the keys: of two senders with the same key, the second only
         // replaces the message of the first, and needs no room.

@@ -21,7 +21,6 @@ pub(crate) mod inspection;
 pub(crate) mod links;
 pub(crate) mod metrics;
 pub(crate) mod parent_link;
-pub(crate) mod post;
 #[doc(hidden)]
 pub(crate) mod remote_report;
 #[doc(hidden)]

@@ -59,7 +59,7 @@ impl<P: Protocol> Cell<P> {
         let Some(envelope) = self.observe_sent(&message, envelope) else {
             return Ok(());
         };
-        let delivered = self.deliver_by_policy(envelope);
+        let delivered = self.deliver_unobserved(envelope);
         if delivered.is_err() {
             self.system.executor.on_refused(&message);
         }
@@ -225,7 +225,7 @@ impl<P: Protocol> AnyDelayed for Delayed<P> {
         let Some(envelope) = self.envelope.take() else {
             return Ok(());
         };
-        let delivered = self.cell.deliver_by_policy(envelope);
+        let delivered = self.cell.deliver_unobserved(envelope);
         delivered.map_err(|(refused, envelope)| {
             self.envelope = Some(envelope);
             refused

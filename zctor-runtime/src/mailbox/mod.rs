@@ -21,19 +21,18 @@ pub(crate) mod state;
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, OnceLock};
 
-use flume::Drain;
-
 use crate::mailbox::queue::{MailQueue, RareQueue};
-use crate::mailbox::refused::Refused;
 use crate::mailbox::send_waiters::SendWaiters;
 use crate::mailbox::stash::Stash;
+pub(crate) use crate::mailbox::state::Lane;
 use crate::mailbox::state::MailboxState;
 use crate::util::lock::lock;
 
 #[derive(Debug)]
 pub(crate) struct Mailbox<T, Q> {
     pub(crate) state: MailboxState,
-    queue: Q,
+    /// Takes only messages that `state` has counted in.
+    pub(crate) queue: Q,
     /// `None` in an unbounded mailbox. In a box, so that an actor without a bound
     /// stays small.
     pub(crate) room: Option<Box<SendWaiters>>,
@@ -72,14 +71,6 @@ impl<T> fmt::Debug for dyn AnyHeld<T> {
     }
 }
 
-/// A queue of a mailbox. Those of high priority are served first, and have no
-/// part in its capacity.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Lane {
-    High,
-    Ordinary,
-}
-
 /// Messages that were not ready, lane by lane.
 #[derive(Debug)]
 pub(crate) struct Held<T> {
@@ -111,62 +102,18 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         }
     }
 
-    /// Queues `item` if there is room. `Ok(true)` asks the caller to schedule
-    /// the actor. `entered` is called between the count and the push.
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(crate) fn push(&self, item: T, entered: impl FnOnce(&T)) -> Result<bool, (Refused, T)> {
-        match self.enter() {
-            Ok(was_idle) => {
-                entered(&item);
-                self.queue.push(item);
-                Ok(was_idle)
-            }
-            Err(refused) => Err((refused, item)),
-        }
-    }
-
-    /// Queues `item` with high priority, whatever the capacity.
-    pub(crate) fn push_high(
-        &self,
-        item: T,
-        entered: impl FnOnce(&T),
-    ) -> Result<bool, (Refused, T)> {
-        let counted = match &self.room {
-            None => self.state.enter(),
-            Some(_) => self.state.enter_extra(),
-        };
-        match counted {
-            Ok(was_idle) => {
-                entered(&item);
-                self.rare().high.push(item);
-                Ok(was_idle)
-            }
-            Err(refused) => Err((refused, item)),
-        }
-    }
-
-    /// Counts in a message that is not there yet: [`append`](Mailbox::append)
-    /// or [`withdraw`](Mailbox::withdraw) must follow at once.
-    #[inline]
-    pub(crate) fn enter(&self) -> Result<bool, Refused> {
-        match &self.room {
-            None => self.state.enter(),
-            Some(room) => self.state.enter_bounded(room.capacity),
-        }
-    }
-
-    /// Counts it out again.
+    /// Counts out a message that was counted in, and is not pushed after all.
     pub(crate) fn withdraw(&self) {
         self.count_out(Lane::Ordinary);
         self.offer_room();
     }
 
-    /// Appends it as one of high priority, which it was not counted as.
+    /// Pushes a message of high priority that was counted in as an ordinary one.
     pub(crate) fn append_high(&self, item: T) {
         if self.room.is_some() {
             self.state.make_extra();
         }
-        self.rare().high.push(item);
+        self.high().push(item);
         self.offer_room();
     }
 
@@ -185,10 +132,6 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
             Some(held) => Some((held, true)),
             None => self.pop().map(|queued| (queued, false)),
         }
-    }
-
-    pub(crate) fn append(&self, item: T) {
-        self.queue.push(item);
     }
 
     /// Wakes the first sender that waits for room.
@@ -232,45 +175,6 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         self.room.as_ref().map(|room| room.capacity)
     }
 
-    /// Takes the next message out of the queue. It is still counted in.
-    // Each message passes here, and the compiler would not inline it by itself.
-    #[inline(always)]
-    fn pop(&self) -> Option<T> {
-        if let Some(rare) = self.rare.get()
-            && let Some(item) = rare.returned.pop()
-        {
-            return Some(item);
-        }
-        self.queue.pop()
-    }
-
-    /// Takes all messages out of the queue, with its memory. `None` if they have to
-    /// be taken one by one. They are still counted in.
-    fn drain(&self) -> Option<Drain<'_, T>> {
-        if self.returned() > 0 {
-            return None;
-        }
-        self.queue.drain()
-    }
-
-    /// Puts drained messages back before all others in the queue.
-    fn put_back(&self, drained: Drain<'_, T>) {
-        if drained.len() > 0 {
-            let returned = &self.rare().returned;
-            drained.for_each(|item| returned.push(item));
-        }
-    }
-
-    /// Returns how many messages were put back and are not taken again.
-    fn returned(&self) -> usize {
-        self.rare.get().map_or(0, |rare| rare.returned.len())
-    }
-
-    /// Returns how many messages were pushed and are not taken, held ones included.
-    fn waiting(&self) -> usize {
-        self.queue.len() + self.returned() + self.held()
-    }
-
     // ---- the rare parts
 
     fn rare(&self) -> &Rare<T> {
@@ -281,6 +185,11 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
                 held: OnceLock::new(),
             })
         })
+    }
+
+    /// Returns the queue of the messages with high priority.
+    pub(crate) fn high(&self) -> &RareQueue<T> {
+        &self.rare().high
     }
 
     /// Takes the next message of high priority, which is still counted in.

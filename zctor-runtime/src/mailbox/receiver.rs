@@ -298,6 +298,47 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     }
 }
 
+impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
+    /// Takes the next message out of the queue. It is still counted in.
+    // Each message passes here, and the compiler would not inline it by itself.
+    #[inline(always)]
+    pub(super) fn pop(&self) -> Option<T> {
+        if let Some(rare) = self.rare.get()
+            && let Some(item) = rare.returned.pop()
+        {
+            return Some(item);
+        }
+        self.queue.pop()
+    }
+
+    /// Takes all messages out of the queue, with its memory. `None` if they have to
+    /// be taken one by one. They are still counted in.
+    fn drain(&self) -> Option<Drain<'_, T>> {
+        if self.returned() > 0 {
+            return None;
+        }
+        self.queue.drain()
+    }
+
+    /// Puts drained messages back before all others in the queue.
+    fn put_back(&self, drained: Drain<'_, T>) {
+        if drained.len() > 0 {
+            let returned = &self.rare().returned;
+            drained.for_each(|item| returned.push(item));
+        }
+    }
+
+    /// Returns how many messages were put back and are not taken again.
+    fn returned(&self) -> usize {
+        self.rare.get().map_or(0, |rare| rare.returned.len())
+    }
+
+    /// Returns how many messages were pushed and are not taken, held ones included.
+    fn waiting(&self) -> usize {
+        self.queue.len() + self.returned() + self.held()
+    }
+}
+
 fn nothing<T>(view: View) -> Next<T> {
     if view.closed {
         Next::Closed
@@ -359,6 +400,19 @@ mod tests {
         taken_message_frees_its_place,
     }
 
+    /// The two steps of a sender.
+    impl<Q: MailQueue<usize>> Mailbox<usize, Q> {
+        fn push(&self, item: usize) -> Result<bool, Refused> {
+            let entered = self.state.enter(Lane::Ordinary, self.capacity());
+            entered.inspect(|_| self.queue.push(item))
+        }
+
+        fn push_high(&self, item: usize) -> Result<bool, Refused> {
+            let entered = self.state.enter(Lane::High, self.capacity());
+            entered.inspect(|_| self.high().push(item))
+        }
+    }
+
     fn take<Q: MailQueue<usize>>(inbox: &mut Inbox<'_, usize, Q>) -> Option<usize> {
         loop {
             match inbox.next() {
@@ -374,10 +428,10 @@ mod tests {
         let mailbox = Mailbox::<_, FlumeQueue<_>>::new(None);
         let mut inbox = Inbox::new(&mailbox);
         let mut left_alone = 0;
-        (0..FEW).for_each(|_| drop(mailbox.push(0, |_| ())));
+        (0..FEW).for_each(|_| drop(mailbox.push(0)));
         let first = loop {
-            let _ = mailbox.push(left_alone, |_| ());
-            let _ = mailbox.push(left_alone, |_| ());
+            let _ = mailbox.push(left_alone);
+            let _ = mailbox.push(left_alone);
             match inbox.next() {
                 Next::Item(item) => break item,
                 _ => left_alone += 1,
@@ -396,7 +450,7 @@ mod tests {
         let mailbox = Mailbox::<_, LockFreeQueue<_>>::new(None);
         let mut inbox = Inbox::new(&mailbox);
         for n in 0..1000 {
-            (0..2).for_each(|_| drop(mailbox.push(n, |_| ())));
+            (0..2).for_each(|_| drop(mailbox.push(n)));
             assert!(matches!(inbox.next(), Next::Item(_)));
         }
     }
@@ -406,22 +460,16 @@ mod tests {
     fn lock_free_messages_are_counted_out_together() {
         let mailbox = Mailbox::<_, LockFreeQueue<_>>::new(None);
         let mut inbox = Inbox::new(&mailbox);
-        (0..3).for_each(|n| drop(mailbox.push(n, |_| ())));
+        (0..3).for_each(|n| drop(mailbox.push(n)));
         assert!(matches!(inbox.next(), Next::Item(0)));
-        assert!(
-            matches!(mailbox.push(3, |_| ()), Ok(false)),
-            "it is at work"
-        );
+        assert!(matches!(mailbox.push(3), Ok(false)), "it is at work");
         assert!(matches!(inbox.next(), Next::Item(1)));
         assert!(matches!(inbox.next(), Next::Item(2)));
         assert_eq!(mailbox.len(), 4);
         assert!(matches!(inbox.next(), Next::Item(3)));
         assert_eq!(mailbox.len(), 1, "the one in hand");
         assert!(matches!(inbox.next(), Next::Nothing));
-        assert!(
-            matches!(mailbox.push(4, |_| ()), Ok(true)),
-            "it had gone idle"
-        );
+        assert!(matches!(mailbox.push(4), Ok(true)), "it had gone idle");
     }
 
     /// Other threads see a long queue become shorter.
@@ -429,7 +477,7 @@ mod tests {
     fn long_lock_free_queue_is_counted_out_in_parts() {
         let mailbox = Mailbox::<_, LockFreeQueue<_>>::new(None);
         let mut inbox = Inbox::new(&mailbox);
-        (0..10 * SIGHT).for_each(|n| drop(mailbox.push(n, |_| ())));
+        (0..10 * SIGHT).for_each(|n| drop(mailbox.push(n)));
         for left in (0..10 * SIGHT).rev() {
             assert!(matches!(inbox.next(), Next::Item(_)));
             assert!((left..=left + SIGHT).contains(&mailbox.len()));
@@ -443,7 +491,7 @@ mod tests {
     fn lock_free_messages_may_be_evicted_after_the_look() {
         let mailbox = Mailbox::<_, LockFreeQueue<_>>::new(None);
         let mut inbox = Inbox::new(&mailbox);
-        (0..9).for_each(|n| drop(mailbox.push(n, |_| ())));
+        (0..9).for_each(|n| drop(mailbox.push(n)));
         assert!(matches!(inbox.next(), Next::Item(0)));
         mailbox.close();
         mailbox.clear(&mut drop);
@@ -455,16 +503,16 @@ mod tests {
     fn short_queue_is_taken_at_once<Q: MailQueue<usize>>() {
         let mailbox = Mailbox::<_, Q>::new(None);
         let mut inbox = Inbox::new(&mailbox);
-        (0..FEW - 1).for_each(|n| drop(mailbox.push(n, |_| ())));
+        (0..FEW - 1).for_each(|n| drop(mailbox.push(n)));
         assert!(matches!(inbox.next(), Next::Item(0)));
     }
 
     fn withdrawn_message_is_not_waited_for<Q: MailQueue<usize>>() {
         let mailbox = Mailbox::<_, Q>::new(None);
         let mut inbox = Inbox::new(&mailbox);
-        let _ = mailbox.push(1, |_| ());
+        let _ = mailbox.push(1);
         // As it looks while a sender at a closed door is half-way.
-        let _ = mailbox.state.enter();
+        let _ = mailbox.state.enter(Lane::Ordinary, None);
         mailbox.close();
         assert!(matches!(inbox.next(), Next::Item(1)));
         assert!(matches!(inbox.next(), Next::Behind));
@@ -476,13 +524,13 @@ mod tests {
     fn drained_messages_go_back_in_order<Q: MailQueue<usize>>() {
         let mailbox = Mailbox::<_, Q>::new(None);
         for n in 0..MANY {
-            assert_eq!(mailbox.push(n, |_| ()).ok(), Some(n == 0));
+            assert_eq!(mailbox.push(n).ok(), Some(n == 0));
         }
         let mut first = Inbox::new(&mailbox);
         assert_eq!((take(&mut first), take(&mut first)), (Some(0), Some(1)));
         drop(first);
         assert_eq!(mailbox.len(), MANY - 2);
-        let _ = mailbox.push(MANY, |_| ());
+        let _ = mailbox.push(MANY);
         let mut second = Inbox::new(&mailbox);
         let rest: Vec<_> = std::iter::from_fn(|| take(&mut second)).collect();
         assert_eq!(rest, (2..=MANY).collect::<Vec<_>>());
@@ -493,7 +541,7 @@ mod tests {
     fn emptied_mailbox_returns_drained_and_queued_messages<Q: MailQueue<usize>>() {
         let mailbox = Mailbox::<_, Q>::new(None);
         for n in 0..=MANY {
-            let _ = mailbox.push(n, |_| ());
+            let _ = mailbox.push(n);
         }
         let mut inbox = Inbox::new(&mailbox);
         assert_eq!(take(&mut inbox), Some(0));
@@ -501,7 +549,7 @@ mod tests {
         let mut rest = Vec::new();
         mailbox.empty(&mut |n| rest.push(n));
         assert_eq!(rest, (1..=MANY).collect::<Vec<_>>());
-        assert!(matches!(mailbox.push(9, |_| ()), Err((Refused::Closed, 9))));
+        assert!(matches!(mailbox.push(9), Err(Refused::Closed)));
     }
 
     fn hold_next<Q: MailQueue<usize>>(inbox: &mut Inbox<'_, usize, Q>) {
@@ -521,7 +569,7 @@ mod tests {
         for capacity in [None, Some(MANY)] {
             let mailbox = Mailbox::<_, Q>::new(capacity);
             for n in 0..MANY {
-                let _ = mailbox.push(n, |_| ());
+                let _ = mailbox.push(n);
             }
             let mut first = Inbox::new(&mailbox);
             (0..10).for_each(|_| hold_next(&mut first));
@@ -550,8 +598,8 @@ mod tests {
     fn actor_with_held_messages_goes_idle<Q: MailQueue<usize>>() {
         for capacity in [None, Some(3)] {
             let mailbox = Mailbox::<_, Q>::new(capacity);
-            let _ = mailbox.push(0, |_| ());
-            let _ = mailbox.push_high(1, |_| ());
+            let _ = mailbox.push(0);
+            let _ = mailbox.push_high(1);
             let mut inbox = Inbox::new(&mailbox);
             match inbox.fetch(Lane::High) {
                 Next::Item(item) => inbox.hold(Lane::High, 1, item),
@@ -562,12 +610,12 @@ mod tests {
             assert!(matches!(inbox.fetch(Lane::Ordinary), Next::Nothing));
             assert!(inbox.rest_holding());
             assert_eq!(mailbox.len(), 2);
-            assert!(matches!(mailbox.push(2, |_| ()), Ok(true)), "woken");
+            assert!(matches!(mailbox.push(2), Ok(true)), "woken");
             assert!(capacity.is_none() || !inbox.rest_holding());
             hold_next(&mut inbox);
             assert!(matches!(inbox.fetch(Lane::Ordinary), Next::Nothing));
             assert!(inbox.rest_holding());
-            assert!(matches!(mailbox.push_high(3, |_| ()), Ok(true)), "woken");
+            assert!(matches!(mailbox.push_high(3), Ok(true)), "woken");
             mailbox.close();
             assert!(matches!(inbox.fetch(Lane::High), Next::Item(3)));
         }
@@ -578,15 +626,15 @@ mod tests {
             let mailbox = Mailbox::<_, Q>::new(capacity);
             let mut inbox = Inbox::new(&mailbox);
             for n in 0..4 {
-                assert!(mailbox.push_high(n, |_| ()).is_ok());
+                assert!(mailbox.push_high(n).is_ok());
             }
-            assert!(mailbox.push(4, |_| ()).is_ok() && mailbox.push(5, |_| ()).is_ok());
-            assert_eq!(mailbox.push(6, |_| ()).is_ok(), capacity.is_none());
+            assert!(mailbox.push(4).is_ok() && mailbox.push(5).is_ok());
+            assert_eq!(mailbox.push(6).is_ok(), capacity.is_none());
             let high: Vec<_> = std::iter::from_fn(|| inbox.next_high()).collect();
             assert_eq!(high, [0, 1, 2, 3]);
             assert_eq!(take(&mut inbox), Some(4));
             drop(inbox);
-            assert!(mailbox.push_high(7, |_| ()).is_ok());
+            assert!(mailbox.push_high(7).is_ok());
             let mut rest = Vec::new();
             mailbox.empty(&mut |n| rest.push(n));
             assert_eq!(rest.len(), if capacity.is_none() { 3 } else { 2 });
@@ -599,20 +647,20 @@ mod tests {
         let mailbox = Mailbox::<_, Q>::new(Some(2));
         let mut inbox = Inbox::new(&mailbox);
         assert!(
-            matches!(mailbox.push(1, |_| ()), Ok(false)),
+            matches!(mailbox.push(1), Ok(false)),
             "a new actor is scheduled already"
         );
-        assert!(mailbox.push(2, |_| ()).is_ok());
-        assert!(matches!(mailbox.push(3, |_| ()), Err((Refused::Full, 3))));
+        assert!(mailbox.push(2).is_ok());
+        assert!(matches!(mailbox.push(3), Err(Refused::Full)));
         assert_eq!(take(&mut inbox), Some(1));
-        assert!(mailbox.push(3, |_| ()).is_ok());
+        assert!(mailbox.push(3).is_ok());
         assert_eq!(mailbox.evict_oldest(), Some(2));
-        assert!(mailbox.push(4, |_| ()).is_ok());
+        assert!(mailbox.push(4).is_ok());
         assert_eq!((take(&mut inbox), take(&mut inbox)), (Some(3), Some(4)));
         assert!(matches!(inbox.next(), Next::Nothing));
         assert!(inbox.rest());
         assert!(
-            matches!(mailbox.push(5, |_| ()), Ok(true)),
+            matches!(mailbox.push(5), Ok(true)),
             "a resting actor is woken"
         );
     }

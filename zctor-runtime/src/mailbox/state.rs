@@ -74,6 +74,14 @@ pub(crate) const MOST: usize = ORDINARY as usize;
 #[derive(Debug)]
 pub(crate) struct MailboxState(AtomicU64);
 
+/// A queue of a mailbox. Messages of high priority are served first, and have no
+/// part in its capacity.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Lane {
+    High,
+    Ordinary,
+}
+
 /// The message count of a mailbox, and whether it is closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct View {
@@ -105,10 +113,19 @@ impl MailboxState {
         MailboxState(AtomicU64::new(if bounded { BUSY } else { 0 }))
     }
 
-    /// Counts a message into an unbounded mailbox. Returns true if the actor was idle: push the
-    /// message, and then schedule the actor.
+    /// Counts a message in, which the caller must push or withdraw at once. Returns true if the actor
+    /// was idle: the caller then schedules it.
     #[inline]
-    pub(crate) fn enter(&self) -> Result<bool, Refused> {
+    pub(crate) fn enter(&self, lane: Lane, capacity: Option<usize>) -> Result<bool, Refused> {
+        match (capacity, lane) {
+            (None, _) => self.enter_unbounded(),
+            (Some(capacity), Lane::Ordinary) => self.enter_bounded(capacity),
+            (Some(_), Lane::High) => self.enter_extra(),
+        }
+    }
+
+    #[inline]
+    fn enter_unbounded(&self) -> Result<bool, Refused> {
         let before = self.0.fetch_add(1, SeqCst);
         if before & CLOSED != 0 {
             self.0.fetch_sub(1, AcqRel);
@@ -119,12 +136,12 @@ impl MailboxState {
 
     /// Counts a message into a bounded mailbox, if fewer ordinary ones than
     /// `capacity` are.
-    pub(crate) fn enter_bounded(&self, capacity: usize) -> Result<bool, Refused> {
+    fn enter_bounded(&self, capacity: usize) -> Result<bool, Refused> {
         self.enter_if(1, |word| number(word & ORDINARY) < capacity)
     }
 
     /// Counts an extra message into a bounded mailbox, whatever the capacity.
-    pub(crate) fn enter_extra(&self) -> Result<bool, Refused> {
+    fn enter_extra(&self) -> Result<bool, Refused> {
         // More would not fit into memory.
         self.enter_if(ONE_EXTRA, |word| word & EXTRA != EXTRA)
     }
@@ -242,12 +259,12 @@ mod tests {
     #[test]
     fn first_message_schedules_the_actor() {
         let state = MailboxState::new(false);
-        assert_eq!(state.enter(), Ok(true));
-        assert_eq!(state.enter(), Ok(false));
+        assert_eq!(state.enter_unbounded(), Ok(true));
+        assert_eq!(state.enter_unbounded(), Ok(false));
         assert_eq!(state.settle(1), open(1));
-        assert_eq!(state.enter(), Ok(false));
+        assert_eq!(state.enter_unbounded(), Ok(false));
         assert_eq!(state.settle(2), open(0));
-        assert_eq!(state.enter(), Ok(true));
+        assert_eq!(state.enter_unbounded(), Ok(true));
     }
 
     #[test]
@@ -310,9 +327,9 @@ mod tests {
             closed: true,
         };
         let state = MailboxState::new(false);
-        let _ = state.enter();
+        let _ = state.enter_unbounded();
         assert!(state.close());
-        assert_eq!(state.enter(), Err(Refused::Closed));
+        assert_eq!(state.enter_unbounded(), Err(Refused::Closed));
         assert_eq!(state.look(), closed);
         let state = MailboxState::new(true);
         let _ = state.enter_bounded(1);

@@ -304,7 +304,7 @@ impl<P: Protocol> Handle<P> {
 #[inline]
 pub fn tell<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Result<(), TellError<P>> {
     let cell = handle.cell();
-    cell.post(envelope)
+    cell.deliver(envelope)
         .or_else(|(refused, envelope)| tell_refused(cell, refused, &mut Some(envelope)))
 }
 

@@ -111,7 +111,7 @@ where
 {
     fn tell(&self, value: T) -> Result<(), (Refused, T)> {
         let make = |value| (**self.make)(value).seal();
-        self.handle.cell().post_made(value, make)
+        self.handle.cell().deliver_made(value, make)
     }
 
     fn actor(&self) -> Arc<dyn AnyActor> {
@@ -143,7 +143,7 @@ where
             return Err((Refused::Closed, value));
         };
         let make = |value| (**self.make)(value).seal();
-        handle.cell().post_made(value, make)
+        handle.cell().deliver_made(value, make)
     }
 
     fn actor(&self) -> Option<Arc<dyn AnyActor>> {

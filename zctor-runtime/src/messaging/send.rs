@@ -124,9 +124,12 @@ impl<P: Protocol> Delivery<P> {
 }
 
 impl<P: Protocol> Drop for Delivery<P> {
+    #[inline]
     fn drop(&mut self) {
-        self.place
-            .leave(self.handle.cell().mailbox.room.as_deref(), false);
+        if self.place.ticket.is_some() {
+            let room = self.handle.cell().mailbox.room.as_deref();
+            self.place.leave(room, false);
+        }
     }
 }
 
@@ -136,7 +139,7 @@ fn deliver<P: Protocol>(cell: &Cell<P>, slot: &mut Option<P::Envelope>) -> Resul
     let Some(envelope) = slot.take() else {
         return Ok(());
     };
-    cell.post(envelope).map_err(|(refused, envelope)| {
+    cell.deliver(envelope).map_err(|(refused, envelope)| {
         *slot = Some(envelope);
         refused
     })
@@ -186,6 +189,7 @@ impl Place {
         outcome
     }
 
+    #[cold]
     fn leave(&mut self, room: Option<&SendWaiters>, was_queued: bool) {
         self.note.clear();
         if let (Some(ticket), Some(room)) = (self.ticket.take(), room) {

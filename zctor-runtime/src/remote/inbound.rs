@@ -41,7 +41,7 @@ impl<P: Protocol> Inlet<P> {
         envelope: P::Envelope,
         deadline: Option<Instant>,
     ) -> Result<(), Unanswered> {
-        let Err((refused, envelope)) = self.0.post(envelope) else {
+        let Err((refused, envelope)) = self.0.deliver(envelope) else {
             return Ok(());
         };
         let (mut slot, caller) = (Some(envelope), Caller::Relays(deadline));

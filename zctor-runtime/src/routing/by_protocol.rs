@@ -64,7 +64,7 @@ impl System {
                 break;
             }
             if let Some(cell) = cell_of::<P>(actor) {
-                envelope = match cell.post(envelope) {
+                envelope = match cell.deliver(envelope) {
                     Ok(()) => {
                         if let Some((first, _)) = tried {
                             registry.had_turn_of(protocol, first, id);

@@ -157,7 +157,7 @@ impl<P: Spawn> ActorPool<P> {
             // The next worker, also if other senders take turns meanwhile.
             turn = turn.wrapping_add(1);
             others = others.saturating_sub(1);
-            envelope = match worker.cell().post(envelope) {
+            envelope = match worker.cell().deliver(envelope) {
                 Ok(()) => return Ok(()),
                 Err((refused, envelope)) if others == 0 => {
                     return Err(TellError::new(worker.cell(), refused, envelope));
