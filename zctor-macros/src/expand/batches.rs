@@ -4,7 +4,7 @@
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, format_ident, quote};
 
-use super::dispatch::{bind_state, call};
+use super::calls::{bind_state, call};
 use super::locals::{local, section, slots};
 use crate::model::actor::{Actor, Field, Variant};
 use crate::tokens;

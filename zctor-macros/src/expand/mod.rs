@@ -5,6 +5,7 @@
 
 mod as_written;
 mod batches;
+mod calls;
 mod content;
 mod dispatch;
 mod documented;

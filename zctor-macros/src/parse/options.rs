@@ -1,7 +1,7 @@
 //! The options of `#[actor(…)]`.
 
 use proc_macro2::{Ident, TokenStream};
-use syn::Lit;
+use syn::{Lit, Path};
 
 use super::list::{Entry, Form, entries, report_duplicate, split_missing_comma};
 use super::value;
@@ -46,8 +46,7 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
         return;
     };
     if key == "remote" {
-        let read =
-            |whole: &_, report: &mut _| super::remote::cluster_path(entry.form, whole, report);
+        let read = |whole: &_, report: &mut _| cluster_path(entry.form, whole, report);
         return set(&mut options.remote, &key, Some(entry.tokens), report, read);
     }
     if key == "evolvable" {
@@ -65,6 +64,28 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
         return double(&key, entry.form, entry.tokens, options, report);
     }
     shared_option(key, entry.form, entry.tokens, options, report);
+}
+
+/// Reads the path of `remote(crate = path)`. Returns `None` for any other form.
+fn cluster_path(form: Form, whole: &TokenStream, report: &mut Report) -> Option<Path> {
+    let inner = match form {
+        Form::Word => return None,
+        Form::List(inner) => entries(inner),
+        _ => Vec::new(),
+    };
+    if let [
+        Entry {
+            key: Some(key),
+            form: Form::Value(path),
+            ..
+        },
+    ] = inner.as_slice()
+        && key == "crate"
+    {
+        return value::path(path, report);
+    }
+    report.on(whole, remote::remote_with_value());
+    None
 }
 
 /// Reads `double`, or `double = Name`.

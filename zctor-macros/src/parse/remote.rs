@@ -1,41 +1,18 @@
-//! The options `remote` and `evolvable`, and the attributes `#[tag]` and `#[default]`.
+//! The attributes `#[tag]` and `#[default]`.
 //!
 //! The attributes are ours only in a remote enum. In any other they may belong to a derive macro.
 
 use proc_macro2::{Ident, TokenStream};
 use quote::ToTokens;
 use syn::spanned::Spanned;
-use syn::{Attribute, LitStr, Meta, Path};
+use syn::{Attribute, LitStr, Meta};
 
 use super::argument::argument;
-use super::list::{Entry, Form, entries};
-use super::{marks, value};
+use super::marks;
 use crate::diag::Report;
 use crate::model::declared::{FieldMarks, Given, Marks, Options};
 use crate::syntax::ItemEnum;
 use crate::wording::remote as say;
-
-/// Reads the path of `remote(crate = path)`. Returns `None` for any other form.
-pub(super) fn cluster_path(form: Form, whole: &TokenStream, report: &mut Report) -> Option<Path> {
-    let inner = match form {
-        Form::Word => return None,
-        Form::List(inner) => entries(inner),
-        _ => Vec::new(),
-    };
-    if let [
-        Entry {
-            key: Some(key),
-            form: Form::Value(path),
-            ..
-        },
-    ] = inner.as_slice()
-        && key == "crate"
-    {
-        return value::path(path, report);
-    }
-    report.on(whole, say::remote_with_value());
-    None
-}
 
 /// Reads the attributes of the enum, its variants and their fields, and removes them.
 pub(super) fn attributes(

@@ -5,7 +5,8 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
-use crate::actor::local_events::{AnyLocalEvents, LocalEvents, Ready};
+use crate::actor::local_events::{AnyLocalEvents, LocalEvents};
+use crate::actor::own_messages::Ready;
 use crate::cell::Cell;
 use crate::failure::Failure;
 use crate::id::{ActorId, ActorLabel};

@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use std::panic::resume_unwind;
 use std::sync::{Arc, Weak};
 
-use crate::actor::own_messages::OwnMessages;
+use crate::actor::own_messages::{OwnMessages, Ready};
 use crate::actor::pipes::{PIPED, Pipes};
 use crate::actor::timers::Timers;
 use crate::cell::Cell;
@@ -54,9 +54,6 @@ pub(crate) struct LocalEvents<P: Protocol> {
     #[cfg(feature = "tracing")]
     cause: Trace,
 }
-
-/// Asks the hook `ready` for a kind of message.
-pub(crate) type Ready<'a, P> = &'a mut dyn FnMut(<P as Protocol>::Kind) -> bool;
 
 /// [`LocalEvents`] as the message loop uses them. They are type-erased, so that their code is
 /// compiled only for protocols with a handler that uses them.

@@ -2,12 +2,14 @@
 
 use std::collections::VecDeque;
 
-use crate::actor::local_events::Ready;
 use crate::mailbox::receiver::Next;
 use crate::mailbox::selective_receive::{Source, offer};
 use crate::mailbox::stash::{Place, Stash};
 use crate::protocol::{Kind, Protocol};
 use crate::util::shrink;
+
+/// Asks the hook `ready` for a kind of message.
+pub(crate) type Ready<'a, P> = &'a mut dyn FnMut(<P as Protocol>::Kind) -> bool;
 
 /// A queue of messages, with a stash for those that were not ready.
 pub(crate) struct OwnMessages<P: Protocol> {

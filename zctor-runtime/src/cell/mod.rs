@@ -21,8 +21,7 @@ pub(crate) mod inspection;
 pub(crate) mod links;
 pub(crate) mod metrics;
 pub(crate) mod parent_link;
-#[doc(hidden)]
-pub(crate) mod remote_report;
+mod remote_report;
 #[doc(hidden)]
 pub(crate) mod route;
 pub(crate) mod sim_hooks;

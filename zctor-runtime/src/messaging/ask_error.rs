@@ -8,13 +8,13 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::cell::remote_report::Unanswered;
 use crate::deadlock::cycle::WaitCycle;
 use crate::executor::block_on::WaitInHandler;
 use crate::exit::{Crash, ExitReason, Fate};
 use crate::id::ActorLabel;
 use crate::mailbox::refused::{Problem, Refused};
 use crate::protocol::Fault;
+use crate::protocol::remote_report::Unanswered;
 use crate::resilience::breaker_state::CircuitOpen;
 use crate::resilience::rate_limiter::Limited;
 use crate::system::registry::AnyActor;

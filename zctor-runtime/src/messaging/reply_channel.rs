@@ -10,12 +10,12 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::task::{self, Poll, Waker};
 
-use crate::cell::remote_report::Unanswered;
 use crate::deadlock::HandedOver;
 use crate::deadlock::tracker;
 use crate::exit::poll_errors::CrashReceiver;
 use crate::id::ActorId;
 use crate::protocol::any_reply::{AnyAnswer, AnyPort, Came, Fault, Nobody};
+use crate::protocol::remote_report::Unanswered;
 use crate::util::catch_panic;
 
 /// The content of a reply channel.

@@ -8,7 +8,7 @@
 use std::any::Any;
 use std::marker::PhantomData;
 
-use crate::cell::remote_report::Unanswered;
+use crate::protocol::remote_report::Unanswered;
 
 /// Reason why the runtime answers an ask in place of the actor.
 #[doc(hidden)]

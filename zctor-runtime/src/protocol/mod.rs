@@ -1,15 +1,17 @@
 //! The description of a message enum, which `#[actor]` generates: [`Protocol`] and the tables in it.
 //!
 //! Begin here, then read `variant.rs` (the rows of the table of messages) and `actor_options.rs`.
-//! `any_reply.rs` is for code that answers messages of any protocol, such as probes, and
-//! `content.rs` for traces. `type_checks.rs` and `parameter_names.rs` exist for the compiler's
-//! messages. The runtime is generic over `Protocol`, so this folder uses only settings and values
-//! of the folders below it.
+//! `any_reply.rs` is for code that answers messages of any protocol, such as probes,
+//! `remote_report.rs` for answers of other nodes, and `content.rs` for traces. `type_checks.rs` and
+//! `parameter_names.rs` exist for the compiler's messages. The runtime is generic over `Protocol`,
+//! so this folder uses only settings and values of the folders below it.
 
 pub(crate) mod actor_options;
 pub(crate) mod any_reply;
 pub(crate) mod content;
 pub(crate) mod parameter_names;
+#[doc(hidden)]
+pub(crate) mod remote_report;
 pub(crate) mod type_checks;
 pub(crate) mod variant;
 

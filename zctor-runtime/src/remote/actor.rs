@@ -5,13 +5,13 @@ use std::sync::{Arc, Weak};
 use std::task::{Wake, Waker};
 
 use crate::cell::Cell;
-use crate::cell::remote_report::{Report, foreign_label};
 use crate::cell::route::{Command, Route, StandIn};
 use crate::exit::Exit;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::watchers::{Monitor, Observer, Scope, Watcher};
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
+use crate::protocol::remote_report::{Report, foreign_label};
 use crate::system::System;
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;

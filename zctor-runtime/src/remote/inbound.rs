@@ -7,7 +7,6 @@ use std::task::{Context, Poll, Waker, ready};
 use std::time::{Duration, Instant};
 
 use crate::cell::Cell;
-use crate::cell::remote_report::{Report, Unanswered};
 use crate::cell::route::{Caller, Command};
 use crate::executor::deadline::Deadline;
 use crate::exit::{Crash, ExitReason};
@@ -17,6 +16,7 @@ use crate::messaging::handle::Handle;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
 use crate::messaging::reply_future::CRASH_REASON_LIMIT;
 use crate::protocol::any_reply::{AnyPort, Nobody, PortTaker};
+use crate::protocol::remote_report::{Report, Unanswered};
 use crate::protocol::{Fault, Protocol};
 use crate::remote::actor::Actor;
 use crate::util::catch_panic;
