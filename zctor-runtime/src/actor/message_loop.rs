@@ -414,7 +414,7 @@ impl<P: Protocol> Turn<'_, P> {
         }
         self.left -= 1;
         // In a burst, most messages take this short way.
-        if const { takes_mail_in_order::<P, S>() } && self.inbox.has_drained() && !ctx.has_own() {
+        if const { takes_mail_in_order::<P, S>() } && !ctx.has_own() && self.inbox.has_drained() {
             self.from = Origin::Mail;
             return Poll::Ready(self.inbox.next_drained());
         }

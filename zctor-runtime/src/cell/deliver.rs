@@ -61,12 +61,17 @@ impl<P: Protocol> Cell<P> {
     pub(crate) fn deliver(&self, mut envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
         #[cfg(feature = "tracing")]
         let kind = self.add_trace(&mut envelope);
-        let mut delivered = match &self.meter {
-            Some(meter) => self.deliver_metered(envelope, meter),
-            None => self
-                .push(envelope, None)
-                .or_else(|it| self.apply_policy(it)),
-        };
+        let meter = self.meter.as_deref();
+        // Only a system with metrics can be a simulation.
+        if meter.is_none() || !message_hooks::is_on() {
+            let Err((_, refused)) = self.push(envelope, meter) else {
+                #[cfg(feature = "tracing")]
+                self.count_flow(Sender::current, kind);
+                return Ok(());
+            };
+            envelope = refused;
+        }
+        let mut delivered = self.deliver_slowly(envelope);
         #[cfg(feature = "tracing")]
         match &mut delivered {
             Ok(()) => self.count_flow(Sender::current, kind),
@@ -84,19 +89,18 @@ impl<P: Protocol> Cell<P> {
         P::kind(envelope).index()
     }
 
-    /// The part of [`deliver`](Cell::deliver) for a system with metrics, and so for a simulation.
+    /// The rest of [`deliver`](Cell::deliver), for a full or closed mailbox and for a simulation.
+    #[cold]
     #[inline(never)]
-    fn deliver_metered(
-        &self,
-        envelope: P::Envelope,
-        meter: &ActorMeter,
-    ) -> Result<(), (Refused, P::Envelope)> {
-        // The mailbox of a stand-in is closed: a simulation neither loses nor delays its messages.
-        if message_hooks::is_on() && !self.mailbox.is_closed() {
-            return self.deliver_observed(envelope);
+    fn deliver_slowly(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
+        // Each message to a stand-in passes here. A simulation neither loses nor delays it.
+        if self.mailbox.is_closed() {
+            return Err((Refused::Closed, envelope));
         }
-        let pushed = self.push(envelope, Some(meter));
-        pushed.or_else(|refusal| self.apply_policy(refusal))
+        match message_hooks::is_on() {
+            true => self.deliver_observed(envelope),
+            false => self.deliver_unobserved(envelope),
+        }
     }
 
     /// Queues a message if there is room, and wakes the actor if it was idle.
@@ -153,8 +157,6 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Applies the overflow policy to a message that a full mailbox has refused.
-    #[cold]
-    #[inline(never)]
     fn apply_policy(
         &self,
         mut refusal: (Refused, P::Envelope),

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::executor::coarse_clock::STOPPED;
+use crate::executor::coarse_clock::{CoarseClock, STOPPED};
 use crate::metrics::protocol::{Countdown, ProtocolMeter};
 use crate::metrics::stamps::Stamps;
 use crate::metrics::watched::{WatchLog, Watched};
@@ -68,17 +68,20 @@ fn add(counter: &AtomicU64, more: u64) -> u64 {
     sum
 }
 
-/// The fields keep their order: senders read the first three for each message, and the actor writes
-/// the last two, a cache line further.
+/// The fields keep their order: senders read the first four for each message, and the actor writes
+/// those behind the gap, a cache line further.
 #[repr(C)]
 pub(crate) struct ActorMeter {
     protocol: Arc<ProtocolMeter>,
+    /// The protocol's, one pointer nearer.
+    coarse: Arc<CoarseClock>,
     stamps: Stamps,
     is_watched: AtomicBool,
     is_alive: AtomicBool,
     watch: Mutex<Option<Box<WatchLog>>>,
     lost: AtomicU64,
     handling_max: AtomicU64,
+    _gap: [u64; 3],
     handling_total: AtomicU64,
     handling_count: AtomicU64,
     /// The start of the task's wait for a thread.
@@ -94,12 +97,14 @@ impl ActorMeter {
     pub(crate) fn new(protocol: Arc<ProtocolMeter>, number: u64, evicts: bool) -> ActorMeter {
         ActorMeter {
             stamps: Stamps::new(protocol.variants.len(), spread(number), evicts),
+            coarse: Arc::clone(&protocol.clock.coarse),
             protocol,
             is_watched: AtomicBool::new(false),
             is_alive: AtomicBool::new(false),
             watch: Mutex::default(),
             lost: AtomicU64::new(0),
             handling_max: AtomicU64::new(0),
+            _gap: [0; 3],
             handling_total: AtomicU64::new(0),
             handling_count: AtomicU64::new(0),
             scheduled: AtomicU64::new(NONE),
@@ -120,16 +125,25 @@ impl ActorMeter {
     }
 
     /// Called by a sender after its message was counted into the mailbox, and before it is pushed.
+    #[inline]
     pub(crate) fn queued(&self, variant: usize) {
+        if !self.stamps.sent.add_to_run(variant) {
+            self.queued_outside_of_run(variant);
+        }
+    }
+
+    #[inline(never)]
+    fn queued_outside_of_run(&self, variant: usize) {
         let clock = &self.protocol.clock;
         let countdown = &self.protocol.variants[variant].waits_to_time;
-        match self.times_each(clock.coarse.read(), countdown) {
+        match self.times_each(self.coarse.read(), countdown) {
             true => self.queued_timed(variant),
             false => self.stamps.send_sampled(variant, clock),
         }
     }
 
     #[cold]
+    #[inline(never)]
     fn queued_timed(&self, variant: usize) {
         self.protocol.variants[variant].waits_to_time.step();
         self.stamps.send_timed(variant, self.now());
@@ -181,17 +195,18 @@ impl ActorMeter {
         let protocol = &*self.protocol;
         let meter = &protocol.variants[variant];
         let (count, countdown) = (meter.count_handled(messages), &meter.handlers_to_time);
-        let coarse = protocol.clock.coarse.read();
+        let coarse = self.coarse.read();
         self.variant.store(variant, Relaxed);
-        if self.times_each(coarse, countdown) {
-            self.start_with_clock(TIMED, stamped);
+        let start = if self.times_each(coarse, countdown) {
+            TIMED
         } else if is_sample(count) {
-            self.start_with_clock(TIMED | SAMPLED, stamped);
+            TIMED | SAMPLED
         } else if stamped.is_some() {
-            self.start_with_clock(coarse, stamped);
+            coarse
         } else {
-            self.began.store(coarse, Relaxed);
-        }
+            return self.began.store(coarse, Relaxed);
+        };
+        self.start_with_clock(start, stamped);
     }
 
     #[cold]
@@ -213,7 +228,7 @@ impl ActorMeter {
     pub(crate) fn end(&self) {
         let start = self.began.load(Relaxed);
         self.began.store(NONE, Relaxed);
-        if start != self.protocol.clock.coarse.read() {
+        if start != self.coarse.read() {
             self.end_with_clock(start);
         }
     }
@@ -254,7 +269,7 @@ impl ActorMeter {
     /// Called before the task goes to the run queue.
     #[inline]
     pub(crate) fn scheduled(&self) {
-        let start = if self.protocol.clock.coarse.read() == STOPPED {
+        let start = if self.coarse.read() == STOPPED {
             TIMED
         } else if is_sample(add(&self.schedules, 1)) {
             TIMED | SAMPLED

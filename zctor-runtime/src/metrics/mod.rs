@@ -11,13 +11,14 @@
 //!   [coarse clock](crate::executor::coarse_clock) is stopped, as it is in an idle system, in exact
 //!   mode and in virtual time;
 //! - with weight 1 if it turns out to be slow;
-//! - else one in 64, with weight 64.
+//! - else one in 64, with weight 64. At a high rate waits are sampled less often: see `sent.rs`.
 //!
 //! With these weights sums and percentiles are unbiased, although slow messages are preferred.
 
 pub(crate) mod actor;
 pub(crate) mod clock;
 pub(crate) mod protocol;
+pub(crate) mod sent;
 pub(crate) mod stamps;
 pub(crate) mod system;
 pub(crate) mod times;

@@ -10,12 +10,12 @@ use std::sync::Mutex;
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 
-use crate::metrics::SAMPLE;
 use crate::metrics::clock::MeterClock;
+use crate::metrics::sent::SentCounts;
 use crate::util::lock::lock;
 use crate::util::shrink;
 
-/// The number of unused counters that keep the senders' and the actor's in different cache lines.
+/// The number of unused counters that keep the actor's in a cache line of their own.
 const GAP: usize = 8;
 /// The distance to a number that is not reached soon.
 const FAR: u32 = 1 << 30;
@@ -28,18 +28,17 @@ pub(super) struct Stamp {
     pub(super) time: u64,
 }
 
-/// The numbers of one variant. They wrap.
+/// The actor's numbers of one variant. They wrap.
 struct Numbers {
     next: AtomicU32,
-    /// For the actor: no earlier message has a stamp. Changed under the lock.
+    /// No earlier message has a stamp. Changed under the lock.
     stamped: AtomicU32,
 }
 
 pub(super) struct Stamps {
-    /// The senders' numbers of each variant, and then the actor's, with gaps around both.
-    numbers: Box<[Numbers]>,
-    /// The place where the actor's begin.
-    taken: usize,
+    pub(super) sent: SentCounts,
+    /// The numbers of each variant, between two gaps.
+    taken: Box<[Numbers]>,
     /// Senders take messages out as well, by the policy `drop_oldest`.
     evicts: bool,
     /// The stamps of each variant that has had one, by number. Boxed, as the fields above are read
@@ -47,81 +46,88 @@ pub(super) struct Stamps {
     queues: Box<Mutex<Vec<Queue>>>,
 }
 
+#[derive(Default)]
 struct Queue {
     variant: usize,
     stamps: VecDeque<Stamp>,
+    last_sample: u64,
 }
 
 fn is_before(number: u32, other: u32) -> bool {
     number.wrapping_sub(other).cast_signed() < 0
 }
 
-fn stamps_of(queues: &mut Vec<Queue>, variant: usize) -> &mut VecDeque<Stamp> {
+fn queue_of(queues: &mut Vec<Queue>, variant: usize) -> &mut Queue {
     let place = queues.iter().position(|queue| queue.variant == variant);
     let place = place.unwrap_or_else(|| {
-        let stamps = VecDeque::new();
         queues.reserve_exact(1);
-        queues.push(Queue { variant, stamps });
+        queues.push(Queue {
+            variant,
+            ..Queue::default()
+        });
         queues.len() - 1
     });
-    &mut queues[place].stamps
+    &mut queues[place]
 }
 
 impl Stamps {
     /// Numbers begin at `first`, which differs between actors: else those with few messages would
     /// have a sample always, or never.
     pub(super) fn new(variants: usize, first: u32, evicts: bool) -> Stamps {
-        let numbers = (0..3 * GAP + 2 * variants).map(|_| Numbers {
+        let numbers = (0..GAP + variants + GAP).map(|_| Numbers {
             next: AtomicU32::new(first),
             stamped: AtomicU32::new(first.wrapping_add(FAR)),
         });
         Stamps {
-            numbers: numbers.collect(),
-            taken: 2 * GAP + variants,
+            sent: SentCounts::new(variants, first),
+            taken: numbers.collect(),
             evicts,
             queues: Box::default(),
         }
     }
 
     #[inline]
-    fn sent(&self, variant: usize) -> &AtomicU32 {
-        &self.numbers[GAP + variant].next
-    }
-
-    #[inline]
     fn taken(&self, variant: usize) -> &Numbers {
-        &self.numbers[self.taken + variant]
+        &self.taken[GAP + variant]
     }
 
-    /// Numbers a message that is about to be pushed, and stamps one in 64.
+    /// Numbers a message that is about to be pushed, and stamps it if it is a sample.
     #[inline]
     pub(super) fn send_sampled(&self, variant: usize, clock: &MeterClock) {
-        let number = self.sent(variant).fetch_add(1, Relaxed);
-        if number.is_multiple_of(SAMPLE) {
-            self.stamp_sample(variant, number, clock);
+        if let Some(weight) = self.sent.add_sampled(variant) {
+            self.stamp_sample(variant, weight, clock);
         }
     }
 
     #[cold]
-    fn stamp_sample(&self, variant: usize, number: u32, clock: &MeterClock) {
-        let stamp = Stamp {
-            number,
-            weight: SAMPLE,
-            time: clock.now(),
-        };
-        self.insert(stamps_of(&mut lock(&self.queues), variant), variant, stamp);
+    #[inline(never)]
+    fn stamp_sample(&self, variant: usize, weight: u32, clock: &MeterClock) {
+        let stamp = self.newest(variant, weight, clock.now());
+        let mut queues = lock(&self.queues);
+        let queue = queue_of(&mut queues, variant);
+        self.insert(&mut queue.stamps, variant, stamp);
+        let last = std::mem::replace(&mut queue.last_sample, stamp.time);
+        let interval = stamp.time.saturating_sub(last) / u64::from(weight);
+        self.sent.set_interval(variant, interval);
     }
 
     /// Numbers and stamps a message that is about to be pushed.
     pub(super) fn send_timed(&self, variant: usize, time: u64) {
         let mut queues = lock(&self.queues);
-        let stamp = Stamp {
-            // Under the lock, so that the stamp is there when the actor comes to its number.
-            number: self.sent(variant).fetch_add(1, Relaxed),
-            weight: 1,
+        // Under the lock, so that the stamp is there when the actor comes to its number.
+        self.sent.add(variant);
+        let stamp = self.newest(variant, 1, time);
+        self.insert(&mut queue_of(&mut queues, variant).stamps, variant, stamp);
+    }
+
+    /// Returns a stamp for the message that was numbered last.
+    fn newest(&self, variant: usize, weight: u32, time: u64) -> Stamp {
+        let number = self.sent.total(variant).wrapping_sub(1);
+        Stamp {
+            number,
+            weight,
             time,
-        };
-        self.insert(stamps_of(&mut queues, variant), variant, stamp);
+        }
     }
 
     fn insert(&self, stamps: &mut VecDeque<Stamp>, variant: usize, stamp: Stamp) {
@@ -151,7 +157,7 @@ impl Stamps {
     /// Removes the stamps up to a message, and returns the one that its sender has made.
     pub(super) fn remove(&self, variant: usize, number: u32) -> Option<Stamp> {
         let mut queues = lock(&self.queues);
-        let stamps = stamps_of(&mut queues, variant);
+        let stamps = &mut queue_of(&mut queues, variant).stamps;
         let mut found = None;
         while let Some(stamp) = stamps.pop_front_if(|it| !is_before(number, it.number)) {
             if stamp.number == number && stamp.weight > 0 {
@@ -171,7 +177,7 @@ impl Stamps {
     /// knows more.
     pub(super) fn waiting(&self, variant: usize, clock: &MeterClock) -> Option<(u32, u32, u64)> {
         let taken = self.taken(variant).next.load(Acquire);
-        let sent = self.sent(variant).load(Relaxed);
+        let sent = self.sent.total(variant);
         if !is_before(taken, sent) {
             return None;
         }
@@ -181,7 +187,7 @@ impl Stamps {
             time: clock.now(),
         };
         let mut queues = lock(&self.queues);
-        let stamps = stamps_of(&mut queues, variant);
+        let stamps = &mut queue_of(&mut queues, variant).stamps;
         let last = stamps.back();
         if last.is_none_or(|last| is_before(last.number, newest.number)) {
             self.insert(stamps, variant, newest);
@@ -209,7 +215,9 @@ mod tests {
     #[test]
     fn stamp_behind_a_long_queue_costs_the_messages_before_it_no_lock() {
         let stamps = Stamps::new(1, 0, false);
-        stamps.sent(0).store(1_000, Relaxed);
+        for _ in 0..1_000 {
+            stamps.sent.add(0);
+        }
         stamps.send_timed(0, 7);
         assert!((0..1_000).all(|_| stamps.take(0).is_none()));
         assert_eq!(stamps.take(0), Some(1_000));

@@ -1,0 +1,185 @@
+//! Counts the messages of each variant that were sent to an actor, and chooses the samples among them.
+//!
+//! An atomic addition costs a tenth of a tell, and several tells if threads contend for it. So at a
+//! high rate each sending thread gets a *row* of counters that it alone writes. It uses them for a
+//! *run* of 64 messages at a time, in which it decides nothing.
+
+use std::cell::Cell;
+use std::sync::OnceLock;
+use std::sync::atomic::AtomicU32;
+use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
+
+use crate::metrics::SAMPLE;
+
+/// One message in so many is a sample at a high rate, where each costs the sender cache misses.
+const SPARSE_SAMPLE: u32 = 1024;
+/// The rate is high after `FAST_SAMPLES` samples with less than `FAST` nanoseconds a message.
+const FAST: u64 = 2_000;
+const FAST_SAMPLES: u32 = 64;
+/// The number of threads that have a row at the same time. Further ones share their counters.
+const ROWS: usize = u32::BITS as usize;
+/// The number of unused counters that keep two rows in different cache lines.
+const GAP: usize = 15;
+
+/// A bit for each row that a living thread has.
+static CLAIMED: AtomicU32 = AtomicU32::new(0);
+
+thread_local! {
+    /// The row of this thread, or `ROWS`. Apart from `CLAIM`, whose destructor makes it slower to read.
+    static ROW: Cell<usize> = const { Cell::new(ROWS) };
+    static CLAIM: Claim = Claim::new();
+}
+
+/// Keeps a row for the current thread. The next thread that claims the row continues its counts.
+struct Claim;
+
+impl Claim {
+    fn new() -> Claim {
+        let with_first_free = |claimed: u32| Some(claimed | claimed.checked_add(1)?);
+        if let Ok(claimed) = CLAIMED.fetch_update(Acquire, Relaxed, with_first_free) {
+            ROW.set(claimed.trailing_ones() as usize);
+        }
+        Claim
+    }
+}
+
+impl Drop for Claim {
+    fn drop(&mut self) {
+        let row = ROW.replace(ROWS);
+        if row < ROWS {
+            CLAIMED.fetch_and(!(1 << row), Release);
+        }
+    }
+}
+
+/// The counts wrap.
+pub(super) struct SentCounts {
+    /// One for each variant, and a gap.
+    shared: Box<[Shared]>,
+    /// Each row begins with a gap.
+    rows: OnceLock<Box<[AtomicU32]>>,
+    row_len: usize,
+}
+
+struct Shared {
+    /// The messages outside of runs.
+    count: AtomicU32,
+    fast_samples: AtomicU32,
+}
+
+impl SentCounts {
+    pub(super) fn new(variants: usize, first: u32) -> SentCounts {
+        let shared = (0..variants + GAP / 2).map(|_| Shared {
+            count: AtomicU32::new(first),
+            fast_samples: AtomicU32::new(0),
+        });
+        SentCounts {
+            shared: shared.collect(),
+            rows: OnceLock::new(),
+            row_len: GAP + variants,
+        }
+    }
+
+    #[inline]
+    fn own(&self, variant: usize) -> Option<&AtomicU32> {
+        let rows = self.rows.get()?;
+        rows.get(ROW.get() * self.row_len + GAP + variant)
+    }
+
+    /// Counts a message if this thread is in a run, and else returns false.
+    #[inline]
+    pub(super) fn add_to_run(&self, variant: usize) -> bool {
+        let Some(own) = self.own(variant) else {
+            return false;
+        };
+        let count = own.load(Relaxed);
+        let in_run = !count.is_multiple_of(SAMPLE);
+        if in_run {
+            own.store(count.wrapping_add(1), Relaxed);
+        }
+        in_run
+    }
+
+    /// Counts a message outside of a run, and begins one at a high rate. Returns the weight of the
+    /// message if it is a sample.
+    #[inline]
+    pub(super) fn add_sampled(&self, variant: usize) -> Option<u32> {
+        if let Some(own) = self.own(variant)
+            && self.shared[variant].fast_samples.load(Relaxed) == FAST_SAMPLES
+        {
+            let count = own.fetch_add(1, Relaxed);
+            return count.is_multiple_of(SPARSE_SAMPLE).then_some(SPARSE_SAMPLE);
+        }
+        self.add(variant).is_multiple_of(SAMPLE).then_some(SAMPLE)
+    }
+
+    /// Counts a message outside of a run. Returns the earlier count of such messages.
+    #[inline]
+    pub(super) fn add(&self, variant: usize) -> u32 {
+        self.shared[variant].count.fetch_add(1, Relaxed)
+    }
+
+    /// Takes the nanoseconds between two messages, as measured from one sample to the next.
+    pub(super) fn set_interval(&self, variant: usize, interval: u64) {
+        let fast_samples = &self.shared[variant].fast_samples;
+        match fast_samples.load(Relaxed) {
+            // Not back to zero: the sender may only have lost its processor for a moment.
+            count if interval >= FAST => fast_samples.store(count / 2, Relaxed),
+            FAST_SAMPLES => {
+                let counters = (0..ROWS * self.row_len).map(|_| AtomicU32::new(0));
+                self.rows.get_or_init(|| counters.collect());
+                // A thread that is ending needs no row.
+                let _ = CLAIM.try_with(|_| ());
+            }
+            count => fast_samples.store(count + 1, Relaxed),
+        }
+    }
+
+    /// Returns the count of all threads.
+    pub(super) fn total(&self, variant: usize) -> u32 {
+        let rows = self.rows.get().map_or(&[][..], |rows| rows);
+        let count = |row: &[AtomicU32]| row[GAP + variant].load(Relaxed);
+        let counts = rows.chunks_exact(self.row_len).map(count);
+        counts.fold(self.shared[variant].count.load(Relaxed), u32::wrapping_add)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Barrier;
+
+    use super::*;
+
+    /// Sends messages `interval` nanoseconds apart. Returns the weights of the samples.
+    fn send(sent: &SentCounts, messages: u32, interval: u64) -> Vec<u32> {
+        let outside_of_runs = (0..messages).filter(|_| !sent.add_to_run(1));
+        let samples = outside_of_runs.filter_map(|_| sent.add_sampled(1));
+        samples
+            .inspect(|_| sent.set_interval(1, interval))
+            .collect()
+    }
+
+    // One test, since the rows are those of the process.
+    #[test]
+    fn counts_and_weights_add_up_at_any_rate_and_with_more_threads_than_rows() {
+        let sent = SentCounts::new(2, 0);
+        assert_eq!(send(&sent, 6_400, FAST), [SAMPLE; 100]);
+        assert!(sent.rows.get().is_none());
+        let fast = send(&sent, 100_000, FAST - 1);
+        assert_eq!(fast.last(), Some(&SPARSE_SAMPLE));
+        assert!(fast.iter().sum::<u32>().abs_diff(100_000) < 2 * SPARSE_SAMPLE);
+        assert_eq!(send(&sent, 2_000, FAST).last(), Some(&SAMPLE));
+
+        let (sent, threads) = (SentCounts::new(2, u32::MAX), ROWS as u32 + 8);
+        let all_alive = Barrier::new(threads as usize);
+        let sender = || {
+            send(&sent, 5_001, 0);
+            all_alive.wait();
+        };
+        for _ in 0..3 {
+            std::thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(sender))));
+        }
+        assert_eq!(sent.total(0), u32::MAX);
+        assert_eq!(sent.total(1), 3 * 5_001 * threads - 1);
+    }
+}
