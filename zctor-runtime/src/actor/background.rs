@@ -3,7 +3,6 @@
 //! A future is first polled after the handler: it may compute or take a lock before its first
 //! `.await`, which must not delay the handler. So an ask in it is queued a moment later.
 
-use std::future::Future;
 use std::sync::Arc;
 
 use futures_core::Stream;

@@ -23,7 +23,7 @@
 use std::collections::VecDeque;
 use std::mem;
 use std::sync::Arc;
-use std::task::{Context as TaskContext, Poll};
+use std::task::{Context as TaskContext, Poll, ready};
 
 use crate::cell::Cell;
 #[cfg(feature = "tracing")]
@@ -271,11 +271,7 @@ impl<P: Protocol> Collecting<P> {
     pub(crate) fn poll_due(&mut self, cx: &mut TaskContext<'_>) -> Poll<()> {
         // All messages sent before these flushes are here, or not ready.
         let mut flushes = mem::take(&mut self.flushes);
-        let waits = |kind: usize| {
-            let mut waiting = self.waiting.iter();
-            waiting.any(|(one, _)| P::kind(one).index() == kind)
-        };
-        let still = flushes.extract_if(.., |(kind, _)| waits(*kind));
+        let still = flushes.extract_if(.., |(kind, _)| has_kind::<P>(&self.waiting, *kind));
         self.flushes = still.collect();
         if !self.is_open() {
             return Poll::Pending;
@@ -283,8 +279,8 @@ impl<P: Protocol> Collecting<P> {
         let kind = self.open.map(|open| open.kind.index());
         let asked = flushes.iter().any(|(asked, _)| Some(*asked) == kind);
         match self.due() {
-            _ if asked => self.close(),
-            Some(Due::Now) | None => self.close(),
+            _ if asked => {}
+            Some(Due::Now) | None => {}
             Some(Due::WhenFull) => return Poll::Pending,
             Some(Due::At(at)) => {
                 let executor = &self.cell.system.executor;
@@ -292,12 +288,10 @@ impl<P: Protocol> Collecting<P> {
                     Some(deadline) if deadline.at() == Some(at) => deadline,
                     place => place.insert(Deadline::new(Arc::clone(executor), Some(at))),
                 };
-                if deadline.poll_passed(cx).is_pending() {
-                    return Poll::Pending;
-                }
-                self.close();
+                ready!(deadline.poll_passed(cx));
             }
         }
+        self.close();
         Poll::Ready(())
     }
 
@@ -312,15 +306,11 @@ impl<P: Protocol> Collecting<P> {
     /// behind another batch.
     fn check_flushes(&mut self) {
         let (taken, open) = (self.taken, self.open.map(|open| open.kind.index()));
-        let waiting = &self.waiting;
-        let mut closing = false;
         self.flushes.retain(|(kind, behind)| {
-            let waits = || waiting.iter().any(|(one, _)| P::kind(one).index() == *kind);
             let over = taken >= *behind;
-            closing |= over && open == Some(*kind);
-            !over || waits()
+            self.closing |= over && open == Some(*kind);
+            !over || has_kind::<P>(&self.waiting, *kind)
         });
-        self.closing |= closing;
     }
 
     fn hand_over(&mut self) -> Option<Work<P>> {
@@ -403,4 +393,8 @@ impl<P: Protocol> Drop for Collecting<P> {
 fn is_batched<P: Protocol>(kind: P::Kind) -> bool {
     let variant = P::VARIANTS.get(kind.index());
     variant.is_some_and(|variant| variant.batch().is_some())
+}
+
+fn has_kind<P: Protocol>(waiting: &VecDeque<(P::Envelope, Origin)>, kind: usize) -> bool {
+    waiting.iter().any(|(one, _)| P::kind(one).index() == kind)
 }

@@ -1,7 +1,6 @@
 //! `Context` methods for timers, receive timeouts and time limits.
 
 use std::fmt;
-use std::future::IntoFuture;
 use std::time::Duration;
 
 use crate::actor::context::Context;

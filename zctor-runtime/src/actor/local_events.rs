@@ -336,11 +336,6 @@ impl<P: Protocol> LocalEvents<P> {
         self.cause = cause.cloned().unwrap_or_default();
     }
 
-    pub(crate) fn demonitor(&mut self, tag: Tag) -> bool {
-        let monitoring = self.monitors.remove(&tag);
-        monitoring.map(Monitoring::remove).is_some()
-    }
-
     /// Removes the trapped ends for which `of` returns true.
     pub(crate) fn forget_exits(&mut self, cell: &Cell<P>, of: &impl Fn(&Exit) -> bool) {
         self.take_signals(cell);
@@ -357,7 +352,7 @@ pub(crate) struct Monitoring<P> {
 }
 
 impl<P> Monitoring<P> {
-    fn remove(self) {
+    pub(crate) fn remove(self) {
         if let Some((watched, ticket)) = &self.watched
             && let Some(watched) = watched.upgrade()
         {

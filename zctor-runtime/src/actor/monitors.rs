@@ -107,7 +107,9 @@ impl<P: Protocol> Context<P> {
     /// false if it had come, or the monitor was removed before.
     pub fn demonitor(&mut self, monitor: MonitorKey) -> bool {
         self.parts_if_any()
-            .is_some_and(|(_, own)| own.demonitor(monitor.0))
+            .and_then(|(_, own)| own.monitors.remove(&monitor.0))
+            .map(Monitoring::remove)
+            .is_some()
     }
 
     /// Links this actor and `other`: when either of them crashes, is killed, or

@@ -5,7 +5,7 @@
 
 use std::any::Any;
 use std::collections::VecDeque;
-use std::future::{Future, poll_fn};
+use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
@@ -62,12 +62,11 @@ impl<P: Protocol> Pipes<P> {
         // Contained one by one, since the drops of both may panic.
         let (future, make) = (Contained::new(future), Contained::new(make));
         let work = async move {
-            let message = caught(async move {
+            let message = async move {
                 let result = future.await;
                 make.into_inner()(result)
-            })
-            .await;
-            match message {
+            };
+            match caught(message).await {
                 Ok(message) => out.put(message).map(|_| Signal::PipeDone(tag)),
                 Err(panic) => Some(Signal::Panicked(tag, panic)),
             }
@@ -186,9 +185,8 @@ impl<P: Protocol> Pipes<P> {
 
     /// Aborts all pipes.
     pub(crate) fn close(&mut self) {
-        for (_, running) in self.running.take_all() {
-            running.results.close();
-            catch_panic::dispose(running);
+        for tag in self.running.keys() {
+            self.abort(tag);
         }
     }
 

@@ -1,7 +1,6 @@
 //! Reserved actors, whose handles exist before they are spawned.
 
 use std::fmt;
-use std::future::Future;
 use std::sync::Arc;
 
 use crate::actor::behavior::Plain;

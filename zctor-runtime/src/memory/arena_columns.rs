@@ -1,11 +1,11 @@
 //! The values and texts that are stored in an arena, and the types that can be.
 
 use std::any::Any;
-use std::fmt;
 use std::ops::Range;
 
 /// Stored values. All values of one type are in one row, and all text is in one string.
 #[derive(Default)]
+#[expect(missing_debug_implementations, reason = "users cannot name it")]
 pub struct Columns {
     /// It may grow and be changed in place, but not become shorter.
     pub(crate) text: String,
@@ -71,14 +71,6 @@ impl Columns {
     pub(crate) fn bytes(&self) -> usize {
         let rows = self.rows.iter().map(|row| row.bytes());
         rows.fold(self.text.capacity(), usize::saturating_add)
-    }
-}
-
-impl fmt::Debug for Columns {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Columns")
-            .field("bytes", &self.bytes())
-            .finish_non_exhaustive()
     }
 }
 

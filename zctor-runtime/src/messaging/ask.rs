@@ -2,7 +2,7 @@
 
 use std::convert::Infallible;
 use std::fmt;
-use std::future::{Future, poll_fn};
+use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
@@ -248,9 +248,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             refused,
         }
     }
-}
 
-impl<P: Protocol, T, E> Ask<P, T, E> {
     /// Returns the line that this ask waits in if it is forwarded.
     fn route(&self) -> Route {
         let limited = self.guard.as_ref().is_some_and(|guard| guard.may_wait());

@@ -5,7 +5,6 @@ use std::any::{Any, TypeId, type_name};
 use std::cell::Cell;
 use std::convert::Infallible;
 use std::fmt;
-use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::task::{self, Poll, Waker};
@@ -123,16 +122,8 @@ thread_local! {
 /// Drops the state of an actor that will be restarted. Replies in it carry the actor's id, so that
 /// their callers get `Stopped`: when they look, the actor may run again.
 pub(crate) fn ended_with(actor: ActorId, dropping: impl FnOnce()) {
-    struct Before(Option<ActorId>);
-
-    impl Drop for Before {
-        fn drop(&mut self) {
-            ENDED.set(self.0);
-        }
-    }
-
     // Set back also if the drop panics.
-    let _before = Before(ENDED.replace(Some(actor)));
+    let _before = scopeguard::guard(ENDED.replace(Some(actor)), |before| ENDED.set(before));
     dropping();
 }
 
@@ -156,32 +147,19 @@ impl<T, E> Nobody for DeferredPort<T, E> {
     }
 }
 
-/// Returns the name of the error type, unless it is the default.
-fn error_type<E: 'static>() -> Option<&'static str> {
-    (TypeId::of::<E>() != TypeId::of::<Infallible>()).then(type_name::<E>)
-}
-
 impl<T: Send + 'static, E: Send + 'static> AnyAnswer for oneshot::AsyncReceiver<Outcome<T, E>> {
     fn look(&mut self) -> Came {
         let mut cx = task::Context::from_waker(Waker::noop());
-        match Pin::new(self).poll(&mut cx) {
-            Poll::Pending => Came::Nothing,
-            Poll::Ready(Ok(Ok(reply))) => Came::Reply(Box::new(reply)),
-            Poll::Ready(Ok(Err(NoReply::Failed(error)))) => Came::Failed(Box::new(error)),
-            Poll::Ready(Ok(Err(NoReply::Fault(fault)))) => Came::Fault(fault),
-            Poll::Ready(Ok(Err(NoReply::Crashed(_)))) => Came::Fault(Fault::Crashed),
-            Poll::Ready(Ok(Err(NoReply::EndedWith(_) | NoReply::Remote(_))) | Err(_)) => {
-                Came::Never
-            }
+        let Poll::Ready(outcome) = Pin::new(self).poll(&mut cx) else {
+            return Came::Nothing;
+        };
+        match outcome {
+            Ok(Ok(reply)) => Came::Reply(Box::new(reply), type_name::<T>()),
+            Ok(Err(NoReply::Failed(error))) => Came::Failed(Box::new(error), type_name::<E>()),
+            Ok(Err(NoReply::Fault(fault))) => Came::Fault(fault),
+            Ok(Err(NoReply::Crashed(_))) => Came::Fault(Fault::Crashed),
+            Ok(Err(NoReply::EndedWith(_) | NoReply::Remote(_))) | Err(_) => Came::Never,
         }
-    }
-
-    fn reply_type(&self) -> &'static str {
-        type_name::<T>()
-    }
-
-    fn error_type(&self) -> Option<&'static str> {
-        error_type::<E>()
     }
 }
 
@@ -240,7 +218,7 @@ impl<P: TypedPort> AnyPort for P {
     }
 
     fn error_type(&self) -> Option<&'static str> {
-        error_type::<P::Error>()
+        (TypeId::of::<P::Error>() != TypeId::of::<Infallible>()).then(type_name::<P::Error>)
     }
 
     fn is_awaited(&self) -> bool {
@@ -269,10 +247,6 @@ impl<P: TypedPort> AnyPort for P {
 
     fn refuse_remote(self, why: Unanswered) {
         self.into_port().settle(Err(NoReply::Remote(Box::new(why))));
-    }
-
-    fn into_any(self: Box<Self>) -> Box<dyn Any + Send> {
-        self
     }
 }
 

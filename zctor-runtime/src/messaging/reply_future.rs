@@ -1,6 +1,5 @@
 //! The waiting side of an ask: the reply, or the error in its place.
 
-use std::future::Future;
 use std::pin::Pin;
 use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};

@@ -3,7 +3,6 @@
 
 use std::convert::Infallible;
 use std::fmt;
-use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -152,13 +151,8 @@ impl<P: Protocol, T, E> Future for IdempotentAsk<P, T, E> {
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.get_mut();
-        if this.ask.is_none() {
-            this.ask = Some(this.make());
-        }
-        match &mut this.ask {
-            Some(ask) => Pin::new(ask).poll(cx),
-            None => Poll::Pending,
-        }
+        let ask = this.ask.take().unwrap_or_else(|| this.make());
+        Pin::new(this.ask.insert(ask)).poll(cx)
     }
 }
 
@@ -339,10 +333,10 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
     fn try_once(&mut self) -> Box<Ask<P, T, E>> {
         let now = self.executor().now();
         let began = *self.began.get_or_insert(now);
-        let ask = Box::new(self.ask.make());
+        let ask = self.ask.make();
         match self.policy.left(now.saturating_duration_since(began)) {
             Some(left) => Box::new(ask.at_most(left)),
-            None => ask,
+            None => Box::new(ask),
         }
     }
 

@@ -43,7 +43,8 @@ pub struct TellError<P>(Box<Inner<P>>);
 struct Inner<P> {
     facts: Facts,
     /// Never locked: a mutex makes the error `Sync` for every message.
-    message: Mutex<Box<dyn Held<P> + Send>>,
+    /// The closure returns the message, and is `Send` also where the compiler cannot prove that of `P`.
+    message: Mutex<Box<dyn FnOnce() -> P + Send>>,
 }
 
 /// The part of the error that does not depend on the protocol.
@@ -59,17 +60,6 @@ pub(crate) struct Refusal {
     pub(crate) refused: Refused,
     /// How the actor had ended when it refused the message. It may end by this very error later.
     ended: Option<ExitReason>,
-}
-
-/// Message that is `Send`, also where the compiler cannot prove that of `P`.
-trait Held<P> {
-    fn take(&mut self) -> Option<P>;
-}
-
-impl<P> Held<P> for Option<P> {
-    fn take(&mut self) -> Option<P> {
-        Option::take(self)
-    }
 }
 
 /// Reason why a tell was not delivered.
@@ -103,7 +93,8 @@ impl<P: Protocol> TellError<P> {
     #[cold]
     pub(crate) fn new(cell: &Arc<Cell<P>>, refused: Refused, envelope: P::Envelope) -> Self {
         let kind = P::kind(&envelope);
-        let message = Mutex::<Box<dyn Held<P> + Send>>::new(Box::new(Some(P::open(envelope))));
+        let message = P::open(envelope);
+        let message = Mutex::new(Box::new(move || message) as _);
         let facts = Facts {
             refusal: Refusal::new(Arc::clone(cell) as _, refused),
             message_name: kind.name(),
@@ -115,18 +106,14 @@ impl<P: Protocol> TellError<P> {
 impl<P> TellError<P> {
     /// Drops the message, and has its actor count it.
     pub(crate) fn count_as_dropped(self) {
-        let facts = &self.0.facts;
-        let actor = facts.refusal.cell.core();
-        actor.count_returned_as_dropped();
+        self.0.facts.refusal.cell.count_returned_as_dropped();
     }
 
     /// Returns the message.
     #[must_use]
-    #[expect(clippy::missing_panics_doc, reason = "it is taken once")]
-    pub fn into_message(mut self) -> P {
-        let message = self.0.message.get_mut();
-        let message = message.unwrap_or_else(PoisonError::into_inner).take();
-        message.expect("the error has its message until it is taken out")
+    pub fn into_message(self) -> P {
+        let message = self.0.message.into_inner();
+        message.unwrap_or_else(PoisonError::into_inner)()
     }
 
     /// Returns the reason why it was not delivered.

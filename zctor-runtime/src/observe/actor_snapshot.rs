@@ -155,10 +155,8 @@ impl fmt::Display for WaitsFor {
 impl fmt::Display for ActorSnapshot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.label, self.state)?;
-        if let Some(ActorMetrics {
-            in_hand: Some(in_hand),
-            ..
-        }) = &self.metrics
+        if let Some(metrics) = &self.metrics
+            && let Some(in_hand) = &metrics.in_hand
         {
             write!(f, ", handles `{}`", in_hand.message)?;
         }

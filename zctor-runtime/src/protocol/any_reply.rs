@@ -27,7 +27,7 @@ pub trait Nobody: Sized {
 
 /// A reply port of any type. Values of the wrong type are given back as errors.
 #[doc(hidden)]
-pub trait AnyPort: Send + 'static {
+pub trait AnyPort: Any + Send {
     /// Opens a reply channel.
     fn open() -> (Self, Box<dyn AnyAnswer>)
     where
@@ -61,9 +61,6 @@ pub trait AnyPort: Send + 'static {
     fn refuse_remote(self, why: Unanswered)
     where
         Self: Sized;
-
-    /// Converts the port for a downcast.
-    fn into_any(self: Box<Self>) -> Box<dyn Any + Send>;
 }
 
 /// The receiving end of an [`AnyPort`].
@@ -71,12 +68,6 @@ pub trait AnyPort: Send + 'static {
 pub trait AnyAnswer: Send {
     /// Takes the result of the ask, if there is one.
     fn look(&mut self) -> Came;
-
-    /// Returns the name of the reply type.
-    fn reply_type(&self) -> &'static str;
-
-    /// Returns the name of the declared error type.
-    fn error_type(&self) -> Option<&'static str>;
 }
 
 /// The result of an ask at some time.
@@ -85,8 +76,10 @@ pub trait AnyAnswer: Send {
 pub enum Came {
     /// The port is still there.
     Nothing,
-    Reply(Box<dyn Any + Send>),
-    Failed(Box<dyn Any + Send>),
+    /// The reply, and the name of its type.
+    Reply(Box<dyn Any + Send>, &'static str),
+    /// The declared error, and the name of its type.
+    Failed(Box<dyn Any + Send>, &'static str),
     Fault(Fault),
     /// The port was dropped.
     Never,
@@ -134,8 +127,8 @@ impl PortTaker for Apart {
 
 impl PortMaker for Apart {
     fn make<T: AnyPort + Nobody>(&mut self) -> T {
-        let port = self.0.take().map(|port| port.into_any().downcast::<T>());
-        match port {
+        let port = self.0.take().map(|port| port as Box<dyn Any>);
+        match port.map(|port| port.downcast()) {
             Some(Ok(port)) => *port,
             _ => T::without_caller(),
         }

@@ -80,26 +80,16 @@ mod text {
             return String::new();
         }
         let most = (LENGTH / values.len()).max(LEAST);
-        let mut text = String::new();
+        let mut fields = Vec::new();
         for (place, value) in values.iter().enumerate() {
-            if place > 0 {
-                text.push_str(", ");
-            }
-            if let Some(name) = names.get(place) {
-                text.push_str(name);
-                text.push_str(": ");
-            }
-            match value {
-                None => text.push('_'),
-                Some(value) => match value.char_indices().nth(most) {
-                    Some((end, _)) => {
-                        text.push_str(&value[..end]);
-                        text.push('…');
-                    }
-                    None => text.push_str(value),
-                },
-            }
+            let name = names.get(place).map(|name| format!("{name}: "));
+            let (name, value) = (name.unwrap_or_default(), value.as_deref().unwrap_or("_"));
+            fields.push(match value.char_indices().nth(most) {
+                Some((end, _)) => format!("{name}{}…", &value[..end]),
+                None => name + value,
+            });
         }
+        let text = fields.join(", ");
         if names.is_empty() {
             format!("({text})")
         } else {

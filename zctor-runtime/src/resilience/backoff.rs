@@ -23,13 +23,7 @@ pub(crate) fn delay(backoff: Backoff, attempt: u32, random: u64) -> Duration {
     // 32 random bits are enough.
     let part = (random >> 32) as u32;
     let more = (whole - half).as_nanos() * u128::from(part) / u128::from(u32::MAX);
-    half + nanoseconds(more)
-}
-
-fn nanoseconds(number: u128) -> Duration {
-    const SECOND: u128 = 1_000_000_000;
-    let seconds = u64::try_from(number / SECOND).unwrap_or(u64::MAX);
-    Duration::new(seconds, (number % SECOND) as u32)
+    half + Duration::from_nanos_u128(more)
 }
 
 #[cfg(test)]

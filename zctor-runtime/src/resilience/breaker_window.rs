@@ -1,7 +1,7 @@
 //! A window over the latest calls, which counts those that failed or were slow.
 
 use std::collections::VecDeque;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use crate::resilience::breaker_settings::Window;
 
@@ -36,111 +36,83 @@ impl Tally {
 }
 
 #[derive(Debug)]
-pub(crate) enum CallWindow {
-    Calls {
-        most: usize,
-        /// For each call: it failed, it was slow.
-        calls: VecDeque<(bool, bool)>,
-        sum: Tally,
-    },
-    Time {
-        /// A tenth of the window.
-        step: Duration,
-        /// The start of the latest step.
-        began: Option<Instant>,
-        steps: VecDeque<Tally>,
-        sum: Tally,
-    },
+pub(crate) struct CallWindow {
+    window: Window,
+    sum: Tally,
+    /// In a window of calls, for each call: it failed, it was slow.
+    calls: VecDeque<(bool, bool)>,
+    /// In a window of time, the counts of each step, which is a tenth of it.
+    steps: VecDeque<Tally>,
+    /// The start of the latest step.
+    began: Option<Instant>,
 }
 
 const STEPS: usize = 10;
 
 impl CallWindow {
     pub(crate) fn new(window: Window) -> CallWindow {
-        match window {
-            Window::Calls(most) => CallWindow::Calls {
-                most: most as usize,
-                calls: VecDeque::new(),
-                sum: Tally::default(),
-            },
-            Window::Time(time) => CallWindow::Time {
-                step: time / STEPS as u32,
-                began: None,
-                steps: VecDeque::new(),
-                sum: Tally::default(),
-            },
+        CallWindow {
+            window,
+            sum: Tally::default(),
+            calls: VecDeque::new(),
+            steps: VecDeque::new(),
+            began: None,
         }
     }
 
     /// Counts a call that has ended.
     pub(crate) fn add(&mut self, now: Instant, failed: bool, slow: bool) {
         self.move_to(now);
-        match self {
-            CallWindow::Calls { most, calls, sum } => {
-                if calls.len() == *most
-                    && let Some((failed, slow)) = calls.pop_front()
-                {
-                    sum.remove(Tally::one(failed, slow));
-                }
-                calls.push_back((failed, slow));
-                sum.add(Tally::one(failed, slow));
+        self.sum.add(Tally::one(failed, slow));
+        if let Window::Calls(most) = self.window {
+            if self.calls.len() == most as usize
+                && let Some((failed, slow)) = self.calls.pop_front()
+            {
+                self.sum.remove(Tally::one(failed, slow));
             }
-            CallWindow::Time { steps, sum, .. } => {
-                if let Some(latest) = steps.back_mut() {
-                    latest.add(Tally::one(failed, slow));
-                    sum.add(Tally::one(failed, slow));
-                }
-            }
+            self.calls.push_back((failed, slow));
+        } else if let Some(latest) = self.steps.back_mut() {
+            latest.add(Tally::one(failed, slow));
         }
     }
 
     /// Returns the counts of the window at this time.
     pub(crate) fn tally(&mut self, now: Instant) -> Tally {
         self.move_to(now);
-        match self {
-            CallWindow::Calls { sum, .. } | CallWindow::Time { sum, .. } => *sum,
-        }
+        self.sum
     }
 
     /// Removes the steps that are too old from a window of time.
     fn move_to(&mut self, now: Instant) {
-        let CallWindow::Time {
-            step,
-            began,
-            steps,
-            sum,
-        } = self
-        else {
+        let Window::Time(time) = self.window else {
             return;
         };
-        let Some(latest) = began else {
-            *began = Some(now);
-            steps.push_back(Tally::default());
-            return;
-        };
+        let step = time / STEPS as u32;
+        let latest = self.began.get_or_insert(now);
         let passed = now.saturating_duration_since(*latest).as_nanos() / step.as_nanos();
-        if passed >= STEPS as u128 {
-            steps.clear();
-            steps.push_back(Tally::default());
-            *sum = Tally::default();
+        if self.steps.is_empty() || passed >= STEPS as u128 {
+            self.steps.clear();
+            self.steps.push_back(Tally::default());
+            self.sum = Tally::default();
             *latest = now;
             return;
         }
-        // Fewer than ten.
         for _ in 0..passed {
-            if steps.len() == STEPS
-                && let Some(oldest) = steps.pop_front()
+            if self.steps.len() == STEPS
+                && let Some(oldest) = self.steps.pop_front()
             {
-                sum.remove(oldest);
+                self.sum.remove(oldest);
             }
-            steps.push_back(Tally::default());
-            *latest += *step;
+            self.steps.push_back(Tally::default());
+            *latest += step;
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     fn tally(calls: u64, failures: u64, slow: u64) -> Tally {

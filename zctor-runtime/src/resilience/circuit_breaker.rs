@@ -1,7 +1,6 @@
 //! Circuit breakers: the state machine with a clock, a lock and listeners.
 
 use std::fmt;
-use std::future::Future;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
@@ -240,11 +239,10 @@ impl CircuitBreaker {
     /// Reports all changes to the listeners. Meanwhile other threads leave theirs to this one.
     fn call_listeners(&self) {
         loop {
-            let changes = {
-                let mut state = lock(&self.0.state);
-                state.telling = !state.untold.is_empty();
-                std::mem::take(&mut state.untold)
-            };
+            let mut state = lock(&self.0.state);
+            let changes = std::mem::take(&mut state.untold);
+            state.telling = !changes.is_empty();
+            drop(state);
             if changes.is_empty() {
                 return;
             }

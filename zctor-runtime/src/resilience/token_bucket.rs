@@ -61,10 +61,7 @@ impl Bucket {
         }
         let at = match self.take_at(now) {
             Ok(()) => now,
-            Err(at) => match self.take_at(at) {
-                Ok(()) => at,
-                Err(later) => later,
-            },
+            Err(at) => self.take_at(at).err().unwrap_or(at),
         };
         self.last = Some(at);
         at

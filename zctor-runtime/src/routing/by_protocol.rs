@@ -217,16 +217,9 @@ impl<P> SendError<P> {
 
 impl<P> fmt::Display for SendError<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Inner {
-            system,
-            protocol,
-            kind,
-            reason,
-            ..
-        } = &*self.0;
-        let system = &system.name;
+        let (system, protocol, kind) = (&self.0.system.name, self.0.protocol, self.0.kind);
         write!(f, "`{kind}` was not sent: ")?;
-        match reason {
+        match self.0.reason {
             NotSent::NoActor => write!(
                 f,
                 "there is no actor of `{protocol}` in the system `{system}`"

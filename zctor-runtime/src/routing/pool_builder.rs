@@ -1,7 +1,6 @@
 //! The settings of a pool, and how it starts.
 
 use std::fmt;
-use std::future::Future;
 use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
@@ -271,13 +270,9 @@ where
     /// ```
     pub fn spawn(self, system: &System) -> Result<ActorPool<P>, SpawnError<F>> {
         let name = self.name.clone();
+        let error = |refusal, factory| SpawnError::new::<PoolOf<P>>(name, refusal, factory);
         if self.pool.size == 0 {
-            let refusal = Refusal::NoWorkers;
-            return Err(SpawnError::new::<PoolOf<P>>(
-                name,
-                refusal,
-                self.pool.factory,
-            ));
+            return Err(error(Refusal::NoWorkers, self.pool.factory));
         }
         let cell = self.cell(system);
         let Err((refusal, state)) = start(&cell, self.pool) else {
@@ -285,7 +280,7 @@ where
         };
         // Another thread may have found it by its name meanwhile.
         cell.any().end_unstarted(ExitReason::Shutdown);
-        Err(SpawnError::new::<PoolOf<P>>(name, refusal, state.factory))
+        Err(error(refusal, state.factory))
     }
 
     /// Makes a pool that is the child of a supervisor or of another actor: see

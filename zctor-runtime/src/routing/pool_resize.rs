@@ -1,7 +1,6 @@
 //! Changes of a pool's number of workers.
 
 use std::fmt;
-use std::future::Future;
 use std::pin::Pin;
 use std::task::{self, Poll};
 
@@ -85,7 +84,7 @@ impl Resize {
     /// Those of the [resize](ActorPool::resize) itself; and at once, without a resize, in
     /// a handler on a shared worker thread.
     pub fn wait(self) -> Result<(), ResizeError> {
-        wait(self).unwrap_or_else(|refused| Err(ResizeError::WaitInHandler(refused)))
+        wait(self).map_err(ResizeError::WaitInHandler)?
     }
 }
 

@@ -27,13 +27,12 @@ struct List<P: Protocol> {
 
 impl<P: Protocol> Default for PoolWorkers<P> {
     fn default() -> Self {
-        let workers = Vec::new();
         PoolWorkers {
             turns: AtomicUsize::new(0),
             ties: AtomicUsize::new(0),
             list: RwLock::new(List {
                 changes: 0,
-                workers,
+                workers: Vec::new(),
             }),
         }
     }

@@ -6,7 +6,7 @@
 //! on one another. Everything else is common to all supervisors.
 
 use std::convert::Infallible;
-use std::future::{Future, ready};
+use std::future::ready;
 use std::time::Duration;
 
 use crate::actor::child::Child;
@@ -22,8 +22,7 @@ use crate::failure::Failure;
 use crate::messaging::handle::Handle;
 use crate::protocol::any_reply::{PortMaker, PortTaker};
 use crate::protocol::{Fault, Kind, Locked, Mailbox, Protocol, Variant};
-use crate::routing::pool::ActorPool;
-use crate::routing::pool::PoolOf;
+use crate::routing::pool::{ActorPool, PoolOf};
 
 impl<P: Spawn> PoolOf<P> {
     const WORKERS: &'static [ChildSpec] =

@@ -148,7 +148,7 @@ impl<T: Clone + Send + 'static> Topic<T> {
     /// # system.shutdown().wait() }
     /// ```
     pub fn subscribe_with(&self, recipient: Recipient<T>, slow: Slow) -> Subscription {
-        Subscription::new(self.subscribers.subscribe(&recipient, slow))
+        self.subscribers.subscribe(&recipient, slow)
     }
 
     /// Delivers a clone of `value` to every subscriber, one after the other. Returns

@@ -10,8 +10,8 @@
 
 use std::any::type_name;
 use std::fmt;
-use std::sync::atomic::AtomicBool;
-use std::sync::atomic::Ordering::{AcqRel, Acquire};
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Wake, Waker};
 
@@ -29,11 +29,17 @@ use crate::util::ordered_map::OrderedMap;
 /// The state of a topic.
 pub(crate) struct Subscribers<T: 'static> {
     list: Mutex<List<T>>,
+    /// The number of the next subscriber.
+    next: AtomicU64,
     name: Option<Name>,
 }
 
+/// Subscribers by number. Publishers share the map and iterate without the lock, so a change copies
+/// it while there are any.
+type Entries<T> = Arc<OrderedMap<u64, Arc<Subscriber<T>>>>;
+
 struct List<T: 'static> {
-    subscribers: SharedList<Subscriber<T>>,
+    entries: Entries<T>,
     /// A topic with a name holds itself while it has subscribers.
     held: Option<Arc<Subscribers<T>>>,
 }
@@ -42,9 +48,10 @@ impl<T: 'static> Subscribers<T> {
     pub(crate) fn new(name: Option<Name>) -> Subscribers<T> {
         Subscribers {
             list: Mutex::new(List {
-                subscribers: SharedList::new(),
+                entries: Arc::default(),
                 held: None,
             }),
+            next: AtomicU64::new(0),
             name,
         }
     }
@@ -54,16 +61,16 @@ impl<T: 'static> Subscribers<T> {
     }
 
     /// Returns the current subscribers.
-    pub(crate) fn current(&self) -> Entries<Subscriber<T>> {
-        Arc::clone(&lock(&self.list).subscribers.entries)
+    pub(crate) fn current(&self) -> Entries<T> {
+        Arc::clone(&lock(&self.list).entries)
     }
 
     pub(crate) fn subscribe(
         self: &Arc<Self>,
         recipient: &Recipient<T>,
         slow: Slow,
-    ) -> Weak<Subscriber<T>> {
-        let number = lock(&self.list).subscribers.reserve();
+    ) -> Subscription {
+        let number = self.next.fetch_add(1, Relaxed);
         let subscriber = Arc::new(Subscriber {
             topic: Arc::downgrade(self),
             number,
@@ -76,21 +83,19 @@ impl<T: 'static> Subscribers<T> {
         let weak = Arc::downgrade(&subscriber);
         let mut list = lock(&self.list);
         if subscriber.is_subscribed() {
-            list.subscribers.insert(number, subscriber);
+            Arc::make_mut(&mut list.entries).insert(number, subscriber);
             if self.name.is_some() && list.held.is_none() {
                 list.held = Some(Arc::clone(self));
             }
         }
-        weak
+        Subscription(Some(weak))
     }
 
     fn remove(&self, number: u64) {
         let mut list = lock(&self.list);
-        let subscriber = list.subscribers.remove(number);
-        let held = match list.subscribers.entries.is_empty() {
-            true => list.held.take(),
-            false => None,
-        };
+        let subscriber = Arc::make_mut(&mut list.entries).remove(&number);
+        let is_empty = list.entries.is_empty();
+        let held = list.held.take_if(|_| is_empty);
         drop(list);
         drop((subscriber, held));
     }
@@ -110,13 +115,11 @@ pub(crate) struct Subscriber<T: 'static> {
 impl<T: 'static> Subscriber<T> {
     fn monitor_actor(self: &Arc<Self>, recipient: &Recipient<T>) {
         let actor = self.to.actor();
-        let mut at_end = Waker::from(Arc::new(UnsubscribeAtEnd(Arc::downgrade(self))));
-        if actor.as_ref().is_some_and(|it| it.stand_in().is_some()) {
-            at_end = Waker::from(Arc::new(HoldUntilEnd {
-                at_end,
-                _held: recipient.clone(),
-            }));
-        }
+        let is_remote = actor.as_ref().is_some_and(|it| it.stand_in().is_some());
+        let at_end = Waker::from(Arc::new(UnsubscribeAtEnd {
+            subscriber: Arc::downgrade(self),
+            _remote: is_remote.then(|| recipient.clone()),
+        }));
         let monitor = Monitor {
             watcher: Watcher::Topic(at_end),
             scope: Scope::Actor,
@@ -205,25 +208,17 @@ impl<T: 'static> AnySubscriber for Subscriber<T> {
 }
 
 /// The waker that is woken when the actor of the subscriber has ended.
-struct UnsubscribeAtEnd<T: 'static>(Weak<Subscriber<T>>);
+struct UnsubscribeAtEnd<T: 'static> {
+    subscriber: Weak<Subscriber<T>>,
+    /// An actor on another node can be reached only while it has a handle here.
+    _remote: Option<Recipient<T>>,
+}
 
 impl<T: 'static> Wake for UnsubscribeAtEnd<T> {
     fn wake(self: Arc<Self>) {
-        if let Some(subscriber) = self.0.upgrade() {
+        if let Some(subscriber) = self.subscriber.upgrade() {
             subscriber.leave();
         }
-    }
-}
-
-/// The waker for an actor on another node, which can be reached only while it has a handle here.
-struct HoldUntilEnd<T> {
-    at_end: Waker,
-    _held: Recipient<T>,
-}
-
-impl<T> Wake for HoldUntilEnd<T> {
-    fn wake(self: Arc<Self>) {
-        self.at_end.wake_by_ref();
     }
 }
 
@@ -232,42 +227,6 @@ impl<T: 'static> Drop for Subscriber<T> {
         if let (Some(ticket), Some(actor)) = (self.monitor.get(), self.to.actor()) {
             actor.unwatch(*ticket);
         }
-    }
-}
-
-pub(crate) type Entries<E> = Arc<OrderedMap<u64, Arc<E>>>;
-
-/// A list behind a lock. Readers share it and iterate without the lock, and a change copies it if
-/// there are readers.
-struct SharedList<E> {
-    /// The number of the last entry. Numbers are never used again.
-    last: u64,
-    entries: Entries<E>,
-}
-
-impl<E> SharedList<E> {
-    fn new() -> SharedList<E> {
-        SharedList {
-            last: 0,
-            entries: Arc::default(),
-        }
-    }
-
-    /// Returns a number after all others.
-    fn reserve(&mut self) -> u64 {
-        self.last += 1;
-        self.last
-    }
-
-    fn insert(&mut self, number: u64, entry: Arc<E>) {
-        Arc::make_mut(&mut self.entries).insert(number, entry);
-    }
-
-    /// Returns the entry, to be dropped without the lock.
-    #[must_use]
-    fn remove(&mut self, number: u64) -> Option<Arc<E>> {
-        self.entries.get(&number)?;
-        Arc::make_mut(&mut self.entries).remove(&number)
     }
 }
 
@@ -319,10 +278,6 @@ pub(crate) trait AnySubscriber: Send + Sync {
 pub struct Subscription(Option<Weak<dyn AnySubscriber>>);
 
 impl Subscription {
-    pub(crate) fn new(to: Weak<dyn AnySubscriber>) -> Subscription {
-        Subscription(Some(to))
-    }
-
     /// Keeps the subscription until the subscriber's actor ends for good, also across
     /// its restarts. [`Slow::Unsubscribe`](crate::Slow::Unsubscribe) and the end of a
     /// topic without a name still end it.
@@ -394,52 +349,4 @@ pub enum Slow {
     /// [`EventKind::Unsubscribed`](crate::EventKind::Unsubscribed) is recorded for the
     /// actor. For subscribers that must not miss a single value unnoticed.
     Unsubscribe,
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn add(list: &mut SharedList<char>, entry: char) -> u64 {
-        let number = list.reserve();
-        list.insert(number, Arc::new(entry));
-        number
-    }
-
-    fn read(entries: &Entries<char>) -> String {
-        entries.iter().map(|(_, entry)| **entry).collect()
-    }
-
-    #[test]
-    fn reader_sees_list_without_later_changes() {
-        let mut list = SharedList::new();
-        let a = add(&mut list, 'a');
-        add(&mut list, 'b');
-        let before = Arc::clone(&list.entries);
-        assert_eq!(list.remove(a).as_deref(), Some(&'a'));
-        assert!(list.remove(a).is_none());
-        add(&mut list, 'c');
-        assert_eq!(
-            (read(&before), read(&list.entries)),
-            ("ab".into(), "bc".into())
-        );
-    }
-
-    #[test]
-    fn list_is_copied_only_if_it_has_readers() {
-        let mut list = SharedList::new();
-        let address = |list: &SharedList<char>| Arc::as_ptr(&list.entries);
-        let at = address(&list);
-        let a = add(&mut list, 'a');
-        assert_eq!(address(&list), at);
-        let reader = Arc::clone(&list.entries);
-        add(&mut list, 'b');
-        let copy = address(&list);
-        assert_ne!(copy, at);
-        add(&mut list, 'c');
-        drop(reader);
-        drop(list.remove(a));
-        assert_eq!(address(&list), copy);
-        assert!(!list.entries.is_empty());
-    }
 }

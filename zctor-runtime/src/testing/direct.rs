@@ -1,6 +1,5 @@
 //! Direct calls of a state's handlers.
 
-use std::future::Future;
 use std::time::Duration;
 
 use crate::actor::handler::HandledBy;

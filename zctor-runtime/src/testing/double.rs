@@ -1,8 +1,7 @@
 //! Doubles: actors that answer messages by scripts.
 
 use std::fmt;
-use std::future::{Future, poll_fn};
-use std::marker::PhantomData;
+use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
@@ -18,7 +17,7 @@ use crate::executor::in_real_time;
 use crate::messaging::handle::Handle;
 use crate::protocol::{Kind, Protocol};
 use crate::system::System;
-use crate::testing::double_script::{Playing, Script, Scripts};
+use crate::testing::double_script::{Script, Scripts};
 use crate::testing::waitable::{LIMIT, TimedWait, Waitable, block_on_check};
 use crate::util::catch_panic;
 
@@ -93,22 +92,15 @@ impl<P: HandledBy<Script<P>>> Double<P> {
     #[doc(hidden)]
     pub fn new(system: &System) -> Double<P> {
         let scripts = Scripts::new::<P>();
-        let handle = spawn(system, playing(&scripts));
+        let handle = spawn(system, Script::new(&scripts));
         Double { handle, scripts }
     }
 
     #[doc(hidden)]
     pub fn child(&self) -> Child<P> {
         let scripts = Arc::clone(&self.scripts);
-        Child::again(move || playing(&scripts), boxed)
+        Child::again(move || Script::new(&scripts), boxed)
     }
-}
-
-fn playing<P: Protocol>(scripts: &Arc<Waitable<Scripts>>) -> Playing<P> {
-    Playing(Script {
-        scripts: Arc::clone(scripts),
-        protocol: PhantomData,
-    })
 }
 
 impl<P: Protocol> Double<P> {
@@ -226,11 +218,8 @@ impl Future for Verify {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
-        self.poll_check(cx).map(|checked| {
-            if let Err(error) = checked {
-                panic!("{error}");
-            }
-        })
+        self.poll_check(cx)
+            .map(|checked| checked.unwrap_or_else(|error| panic!("{error}")))
     }
 }
 

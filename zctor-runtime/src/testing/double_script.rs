@@ -4,6 +4,7 @@ use std::any::Any;
 use std::collections::VecDeque;
 use std::fmt;
 use std::marker::PhantomData;
+use std::ops::DerefMut;
 use std::sync::{Arc, Mutex};
 
 use crate::actor::behavior::Behavior;
@@ -20,8 +21,8 @@ use crate::util::lock::lock;
 /// implements the trait of its actor for it.
 #[doc(hidden)]
 pub struct Script<P: Protocol> {
-    pub(crate) scripts: Arc<Waitable<Scripts>>,
-    pub(crate) protocol: PhantomData<fn() -> P>,
+    scripts: Arc<Waitable<Scripts>>,
+    protocol: PhantomData<fn() -> P>,
 }
 
 /// A closure of the user. The lock lets several actors of a double take turns.
@@ -143,6 +144,13 @@ fn times(number: u64) -> String {
 }
 
 impl<P: Protocol> Script<P> {
+    pub(crate) fn new(scripts: &Arc<Waitable<Scripts>>) -> Script<P> {
+        Script {
+            scripts: Arc::clone(scripts),
+            protocol: PhantomData,
+        }
+    }
+
     /// Answers a message by its script.
     ///
     /// # Errors
@@ -152,47 +160,30 @@ impl<P: Protocol> Script<P> {
         kind: P::Kind,
         call: impl FnOnce(&mut F) -> T,
     ) -> Result<T, Failure> {
-        let (mut running, closure) = Running::begin(&self.scripts, kind.index())?;
+        let (mut panicked, closure) = begin_call(&self.scripts, kind.index())?;
         let value = match lock(&closure).downcast_mut::<F>() {
             Some(closure) => call(closure),
             None => return Err(Failure::msg("the script has another type")),
         };
-        running.panicked = false;
+        *panicked = false;
         Ok(value)
     }
 }
 
-/// A call of a script. Its drop ends the call, also when the script panics.
-struct Running<'a> {
-    scripts: &'a Waitable<Scripts>,
+/// Begins the call of a script. Returns a guard that ends the call, as panicked unless it is set to
+/// false, and the closure, which is to be dropped before the guard.
+fn begin_call(
+    scripts: &Waitable<Scripts>,
     index: usize,
-    panicked: bool,
-}
-
-impl Running<'_> {
-    /// Returns the call, and the closure, which is to be dropped before.
-    fn begin(
-        scripts: &Waitable<Scripts>,
-        index: usize,
-    ) -> Result<(Running<'_>, Contained<Closure>), Failure> {
-        let closure = scripts.change(|scripts| scripts.begin(index))?;
-        let running = Running {
-            scripts,
-            index,
-            panicked: true,
-        };
-        Ok((running, Contained::new(closure)))
-    }
-}
-
-impl Drop for Running<'_> {
-    fn drop(&mut self) {
-        self.scripts.change(|scripts| {
-            let scripted = &mut scripts.messages[self.index];
-            scripted.running -= 1;
-            scripted.panicked |= self.panicked;
+) -> Result<(impl DerefMut<Target = bool>, Contained<Closure>), Failure> {
+    let closure = scripts.change(|scripts| scripts.begin(index))?;
+    let panicked = scopeguard::guard(true, move |panicked| {
+        scripts.change(|scripts| {
+            scripts.messages[index].running -= 1;
+            scripts.messages[index].panicked |= panicked;
         });
-    }
+    });
+    Ok((panicked, Contained::new(closure)))
 }
 
 impl<P: Protocol> fmt::Debug for Script<P> {
@@ -201,10 +192,8 @@ impl<P: Protocol> fmt::Debug for Script<P> {
     }
 }
 
-/// The behavior of a double, which gets each message by itself, and no batches.
-pub(crate) struct Playing<P: Protocol>(pub(crate) Script<P>);
-
-impl<P: HandledBy<Script<P>>> Behavior<P> for Playing<P> {
+/// A double gets each message by itself, and no batches.
+impl<P: HandledBy<Script<P>>> Behavior<P> for Script<P> {
     const WHOLE: bool = true;
 
     #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
@@ -215,7 +204,7 @@ impl<P: HandledBy<Script<P>>> Behavior<P> for Playing<P> {
     ) -> Result<(), Failure> {
         scoped!(
             ctx.cell().message_scope(&mut envelope),
-            P::dispatch(&mut self.0, envelope, ctx)
+            P::dispatch(self, envelope, ctx)
         )
         .await
     }

@@ -1,7 +1,6 @@
 //! The futures of a test that waits for a message of a probe, or for none.
 
 use std::fmt;
-use std::future::Future;
 use std::panic::Location;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};

@@ -270,26 +270,21 @@ impl Answered {
     /// If it has another type.
     #[track_caller]
     pub(crate) fn take<T: Any>(&mut self, part: Part) -> Option<T> {
-        self.look();
-        let (value, wanted) = match (part, &self.came, &self.receiver) {
-            (Part::Reply, Some(Came::Reply(value)), Some(receiver)) => {
-                (value, Some(receiver.reply_type()))
-            }
-            (Part::Error, Some(Came::Failed(value)), Some(receiver)) => {
-                (value, receiver.error_type())
+        let (value, wanted) = match (part, self.look()?) {
+            (Part::Reply, Came::Reply(value, name)) | (Part::Error, Came::Failed(value, name)) => {
+                (value, *name)
             }
             _ => return None,
         };
         assert!(
             value.is::<T>(),
-            "the {} of {} was taken as a `{}`, and it is a `{}`",
+            "the {} of {} was taken as a `{}`, and it is a `{wanted}`",
             part.name(),
             self.message,
-            type_name::<T>(),
-            wanted.unwrap_or("?")
+            type_name::<T>()
         );
         match self.came.replace(Came::Nothing) {
-            Some(Came::Reply(value) | Came::Failed(value)) => Some(*value.downcast().ok()?),
+            Some(Came::Reply(value, _) | Came::Failed(value, _)) => Some(*value.downcast().ok()?),
             _ => None,
         }
     }
@@ -304,8 +299,8 @@ impl Answered {
             _ if self.receiver.is_none() => "it is no ask",
             None => self.open,
             Some(Came::Nothing) => "it was taken",
-            Some(Came::Reply(_)) => "it was answered with a reply, which `reply()` takes",
-            Some(Came::Failed(_)) => "it was answered with its error, which `error()` takes",
+            Some(Came::Reply(..)) => "it was answered with a reply, which `reply()` takes",
+            Some(Came::Failed(..)) => "it was answered with its error, which `error()` takes",
             Some(Came::Fault(Fault::Crashed)) => "its handler has failed, which `failure()` tells",
             Some(Came::Fault(_)) => "its actor has stopped, or had no room",
             Some(Came::Never) => "it was dropped without an answer",

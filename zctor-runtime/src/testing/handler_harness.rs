@@ -1,6 +1,6 @@
 //! Calls handlers of a state without an actor.
 
-use std::future::{Future, poll_fn};
+use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Context as Cx, Poll, Waker};

@@ -184,7 +184,7 @@ impl LeakCheck {
         );
         let mut events = system.events().capacity(EVENTS);
         let actors = system.inner().registry.census();
-        let mut all = not_stopped(shut_down_here(system.inner()));
+        let mut all = shut_down_here(system.inner()).map_or_else(not_stopped, |()| Vec::new());
         self.add_lost(events.try_iter(), &mut all);
         let mut left = Vec::new();
         poll_until(PATIENCE, || {
@@ -269,12 +269,8 @@ impl LeakCheck {
 }
 
 /// Returns the actors that the shutdown had to kill.
-fn not_stopped(ended: Result<(), Failure>) -> Vec<Leak> {
-    let failure = ended.err();
-    let error = failure
-        .as_ref()
-        .and_then(Failure::downcast_ref::<ShutdownError>);
-    let Some(error) = error else {
+fn not_stopped(failure: Failure) -> Vec<Leak> {
+    let Some(error) = failure.downcast_ref::<ShutdownError>() else {
         return Vec::new();
     };
     let leak = |actor: &ActorLabel| Leak::NotStopped {

@@ -1,7 +1,7 @@
 //! Model tests: random messages to an actor, whose answers are compared with a model.
 
 use std::any::Any;
-use std::fmt::{self, Debug, Write};
+use std::fmt::{self, Debug};
 use std::time::Duration;
 
 use proptest::arbitrary::Arbitrary;
@@ -16,6 +16,7 @@ use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::protocol::Protocol;
 use crate::protocol::any_reply::{Asking, Came};
 use crate::testing::handled::{Answered, Part};
+use crate::testing::sim::models::nanos;
 use crate::testing::sim::panic_hook::keeping_panics;
 use crate::testing::sim::run::next_crash;
 use crate::testing::sim::simulation::Sim;
@@ -150,20 +151,16 @@ impl<P: Protocol + Debug + Clone> ModelTest<P> {
     }
 
     /// Sets the maximum length of a sequence. 50 messages by default.
-    pub fn length(self, most: usize) -> ModelTest<P> {
-        ModelTest {
-            length: most,
-            ..self
-        }
+    pub fn length(mut self, most: usize) -> ModelTest<P> {
+        self.length = most;
+        self
     }
 
     /// Sets the maximum virtual time that passes before each message. None by default.
     /// [`Answer::at`] returns the time.
-    pub fn pauses(self, up_to: Duration) -> ModelTest<P> {
-        ModelTest {
-            pauses: up_to,
-            ..self
-        }
+    pub fn pauses(mut self, up_to: Duration) -> ModelTest<P> {
+        self.pauses = up_to;
+        self
     }
 
     /// Sets how long an ask is waited for, in virtual time. A day by default. An ask
@@ -220,13 +217,10 @@ impl<P: Protocol + Debug + Clone> ModelTest<P> {
             ..Config::default()
         };
         let mut bytes = [0; 32];
-        for (byte, seed) in bytes.iter_mut().zip(self.seed.to_le_bytes()) {
-            *byte = seed;
-        }
+        bytes[..8].copy_from_slice(&self.seed.to_le_bytes());
         let random = TestRng::from_seed(RngAlgorithm::ChaCha, &bytes);
         let mut runner = TestRunner::new_with_rng(config, random);
-        let nanos = u64::try_from(self.pauses.as_nanos()).unwrap_or(u64::MAX);
-        let pause = (0..=nanos).prop_map(Duration::from_nanos);
+        let pause = (0..=nanos(self.pauses)).prop_map(Duration::from_nanos);
         let sequences = vec((pause, self.messages), 0..=self.length);
         let outcome = runner.run(&sequences, |sequence| {
             let run = || run_sequence(&sequence, self.patience, &state, &model, &step);
@@ -292,7 +286,7 @@ where
         }
         sim.run_until_idle();
         let until = sim.elapsed().saturating_add(patience);
-        while answer.answered.is_open() && sim.step(until) {}
+        while answer.answered.is_open() && sim.executor.step_or_advance(Some(until)) {}
         answer.at = sim.elapsed();
         if let Some(crash) = crash() {
             return Err(crash);
@@ -338,7 +332,7 @@ impl Answer {
     #[track_caller]
     pub fn result<T: Any, E: Any>(&mut self) -> Result<T, E> {
         match self.answered.look() {
-            Some(Came::Failed(_)) => Err(self.error()),
+            Some(Came::Failed(..)) => Err(self.error()),
             _ => Ok(self.reply()),
         }
     }
@@ -346,7 +340,7 @@ impl Answer {
     /// Returns true if it was answered, with a reply or with its error.
     #[must_use]
     pub fn is_answered(&self) -> bool {
-        matches!(self.answered.came, Some(Came::Reply(_) | Came::Failed(_)))
+        matches!(self.answered.came, Some(Came::Reply(..) | Came::Failed(..)))
     }
 }
 
@@ -394,11 +388,11 @@ impl<P: Protocol + Debug> fmt::Display for Disagreement<P> {
             self.why
         )?;
         for (place, (message, pause)) in self.messages.iter().zip(&self.pauses).enumerate() {
-            let mut after = String::new();
+            write!(f, "  {}. ", place + 1)?;
             if !pause.is_zero() {
-                write!(after, "after {pause:?}, ")?;
+                write!(f, "after {pause:?}, ")?;
             }
-            writeln!(f, "  {}. {after}{message:?}", place + 1)?;
+            writeln!(f, "{message:?}")?;
         }
         Ok(())
     }

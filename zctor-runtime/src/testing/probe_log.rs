@@ -28,8 +28,8 @@ pub(crate) struct Log<P: Protocol> {
     began: Instant,
     /// All messages that have come.
     seen: Vec<Seen<P::Kind>>,
-    /// The messages that the test has not taken yet.
-    waiting: VecDeque<Got<P>>,
+    /// The messages that the test has not taken yet, each with its index in `seen`.
+    waiting: VecDeque<(usize, Got<P>)>,
     pub(crate) forward: Option<Forward<P>>,
     closed: bool,
 }
@@ -74,8 +74,8 @@ impl<P: Protocol> Log<P> {
             Some(_) => "not taken yet",
             None => "passed on",
         };
+        self.waiting.extend(got.map(|got| (self.seen.len(), got)));
         self.seen.push(Seen { kind, at, status });
-        self.waiting.extend(got);
     }
 
     /// Takes a message. None if it has not come yet.
@@ -83,20 +83,20 @@ impl<P: Protocol> Log<P> {
     /// # Errors
     /// The name of the next message, if that must be of another kind.
     pub(crate) fn take(&mut self, wanted: Wanted<P::Kind>) -> Option<Result<Got<P>, &'static str>> {
-        let next = self.waiting.front()?.kind;
+        let next = self.next()?;
         let place = match wanted {
             Wanted::Next(kind) if kind != next => return Some(Err(next.name())),
             Wanted::Any | Wanted::Next(_) => 0,
-            Wanted::First(kind) => self.waiting.iter().position(|got| got.kind == kind)?,
+            Wanted::First(kind) => self.waiting.iter().position(|(_, got)| got.kind == kind)?,
         };
-        let got = self.waiting.remove(place)?;
-        self.seen[got.number].status = "taken";
+        let (index, got) = self.waiting.remove(place)?;
+        self.seen[index].status = "taken";
         Some(Ok(got))
     }
 
     /// Returns the kind of the next message.
     pub(crate) fn next(&self) -> Option<P::Kind> {
-        Some(self.waiting.front()?.kind)
+        Some(self.waiting.front()?.1.kind)
     }
 
     pub(crate) fn kinds(&self) -> Vec<P::Kind> {
@@ -104,7 +104,7 @@ impl<P: Protocol> Log<P> {
     }
 
     /// Keeps no more messages. Returns all that is to be dropped without the lock.
-    pub(crate) fn close(&mut self) -> (VecDeque<Got<P>>, Option<Forward<P>>) {
+    pub(crate) fn close(&mut self) -> impl Sized + use<P> {
         self.closed = true;
         (std::mem::take(&mut self.waiting), self.forward.take())
     }
@@ -224,8 +224,7 @@ impl<P: Protocol> Keeping<P> {
             let original = std::mem::replace(&mut message, copied);
             delivery = Some(Delivery::new(&to, original.seal_with(&mut port)));
         }
-        let mut got = Got {
-            number: 0,
+        let got = Got {
             message,
             kind,
             port,
@@ -233,10 +232,7 @@ impl<P: Protocol> Keeping<P> {
             by: ctx.label(),
             passed_on: delivery.is_some(),
         };
-        self.0.change(|log| {
-            got.number = log.seen.len();
-            log.add(kind, Some(got), at);
-        });
+        self.0.change(|log| log.add(kind, Some(got), at));
         delivery
     }
 }
@@ -273,7 +269,6 @@ impl<P: Protocol> Keeping<P> {
 /// ```
 #[must_use = "dropped, the caller of an ask gets `NoReply`"]
 pub struct Got<P: Protocol> {
-    pub(crate) number: usize,
     pub(crate) message: P,
     pub(crate) kind: P::Kind,
     pub(crate) port: Apart,

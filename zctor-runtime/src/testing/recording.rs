@@ -22,7 +22,7 @@ use crate::failure::Failure;
 use crate::messaging::handle::Handle;
 use crate::protocol::any_reply::Apart;
 use crate::protocol::variant::used_options;
-use crate::protocol::{Kind, Protocol, with_kind};
+use crate::protocol::{Kind, Protocol};
 use crate::testing::handled::Handled;
 use crate::testing::handler_harness::{HandlerHarness, without_waiting};
 use crate::trace::{scoped, scoped_hook};
@@ -215,10 +215,9 @@ impl<P: Protocol> Recording<P> {
         let mut harness = HandlerHarness::new();
         let mut all = Vec::new();
         for recorded in self.messages() {
-            let (message, kind) = with_kind(recorded.message);
-            let call = harness.call(recorded.at, state, message);
+            let call = harness.call(recorded.at, state, recorded.message);
             let instead = "recording.replay_async(&mut state).await";
-            all.push(without_waiting::<P, _>(kind, call, instead));
+            all.push(without_waiting::<P, _>(recorded.kind, call, instead));
         }
         all
     }

@@ -2,7 +2,6 @@
 //! sends. The scope is in thread-locals for the time of each poll.
 
 use std::cell::{Cell, RefCell};
-use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 

@@ -5,7 +5,6 @@
 //! happens while a first one unwinds. So values of users that a task or a queue may drop last are in a
 //! [`Contained`], an actor's state is in [`contain`], and collections are dropped with [`drop_each`].
 
-use std::future::Future;
 use std::ops::{Deref, DerefMut};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;

@@ -181,20 +181,13 @@ impl<K: Key, V> OrderedMap<K, V> {
     }
 }
 
-impl<K: Key, V: PartialEq> PartialEq for OrderedMap<K, V> {
+impl<K: Key + Eq, V: PartialEq> PartialEq for OrderedMap<K, V> {
     fn eq(&self, other: &OrderedMap<K, V>) -> bool {
-        let mut others = other.iter();
-        for (key, value) in self.iter() {
-            match others.next() {
-                Some((other, same)) if key.rank() == other.rank() && value == same => {}
-                _ => return false,
-            }
-        }
-        others.next().is_none()
+        self.iter().eq(other.iter())
     }
 }
 
-impl<K: Key, V: Eq> Eq for OrderedMap<K, V> {}
+impl<K: Key + Eq, V: Eq> Eq for OrderedMap<K, V> {}
 
 impl<K: Key + fmt::Debug, V: fmt::Debug> fmt::Debug for OrderedMap<K, V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -1,7 +1,6 @@
 //! The future that a synchronous handler returns, and other types for generated handlers.
 
 use std::fmt;
-use std::future::Future;
 use std::mem;
 use std::pin::Pin;
 use std::task::{Context, Poll};

@@ -5,7 +5,7 @@
 //! share the cost. There is no timer, and a message of a quiet actor costs nothing.
 
 use std::collections::VecDeque;
-use std::mem::{replace, size_of, take};
+use std::mem::{replace, take};
 use std::sync::MutexGuard;
 
 /// A queue with less memory than this, in bytes, keeps it.

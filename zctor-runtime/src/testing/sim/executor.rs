@@ -182,12 +182,10 @@ impl SimExecutor {
     /// false if there is no timer until then.
     pub(crate) fn advance(&self, limit: Option<Duration>) -> bool {
         let mut state = self.state();
-        let Some(due) = state.next_due() else {
+        let within_limit = |due: &Duration| limit.is_none_or(|limit| *due <= limit);
+        let Some(due) = state.next_due().filter(within_limit) else {
             return false;
         };
-        if limit.is_some_and(|limit| due > limit) {
-            return false;
-        }
         state.move_clock(due);
         if state.exceeded().is_some() {
             return false;
@@ -196,6 +194,11 @@ impl SimExecutor {
         self.fire_timers();
         self.check_invariants();
         true
+    }
+
+    /// Runs a task, or else fires the next timers until `limit`. Returns false if there is neither.
+    pub(crate) fn step_or_advance(&self, limit: Option<Duration>) -> bool {
+        self.step(false) == Step::Ran || self.advance(limit)
     }
 
     /// Delivers the packets, and fires the timers, that are due.
@@ -259,7 +262,7 @@ impl SimExecutor {
     pub(crate) fn run_until_held(&self) -> Result<(), Stalled> {
         self.check_invariants();
         while lock(&self.invariants).iter().any(Invariant::is_open) {
-            if self.step(false) != Step::Idle || self.advance(None) {
+            if self.step_or_advance(None) {
                 continue;
             }
             if self.state().exceeded().is_some() {
@@ -338,17 +341,18 @@ impl Executor for SimExecutor {
 
     fn terminate(&self, _join: bool) {
         self.state().terminated = true;
-        self.end_nodes();
+        self.kill_nodes();
+        // The systems of the nodes hold this executor.
+        let systems = std::mem::take(&mut *lock(&self.node_systems));
+        drop(systems);
         let mut state = self.state();
         let delayed = std::mem::take(&mut state.delayed);
         let ready = std::mem::take(&mut state.ready);
         drop(state);
-        let delayed = delayed
-            .into_iter()
-            .map(|(_, task, process)| Ready::Task(task, process));
-        for task in delayed.chain(ready) {
-            catch_panic::catch(|| as_worker(|| drop(task)));
-        }
+        as_worker(|| {
+            catch_panic::drop_each(delayed);
+            catch_panic::drop_each(ready);
+        });
         // Futures that wait for a time see that the clock has stopped.
         let timers = self.state().timers.clear();
         for (id, action) in timers {

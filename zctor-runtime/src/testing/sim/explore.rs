@@ -1,6 +1,5 @@
 //! Exploration: runs a scenario for many seeds, over all cores, and reports the first that fails.
 
-use std::future::Future;
 use std::num::NonZeroUsize;
 use std::sync::Mutex;
 use std::sync::atomic::Ordering::Relaxed;

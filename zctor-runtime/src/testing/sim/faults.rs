@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::protocol::Protocol;
 use crate::testing::sim::fault::FaultKind;
+use crate::testing::sim::models::nanos;
 
 /// The random faults of a simulation, and their probabilities: with `one_in` of
 /// 200, each message has a chance of 1 in 200. By default there are none. The
@@ -109,11 +110,9 @@ impl Faults {
     }
 
     /// Limits the number of faults in a run.
-    pub fn at_most(self, faults: u32) -> Faults {
-        Faults {
-            most: Some(faults),
-            ..self
-        }
+    pub fn at_most(mut self, faults: u32) -> Faults {
+        self.most = Some(faults);
+        self
     }
 }
 
@@ -154,7 +153,7 @@ impl FaultGenerator {
                 if !kind.takes_time() {
                     return Some((kind, Duration::ZERO));
                 }
-                let most = u64::try_from(chance.up_to.as_nanos()).unwrap_or(u64::MAX);
+                let most = nanos(chance.up_to);
                 return Some((kind, Duration::from_nanos(self.random.u64(0..=most))));
             }
         }

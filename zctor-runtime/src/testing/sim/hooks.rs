@@ -71,13 +71,8 @@ impl SimExecutor {
         if self.is_traced() {
             self.trace_events();
             let state = &mut *self.state();
-            state.record(
-                state.elapsed,
-                node,
-                None,
-                1,
-                What::NodeFault(phrase.to_string()),
-            );
+            let fault = What::NodeFault(phrase.to_string());
+            state.record(state.elapsed, node, None, 1, fault);
         }
     }
 
@@ -138,10 +133,7 @@ impl MessageHooks for SimExecutor {
     fn on_handle(&self, message: &Addressed, handling: Handling) {
         // Events from before the message come first.
         self.trace_events();
-        let label = match self.is_traced() {
-            true => self.label(message.to),
-            false => None,
-        };
+        let label = self.is_traced().then(|| self.label(message.to)).flatten();
         let mut state = self.state();
         let fault = state.on_handle(message, handling.batch);
         let incarnation = handling.incarnation;

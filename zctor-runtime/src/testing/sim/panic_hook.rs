@@ -88,19 +88,15 @@ pub(crate) fn keeping_panics<T>(work: impl FnOnce() -> T) -> Result<T, Failure> 
 /// Keeps the panic if this thread keeps panics. Returns false if it is to be printed.
 fn keep(info: &PanicHookInfo<'_>) -> bool {
     let kept = KEPT.try_with(|kept| {
-        let Ok(mut kept) = kept.try_borrow_mut() else {
-            return false;
-        };
-        let Some(kept) = &mut *kept else {
-            return false;
-        };
-        *kept = Some(Failure {
+        let mut kept = kept.try_borrow_mut().ok()?;
+        let last = kept.as_mut()?;
+        *last = Some(Failure {
             text: Cause::text_of(info.payload()),
             place: info.location().map(ToString::to_string),
         });
-        true
+        Some(())
     });
-    kept.unwrap_or(false)
+    matches!(kept, Ok(Some(())))
 }
 
 #[cfg(test)]

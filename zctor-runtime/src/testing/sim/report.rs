@@ -111,26 +111,18 @@ impl Found {
 
 impl fmt::Display for Found {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Found {
-            seed,
-            steps,
-            short_steps,
-            ..
-        } = self;
+        let (seed, steps, short_steps) = (self.seed, self.steps, self.short_steps);
+        let (failure, replay) = (&self.failure, &self.replay);
         let (with, command) = match &self.test {
             Some(test) => ("", format!(" cargo test {test} -- --exact")),
             None => (", set this in the environment", String::new()),
         };
         if self.repeats == Repeats::Never {
-            writeln!(
-                f,
-                "seed {seed} failed after {steps} steps: {}",
-                self.failure
-            )?;
+            writeln!(f, "seed {seed} failed after {steps} steps: {failure}")?;
             writeln!(f, "\nIt did not fail when it was run again: {UNSTEADY}")?;
             return writeln!(f, "To run the seed again{with}:\n  {SEED}={seed}{command}");
         }
-        writeln!(f, "seed {seed} fails after {steps} steps: {}", self.failure)?;
+        writeln!(f, "seed {seed} fails after {steps} steps: {failure}")?;
         // A run with fewer decisions is easier to understand, also if it takes more steps.
         let which = match short_steps > steps {
             true => "simplest",
@@ -140,18 +132,18 @@ impl fmt::Display for Found {
             f,
             "\nThe {which} run that was found fails after {short_steps} steps, with "
         )?;
-        match self.replay.out_of_turn() {
+        match replay.out_of_turn() {
             0 => f.write_str("everybody in turn")?,
             1 => f.write_str("one choice out of turn")?,
             many => write!(f, "{many} choices out of turn")?,
         }
-        let faults = self.replay.faults();
+        let faults = replay.faults();
         match faults.len() {
             0 => {}
             1 => f.write_str(" and one fault")?,
             many => write!(f, " and {many} faults")?,
         }
-        if self.short_failure.text == self.failure.text {
+        if self.short_failure.text == failure.text {
             f.write_str(", in the same way")?;
         } else {
             write!(f, ": {}", self.short_failure)?;
@@ -168,11 +160,7 @@ impl fmt::Display for Found {
         if self.repeats == Repeats::Sometimes {
             write!(f, "\nIt is not the same each time: {UNSTEADY}")?;
         }
-        writeln!(
-            f,
-            "\nTo repeat it{with}:\n  {REPLAY}='{}'{command}",
-            self.replay
-        )?;
+        writeln!(f, "\nTo repeat it{with}:\n  {REPLAY}='{replay}'{command}")?;
         writeln!(
             f,
             "To repeat the whole run of the seed{with}:\n  {SEED}={seed}{command}"

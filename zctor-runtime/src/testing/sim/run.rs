@@ -1,7 +1,6 @@
 //! One run of a scenario.
 
 use std::fmt;
-use std::future::Future;
 
 use crate::lifecycle::event::EventKind;
 use crate::system::events::Events;

@@ -1,7 +1,6 @@
 //! A simulated system, its settings, and the loop that drives it.
 
 use std::fmt;
-use std::future::Future;
 use std::marker::PhantomData;
 use std::pin::pin;
 use std::rc::Rc;
@@ -288,17 +287,8 @@ impl Sim {
     /// If an invariant is broken: see [`SimSystem::always`].
     pub fn advance(&self, duration: Duration) {
         let until = self.executor.state().after(duration);
-        self.run_until_idle();
-        while self.executor.advance(Some(until)) {
-            self.run_until_idle();
-        }
+        while self.executor.step_or_advance(Some(until)) {}
         self.executor.state().move_clock(until);
-    }
-
-    /// Runs one task, or fires the next timers until `until`. Returns false if there are none.
-    #[cfg(feature = "proptest")]
-    pub(crate) fn step(&self, until: Duration) -> bool {
-        self.executor.step(false) == Step::Ran || self.executor.advance(Some(until))
     }
 
     /// Returns the virtual time since the start.
@@ -350,7 +340,7 @@ struct Driver(Arc<SimExecutor>);
 
 impl Simulation for Driver {
     fn step(&self) -> bool {
-        self.0.step(false) == Step::Ran || self.0.advance(None)
+        self.0.step_or_advance(None)
     }
 
     fn stalled(&self) -> String {

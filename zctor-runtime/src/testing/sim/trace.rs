@@ -277,13 +277,10 @@ impl TraceEntry {
     /// ```
     #[must_use]
     pub fn fields(&self) -> Option<&str> {
-        match &self.what {
-            What::Message { contents, .. } => {
-                let first = contents.first()?.trim_start();
-                (!first.is_empty()).then_some(first)
-            }
-            _ => None,
-        }
+        let What::Message { contents, .. } = &self.what else {
+            return None;
+        };
+        Some(contents.first()?.trim_start()).filter(|first| !first.is_empty())
     }
 
     /// Returns the sender of the message, which may be its receiver. None if it

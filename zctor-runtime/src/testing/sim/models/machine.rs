@@ -26,6 +26,12 @@ pub(crate) enum Status {
     Ended,
 }
 
+impl Status {
+    pub(crate) fn is_alive(self) -> bool {
+        matches!(self, Status::Running | Status::Frozen)
+    }
+}
+
 pub(crate) struct Machine {
     pub(crate) name: Arc<str>,
     pub(crate) starts: u64,

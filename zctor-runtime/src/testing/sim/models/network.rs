@@ -141,15 +141,8 @@ impl Network {
         let id = self.next_socket;
         self.next_socket += 2;
         for (id, node, peer_node, owned) in [(id, from, to, true), (id ^ 1, to, from, false)] {
-            self.sockets.insert(
-                id,
-                Socket {
-                    node,
-                    peer_node,
-                    owned,
-                    ..Socket::default()
-                },
-            );
+            let socket = self.sockets.entry(id).or_default();
+            (socket.node, socket.peer_node, socket.owned) = (node, peer_node, owned);
         }
         self.send(id, Packet::Open(port));
         id

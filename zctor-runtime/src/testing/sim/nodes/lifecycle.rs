@@ -96,7 +96,7 @@ impl SimExecutor {
     pub(crate) fn end_process(&self, id: ProcessId) -> Option<Arc<SystemInner>> {
         self.trace_events();
         let mut state = self.state();
-        if matches!(state.status(id), Status::Ending | Status::Ended) {
+        if !state.status(id).is_alive() {
             return None;
         }
         state.set_status(id, Status::Ending);
@@ -143,12 +143,5 @@ impl SimExecutor {
     pub(crate) fn kill_nodes(&self) {
         let count = self.state().machines.len();
         (0..count).for_each(|node| self.kill_node(node));
-    }
-
-    /// Kills all nodes, and drops their systems, which hold this executor.
-    pub(crate) fn end_nodes(&self) {
-        self.kill_nodes();
-        let systems = std::mem::take(&mut *lock(&self.node_systems));
-        drop(systems);
     }
 }

@@ -70,15 +70,9 @@ impl SimSystem {
 }
 
 fn start(sim: &Arc<SimExecutor>, node: usize) -> System {
-    let mut id = sim.state().latest_process(node);
-    id.start += 1;
-    sim.start_process(
-        id,
-        Arc::new(Process {
-            sim: Arc::clone(sim),
-            id,
-        }),
-    )
+    let mut process = Process::latest(sim, node);
+    process.id.start += 1;
+    sim.start_process(process.id, Arc::new(process))
 }
 
 impl SimNode {
@@ -205,10 +199,7 @@ impl SimNode {
     }
 
     pub(crate) fn process(&self) -> Process {
-        Process {
-            sim: Arc::clone(&self.sim),
-            id: self.sim.state().latest_process(self.index),
-        }
+        Process::latest(&self.sim, self.index)
     }
 
     /// Adds a fault of this node to the trace.

@@ -20,6 +20,12 @@ pub(crate) struct Process {
 }
 
 impl Process {
+    /// Returns the process of the latest start of a node.
+    pub(crate) fn latest(sim: &Arc<SimExecutor>, node: usize) -> Process {
+        let (sim, id) = (Arc::clone(sim), sim.state().latest_process(node));
+        Process { sim, id }
+    }
+
     /// Fails once the process has ended, so that its destructors reach neither disk nor network.
     pub(crate) fn check_alive(&self) -> io::Result<()> {
         if !self.is_terminated() {
@@ -81,10 +87,7 @@ impl Executor for Process {
     }
 
     fn is_terminated(&self) -> bool {
-        matches!(
-            self.sim.state().status(self.id),
-            Status::Ending | Status::Ended
-        )
+        !self.sim.state().status(self.id).is_alive()
     }
 
     fn run_blocking(&self, job: Job) {

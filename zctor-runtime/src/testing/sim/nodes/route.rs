@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::testing::sim::models::network::Network;
 use crate::testing::sim::models::route::RouteState;
 use crate::testing::sim::nodes::node::SimNode;
 use crate::testing::sim::system::SimSystem;
@@ -72,10 +73,7 @@ impl Route {
     /// 256 KiB by default. A write beyond that waits.
     pub fn set_window(&self, bytes: usize) {
         self.note(format_args!("has a window of {bytes} bytes"));
-        let (from, to) = (self.from.index, self.to.index);
-        self.from
-            .sim
-            .with_network(|network| network.set_window(from, to, bytes));
+        self.with_network(|network, from, to| network.set_window(from, to, bytes));
     }
 
     /// Lets nothing arrive, and tells neither node. The bytes arrive after
@@ -95,9 +93,7 @@ impl Route {
     /// receiver learns of it at once, and the sender by the route back.
     pub fn cut(&self) {
         self.note(format_args!("is cut"));
-        self.from
-            .sim
-            .with_network(|network| network.cut(self.from.index, self.to.index));
+        self.with_network(Network::cut);
     }
 
     /// Lets `bytes` more bytes arrive, and breaks the connection that carries the next.
@@ -107,10 +103,13 @@ impl Route {
     }
 
     fn change(&self, change: impl FnOnce(&mut RouteState)) {
-        let (from, to) = (self.from.index, self.to.index);
-        self.from
-            .sim
-            .with_network(|network| change(&mut network.routes[from][to]));
+        self.with_network(|network, from, to| change(&mut network.routes[from][to]));
+    }
+
+    fn with_network(&self, work: impl FnOnce(&mut Network, usize, usize)) {
+        let Route { from, to } = self;
+        from.sim
+            .with_network(|network| work(network, from.index, to.index));
     }
 
     fn note(&self, phrase: fmt::Arguments<'_>) {
@@ -148,11 +147,9 @@ impl SimSystem {
     pub fn heal(&self) {
         self.executor.note(None, format_args!("all routes heal"));
         self.executor.with_network(|network| {
-            network
-                .routes
-                .iter_mut()
-                .flatten()
-                .for_each(RouteState::heal)
+            for route in network.routes.iter_mut().flatten() {
+                route.heal();
+            }
         });
     }
 }
