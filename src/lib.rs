@@ -144,9 +144,9 @@ pub mod prelude {
 
 /// For enums in a module with `#![no_implicit_prelude]`, or below one.
 ///
-/// The compiler knows no attributes of tools there, so it does not know
-/// `#[diagnostic::…]` either, by which generated traits say in words of their
-/// own what a state lacks. One line names what leaves these words out:
+/// The compiler knows no tool attributes there, and so not `#[diagnostic::…]`,
+/// which gives generated traits their error messages. This import replaces
+/// those attributes, so the compiler uses its default messages:
 ///
 /// ```
 /// #![no_implicit_prelude]

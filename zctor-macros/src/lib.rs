@@ -132,7 +132,7 @@ use proc_macro::TokenStream;
 /// | `slow = "2s"` | calls that take this long are slow. They count as failures, or in a window have a share of their own |
 /// | `slow_rate = 100` | the share of slow calls in the window that opens it, in percent |
 /// | `recovery = "30s"` | the time that it stays open. Then it is half-open, and admits trial calls |
-/// | `successes = 3` | the number of successful trial calls that closes it. One that fails opens it again |
+/// | `successes = 3` | the number of successful trial calls that closes it. A failed trial opens it again |
 /// | `trials = 1` | the number of trial calls at a time |
 /// | `ignore = is_harmless` | a `fn(&AskError<E>) -> bool` that returns true for errors which do not count |
 ///
@@ -172,7 +172,7 @@ use proc_macro::TokenStream;
 /// called when a message is received, and again before the batch is handled, but not between its
 /// items. Messages that the actor sends to itself, also by timers, can be batched; they cannot be
 /// cancelled any more then, and end with the state. A crash loses the batch that was being handled.
-/// One that was being collected is kept for the next state, with its age.
+/// A batch that was being collected is kept for the next state, with its age.
 ///
 /// # The latest of its kind
 ///

@@ -16,7 +16,7 @@ use crate::tokens::{self, replace_contents};
 use crate::wording::handlers as say;
 
 /// Functions whose argument outlives the handler, each with the modules in whose path it stands.
-/// Those without a module are methods of the context.
+/// Functions without a module are methods of the context.
 const CALLS: &[(&str, &[&str])] = &[
     ("pipe", &[]),
     ("spawn", &["tokio", "thread"]),

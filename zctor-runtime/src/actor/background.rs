@@ -1,4 +1,4 @@
-//! `Context` methods that run futures, streams and blocking work beside the mailbox.
+//! `Context` methods that run futures, streams and blocking work in the background.
 //!
 //! A future is first polled after the handler: it may compute or take a lock before its first
 //! `.await`, which must not delay the handler. So an ask in it is queued a moment later.

@@ -148,7 +148,7 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
 }
 
 impl<P: Protocol> LocalEvents<P> {
-    /// Returns empty ones, and accepts signals from now on.
+    /// Makes the empty state, and accepts signals from now on.
     pub(crate) fn open(cell: &Cell<P>) -> Box<LocalEvents<P>> {
         cell.links().arrivals.open();
         Box::new(LocalEvents {

@@ -67,7 +67,8 @@ impl fmt::Display for TimerName {
     }
 }
 
-/// The maps are ordered, so that their values are dropped in the same order in each run.
+/// The timers of one incarnation. The maps are ordered, so that their values are dropped in the
+/// same order in each run.
 pub(crate) struct Timers<P> {
     /// By the numbers that the executor knows them by.
     set: OrderedMap<TimerId, Timer<P>>,
@@ -94,7 +95,8 @@ struct Repeat<P> {
     make: Box<dyn FnMut() -> P + Send>,
 }
 
-/// The timer is not moved at each message: if it fires too early it is set again.
+/// A receive timeout. Its timer is not moved at each message: if it fires too early it is set
+/// again.
 struct ReceiveTimeout<P> {
     #[cfg(feature = "tracing")]
     cause: Trace,

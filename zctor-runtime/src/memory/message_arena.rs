@@ -80,7 +80,7 @@ pub(crate) const LIMIT: usize = 64 * 1024;
 pub struct MessageArena<'m> {
     /// Taken only by the drop.
     bump: Option<Box<Bump>>,
-    home: Arc<ArenaSlot>,
+    slot: Arc<ArenaSlot>,
     /// The context of the handler.
     message: PhantomData<&'m ()>,
 }
@@ -89,10 +89,10 @@ const TAKEN: &str = "the memory is taken only by the drop";
 
 impl<'m> MessageArena<'m> {
     /// The caller chooses `'m` so that the arena does not outlive the handler.
-    pub(crate) fn open(home: &Arc<ArenaSlot>) -> MessageArena<'m> {
+    pub(crate) fn open(slot: &Arc<ArenaSlot>) -> MessageArena<'m> {
         MessageArena {
-            bump: Some(home.take()),
-            home: Arc::clone(home),
+            bump: Some(slot.take()),
+            slot: Arc::clone(slot),
             message: PhantomData,
         }
     }
@@ -118,7 +118,7 @@ impl Drop for MessageArena<'_> {
     #[inline]
     fn drop(&mut self) {
         if let Some(bump) = self.bump.take() {
-            self.home.put_back(bump);
+            self.slot.put_back(bump);
         }
     }
 }
@@ -192,49 +192,49 @@ mod tests {
 
     #[test]
     fn last_arena_within_the_limit_is_kept() {
-        let home = ArenaSlot::default();
-        let (first, second) = (home.take(), home.take());
+        let slot = ArenaSlot::default();
+        let (first, second) = (slot.take(), slot.take());
         first.alloc([0_u8; 10_000]);
         let large = first.allocated_bytes();
         second.alloc(1_u8);
-        home.put_back(second);
-        home.put_back(first);
-        let kept = home.take();
+        slot.put_back(second);
+        slot.put_back(first);
+        let kept = slot.take();
         assert_eq!(kept.allocated_bytes(), large);
-        home.set_limit(large - 1);
-        home.put_back(kept);
-        assert_eq!(home.take().allocated_bytes(), 0);
+        slot.set_limit(large - 1);
+        slot.put_back(kept);
+        assert_eq!(slot.take().allocated_bytes(), 0);
     }
 
     #[test]
     fn lower_limit_frees_the_kept_memory() {
-        let home = ArenaSlot::default();
-        let bump = home.take();
+        let slot = ArenaSlot::default();
+        let bump = slot.take();
         bump.alloc([0_u8; 10_000]);
         let large = bump.allocated_bytes();
-        home.put_back(bump);
-        home.set_limit(large);
-        let kept = home.take();
+        slot.put_back(bump);
+        slot.set_limit(large);
+        let kept = slot.take();
         assert_eq!(kept.allocated_bytes(), large);
-        home.put_back(kept);
-        home.set_limit(large - 1);
-        assert_eq!(home.take().allocated_bytes(), 0);
+        slot.put_back(kept);
+        slot.set_limit(large - 1);
+        assert_eq!(slot.take().allocated_bytes(), 0);
     }
 
     #[test]
     fn emptied_slot_has_no_memory_and_the_default_limit() {
-        let home = ArenaSlot::default();
-        home.set_limit(0);
-        home.empty();
-        let bump = home.take();
+        let slot = ArenaSlot::default();
+        slot.set_limit(0);
+        slot.empty();
+        let bump = slot.take();
         bump.set_allocation_limit(Some(LIMIT));
         bump.alloc([0_u8; 100]);
-        home.put_back(bump);
-        let bump = home.take();
+        slot.put_back(bump);
+        let bump = slot.take();
         assert!(bump.allocated_bytes() >= 100, "the limit is the default");
         assert_eq!(bump.allocation_limit(), None);
-        home.put_back(bump);
-        home.empty();
-        assert_eq!(home.take().allocated_bytes(), 0);
+        slot.put_back(bump);
+        slot.empty();
+        assert_eq!(slot.take().allocated_bytes(), 0);
     }
 }

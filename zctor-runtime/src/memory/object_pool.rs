@@ -71,13 +71,13 @@ use crate::memory::pool_store::PoolStore;
 /// actor, limit its mailbox: `#[actor(mailbox = 64)]`.
 ///
 /// Objects are moved in and out of the pool, so put large ones into a `Box`.
-pub struct Pool<T>(Arc<Open<T>>);
+pub struct Pool<T>(Arc<CloseOnDrop<T>>);
 
 /// The store as the clones of a pool share it. Objects that are taken share only the store, so that
 /// the drop of the last clone closes the pool without waiting for them.
-struct Open<T>(Arc<PoolStore<T>>);
+struct CloseOnDrop<T>(Arc<PoolStore<T>>);
 
-impl<T> Drop for Open<T> {
+impl<T> Drop for CloseOnDrop<T> {
     fn drop(&mut self) {
         self.0.close();
     }
@@ -85,7 +85,7 @@ impl<T> Drop for Open<T> {
 
 impl<T> Pool<T> {
     pub(crate) fn open(store: PoolStore<T>) -> Pool<T> {
-        Pool(Arc::new(Open(Arc::new(store))))
+        Pool(Arc::new(CloseOnDrop(Arc::new(store))))
     }
 
     /// Takes the object that came back last, or makes one if none is idle.

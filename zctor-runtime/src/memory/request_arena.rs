@@ -73,7 +73,7 @@ use crate::memory::message_arena::LIMIT;
 /// ```
 pub struct Arena(Box<Parts>);
 
-/// They are in a box, since messages are moved.
+/// The parts of an arena are boxed, since messages are moved.
 struct Parts {
     bump: Bump,
     store: Store,

@@ -125,7 +125,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// Waits for the reply on this thread.
     ///
     /// # Errors
-    /// As the ask itself; and at once if this is called in a handler on a
+    /// The errors of the ask; and at once if this is called in a handler on a
     /// shared worker thread, in which case nothing was sent.
     pub fn wait(mut self) -> Result<T, AskError<E>> {
         match wait(&mut self) {
@@ -147,7 +147,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// `wait`, and for a rate limit with `overflow = wait`. It does so in the
     /// background, and the handler goes on. Asks that an actor forwards to the same one then
     /// still arrive in order (those with a rate limit in order with others of their
-    /// variant), but what the handler sends there in another way may come before
+    /// variant), but messages that the handler sends there in another way may come before
     /// them.
     ///
     /// ```
@@ -383,7 +383,7 @@ impl<T, E> Sent<T, E> {
     /// Waits for the reply on this thread.
     ///
     /// # Errors
-    /// As the ask itself; and at once if this is called in a handler on a
+    /// The errors of the ask; and at once if this is called in a handler on a
     /// shared worker thread.
     pub fn wait(mut self) -> Result<T, AskError<E>> {
         match wait(&mut self) {

@@ -57,7 +57,7 @@ use crate::system::registry::AnyActor;
 /// ```
 #[non_exhaustive]
 pub enum AskError<E = Infallible> {
-    /// The handler answered with an error. It is shown as its `Debug` has it.
+    /// The handler answered with an error. It is shown by its `Debug`.
     Failed(E),
     /// The time limit was over before there was an answer.
     Timeout {
@@ -88,7 +88,7 @@ pub enum AskError<E = Infallible> {
         /// panic outside of actors.
         crash: Option<Crash>,
     },
-    /// The mailbox was full, or became full and the message made room.
+    /// The mailbox was full, or became full and its policy dropped the message.
     Full {
         /// The actor that was asked.
         actor: ActorLabel,
@@ -114,9 +114,9 @@ pub enum AskError<E = Infallible> {
     /// waits do not count beside a [`timeout`](crate::Context::timeout) or a sleep of
     /// zctor's: they end by themselves. Several
     /// asks may be awaited together, as by `join!` or `FuturesUnordered`; beyond 64
-    /// at a time a circle is found when fewer are left.
+    /// at a time a cycle is found when fewer are left.
     ///
-    /// Not found is a circle through what zctor does not see: a channel, a lock,
+    /// A cycle is not found if it leads through a wait that zctor does not see: a channel, a lock,
     /// a blocked thread, or a task of another runtime, such as in a `JoinSet`.
     Deadlock {
         /// The actor that was asked.

@@ -21,9 +21,9 @@ use crate::util::catch_panic::Contained;
 /// a handle does. Two recipients are equal if they are of the same actor,
 /// whatever message each of them makes of a `T`.
 ///
-/// A place in the mailbox is taken before the message is made. So one of high
+/// A place in the mailbox is taken before the message is made. So a message of high
 /// priority is served first, but is refused like others by a full mailbox.
-/// One with `#[latest]` takes the place of a queued one, but needs room as well.
+/// A message with `#[latest]` takes the place of a queued one, but needs room as well.
 ///
 /// ```
 /// use zctor::prelude::*;

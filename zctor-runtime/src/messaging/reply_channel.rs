@@ -13,7 +13,7 @@ use crate::deadlock::HandedOver;
 use crate::deadlock::tracker;
 use crate::exit::poll_errors::CrashReceiver;
 use crate::id::ActorId;
-use crate::protocol::any_reply::{AnyAnswer, AnyPort, Came, Fault, Nobody};
+use crate::protocol::any_reply::{AnyAnswer, AnyPort, Fault, Received, WithoutCaller};
 use crate::protocol::remote_report::Unanswered;
 use crate::util::catch_panic;
 
@@ -133,14 +133,14 @@ impl<T, E> fmt::Debug for Port<T, E> {
     }
 }
 
-impl<T, E> Nobody for Port<T, E> {
+impl<T, E> WithoutCaller for Port<T, E> {
     #[inline]
     fn without_caller() -> Self {
         Port(None)
     }
 }
 
-impl<T, E> Nobody for DeferredPort<T, E> {
+impl<T, E> WithoutCaller for DeferredPort<T, E> {
     #[inline]
     fn without_caller() -> Self {
         DeferredPort(Port::without_caller(), None)
@@ -148,17 +148,17 @@ impl<T, E> Nobody for DeferredPort<T, E> {
 }
 
 impl<T: Send + 'static, E: Send + 'static> AnyAnswer for oneshot::AsyncReceiver<Outcome<T, E>> {
-    fn look(&mut self) -> Came {
+    fn look(&mut self) -> Received {
         let mut cx = task::Context::from_waker(Waker::noop());
         let Poll::Ready(outcome) = Pin::new(self).poll(&mut cx) else {
-            return Came::Nothing;
+            return Received::Nothing;
         };
         match outcome {
-            Ok(Ok(reply)) => Came::Reply(Box::new(reply), type_name::<T>()),
-            Ok(Err(NoReply::Failed(error))) => Came::Failed(Box::new(error), type_name::<E>()),
-            Ok(Err(NoReply::Fault(fault))) => Came::Fault(fault),
-            Ok(Err(NoReply::Crashed(_))) => Came::Fault(Fault::Crashed),
-            Ok(Err(NoReply::EndedWith(_) | NoReply::Remote(_))) | Err(_) => Came::Never,
+            Ok(Ok(reply)) => Received::Reply(Box::new(reply), type_name::<T>()),
+            Ok(Err(NoReply::Failed(error))) => Received::Failed(Box::new(error), type_name::<E>()),
+            Ok(Err(NoReply::Fault(fault))) => Received::Fault(fault),
+            Ok(Err(NoReply::Crashed(_))) => Received::Fault(Fault::Crashed),
+            Ok(Err(NoReply::EndedWith(_) | NoReply::Remote(_))) | Err(_) => Received::Never,
         }
     }
 }
@@ -254,7 +254,7 @@ impl<P: TypedPort> AnyPort for P {
 #[doc(hidden)]
 pub struct AwaitedReply<T, E = Infallible> {
     pub(crate) reply: oneshot::AsyncReceiver<Outcome<T, E>>,
-    /// Of an ask with a deferred reply.
+    /// Set only for an ask with a deferred reply.
     pub(crate) handed_over: Option<HandedOver>,
 }
 
@@ -304,8 +304,8 @@ impl<T, E> DeferredPort<T, E> {
     }
 }
 
-/// The reply that an ask waits for: what the handler of a variant with
-/// `#[reply(T, deferred)]` gets, to answer now or later, or to pass on.
+/// The reply that an ask waits for. The handler of a variant with
+/// `#[reply(T, deferred)]` gets it, to answer now or later, or to pass on.
 ///
 /// It can be stored, and sent to another actor or thread. Answering takes it,
 /// so an ask is answered at most once. Dropped without an answer, its caller

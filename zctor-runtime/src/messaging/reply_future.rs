@@ -30,7 +30,7 @@ pub(crate) struct Answer<T, E> {
     /// None until the time begins to count.
     deadline: Option<Deadline>,
     note: Note,
-    /// Of an ask with a deferred reply.
+    /// Set only for an ask with a deferred reply.
     handed_over: Option<HandedOver>,
     /// Wakes this task if the actor is abandoned while it owns the reply channel.
     watch: Option<EndWatch>,
@@ -184,10 +184,10 @@ impl<T, E> Answer<T, E> {
     ) -> Poll<Result<T, AskError<E>>> {
         let polled = self.poll_reply(actor, hold, cx);
         if polled.is_pending() {
-            let whom = || hold() as Arc<dyn Waiter>;
+            let target = || hold() as Arc<dyn Waiter>;
             let handed_over = self.handed_over.as_ref();
             self.note
-                .pending(cx, &whom, self.message, Awaited::Answer, handed_over);
+                .pending(cx, &target, self.message, Awaited::Answer, handed_over);
         }
         polled
     }

@@ -95,27 +95,27 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
         self.ask.take().unwrap_or_else(|| self.make())
     }
 
-    /// As [`Ask::timeout`], for each try.
+    /// Like [`Ask::timeout`], for each try.
     pub fn timeout(mut self, limit: Duration) -> Self {
         self.limit = Some(limit);
         self.ask = self.ask.map(|ask| ask.timeout(limit));
         self
     }
 
-    /// As [`Ask::wait`].
+    /// Like [`Ask::wait`].
     ///
     /// # Errors
-    /// As the ask itself.
+    /// The errors of the ask.
     pub fn wait(self) -> Result<T, AskError<E>> {
         self.once().wait()
     }
 
-    /// As [`Ask::send`].
+    /// Like [`Ask::send`].
     pub fn send(self) -> Sent<T, E> {
         self.once().send()
     }
 
-    /// As [`Ask::forward`].
+    /// Like [`Ask::forward`].
     pub fn forward(self, reply: Reply<T, E>)
     where
         T: Send + 'static,
@@ -168,7 +168,7 @@ impl<P: Protocol, T, E> fmt::Debug for IdempotentAsk<P, T, E> {
 /// with [`wait`](Retrying::wait), or sent with [`send`](Retrying::send).
 ///
 /// # Cancel safety
-/// As that of [`Ask`]. If it is dropped between two tries, there is no other.
+/// Like [`Ask`]. If it is dropped between two tries, there is no other.
 #[must_use = "it does nothing unless it is awaited, waited for with `.wait()`, or sent with `.send()`"]
 pub struct Retrying<P: Protocol, T, E = Infallible> {
     ask: IdempotentAsk<P, T, E>,
@@ -210,8 +210,7 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
     /// handler end it at once, whatever these say.
     ///
     /// A try that timed out may still be handled, and so the message may be
-    /// handled several times: that is what `#[idempotent]` promises to be
-    /// harmless.
+    /// handled several times: `#[idempotent]` promises that this is harmless.
     pub fn retry(self, policy: Retry) -> Retrying<P, T, E> {
         Retrying {
             ask: self,
@@ -266,7 +265,7 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
     }
 
     /// Tries again after these errors as well as after those that count already:
-    /// the list of [`IdempotentAsk::retry`], or what [`when`](Retrying::when) says.
+    /// the list of [`IdempotentAsk::retry`], or the choice of [`when`](Retrying::when).
     pub fn also_when(mut self, again: impl FnMut(&AskError<E>) -> bool + Send + 'static) -> Self {
         self.also.push(Box::new(again));
         self

@@ -31,7 +31,7 @@ pub struct ActorSnapshot {
     pub dedicated: bool,
     /// The capacity of its mailbox, if that is bounded. A pool has none; its workers may.
     pub capacity: Option<usize>,
-    /// Its message counts and its age. Those of a pool do not include its workers.
+    /// Its message counts and its age. The counts of a pool do not include its workers.
     pub stats: Stats,
     /// The number of messages that have left its mailbox, and wait in or behind an open batch.
     /// `stats` counts them as queued; the mail of `metrics` does not have them.
@@ -45,8 +45,8 @@ pub struct ActorSnapshot {
     /// The [`left`](RestartBudget::left) of its supervisor. None for an actor that is never
     /// restarted: one without a supervisor, or a temporary child.
     pub restarts_left: Option<u32>,
-    /// The actors that it waits for: at most 64 of a handler. Waits in piped futures do not hold
-    /// the actor up, and are not listed.
+    /// The actors that it waits for: at most 64 of a handler. Waits in piped futures do not block
+    /// the actor, and are not listed.
     pub waits_for: Vec<WaitsFor>,
     /// The variants with `#[breaker]`, and the states of their breakers. After its recovery time a
     /// breaker is shown as half open, as the next call would find it.

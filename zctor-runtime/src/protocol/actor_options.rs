@@ -22,8 +22,8 @@ pub struct Mailbox {
 ///
 /// An ask is never dropped in silence: under every policy but `Wait` its
 /// caller gets [`AskError::Full`](crate::AskError::Full). Messages with
-/// `#[priority(high)]` are subject to neither capacity nor policy, and what an
-/// actor holds by its hook `ready` keeps its place.
+/// `#[priority(high)]` are subject to neither capacity nor policy, and a message that the hook
+/// `ready` postpones keeps its place.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Overflow {
     /// The sender waits for room.

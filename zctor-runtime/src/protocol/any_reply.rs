@@ -21,7 +21,7 @@ pub enum Fault {
 
 /// A port whose reply is discarded.
 #[doc(hidden)]
-pub trait Nobody: Sized {
+pub trait WithoutCaller: Sized {
     fn without_caller() -> Self;
 }
 
@@ -67,13 +67,13 @@ pub trait AnyPort: Any + Send {
 #[doc(hidden)]
 pub trait AnyAnswer: Send {
     /// Takes the result of the ask, if there is one.
-    fn look(&mut self) -> Came;
+    fn look(&mut self) -> Received;
 }
 
 /// The result of an ask at some time.
 #[doc(hidden)]
 #[derive(Debug)]
-pub enum Came {
+pub enum Received {
     /// The port is still there.
     Nothing,
     /// The reply, and the name of its type.
@@ -88,7 +88,7 @@ pub enum Came {
 /// Supplies the reply port for a message that is put into an envelope.
 #[doc(hidden)]
 pub trait PortMaker {
-    fn make<T: AnyPort + Nobody>(&mut self) -> T;
+    fn make<T: AnyPort + WithoutCaller>(&mut self) -> T;
 }
 
 /// Takes the reply port of a message that is taken out of its envelope.
@@ -102,7 +102,7 @@ pub(crate) struct Discarded;
 
 impl PortMaker for Discarded {
     #[inline]
-    fn make<T: AnyPort + Nobody>(&mut self) -> T {
+    fn make<T: AnyPort + WithoutCaller>(&mut self) -> T {
         T::without_caller()
     }
 }
@@ -117,16 +117,16 @@ impl PortTaker for Discarded {
 /// Keeps the port of a message that is taken out of its envelope, and puts it back later.
 #[derive(Default)]
 #[cfg_attr(not(feature = "test"), allow(dead_code))]
-pub(crate) struct Apart(pub(crate) Option<Box<dyn AnyPort>>);
+pub(crate) struct PortSlot(pub(crate) Option<Box<dyn AnyPort>>);
 
-impl PortTaker for Apart {
+impl PortTaker for PortSlot {
     fn take<T: AnyPort>(&mut self, port: T) {
         self.0 = Some(Box::new(port));
     }
 }
 
-impl PortMaker for Apart {
-    fn make<T: AnyPort + Nobody>(&mut self) -> T {
+impl PortMaker for PortSlot {
+    fn make<T: AnyPort + WithoutCaller>(&mut self) -> T {
         let port = self.0.take().map(|port| port as Box<dyn Any>);
         match port.map(|port| port.downcast()) {
             Some(Ok(port)) => *port,
@@ -138,10 +138,10 @@ impl PortMaker for Apart {
 /// Opens the reply channel of a message, and keeps its receiving end.
 #[derive(Default)]
 #[cfg_attr(not(feature = "test"), allow(dead_code))]
-pub(crate) struct Asking(pub(crate) Option<Box<dyn AnyAnswer>>);
+pub(crate) struct AnswerSlot(pub(crate) Option<Box<dyn AnyAnswer>>);
 
-impl PortMaker for Asking {
-    fn make<T: AnyPort + Nobody>(&mut self) -> T {
+impl PortMaker for AnswerSlot {
+    fn make<T: AnyPort + WithoutCaller>(&mut self) -> T {
         let (port, answer) = T::open();
         self.0 = Some(answer);
         port
@@ -169,7 +169,7 @@ pub trait SoundPort<T> {
     fn zctor_take<M: PortTaker>(&self, port: T, ports: &mut M);
 }
 
-impl<T: AnyPort + Nobody> SoundPort<T> for &PortBy<T> {
+impl<T: AnyPort + WithoutCaller> SoundPort<T> for &PortBy<T> {
     #[inline]
     fn zctor_make<M: PortMaker>(&self, ports: &mut M) -> T {
         ports.make()
@@ -188,7 +188,7 @@ pub trait UnsoundPort<T> {
     fn zctor_take<M: PortTaker>(&self, port: T, ports: &mut M);
 }
 
-impl<T: Nobody> UnsoundPort<T> for PortBy<T> {
+impl<T: WithoutCaller> UnsoundPort<T> for PortBy<T> {
     fn zctor_make<M: PortMaker>(&self, _: &mut M) -> T {
         T::without_caller()
     }

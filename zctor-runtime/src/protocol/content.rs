@@ -72,10 +72,10 @@ mod text {
             Some(variant) if variant.style() == Style::Struct => variant.fields(),
             _ => &[],
         };
-        together(&values, names)
+        join_fields(&values, names)
     }
 
-    fn together(values: &[Option<String>], names: &[&str]) -> String {
+    fn join_fields(values: &[Option<String>], names: &[&str]) -> String {
         if values.iter().all(Option::is_none) {
             return String::new();
         }
@@ -99,18 +99,18 @@ mod text {
 
     /// Returns the beginning of a value's text, in one line. None if its `Debug` panics.
     fn shown(value: &dyn Debug) -> Option<String> {
-        let mut text = Beginning(String::new(), 0);
+        let mut text = Prefix(String::new(), 0);
         catch_panic::catch(|| {
-            // `Beginning` stops it with an error when the text is long enough.
+            // `Prefix` stops it with an error when the text is long enough.
             let _ = write!(text, "{value:?}");
         })?;
         Some(text.0)
     }
 
     /// Takes one character more than is shown, and no further ones.
-    struct Beginning(String, usize);
+    struct Prefix(String, usize);
 
-    impl Write for Beginning {
+    impl Write for Prefix {
         fn write_str(&mut self, text: &str) -> fmt::Result {
             for character in text.chars() {
                 if self.1 > LENGTH {
@@ -139,12 +139,12 @@ mod text {
             assert_eq!(shown(&"two\nlines").unwrap(), r#""two\nlines""#);
             assert_eq!(shown(&Broken), None);
             let endless = shown(&[7_u8; 1000]);
-            let text = together(&[endless, None], &["data", "port"]);
+            let text = join_fields(&[endless, None], &["data", "port"]);
             assert!(text.starts_with(" { data: [7, 7, 7"), "{text}");
             assert!(text.ends_with("…, port: _ }"), "{text}");
             assert!(text.chars().count() < 80, "{text}");
-            assert_eq!(together(&[None], &[]), "");
-            assert_eq!(together(&[Some("1".to_owned())], &[]), "(1)");
+            assert_eq!(join_fields(&[None], &[]), "");
+            assert_eq!(join_fields(&[Some("1".to_owned())], &[]), "(1)");
         }
     }
 }

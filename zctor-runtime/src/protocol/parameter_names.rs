@@ -125,29 +125,29 @@ const fn fields_of(
 impl Misnamed {
     /// Lists the fields, and after them the parameters that stand for none, such as the deferred reply.
     const fn new(before: &str, fields: &[&str], parameters: &[&str], after: &str) -> Misnamed {
-        let mut said = Misnamed {
+        let mut message = Misnamed {
             bytes: [0; LONGEST],
             length: 0,
         };
-        said.say(before);
+        message.push(before);
         let mut place = 0;
         while place < fields.len() || place < parameters.len() {
             if place > 0 {
-                said.say(", ");
+                message.push(", ");
             }
-            said.say(match place < fields.len() {
+            message.push(match place < fields.len() {
                 true => fields[place],
                 false => parameters[place],
             });
-            said.say(": …");
+            message.push(": …");
             place += 1;
         }
-        said.say(after);
-        said
+        message.push(after);
+        message
     }
 
     /// Appends the text, or nothing if there is no room for all of it.
-    const fn say(&mut self, text: &str) {
+    const fn push(&mut self, text: &str) {
         let text = text.as_bytes();
         let (_, left) = self.bytes.split_at_mut(self.length);
         if let Some((place, _)) = left.split_at_mut_checked(text.len()) {
@@ -158,8 +158,8 @@ impl Misnamed {
 
     /// Returns the text.
     pub const fn text(&self) -> &str {
-        let (said, _) = self.bytes.split_at(self.length);
-        match core::str::from_utf8(said) {
+        let (message, _) = self.bytes.split_at(self.length);
+        match core::str::from_utf8(message) {
             Ok(text) => text,
             Err(_) => "",
         }
@@ -264,16 +264,19 @@ mod tests {
 
     #[test]
     fn the_fields_are_listed() {
-        let said = |fields: &[&str]| {
-            let said = Misnamed::new("they are ", fields, &["reply"], ".");
-            said.text().to_owned()
+        let message = |fields: &[&str]| {
+            let message = Misnamed::new("they are ", fields, &["reply"], ".");
+            message.text().to_owned()
         };
-        assert_eq!(said(&[]), "they are reply: ….");
-        assert_eq!(said(&["a"]), "they are a: ….");
-        assert_eq!(said(&["a", "größe", "c"]), "they are a: …, größe: …, c: ….");
+        assert_eq!(message(&[]), "they are reply: ….");
+        assert_eq!(message(&["a"]), "they are a: ….");
+        assert_eq!(
+            message(&["a", "größe", "c"]),
+            "they are a: …, größe: …, c: …."
+        );
         let many = ["a_name_that_is_long"; 200];
         assert!(
-            said(&many).starts_with("they are a_name"),
+            message(&many).starts_with("they are a_name"),
             "as many as there is room for"
         );
     }

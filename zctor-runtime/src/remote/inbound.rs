@@ -15,7 +15,7 @@ use crate::mailbox::refused::Refused;
 use crate::messaging::handle::Handle;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
 use crate::messaging::reply_future::CRASH_REASON_LIMIT;
-use crate::protocol::any_reply::{AnyPort, Nobody, PortTaker};
+use crate::protocol::any_reply::{AnyPort, PortTaker, WithoutCaller};
 use crate::protocol::remote_report::{Report, Unanswered};
 use crate::protocol::{Fault, Protocol};
 use crate::remote::actor::Actor;

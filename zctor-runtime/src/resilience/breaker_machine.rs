@@ -71,7 +71,7 @@ enum Closed {
 }
 
 impl BreakerMachine {
-    /// The settings were checked.
+    /// Makes a closed breaker from settings that were checked.
     pub(crate) fn new(settings: BreakerSettings) -> BreakerMachine {
         BreakerMachine {
             settings,
@@ -149,7 +149,7 @@ impl BreakerMachine {
             State::Closed(Closed::Window(window, calls)) => {
                 calls.add(now, failed, slow);
                 let tally = calls.tally(now);
-                if too_bad(&self.settings, *window, tally) {
+                if reaches_threshold(&self.settings, *window, tally) {
                     self.open(now);
                 }
             }
@@ -247,9 +247,9 @@ fn closed(settings: &BreakerSettings) -> State {
 }
 
 /// Returns true if a window has too many failures or slow calls.
-fn too_bad(settings: &BreakerSettings, window: Window, tally: Tally) -> bool {
+fn reaches_threshold(settings: &BreakerSettings, window: Window, tally: Tally) -> bool {
     let reached = |part: u64, percent: u8| part * 100 >= u64::from(percent) * tally.calls;
-    tally.calls >= settings.least(window)
+    tally.calls >= settings.minimum_calls(window)
         && (reached(tally.failures, settings.rate)
             || settings.slow.is_some() && reached(tally.slow, settings.slow_rate))
 }

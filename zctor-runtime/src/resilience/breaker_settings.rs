@@ -199,7 +199,7 @@ impl BreakerSettings {
     }
 
     /// Returns the minimum number of calls in the window.
-    pub(crate) fn least(&self, window: Window) -> u64 {
+    pub(crate) fn minimum_calls(&self, window: Window) -> u64 {
         u64::from(match (self.minimum, window) {
             (Some(minimum), _) => minimum,
             (None, Window::Calls(calls)) => calls,

@@ -43,7 +43,7 @@ use crate::util::lock::lock;
 /// | leaves the open state | with the next call (or by a timer) | with the next call | by a timer | with the next call |
 /// | late results of an earlier state | count in the present one | count in the present one | count only if it is in that state again | do not count |
 /// | ignored errors | count as neither | count as successes | count as successes | count as neither |
-/// | slow calls | a share of their own | are no matter | longer than the call timeout: failures | failures, or in a window a share of their own |
+/// | slow calls | a share of their own | do not count | longer than the call timeout: failures | failures, or in a window a share of their own |
 ///
 /// ```
 /// use std::time::Duration;
@@ -78,13 +78,13 @@ type Listener = Arc<dyn Fn(CircuitChange) + Send + Sync>;
 struct State {
     machine: BreakerMachine,
     /// Changes that the listeners have not seen yet.
-    untold: Vec<CircuitChange>,
+    unreported: Vec<CircuitChange>,
     /// A thread is calling the listeners, in order.
-    telling: bool,
+    reporting: bool,
 }
 
 impl CircuitBreaker {
-    /// The settings were checked.
+    /// Makes a breaker from settings that were checked.
     pub(crate) fn checked(settings: BreakerSettings, executor: &Arc<dyn Executor>) -> Self {
         let executor = Arc::clone(executor);
         Self::make(settings, Box::new(move || executor.now()))
@@ -120,8 +120,8 @@ impl CircuitBreaker {
             clock,
             state: Mutex::new(State {
                 machine: BreakerMachine::new(settings),
-                untold: Vec::new(),
-                telling: false,
+                unreported: Vec::new(),
+                reporting: false,
             }),
             listeners: Mutex::new(Vec::new()),
         }))
@@ -142,7 +142,7 @@ impl CircuitBreaker {
     /// Makes a call. An `Err` counts as a failure, and so does a panic, which is not caught.
     ///
     /// # Errors
-    /// Those of the call, and [`GuardedError::Open`] if the breaker refuses it.
+    /// The errors of the call, and [`GuardedError::Open`] if the breaker refuses it.
     pub fn call<T, E>(&self, call: impl FnOnce() -> Result<T, E>) -> Result<T, GuardedError<E>> {
         let guarded = self.begin().map_err(GuardedError::Open)?;
         guarded.end_with(call())
@@ -151,7 +151,7 @@ impl CircuitBreaker {
     /// Makes an async call. The future is first polled when the breaker has let it through.
     ///
     /// # Errors
-    /// As [`call`](CircuitBreaker::call).
+    /// Like [`call`](CircuitBreaker::call).
     ///
     /// # Cancel safety
     /// If it is dropped before its end, the call counts neither as a success nor as a failure.
@@ -227,8 +227,8 @@ impl CircuitBreaker {
         let mut state = lock(&self.0.state);
         let result = step(&mut state.machine, now);
         if let Some(change) = state.machine.take_change() {
-            state.untold.push(change);
-            if !std::mem::replace(&mut state.telling, true) {
+            state.unreported.push(change);
+            if !std::mem::replace(&mut state.reporting, true) {
                 drop(state);
                 self.call_listeners();
             }
@@ -240,8 +240,8 @@ impl CircuitBreaker {
     fn call_listeners(&self) {
         loop {
             let mut state = lock(&self.0.state);
-            let changes = std::mem::take(&mut state.untold);
-            state.telling = !changes.is_empty();
+            let changes = std::mem::take(&mut state.unreported);
+            state.reporting = !changes.is_empty();
             drop(state);
             if changes.is_empty() {
                 return;

@@ -53,7 +53,7 @@ struct State {
 }
 
 impl RateLimiter {
-    /// The rate was checked.
+    /// Makes a limiter from a rate that was checked.
     pub(crate) fn checked(rate: Rate, executor: &Arc<dyn Executor>) -> RateLimiter {
         RateLimiter(Arc::new(Shared {
             rate,

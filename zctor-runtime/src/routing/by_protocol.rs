@@ -17,7 +17,7 @@ use crate::system::registry::AnyActor;
 impl System {
     /// Sends a message to any actor of its protocol, without waiting: the message's
     /// type is its address. The live actors take turns, in the order in which they were
-    /// spawned. One that refuses the message, as it was stopped or its mailbox is full,
+    /// spawned. An actor that refuses the message, as it was stopped or its mailbox is full,
     /// is skipped. The reply of an ask is discarded. Returns the actor that has taken
     /// the message.
     ///
@@ -59,7 +59,7 @@ impl System {
         while let Some(actor) = next {
             let id = actor.id();
             if let Some((first, last)) = tried
-                && has_come_round(first, last, id)
+                && was_tried(first, last, id)
             {
                 break;
             }
@@ -128,7 +128,7 @@ fn cell_of<P: Protocol>(actor: Arc<dyn AnyActor>) -> Option<Arc<Cell<P>>> {
 
 /// Returns true if `next` had its turn already. The turns began with `first`, and the last one was
 /// that of `last`.
-fn has_come_round(first: ActorId, last: ActorId, next: ActorId) -> bool {
+fn was_tried(first: ActorId, last: ActorId, next: ActorId) -> bool {
     match last < first {
         // The turns have continued at the lowest number after the highest.
         true => next >= first || next <= last,
@@ -252,7 +252,7 @@ mod tests {
     fn round_ends_at_its_first_actor() {
         let round = |first, last, next| {
             let [first, last, next] = [first, last, next].map(ActorId::new);
-            has_come_round(first, last, next)
+            was_tried(first, last, next)
         };
         assert!(!round(3, 3, 4) && !round(3, 5, 9));
         assert!(!round(3, 9, 1) && !round(3, 1, 2));

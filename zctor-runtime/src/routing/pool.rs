@@ -67,7 +67,7 @@ use crate::routing::pool_selection::PoolWorkers;
 /// error. A worker may also end between the choice and the message, so any worker
 /// can return that error; [`tell`](ActorPool::tell) tries the others.
 ///
-/// A choice costs about what a tell costs, but for `least_loaded`, which costs as
+/// A choice costs about as much as a tell, except for `least_loaded`, which costs as
 /// much for every eight workers. The handle of a worker can be used for many
 /// messages; to choose again for each only distributes them more evenly.
 ///
@@ -80,7 +80,7 @@ use crate::routing::pool_selection::PoolWorkers;
 /// permanent children: one that crashes, is killed or stops is restarted. It keeps
 /// its handle and its queued messages, and gets a new state from the factory, which
 /// is called with its index. After more than 3 restarts within 60 seconds
-/// (or what the [builder](crate::SpawnPool::pool_builder) says) the pool gives
+/// (or the limit of the [builder](crate::SpawnPool::pool_builder)) the pool gives
 /// up: all its workers are stopped, and [`stopped`](ActorPool::stopped) says why.
 ///
 /// # Life
@@ -111,7 +111,7 @@ impl<P: Spawn> From<Handle<PoolOf<P>>> for ActorPool<P> {
 }
 
 impl<P: Spawn> ActorPool<P> {
-    /// Returns the number of workers. Those that a [`resize`](ActorPool::resize) adds
+    /// Returns the number of workers. Workers that a [`resize`](ActorPool::resize) adds
     /// count when they have started, and those that it stops do not count.
     #[must_use]
     pub fn len(&self) -> usize {

@@ -322,11 +322,11 @@ where
     P: HandledBy<S>,
     S: Send + 'static,
 {
-    let enrolled = cell
+    let registered = cell
         .child_table()
         .map_or(Ok(()), |child_table| child_table.register_workers());
     let actor = Arc::clone(cell) as Arc<dyn AnyActor>;
-    if let Err(refusal) = enrolled.and_then(|()| actor.register()) {
+    if let Err(refusal) = registered.and_then(|()| actor.register()) {
         return Err((refusal, state));
     }
     task::start(actor, boxed(cell, Plain(state)));

@@ -81,7 +81,7 @@ impl Resize {
     /// Blocks this thread until the resize is done.
     ///
     /// # Errors
-    /// Those of the [resize](ActorPool::resize) itself; and at once, without a resize, in
+    /// The errors of the [resize](ActorPool::resize) itself; and at once, without a resize, in
     /// a handler on a shared worker thread.
     pub fn wait(self) -> Result<(), ResizeError> {
         wait(self).map_err(ResizeError::WaitInHandler)?

@@ -7,7 +7,7 @@ use crate::actor::spawn::Spawn;
 use crate::messaging::tell_error::TellError;
 use crate::routing::broadcast::Broadcast;
 use crate::routing::pool::ActorPool;
-use crate::routing::pool_selection::{at_random, in_turn, least_loaded, number_of, of_key};
+use crate::routing::pool_selection::{at_random, hash_of, in_turn, least_loaded, of_key};
 
 impl<P: Spawn> ActorPool<P> {
     /// Returns the next worker. The workers take turns, across all handles of the pool.
@@ -122,7 +122,7 @@ impl<P: Spawn> ActorPool<P> {
     #[must_use]
     pub fn by_key<K: Hash + ?Sized>(&self, key: &K) -> P::Handle {
         // The hash is the user's code, which is called without the lock.
-        let number = number_of(key);
+        let number = hash_of(key);
         P::Handle::from(self.choose(|workers| of_key(workers, number)))
     }
 

@@ -144,7 +144,7 @@ fn draw(random: u64, places: usize) -> (usize, u64) {
 /// alone leaves short keys close together.
 ///
 /// It is no protection against keys that are chosen to collide.
-pub(crate) fn number_of<K: Hash + ?Sized>(key: &K) -> u64 {
+pub(crate) fn hash_of<K: Hash + ?Sized>(key: &K) -> u64 {
     let mut hasher = Fnv(0xcbf2_9ce4_8422_2325);
     key.hash(&mut hasher);
     hasher.finish()
@@ -217,9 +217,9 @@ mod tests {
         let mut hasher = Fnv(0xcbf2_9ce4_8422_2325);
         hasher.write(b"foobar");
         assert_eq!(hasher.0, 0x8594_4171_f739_67e8);
-        assert_eq!(number_of("a"), number_of(&String::from("a")));
-        assert_ne!(number_of(&1_u32), number_of(&2_u32));
-        assert_eq!(number_of(&(-1_isize)), number_of(&u64::MAX));
+        assert_eq!(hash_of("a"), hash_of(&String::from("a")));
+        assert_ne!(hash_of(&1_u32), hash_of(&2_u32));
+        assert_eq!(hash_of(&(-1_isize)), hash_of(&u64::MAX));
     }
 
     /// The values are those of the reference implementation.
@@ -240,7 +240,7 @@ mod tests {
             let keys = 20_000;
             let mut moved = 0;
             for key in 0..keys {
-                let number = number_of(&key);
+                let number = hash_of(&key);
                 let (before, after) = (bucket(number, buckets), bucket(number, buckets + 1));
                 if before != after {
                     assert_eq!(after, buckets);
@@ -257,7 +257,7 @@ mod tests {
         for spread in [1, 2, 64, 1000] {
             let mut counts = [0_u32; 10];
             for key in 0..20_000_u64 {
-                counts[bucket(number_of(&(key * spread)), 10)] += 1;
+                counts[bucket(hash_of(&(key * spread)), 10)] += 1;
             }
             let even = counts.iter().all(|count| (1_800..2_200).contains(count));
             assert!(even, "{counts:?}");

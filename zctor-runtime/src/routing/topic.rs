@@ -66,7 +66,7 @@ use crate::system::System;
 /// # system.shutdown().wait() }
 /// ```
 ///
-/// Actors of one protocol are a group if its messages are what is published:
+/// Actors of one protocol are a group if the topic publishes its messages:
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -176,7 +176,7 @@ impl<T: Clone + Send + 'static> Topic<T> {
         published
     }
 
-    /// Returns the number of subscribers. Those that have ended do not count.
+    /// Returns the number of subscribers that have not ended.
     #[must_use]
     pub fn subscriber_count(&self) -> usize {
         let subscribers = self.subscribers.current();

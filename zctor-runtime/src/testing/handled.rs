@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::actor::timers::TimerName;
 use crate::failure::Failure;
-use crate::protocol::any_reply::{AnyAnswer, Asking, Came};
+use crate::protocol::any_reply::{AnswerSlot, AnyAnswer, Received};
 use crate::protocol::{Fault, Kind, Protocol};
 
 /// The results of a handler that a test has called directly, with
@@ -217,8 +217,8 @@ pub(crate) struct Answered {
     open: &'static str,
     /// None if the message is no ask.
     receiver: Option<Box<dyn AnyAnswer>>,
-    /// The answer, once it has come. [`Came::Nothing`] after it was taken.
-    pub(crate) came: Option<Came>,
+    /// The answer, once it has come. [`Received::Nothing`] after it was taken.
+    pub(crate) received: Option<Received>,
 }
 
 /// The parts of an answer that can be taken.
@@ -238,24 +238,28 @@ impl Part {
 }
 
 impl Answered {
-    pub(crate) fn new<P: Protocol>(kind: P::Kind, asking: Asking, open: &'static str) -> Answered {
+    pub(crate) fn new<P: Protocol>(
+        kind: P::Kind,
+        slot: AnswerSlot,
+        open: &'static str,
+    ) -> Answered {
         Answered {
             message: format!("`{}::{}`", P::NAME, kind.name()),
             open,
-            receiver: asking.0,
-            came: None,
+            receiver: slot.0,
+            received: None,
         }
     }
 
     /// Returns the answer if it has come, and was not taken.
-    pub(crate) fn look(&mut self) -> Option<&Came> {
-        if let (None, Some(receiver)) = (&self.came, &mut self.receiver) {
-            self.came = match receiver.look() {
-                Came::Nothing => None,
-                came => Some(came),
+    pub(crate) fn look(&mut self) -> Option<&Received> {
+        if let (None, Some(receiver)) = (&self.received, &mut self.receiver) {
+            self.received = match receiver.look() {
+                Received::Nothing => None,
+                received => Some(received),
             };
         }
-        self.came.as_ref()
+        self.received.as_ref()
     }
 
     /// Returns true for an ask that has no answer yet.
@@ -271,9 +275,8 @@ impl Answered {
     #[track_caller]
     pub(crate) fn take<T: Any>(&mut self, part: Part) -> Option<T> {
         let (value, wanted) = match (part, self.look()?) {
-            (Part::Reply, Came::Reply(value, name)) | (Part::Error, Came::Failed(value, name)) => {
-                (value, *name)
-            }
+            (Part::Reply, Received::Reply(value, name))
+            | (Part::Error, Received::Failed(value, name)) => (value, *name),
             _ => return None,
         };
         assert!(
@@ -283,8 +286,10 @@ impl Answered {
             self.message,
             type_name::<T>()
         );
-        match self.came.replace(Came::Nothing) {
-            Some(Came::Reply(value, _) | Came::Failed(value, _)) => Some(*value.downcast().ok()?),
+        match self.received.replace(Received::Nothing) {
+            Some(Received::Reply(value, _) | Received::Failed(value, _)) => {
+                Some(*value.downcast().ok()?)
+            }
             _ => None,
         }
     }
@@ -295,15 +300,17 @@ impl Answered {
         if let Some(value) = self.take(part) {
             return value;
         }
-        let why = match &self.came {
+        let why = match &self.received {
             _ if self.receiver.is_none() => "it is no ask",
             None => self.open,
-            Some(Came::Nothing) => "it was taken",
-            Some(Came::Reply(..)) => "it was answered with a reply, which `reply()` takes",
-            Some(Came::Failed(..)) => "it was answered with its error, which `error()` takes",
-            Some(Came::Fault(Fault::Crashed)) => "its handler has failed, which `failure()` tells",
-            Some(Came::Fault(_)) => "its actor has stopped, or had no room",
-            Some(Came::Never) => "it was dropped without an answer",
+            Some(Received::Nothing) => "it was taken",
+            Some(Received::Reply(..)) => "it was answered with a reply, which `reply()` takes",
+            Some(Received::Failed(..)) => "it was answered with its error, which `error()` takes",
+            Some(Received::Fault(Fault::Crashed)) => {
+                "its handler has failed, which `failure()` tells"
+            }
+            Some(Received::Fault(_)) => "its actor has stopped, or had no room",
+            Some(Received::Never) => "it was dropped without an answer",
         };
         panic!("{} has no {}: {why}", self.message, part.name())
     }

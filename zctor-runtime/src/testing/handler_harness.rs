@@ -14,7 +14,7 @@ use crate::executor::block_on::as_worker;
 use crate::exit::ExitReason;
 use crate::mailbox::receiver::{Inbox, Next};
 use crate::messaging::handle::Handle;
-use crate::protocol::any_reply::Asking;
+use crate::protocol::any_reply::AnswerSlot;
 use crate::protocol::{Kind, Protocol, Thread};
 use crate::system::DEFAULT_LIMIT;
 use crate::system::inner::SystemInner;
@@ -57,8 +57,8 @@ impl<P: Protocol> HandlerHarness<P> {
     {
         self.executor.state().move_clock(at);
         self.called = self.executor.now();
-        let mut asking = Asking::default();
-        let envelope = message.seal_with(&mut asking);
+        let mut slot = AnswerSlot::default();
+        let envelope = message.seal_with(&mut slot);
         let kind = P::kind(&envelope);
         let ctx = &mut self.ctx;
         ctx.cell().at_message(kind);
@@ -87,7 +87,7 @@ impl<P: Protocol> HandlerHarness<P> {
         let open = "its reply is deferred, and was not sent yet";
         Handled {
             kind,
-            answered: Answered::new::<P>(kind, asking, open),
+            answered: Answered::new::<P>(kind, slot, open),
             failure,
             sent,
             timers: Vec::new(),

@@ -14,10 +14,10 @@ use crate::actor::handler::HandledBy;
 use crate::actor::launch::spawn;
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::protocol::Protocol;
-use crate::protocol::any_reply::{Asking, Came};
+use crate::protocol::any_reply::{AnswerSlot, Received};
 use crate::testing::handled::{Answered, Part};
 use crate::testing::sim::models::nanos;
-use crate::testing::sim::panic_hook::keeping_panics;
+use crate::testing::sim::panic_hook::capture_panics;
 use crate::testing::sim::run::next_crash;
 use crate::testing::sim::simulation::Sim;
 
@@ -30,7 +30,7 @@ const PATIENCE: Duration = Duration::from_secs(24 * 3600);
 /// messages that was found. Requires the feature `proptest`.
 ///
 /// The enum derives `Arbitrary` (of the crate `proptest-derive`, with
-/// `#[proptest(skip)]` on what only the actor itself sends), or a strategy for
+/// `#[proptest(skip)]` on messages that only the actor itself sends), or a strategy for
 /// its messages is given to [`of`](ModelTest::of). The actor runs in a simulation, in virtual
 /// time. It must not crash. The messages are the same in each run; another
 /// [`seed`](ModelTest::seed) gives others.
@@ -224,7 +224,7 @@ impl<P: Protocol + Debug + Clone> ModelTest<P> {
         let sequences = vec((pause, self.messages), 0..=self.length);
         let outcome = runner.run(&sequences, |sequence| {
             let run = || run_sequence(&sequence, self.patience, &state, &model, &step);
-            let outcome = keeping_panics(run).map_err(|panic| panic.to_string());
+            let outcome = capture_panics(run).map_err(|panic| panic.to_string());
             outcome.flatten().map_err(TestCaseError::fail)
         });
         let (why, sequence) = match outcome {
@@ -266,11 +266,11 @@ where
     }
     for (pause, message) in sequence {
         sim.advance(*pause);
-        let mut asking = Asking::default();
-        let envelope = message.clone().seal_with(&mut asking);
+        let mut slot = AnswerSlot::default();
+        let envelope = message.clone().seal_with(&mut slot);
         let open = "it was not answered in time";
         let mut answer = Answer {
-            answered: Answered::new::<P>(P::kind(&envelope), asking, open),
+            answered: Answered::new::<P>(P::kind(&envelope), slot, open),
             at: Duration::ZERO,
         };
         let mut delivery = Delivery::new(&handle, envelope);
@@ -332,7 +332,7 @@ impl Answer {
     #[track_caller]
     pub fn result<T: Any, E: Any>(&mut self) -> Result<T, E> {
         match self.answered.look() {
-            Some(Came::Failed(..)) => Err(self.error()),
+            Some(Received::Failed(..)) => Err(self.error()),
             _ => Ok(self.reply()),
         }
     }
@@ -340,7 +340,10 @@ impl Answer {
     /// Returns true if it was answered, with a reply or with its error.
     #[must_use]
     pub fn is_answered(&self) -> bool {
-        matches!(self.answered.came, Some(Came::Reply(..) | Came::Failed(..)))
+        matches!(
+            self.answered.received,
+            Some(Received::Reply(..) | Received::Failed(..))
+        )
     }
 }
 

@@ -16,7 +16,7 @@ use crate::protocol::Protocol;
 use crate::supervision::supervisor::Supervisor;
 use crate::system::System;
 use crate::testing::expect::{Expect, Quiet};
-use crate::testing::probe_log::{Forward, Got, Keeping, Log, Supervising, Wanted};
+use crate::testing::probe_log::{Forward, Got, Log, ProbeBehavior, SupervisorProbe, Wanted};
 use crate::testing::waitable::{LIMIT, TimedWait, Waitable};
 
 /// An actor of any protocol that keeps its messages, for a test to expect, answer
@@ -94,7 +94,7 @@ impl<P: Protocol> Probe<P> {
     /// the error that there is no such child.
     #[must_use]
     pub fn new(system: &System) -> Probe<P> {
-        Probe::with(system, Keeping)
+        Probe::with(system, ProbeBehavior)
     }
 
     /// Spawns the probe of a supervisor, with children. `state` has their factories,
@@ -136,8 +136,8 @@ impl<P: Protocol> Probe<P> {
         P: Supervisor + HandledBy<S>,
         S: Send + 'static,
     {
-        Probe::with(system, |log| Supervising {
-            keeping: Keeping(log),
+        Probe::with(system, |log| SupervisorProbe {
+            probe: ProbeBehavior(log),
             state,
         })
     }
@@ -243,7 +243,7 @@ impl<P: Protocol> Probe<P> {
     /// ```
     pub fn child(&self) -> Child<P> {
         let log = Arc::clone(&self.actor.log);
-        Child::again(move || Keeping(Arc::clone(&log)), boxed)
+        Child::again(move || ProbeBehavior(Arc::clone(&log)), boxed)
     }
 
     /// Waits for the next message, of any kind.

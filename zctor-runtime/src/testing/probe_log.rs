@@ -18,7 +18,7 @@ use crate::mailbox::refused::Refused;
 use crate::messaging::handle::{Handle, tell};
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
-use crate::protocol::any_reply::{AnyPort, Apart};
+use crate::protocol::any_reply::{AnyPort, PortSlot};
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::testing::waitable::Waitable;
 use crate::trace::scoped;
@@ -127,15 +127,15 @@ impl<P: Protocol> Log<P> {
 }
 
 /// The behavior of a probe, which adds each message to its log.
-pub(crate) struct Keeping<P: Protocol>(pub(crate) Arc<Waitable<Log<P>>>);
+pub(crate) struct ProbeBehavior<P: Protocol>(pub(crate) Arc<Waitable<Log<P>>>);
 
-/// Like [`Keeping`], but of a supervisor. `state` makes its children.
-pub(crate) struct Supervising<P: Protocol, S> {
-    pub(crate) keeping: Keeping<P>,
+/// Like [`ProbeBehavior`], but of a supervisor. `state` makes its children.
+pub(crate) struct SupervisorProbe<P: Protocol, S> {
+    pub(crate) probe: ProbeBehavior<P>,
     pub(crate) state: S,
 }
 
-impl<P, S> Behavior<P> for Supervising<P, S>
+impl<P, S> Behavior<P> for SupervisorProbe<P, S>
 where
     P: HandledBy<S>,
     S: Send + 'static,
@@ -157,11 +157,11 @@ where
         envelope: P::Envelope,
         ctx: &'a mut Context<P>,
     ) -> impl HookFuture + 'a {
-        self.keeping.dispatch(envelope, ctx)
+        self.probe.dispatch(envelope, ctx)
     }
 }
 
-impl<P: Protocol> Behavior<P> for Keeping<P> {
+impl<P: Protocol> Behavior<P> for ProbeBehavior<P> {
     const WHOLE: bool = true;
     const SUPERVISES: bool = false;
 
@@ -179,7 +179,7 @@ impl<P: Protocol> Behavior<P> for Keeping<P> {
     }
 }
 
-impl<P: Protocol> Keeping<P> {
+impl<P: Protocol> ProbeBehavior<P> {
     /// Adds a message to the log, and forwards it if the probe is a spy.
     async fn keep(&mut self, envelope: P::Envelope, ctx: &mut Context<P>) -> Result<(), Failure> {
         let Some(mut delivery) = self.receive(envelope, ctx) else {
@@ -211,7 +211,7 @@ impl<P: Protocol> Keeping<P> {
             self.0.change(|log| log.add(kind, None, at));
             return Some(Delivery::new(&to, envelope));
         }
-        let mut port = Apart::default();
+        let mut port = PortSlot::default();
         let mut message = P::open_with(envelope, &mut port);
         // Every actor skips an ask whose caller has gone.
         if port.0.as_ref().is_some_and(|port| port.is_withdrawn()) {
@@ -271,7 +271,7 @@ impl<P: Protocol> Keeping<P> {
 pub struct Got<P: Protocol> {
     pub(crate) message: P,
     pub(crate) kind: P::Kind,
-    pub(crate) port: Apart,
+    pub(crate) port: PortSlot,
     pub(crate) at: Duration,
     pub(crate) by: ActorLabel,
     /// This is a copy, and the message itself was forwarded to another actor.

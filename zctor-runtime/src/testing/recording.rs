@@ -20,7 +20,7 @@ use crate::children::factory::AnyChild;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::messaging::handle::Handle;
-use crate::protocol::any_reply::Apart;
+use crate::protocol::any_reply::PortSlot;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol};
 use crate::testing::handled::Handled;
@@ -274,7 +274,7 @@ impl<P: Protocol + Clone, S> Recorder<P, S> {
         #[cfg(feature = "tracing")]
         let trace = take_trace::<P>(&mut envelope);
         let kind = P::kind(&envelope);
-        let mut port = Apart::default();
+        let mut port = PortSlot::default();
         let message = P::open_with(envelope, &mut port);
         let incarnation = ctx.cell().incarnation();
         // An ask whose caller has gone is skipped by the actor.

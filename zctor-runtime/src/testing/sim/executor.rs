@@ -22,7 +22,7 @@ use crate::testing::sim::invariants::{Finding, Invariant};
 use crate::testing::sim::models::machine::ProcessId;
 use crate::testing::sim::models::network::Network;
 use crate::testing::sim::setup::{Limits, Setup};
-use crate::testing::sim::stalled::{Stalled, Why};
+use crate::testing::sim::stalled::{StallReason, Stalled};
 use crate::testing::sim::state::{Ready, SimState};
 use crate::util::catch_panic;
 use crate::util::lock::lock;
@@ -178,8 +178,8 @@ impl SimExecutor {
         outcome
     }
 
-    /// Moves the clock to the next timer, but not beyond `limit`, and fires what is due. Returns
-    /// false if there is no timer until then.
+    /// Moves the clock to the next timer, but not beyond `limit`, and fires the timers that are
+    /// due. Returns false if there is no timer until then.
     pub(crate) fn advance(&self, limit: Option<Duration>) -> bool {
         let mut state = self.state();
         let within_limit = |due: &Duration| limit.is_none_or(|limit| *due <= limit);
@@ -290,7 +290,7 @@ impl SimExecutor {
 
     pub(crate) fn stalled(&self) -> Stalled {
         let state = self.state();
-        let (why, elapsed) = (state.exceeded().unwrap_or(Why::Idle), state.elapsed);
+        let (why, elapsed) = (state.exceeded().unwrap_or(StallReason::Idle), state.elapsed);
         drop(state);
         Stalled::new(why, elapsed, &self.systems())
     }

@@ -13,7 +13,7 @@ use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
 use crate::testing::sim::executor::SimExecutor;
 use crate::testing::sim::fault::FaultKind;
-use crate::testing::sim::trace::{Sender, Trace, What};
+use crate::testing::sim::trace::{EntryKind, Sender, Trace};
 use crate::testing::sim::trace_recorder::TraceRecorder;
 
 /// The text of an injected panic.
@@ -61,7 +61,7 @@ impl SimExecutor {
                 // The event of a node has the time of that node's clock.
                 let at = node.map_or(event.since, |_| now);
                 self.state()
-                    .record(at, node, actor, incarnation, What::Event(event.kind));
+                    .record(at, node, actor, incarnation, EntryKind::Event(event.kind));
             }
         }
     }
@@ -71,7 +71,7 @@ impl SimExecutor {
         if self.is_traced() {
             self.trace_events();
             let state = &mut *self.state();
-            let fault = What::NodeFault(phrase.to_string());
+            let fault = EntryKind::NodeFault(phrase.to_string());
             state.record(state.elapsed, node, None, 1, fault);
         }
     }
@@ -140,7 +140,7 @@ impl MessageHooks for SimExecutor {
         let recorder = state.trace.as_mut();
         let senders = recorder.map(|recorder| recorder.on_handle(message, handling));
         for (from, contents) in senders.unwrap_or_default() {
-            let what = What::Message {
+            let what = EntryKind::Message {
                 message: message.message,
                 contents,
                 from,

@@ -58,7 +58,7 @@ thread_local! {
 ///
 /// # Errors
 /// The panic that ended it.
-pub(crate) fn keeping_panics<T>(work: impl FnOnce() -> T) -> Result<T, Failure> {
+pub(crate) fn capture_panics<T>(work: impl FnOnce() -> T) -> Result<T, Failure> {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(|| {
         let before = panic::take_hook();
@@ -105,19 +105,19 @@ mod tests {
 
     #[test]
     fn keeps_the_panic_that_ends_the_work() {
-        let outcome = keeping_panics(|| {
+        let outcome = capture_panics(|| {
             let _ = panic::catch_unwind(|| panic!("first"));
             panic!("second {}", 2);
         });
         let kept: Failure = outcome.unwrap_err();
         assert_eq!(kept.text, "second 2");
         assert!(kept.place.unwrap().contains("hook.rs"));
-        assert_eq!(keeping_panics(|| 7), Ok(7));
+        assert_eq!(capture_panics(|| 7), Ok(7));
     }
 
     #[test]
     fn resumed_panic_has_no_place() {
-        let outcome: Result<(), Failure> = keeping_panics(|| {
+        let outcome: Result<(), Failure> = capture_panics(|| {
             let _ = panic::catch_unwind(|| panic!("caught"));
             panic::resume_unwind(Box::new("resumed"));
         });

@@ -6,7 +6,7 @@ use crate::lifecycle::event::EventKind;
 use crate::system::events::Events;
 use crate::testing::sim::executor::FILE;
 use crate::testing::sim::hooks::INJECTED_PANIC;
-use crate::testing::sim::panic_hook::{Failure, keeping_panics};
+use crate::testing::sim::panic_hook::{Failure, capture_panics};
 use crate::testing::sim::replay::Replay;
 use crate::testing::sim::setup::Setup;
 use crate::testing::sim::simulation::Sim;
@@ -77,11 +77,11 @@ where
         trace: Trace::default(),
     };
     // The outer call keeps the panics of the shutdown.
-    let outcome = keeping_panics(|| {
+    let outcome = capture_panics(|| {
         let sim = Sim::of(setup);
         let events = fail_on_crash.then(|| sim.system().events().capacity(usize::MAX));
         *lock(&sim.executor.node_events) = fail_on_crash.then(Vec::new);
-        let outcome = keeping_panics(|| sim.run(scenario));
+        let outcome = capture_panics(|| sim.run(scenario));
         run.steps = sim.steps();
         if let Some(decisions) = sim.executor.state().decisions.clone() {
             run.replay = decisions;

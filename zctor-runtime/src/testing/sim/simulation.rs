@@ -33,8 +33,7 @@ use crate::testing::sim::wake_flag::WakeFlag;
 /// simulation runs on its one thread: `.await` works on both.
 ///
 /// While a `Sim` lives, every `.wait()` on its thread drives it; one that can
-/// never end, as nothing is left to run, panics. So wait for what other
-/// systems do on another thread.
+/// never end, as nothing is left to run, panics. So wait for other systems on another thread.
 ///
 /// An actor handles one message in a step; then the schedule decides again which
 /// actor runs. Messages that it sends in one step, without an `.await`, are
@@ -230,10 +229,10 @@ impl Sim {
     /// Runs the simulation until `future` is ready: see [`run`](Sim::run).
     ///
     /// # Errors
-    /// Those of `run`.
+    /// Like `run`.
     ///
     /// # Panics
-    /// Those of `run`.
+    /// Like `run`.
     ///
     /// ```
     /// # use zctor::prelude::*;

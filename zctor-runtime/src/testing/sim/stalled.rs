@@ -16,7 +16,7 @@ use crate::system::inner::SystemInner;
 /// also those whose reply is deferred.
 #[derive(Debug, Clone)]
 pub struct Stalled {
-    why: Why,
+    why: StallReason,
     elapsed: Duration,
     actors: Vec<ActorLabel>,
     waits: Vec<Pending>,
@@ -24,7 +24,7 @@ pub struct Stalled {
 
 /// The reason why a simulation stalled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Why {
+pub(crate) enum StallReason {
     /// Nothing can run, and no timer is set.
     Idle,
     Time(Duration),
@@ -38,7 +38,11 @@ struct Pending {
 }
 
 impl Stalled {
-    pub(crate) fn new(why: Why, elapsed: Duration, systems: &[Arc<SystemInner>]) -> Stalled {
+    pub(crate) fn new(
+        why: StallReason,
+        elapsed: Duration,
+        systems: &[Arc<SystemInner>],
+    ) -> Stalled {
         let (mut actors, mut waits) = (Vec::new(), Vec::new());
         for actor in systems.iter().flat_map(|system| system.registry.all()) {
             actors.push(actor.label());
@@ -88,7 +92,7 @@ impl Stalled {
         waits.map(|wait| (&wait.step.who, &wait.awaited, wait.step.message))
     }
 
-    /// Returns actors that wait for one another in a circle, if there are any.
+    /// Returns actors that wait for one another in a cycle, if there are any.
     /// Waits for a deferred reply count as well, so this need not be a
     /// [`Deadlock`](crate::AskError::Deadlock), which is reported only when no
     /// other actor or thread can answer.
@@ -123,15 +127,15 @@ impl fmt::Display for Stalled {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let at = self.elapsed;
         match self.why {
-            Why::Idle => write!(
+            StallReason::Idle => write!(
                 f,
                 "the simulation stalled at {at:?}: nothing can run and no timer is set; "
             )?,
-            Why::Time(limit) => write!(
+            StallReason::Time(limit) => write!(
                 f,
                 "the simulation has not come to its end at {at:?}, and its limit is {limit:?}; "
             )?,
-            Why::Steps(limit) => write!(
+            StallReason::Steps(limit) => write!(
                 f,
                 "the simulation has not come to its end after {limit} steps, at {at:?}; "
             )?,

@@ -15,8 +15,8 @@ use crate::testing::sim::models::network::Network;
 use crate::testing::sim::replay::Replay;
 use crate::testing::sim::schedule::Scheduler;
 use crate::testing::sim::setup::{Limits, Setup};
-use crate::testing::sim::stalled::Why;
-use crate::testing::sim::trace::{TraceEntry, What};
+use crate::testing::sim::stalled::StallReason;
+use crate::testing::sim::trace::{EntryKind, TraceEntry};
 use crate::testing::sim::trace_recorder::TraceRecorder;
 use crate::util::ordered_map::OrderedMap;
 
@@ -194,10 +194,14 @@ impl SimState {
     }
 
     /// Returns the limit that the run has exceeded.
-    pub(crate) fn exceeded(&self) -> Option<Why> {
+    pub(crate) fn exceeded(&self) -> Option<StallReason> {
         let Limits { time, steps } = self.limits;
-        let steps = steps.filter(|&limit| self.steps >= limit).map(Why::Steps);
-        let time = time.filter(|&limit| self.elapsed > limit).map(Why::Time);
+        let steps = steps
+            .filter(|&limit| self.steps >= limit)
+            .map(StallReason::Steps);
+        let time = time
+            .filter(|&limit| self.elapsed > limit)
+            .map(StallReason::Time);
         steps.or(time)
     }
 
@@ -275,7 +279,7 @@ impl SimState {
         {
             decisions.faults.push(fault.clone());
         }
-        self.record(self.elapsed, None, None, 1, What::Fault(fault.clone()));
+        self.record(self.elapsed, None, None, 1, EntryKind::Fault(fault.clone()));
     }
 
     /// Appends an entry to the trace, if there is one.
@@ -285,7 +289,7 @@ impl SimState {
         node: Option<usize>,
         actor: Option<ActorLabel>,
         incarnation: u64,
-        what: What,
+        what: EntryKind,
     ) {
         let step = self.steps;
         if let Some(recorder) = &mut self.trace {

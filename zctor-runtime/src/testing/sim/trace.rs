@@ -65,11 +65,11 @@ pub struct TraceEntry {
     pub(crate) node: Option<Arc<str>>,
     pub(crate) actor: Option<ActorLabel>,
     pub(crate) incarnation: u64,
-    pub(crate) what: What,
+    pub(crate) what: EntryKind,
 }
 
 #[derive(Debug, Clone)]
-pub(crate) enum What {
+pub(crate) enum EntryKind {
     /// An actor begins to handle a message, or several of one sender as a batch.
     Message {
         message: &'static str,
@@ -97,7 +97,7 @@ impl Trace {
     /// Sets the actors of faults, which are recorded by number alone.
     pub(crate) fn with_labels(mut self) -> Trace {
         for place in 0..self.entries.len() {
-            if let What::Fault(fault) = &self.entries[place].what {
+            if let EntryKind::Fault(fault) = &self.entries[place].what {
                 let first = fault.target().and_then(|actor| self.first_of(actor));
                 let names = first.map(|first| (first.node.clone(), first.actor.clone()));
                 let entry = &mut self.entries[place];
@@ -152,7 +152,7 @@ impl Trace {
             if let Some(actor) = &entry.actor {
                 actors.insert(actor.id().get(), entry.on_node(actor));
             }
-            if let What::Message { from, .. } = &entry.what
+            if let EntryKind::Message { from, .. } = &entry.what
                 && let Sender::Actor(from) = from
             {
                 actors.get_or_insert_with(from.id().get(), || from.to_string());
@@ -167,7 +167,7 @@ impl Trace {
             let number = |actor: &ActorLabel| format!("a{}", actor.id().get());
             let at = entry.actor.as_ref().map_or("outside".to_owned(), number);
             let line = match &entry.what {
-                What::Message {
+                EntryKind::Message {
                     message,
                     contents,
                     from,
@@ -180,9 +180,11 @@ impl Trace {
                     let message = message_text(message, contents);
                     format!("{from}->>{at}: {}", escaped(&message))
                 }
-                What::Event(event) => format!("Note over {at}: {}", escaped(&event.to_string())),
-                What::Fault(fault) => format!("Note over {at}: {}", escaped(&fault.phrase())),
-                What::NodeFault(phrase) => {
+                EntryKind::Event(event) => {
+                    format!("Note over {at}: {}", escaped(&event.to_string()))
+                }
+                EntryKind::Fault(fault) => format!("Note over {at}: {}", escaped(&fault.phrase())),
+                EntryKind::NodeFault(phrase) => {
                     format!("Note over {at}: {}", escaped(&entry.on_node(phrase)))
                 }
             };
@@ -250,7 +252,7 @@ impl TraceEntry {
     #[must_use]
     pub fn message(&self) -> Option<&'static str> {
         match self.what {
-            What::Message { message, .. } => Some(message),
+            EntryKind::Message { message, .. } => Some(message),
             _ => None,
         }
     }
@@ -277,7 +279,7 @@ impl TraceEntry {
     /// ```
     #[must_use]
     pub fn fields(&self) -> Option<&str> {
-        let What::Message { contents, .. } = &self.what else {
+        let EntryKind::Message { contents, .. } = &self.what else {
             return None;
         };
         Some(contents.first()?.trim_start()).filter(|first| !first.is_empty())
@@ -287,7 +289,7 @@ impl TraceEntry {
     /// was sent from outside of all actors, or this is no message.
     #[must_use]
     pub fn from(&self) -> Option<&ActorLabel> {
-        let What::Message { from, .. } = &self.what else {
+        let EntryKind::Message { from, .. } = &self.what else {
             return None;
         };
         match from {
@@ -301,7 +303,7 @@ impl TraceEntry {
     #[must_use]
     pub fn event(&self) -> Option<&EventKind> {
         match &self.what {
-            What::Event(event) => Some(event),
+            EntryKind::Event(event) => Some(event),
             _ => None,
         }
     }
@@ -351,10 +353,10 @@ fn message_text(message: &str, contents: &[String]) -> String {
     text
 }
 
-impl fmt::Display for What {
+impl fmt::Display for EntryKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            What::Message {
+            EntryKind::Message {
                 message,
                 contents,
                 from,
@@ -371,9 +373,9 @@ impl fmt::Display for What {
                     Sender::Actor(from) => write!(f, "{from}"),
                 }
             }
-            What::Event(event) => f.write_str(&one_line(&event.to_string())),
-            What::Fault(fault) => write!(f, "on purpose: {}", fault.phrase()),
-            What::NodeFault(phrase) => write!(f, "on purpose: {phrase}"),
+            EntryKind::Event(event) => f.write_str(&one_line(&event.to_string())),
+            EntryKind::Fault(fault) => write!(f, "on purpose: {}", fault.phrase()),
+            EntryKind::NodeFault(phrase) => write!(f, "on purpose: {phrase}"),
         }
     }
 }
