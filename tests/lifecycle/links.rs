@@ -221,6 +221,18 @@ fn link_to_a_crashed_actor_ends_the_linking_actor() {
 }
 
 #[test]
+fn actors_linked_twice_have_one_link() {
+    within(20, || {
+        let system = System::new().unwrap();
+        let [a, b] = linked(&system);
+        b.0.join(a.0.clone()).unwrap();
+        b.0.ping().wait().unwrap();
+        assert_eq!((a.0.watchers(), b.0.watchers()), (1, 1));
+        system.shutdown().wait().unwrap();
+    });
+}
+
+#[test]
 fn unlinked_actor_survives_the_crash() {
     within(20, || {
         let system = System::new().unwrap();

@@ -3,12 +3,14 @@
 
 use std::fmt;
 use std::future::{Future, ready};
+use std::sync::Arc;
 
 use crate::actor::batching::Batched;
 use crate::actor::context::Context;
 use crate::actor::handler::HandledBy;
+use crate::cell::Cell;
 use crate::children::arguments::Arguments;
-use crate::children::factory::AnyChild;
+use crate::children::factory::{AnyChild, Factories};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::messaging::handle::Handle;
@@ -86,6 +88,13 @@ pub(crate) trait Behavior<P: Protocol>: Send + 'static {
         envelope: P::Envelope,
         ctx: &'a mut Context<P>,
     ) -> impl HookFuture + 'a;
+}
+
+impl<P: Protocol, S: Behavior<P>> Factories for (&mut S, &Arc<Cell<P>>) {
+    fn child(&mut self, name: &'static str, index: usize, given: Option<Arguments>) -> AnyChild {
+        let (state, supervisor) = self;
+        state.child(&Handle::new(supervisor), name, index, given)
+    }
 }
 
 /// The behavior of a user's state.

@@ -27,6 +27,14 @@ impl AnyChild {
         child.any
     }
 
+    /// Makes a state, which may call the user's code. None if the only one was taken.
+    pub(crate) fn next_state(&mut self) -> Option<State> {
+        match &mut self.states {
+            States::One(state) => state.take(),
+            States::Many(make) => Some((**make)()),
+        }
+    }
+
     pub(crate) fn typed<P>(self) -> Child<P> {
         Child {
             any: self,

@@ -8,6 +8,8 @@ use crate::actor::task;
 use crate::cell::Cell;
 use crate::exit::{Cause, Crash, ExitReason, Place};
 use crate::failure::Failure;
+use crate::lifecycle::event::EventKind;
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::MessageLoop;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
@@ -47,7 +49,8 @@ pub(crate) fn end_refused(actor: &dyn AnyActor, refusal: Refusal) {
         Refusal::NoThread(error) => {
             let cause = Cause::Error(Failure::from(error));
             let crash = Crash::new(actor.core().label(), Place::Thread, cause);
-            actor.record_crash(&crash);
+            actor.system.report_crash(&crash);
+            actor.record(EventKinds::CRASHES, || EventKind::Crashed(crash.clone()));
             ExitReason::Crashed(crash)
         }
         _ => ExitReason::Shutdown,

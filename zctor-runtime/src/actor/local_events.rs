@@ -12,11 +12,11 @@ use crate::actor::own_messages::{OwnMessages, Ready};
 use crate::actor::pipes::{PIPED, Pipes};
 use crate::actor::timers::Timers;
 use crate::cell::Cell;
+use crate::cell::watchers::Ticket;
 use crate::executor::message_hooks;
 use crate::exit::{Exit, Place};
 use crate::failure::Failure;
 use crate::lifecycle::signals::{Signal, Tag};
-use crate::lifecycle::watchers::Ticket;
 use crate::protocol::{Fault, Protocol};
 use crate::system::registry::AnyActor;
 #[cfg(feature = "tracing")]

@@ -104,7 +104,7 @@ where
                 if const { P::SUPERVISES.is_some() }
                     && let Some(child_table) = cell.child_table()
                 {
-                    child_table.queue.close(Stage::Childless);
+                    child_table.close(Stage::Childless);
                 }
                 cell.set_started();
             }
@@ -323,7 +323,7 @@ impl<P: Protocol> Turn<'_, P> {
         loop {
             // Before anything else, as in `next_message`.
             if const { P::SUPERVISES.is_some() }
-                && Engine::run::<P, S>(state, ctx.cell(), &mut ctx.cell().task_context()).is_ready()
+                && Engine::run(ctx.cell(), &mut (&mut *state, ctx.cell())).is_ready()
             {
                 return Poll::Ready(None);
             }
@@ -401,7 +401,7 @@ impl<P: Protocol> Turn<'_, P> {
         S: Behavior<P>,
     {
         if const { P::SUPERVISES.is_some() }
-            && Engine::run::<P, S>(state, ctx.cell(), &mut ctx.cell().task_context()).is_ready()
+            && Engine::run(ctx.cell(), &mut (&mut *state, ctx.cell())).is_ready()
         {
             return Poll::Ready(None);
         }

@@ -16,7 +16,7 @@ use futures_core::Stream;
 use crate::cell::Cell;
 use crate::executor::background::{BackgroundTask, spawn_background};
 use crate::executor::task::TaskTag;
-use crate::exit::panic_site;
+use crate::exit::crash::attach_site;
 use crate::lifecycle::signals::{Signal, Tag};
 use crate::protocol::{Protocol, with_kind};
 #[cfg(feature = "tracing")]
@@ -329,7 +329,7 @@ async fn caught<T>(future: impl Future<Output = T>) -> Result<T, Box<dyn Any + S
     poll_fn(
         |cx| match catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(cx))) {
             Ok(polled) => polled.map(Ok),
-            Err(panic) => Poll::Ready(Err(panic_site::attach(panic))),
+            Err(panic) => Poll::Ready(Err(attach_site(panic))),
         },
     )
     .await

@@ -8,7 +8,6 @@ use crate::actor::context::Context;
 use crate::actor::spawn_error::SpawnError;
 use crate::actor::task;
 use crate::cell::Cell;
-use crate::children::factory::AnyChild;
 use crate::children::spec::LIMIT;
 use crate::children::stop::Entry;
 use crate::messaging::handle::Handle;
@@ -95,16 +94,14 @@ impl<P: Protocol> Context<P> {
         Q: Protocol<Handle: From<Handle<Q>>>,
     {
         let mailbox = child.own_mailbox();
-        let AnyChild {
-            settings,
-            mut states,
-        } = child.any;
+        let mut child = child.any;
+        let settings = std::mem::take(&mut child.settings);
         let ends_with_last_handle = settings.ends_with_last_handle;
         let system = Arc::clone(&self.cell().system);
         let handle = Handle::first(Cell::<Q>::new(system, settings.name.clone(), mailbox));
         let actor = Arc::clone(handle.cell()) as Arc<dyn AnyActor>;
         // The user's code, which may panic, is called before the registration.
-        let state = states.next().map(Contained::into_inner);
+        let state = child.next_state().map(Contained::into_inner);
         let first = state.and_then(|state| state(&actor));
         let first = first.expect("a child that was not started has a state of its protocol");
         if let Err(refusal) = actor.register() {
@@ -120,9 +117,7 @@ impl<P: Protocol> Context<P> {
             keep: false,
             held: !ends_with_last_handle,
         };
-        let mut children = lock(&self.cell().links().children);
-        let ended = children.add(entry);
-        drop(children);
+        let ended = lock(&self.cell().links().children).add(entry);
         drop(ended);
         if ends_with_last_handle {
             if handle.name().is_some() {

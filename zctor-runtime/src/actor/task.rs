@@ -31,11 +31,14 @@ use std::task::{Context, Poll, ready};
 use async_task::{ScheduleInfo, WithInfo};
 
 use crate::cell::Core;
+use crate::cell::flags::WAITED;
 use crate::children::stop::StopChildren;
 use crate::deadlock::Waiter;
 use crate::deadlock::tracker;
 use crate::executor::task::TaskTag;
-use crate::exit::{Cause, Crash, ExitReason};
+use crate::exit::{Cause, Crash, ExitReason, Place};
+use crate::lifecycle::event::EventKind;
+use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::{End, MessageLoop};
 use crate::messaging::reply_channel;
 use crate::metrics::actor::ActorMeter;
@@ -68,7 +71,8 @@ struct Stopping {
 
 /// Starts the task of an actor with its first incarnation.
 pub(crate) fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
-    let system = Arc::clone(&actor.system);
+    let core = actor.core();
+    let system = Arc::clone(&core.system);
     let schedule = move |task, info: ScheduleInfo| {
         system.executor.schedule(task, info.woken_while_running);
     };
@@ -76,9 +80,9 @@ pub(crate) fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
         actor: Arc::clone(&actor),
         state: State::Running(first),
     };
-    let builder = async_task::Builder::new().metadata(TaskTag::of(actor.id, actor.is_dedicated()));
+    let builder = async_task::Builder::new().metadata(TaskTag::of(core.id, core.is_dedicated()));
     // A task of its own type measures the waits for a thread, so that others pay nothing for it.
-    let (runnable, task) = match actor.meter.clone() {
+    let (runnable, task) = match core.meter.clone() {
         None => builder.spawn(|_| task, WithInfo(schedule)),
         Some(meter) => {
             let polled = Arc::clone(&meter);
@@ -94,8 +98,10 @@ pub(crate) fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
         }
     };
     task.detach();
-    actor.set_waker(runnable.waker());
-    runnable.schedule();
+    core.set_waker(runnable.waker());
+    // Not by `Runnable::schedule`, which clones and drops a waker.
+    core.measure(ActorMeter::scheduled);
+    core.system.executor.schedule(runnable, false);
 }
 
 impl Future for ActorTask {
@@ -107,48 +113,85 @@ impl Future for ActorTask {
         loop {
             if let State::Running(incarnation) = &mut task.state {
                 let reason = ready!(poll_incarnation(&task.actor, incarnation, cx));
-                let goes_on = task.actor.may_go_on(reason.kind());
-                task.end_incarnation(reason, goes_on);
+                task.end_incarnation(reason);
             }
-            if !ready!(task.poll_next_incarnation(cx)) {
+            if let State::Ended = task.state {
                 return Poll::Ready(());
             }
+            ready!(task.poll_stateless(cx));
         }
     }
 }
 
 impl ActorTask {
-    /// Goes through the states after an incarnation. Ready with true if another one begins.
+    /// Waits for the children or for the supervisor. Ready when the task has another [`State`].
     #[cold]
-    fn poll_next_incarnation(&mut self, cx: &mut Context<'_>) -> Poll<bool> {
-        loop {
-            match &mut self.state {
-                State::Running(_) => return Poll::Ready(true),
-                State::StoppingChildren(stopping) => {
-                    if self.actor.kills_below() {
-                        stopping.children.kill_all();
-                    }
-                    ready!(stopping.children.poll(cx));
-                    let (reason, goes_on) = (stopping.reason.clone(), stopping.goes_on);
-                    self.children_stopped(reason, goes_on);
+    fn poll_stateless(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        let core = self.actor.core();
+        match &mut self.state {
+            State::StoppingChildren(stopping) => {
+                if core.kills_below() {
+                    stopping.children.kill_all();
                 }
-                State::Paused(reason) if self.actor.is_final() => {
-                    let reason = reason.clone();
-                    self.end_incarnation(reason, false);
+                ready!(stopping.children.poll(cx));
+                let (reason, goes_on) = (stopping.reason.clone(), stopping.goes_on);
+                self.state = State::Ended;
+                if goes_on {
+                    lock(&core.links().children).forget_stopped();
+                    self.pause(reason);
+                } else {
+                    core.abandon_children();
+                    core.finish(reason);
                 }
-                State::Paused(_) => {
-                    let link = self.actor.parent_link();
-                    let Some(next) = link.and_then(|link| link.take_next()) else {
-                        return Poll::Pending;
-                    };
-                    self.actor.set_rests_waiting(false);
-                    if let Some(table) = self.actor.child_table() {
-                        table.queue.resume();
-                    }
-                    self.state = State::Running(next);
-                }
-                State::Ended => return Poll::Ready(false),
             }
+            State::Paused(reason) if core.is_final() => {
+                let reason = reason.clone();
+                self.end_incarnation(reason);
+            }
+            State::Paused(_) => {
+                let Some(next) = core.parent_link().and_then(|link| link.take_next()) else {
+                    return Poll::Pending;
+                };
+                core.set_rests_waiting(false);
+                if let Some(table) = core.child_table() {
+                    table.resume();
+                }
+                self.state = State::Running(next);
+            }
+            State::Running(_) | State::Ended => {}
+        }
+        Poll::Ready(())
+    }
+
+    /// Drops the state, and stops the children. An actor that does not go on loses its mail as
+    /// well.
+    #[inline(never)]
+    fn end_incarnation(&mut self, reason: ExitReason) {
+        let core = self.actor.core();
+        let state = take_state(core, &mut self.state);
+        let goes_on = core.may_go_on(reason.kind());
+        if goes_on {
+            reply_channel::ended_with(core.id, || catch_panic::dispose(state));
+        } else {
+            drop_state_and_mail(&*self.actor, state, &reason);
+        }
+        if core.has_had_children() {
+            self.state = stop_children(core, reason, goes_on);
+        } else if goes_on {
+            self.pause(reason);
+        } else {
+            core.finish(reason);
+        }
+    }
+
+    /// Waits for the next state, after the last one and its children are gone.
+    #[cold]
+    fn pause(&mut self, reason: ExitReason) {
+        if self.actor.pause(&reason) {
+            self.state = State::Paused(reason);
+        } else {
+            // It was told to end meanwhile, and may have kept children for its next state.
+            self.end_incarnation(reason);
         }
     }
 }
@@ -223,78 +266,43 @@ fn reason_of(core: &Core, end: std::thread::Result<End>) -> ExitReason {
         Ok(End::Shutdown(why)) => return ExitReason::ShutdownFor(why),
         Ok(End::Remote(reason)) => return *reason,
         Ok(End::Failed(failed)) => {
-            let (place, cause) = *failed;
-            let cause = cause.explained(|failure| errors.explain(failure));
-            (place, cause)
+            let (place, failure) = *failed;
+            (place, errors.cause_of(failure))
         }
         Err(payload) => (core.place(), Cause::panic(payload)),
     };
     let crash = Crash::new(core.label(), place, cause).with_batch(core.batch_in_hand());
-    core.record_crash(&crash);
+    if let Place::Message(_) = place {
+        core.count_failed();
+    }
+    core.system.report_crash(&crash);
+    core.record(EventKinds::CRASHES, || EventKind::Crashed(crash.clone()));
     errors.report(&crash);
     ExitReason::Crashed(crash)
 }
 
-impl ActorTask {
-    /// Drops the state, and stops the children. An actor that does not go on loses its mail as
-    /// well.
-    fn end_incarnation(&mut self, reason: ExitReason, goes_on: bool) {
-        self.drop_state(&reason, goes_on);
-        match take_children(&*self.actor, goes_on) {
-            Some(children) => {
-                self.state = State::StoppingChildren(Box::new(Stopping {
-                    children,
-                    reason,
-                    goes_on,
-                }));
-            }
-            None => self.children_stopped(reason, goes_on),
-        }
+/// Takes the state of the task, so that a panic in its drop leaves nothing behind.
+#[inline(always)]
+fn take_state(core: &Core, state: &mut State) -> State {
+    core.measure(ActorMeter::end);
+    if core.is_on_hold() {
+        core.set_on_hold(false);
     }
+    if core.has_signal(WAITED) {
+        drop(core.waits().take_all());
+    }
+    std::mem::replace(state, State::Ended)
+}
 
-    fn drop_state(&mut self, reason: &ExitReason, goes_on: bool) {
-        let core = self.actor.core();
-        core.measure(ActorMeter::end);
-        if core.is_on_hold() {
-            core.set_on_hold(false);
-        }
-        if !goes_on {
-            core.stage.set_exit_reason(reason);
-            core.set_ending();
-        }
-        if self.actor.has_waited() {
-            drop(self.actor.waits().take_all());
-        }
-        // Drops of the user's values may panic, with no other consequence than a line on stderr.
-        // The field is empty before, so a panic leaves nothing behind.
-        let state = std::mem::replace(&mut self.state, State::Ended);
-        if goes_on {
-            reply_channel::ended_with(core.id, || catch_panic::dispose(state));
-        } else {
-            catch_panic::dispose(state);
-            self.actor.drop_all_mail();
-        }
+/// Drops the values of an actor that ends for good. A panic in that is only a line on stderr.
+#[inline(always)]
+fn drop_state_and_mail(actor: &dyn AnyActor, state: State, reason: &ExitReason) {
+    actor.begin_end(reason);
+    // Cheaper than `dispose`, and every actor comes here.
+    if let Err(panic) = catch_unwind(AssertUnwindSafe(|| drop(state))) {
+        catch_panic::dispose(panic);
     }
-
-    /// Pauses the actor, or ends it for good.
-    fn children_stopped(&mut self, reason: ExitReason, goes_on: bool) {
-        if !goes_on {
-            return self.finish(reason);
-        }
-        if !self.actor.pause(&reason) {
-            // It was told to end meanwhile, and may have kept children for its next state.
-            return self.end_incarnation(reason, false);
-        }
-        self.state = State::Paused(reason);
-    }
-
-    fn finish(&mut self, reason: ExitReason) {
-        self.state = State::Ended;
-        if let Some(table) = self.actor.child_table() {
-            table.abandon();
-        }
-        self.actor.finish(reason);
-    }
+    actor.drop_all_mail();
 }
 
 impl Drop for ActorTask {
@@ -306,17 +314,19 @@ impl Drop for ActorTask {
             State::Paused(reason) => reason.clone(),
             State::Ended => return,
         };
-        self.drop_state(&reason, false);
-        self.finish(reason);
+        let state = take_state(&self.actor, &mut self.state);
+        drop_state_and_mail(&*self.actor, state, &reason);
+        self.actor.abandon_children();
+        self.actor.finish(reason);
     }
 }
 
-/// Takes the children of an actor, to be stopped. Those that it restarts keep their mail if it
+/// Begins to stop the children of an actor. The children that it restarts keep their mail if it
 /// `goes_on` itself.
-fn take_children(actor: &dyn AnyActor, goes_on: bool) -> Option<StopChildren> {
-    let rare = actor.rare.get()?;
+#[cold]
+fn stop_children(core: &Core, reason: ExitReason, goes_on: bool) -> State {
     let mut batches = Vec::new();
-    if let Some(table) = rare.child_table.get() {
+    if let Some(table) = core.child_table() {
         // The engine of a supervisor that was killed or has crashed.
         let engine = lock(&table.engine).take();
         drop(engine);
@@ -325,6 +335,10 @@ fn take_children(actor: &dyn AnyActor, goes_on: bool) -> Option<StopChildren> {
         }
         batches = table.batches(goes_on);
     }
-    batches.append(&mut lock(&rare.links.children).take());
-    StopChildren::new(batches, &actor.system)
+    batches.append(&mut lock(&core.links().children).take());
+    State::StoppingChildren(Box::new(Stopping {
+        children: StopChildren::new(batches, &core.system),
+        reason,
+        goes_on,
+    }))
 }

@@ -1,7 +1,7 @@
 //! An actor of any protocol: the implementation of [`AnyActor`], and how an actor is stopped and
 //! killed from outside.
 
-use std::any::{Any, TypeId};
+use std::any::Any;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::{AcqRel, SeqCst};
@@ -21,6 +21,7 @@ use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::signals::Signal;
 use crate::lifecycle::stats::Stats;
 use crate::mailbox::send_waiters::SendWaiters;
+use crate::mailbox::state::MailboxState;
 use crate::protocol::{Fault, Protocol};
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
@@ -72,10 +73,6 @@ impl<P: Protocol> AnyActor for Cell<P> {
         self
     }
 
-    fn protocol(&self) -> TypeId {
-        TypeId::of::<P>()
-    }
-
     fn mail(&self) -> usize {
         self.mailbox.len()
     }
@@ -84,16 +81,12 @@ impl<P: Protocol> AnyActor for Cell<P> {
         self.mailbox.room.as_deref()
     }
 
-    fn is_closed(&self) -> bool {
-        self.mailbox.state.is_closed()
+    fn mailbox_state(&self) -> &MailboxState {
+        &self.mailbox.state
     }
 
     fn close(&self) {
         self.mailbox.close();
-    }
-
-    fn reopen(&self) {
-        self.mailbox.state.reopen();
     }
 
     fn drop_mail(&self) {
@@ -214,9 +207,7 @@ impl dyn AnyActor + '_ {
                 child.kill_as_child();
             }
         }
-        if let Some(child_table) = core.child_table() {
-            child_table.abandon();
-        }
+        core.abandon_children();
         if first {
             core.record(EventKinds::BLOCKED, || EventKind::GivenUp {
                 place: core.place(),

@@ -12,7 +12,6 @@ use crate::children::spec::Supervision;
 use crate::children::wait_node::{PlanNode, plan_key};
 use crate::deadlock::Waiter;
 use crate::exit::ExitReason;
-use crate::id::ActorLabel;
 use crate::protocol::Protocol;
 use crate::system::inner::SystemInner;
 use crate::system::registry::{AnyActor, Refusal};
@@ -21,10 +20,7 @@ use crate::util::wait_queue::Ticket;
 impl<P: Protocol> Cell<P> {
     /// Makes the cell of a supervised child, which has no state yet.
     pub(crate) fn of_child(system: Arc<SystemInner>, capacity: Option<usize>) -> Arc<dyn AnyActor> {
-        let mailbox = match capacity {
-            Some(capacity) => P::MAILBOX.resized(capacity),
-            None => P::MAILBOX,
-        };
+        let mailbox = capacity.map_or(P::MAILBOX, |capacity| P::MAILBOX.resized(capacity));
         let cell = Cell::<P>::new(system, None, mailbox);
         cell.reserve();
         cell
@@ -71,17 +67,6 @@ impl Core {
         match self.is_told_to_end() {
             true => ExitReason::Shutdown,
             false => ExitReason::Normal,
-        }
-    }
-
-    /// Stores that the last handle of this supervisor above the actor was dropped, as the reason of
-    /// its end and of the ends below it.
-    pub(crate) fn set_dropped_supervisor(&self, supervisor: &ActorLabel) {
-        if let Some(link) = self.parent_link() {
-            link.set_dropped_supervisor(supervisor);
-        }
-        if let Some(table) = self.child_table() {
-            table.set_dropped_supervisor(supervisor);
         }
     }
 }

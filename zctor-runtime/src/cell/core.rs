@@ -11,6 +11,7 @@ use crate::cell::batches::AnyBatches;
 use crate::cell::flow_control::Flow;
 use crate::cell::inspection::Inspection;
 use crate::cell::parent_link::ParentLink;
+use crate::cell::watchers::Watchers;
 use crate::children::stop::SpawnedChildren;
 use crate::children::table::ChildTable;
 use crate::deadlock::Waits;
@@ -20,11 +21,9 @@ use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::signals::Arrivals;
 use crate::lifecycle::state::Stage;
 use crate::lifecycle::stats::Tally;
-use crate::lifecycle::watchers::Watchers;
 use crate::metrics::actor::ActorMeter;
 use crate::protocol::{Overflow, Variant};
 use crate::system::inner::SystemInner;
-use crate::system::registry::AnyActor;
 
 /// The constants of a protocol that an actor needs at run time.
 pub(crate) struct Profile {
@@ -89,7 +88,7 @@ pub(crate) struct Rare {
 #[derive(Default)]
 pub(crate) struct Links {
     pub(crate) arrivals: Arrivals,
-    pub(crate) watchers: Mutex<Watchers<dyn AnyActor>>,
+    pub(crate) watchers: Mutex<Watchers>,
     pub(crate) children: Mutex<SpawnedChildren>,
     /// The end of a linked actor comes as a message.
     pub(crate) trapping: AtomicBool,
@@ -132,7 +131,7 @@ impl Core {
                 }))
             }),
             waker: OnceLock::new(),
-            stage: Stage::new(),
+            stage: Stage::default(),
         }
     }
 

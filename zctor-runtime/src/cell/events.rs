@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::AcqRel;
 use crate::cell::core::Core;
 use crate::cell::flags::END_RECORDED;
 use crate::deadlock::cycle::WaitCycle;
-use crate::exit::{Crash, ExitReason, Place};
+use crate::exit::ExitReason;
 use crate::lifecycle::event::{EventKind, Source};
 use crate::lifecycle::event_kinds::EventKinds;
 
@@ -24,15 +24,6 @@ impl Core {
             incarnation: self.incarnation(),
         };
         self.system.events.record(sets, Some(source), kind);
-    }
-
-    /// Counts a crash, reports it on stderr and records it.
-    pub(crate) fn record_crash(&self, crash: &Crash) {
-        if let Place::Message(_) = crash.place() {
-            self.count_failed();
-        }
-        self.system.report_crash(crash);
-        self.record(EventKinds::CRASHES, || EventKind::Crashed(crash.clone()));
     }
 
     pub(crate) fn record_deadlock(&self, cycle: &WaitCycle) {

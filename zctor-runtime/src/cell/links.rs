@@ -7,9 +7,9 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 use crate::cell::core::{Core, Links};
 use crate::cell::flags::ARRIVED;
 use crate::cell::route::Command;
-use crate::exit::{Exit, ExitReason};
+use crate::cell::watchers::{Monitor, Peer, Scope, Ticket, Watcher, Watchers};
+use crate::exit::Exit;
 use crate::lifecycle::signals::Signal;
-use crate::lifecycle::watchers::{Monitor, Peer, Scope, Ticket, Watcher, Watchers};
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
@@ -18,27 +18,26 @@ impl Links {
     pub(crate) fn set_trapping(&self, trapping: bool) {
         self.trapping.store(trapping, Release);
     }
+}
 
-    pub(crate) fn kill_reason(&self) -> Option<ExitReason> {
-        lock(&self.kill_reason).clone()
-    }
-
-    /// Tells the monitors and links of the actor `me` that it has ended: for good, or in the
+impl Core {
+    /// Tells the monitors and links of the actor that it has ended: for good, or in the
     /// scope of an incarnation only the one that ran. Links do not outlive an incarnation.
     ///
     /// An end for good is announced after it can be seen, since a new monitor looks for it
     /// under the same lock. All monitors are told in one turn (50,000 take some ten
     /// milliseconds), so that each is told exactly once without a list that outlives the actor.
-    pub(crate) fn announce(&self, scope: Scope, me: Peer, exit: &Exit) {
-        let mut watchers = lock(&self.watchers);
-        let monitors = watchers.take_monitors(scope);
+    pub(crate) fn announce(&self, scope: Scope, exit: &Exit) {
+        let mut watchers = lock(&self.links().watchers);
+        let is_told = |_, monitor: &Monitor| scope == Scope::Actor || monitor.scope == scope;
+        let monitors = watchers.monitors.take_if(is_told);
         for monitor in &monitors {
             if let (Watcher::Observer(observer), Scope::Incarnation) = (&monitor.watcher, scope) {
                 let watcher = Watcher::Observer(Arc::clone(observer));
                 watchers.add(Monitor { watcher, scope });
             }
         }
-        let links = watchers.take_links();
+        let links = watchers.links.take_all();
         drop(watchers);
         let mut observers = Vec::new();
         for monitor in monitors {
@@ -52,9 +51,11 @@ impl Links {
                 Watcher::Observer(observer) => observers.push(observer),
             }
         }
-        for link in links {
-            if let Some(actor) = link.upgrade() {
-                actor.linked_ended(me, exit);
+        for actor in links.iter().filter_map(|(_, link)| link.upgrade()) {
+            let link = lock(&actor.links().watchers).links.remove(&self.peer());
+            // None if it was unlinked meanwhile.
+            if link.is_some() {
+                actor.exit_signal(exit);
             }
         }
         // After the links, so that another node applies those while it has the stand-in.
@@ -62,9 +63,7 @@ impl Links {
             observer.exited(exit, scope == Scope::Actor);
         }
     }
-}
 
-impl Core {
     pub(crate) fn links(&self) -> &Links {
         &self.rare().links
     }
@@ -105,7 +104,7 @@ impl Core {
     ///
     /// # Errors
     /// The exit of the actor, if it has ended.
-    pub(crate) fn watch(&self, monitor: Monitor<dyn AnyActor>) -> Result<Ticket, Exit> {
+    pub(crate) fn watch(&self, monitor: Monitor) -> Result<Ticket, Exit> {
         let mut watchers = lock(&self.links().watchers);
         // Checked under the lock, which the end takes after it can be seen.
         match self.exit() {
@@ -115,20 +114,12 @@ impl Core {
     }
 
     pub(crate) fn unwatch(&self, ticket: Ticket) {
-        let monitor = lock(&self.links().watchers).remove(ticket);
+        let monitor = lock(&self.links().watchers).monitors.remove(&ticket);
         drop(monitor);
     }
 }
 
 impl dyn AnyActor + '_ {
-    fn linked_ended(&self, peer: Peer, exit: &Exit) {
-        let link = lock(&self.links().watchers).unlink(peer);
-        // None if it was unlinked meanwhile.
-        if link.is_some() {
-            self.exit_signal(exit);
-        }
-    }
-
     /// Applies the end of a linked actor: a signal if this actor traps exits, else a kill
     /// unless the end was orderly.
     pub(crate) fn exit_signal(&self, exit: &Exit) {
@@ -154,8 +145,8 @@ pub(crate) fn link(me: &Arc<dyn AnyActor>, other: &Arc<dyn AnyActor>) {
     let ended = lock_both(me, other, |mine, theirs| {
         let ended = other.exit();
         if ended.is_none() {
-            mine.link(other.peer(), Arc::downgrade(other));
-            theirs.link(me.peer(), Arc::downgrade(me));
+            mine.links.insert(other.peer(), Arc::downgrade(other));
+            theirs.links.insert(me.peer(), Arc::downgrade(me));
         }
         ended
     });
@@ -172,10 +163,11 @@ pub(crate) fn unlink(me: &Core, other: &Core) -> bool {
         return false;
     }
     let removed = lock_both(me, other, |mine, theirs| {
-        (mine.unlink(other.peer()), theirs.unlink(me.peer()))
+        theirs.links.remove(&me.peer());
+        mine.links.remove(&other.peer())
     });
     other.command_remote(Command::Unlink(me.id));
-    removed.0.is_some()
+    removed.is_some()
 }
 
 /// Calls `change` with the watchers of both actors locked, so that the two ends of a link are
@@ -183,7 +175,7 @@ pub(crate) fn unlink(me: &Core, other: &Core) -> bool {
 fn lock_both<T>(
     me: &Core,
     other: &Core,
-    change: impl FnOnce(&mut Watchers<dyn AnyActor>, &mut Watchers<dyn AnyActor>) -> T,
+    change: impl FnOnce(&mut Watchers, &mut Watchers) -> T,
 ) -> T {
     let (mine, theirs) = (&me.links().watchers, &other.links().watchers);
     if me.peer() < other.peer() {

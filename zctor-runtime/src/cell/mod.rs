@@ -28,6 +28,7 @@ pub(crate) mod sim_hooks;
 pub(crate) mod terminate;
 #[cfg(feature = "tracing")]
 pub(crate) mod traces;
+pub(crate) mod watchers;
 
 use std::any::TypeId;
 use std::ops::Deref;

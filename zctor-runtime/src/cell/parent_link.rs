@@ -12,6 +12,7 @@ use crate::cell::core::Core;
 use crate::cell::flags::{
     ENDING, FAILED, FINAL, GIVEN_UP, KILLED, KILLED_BELOW, PAUSED, SUSPENDED,
 };
+use crate::cell::watchers::Scope;
 use crate::child_name::ChildName;
 use crate::children::options::Restart;
 use crate::children::queue::ExitReport;
@@ -24,7 +25,6 @@ use crate::id::ActorLabel;
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::MessageLoop;
-use crate::lifecycle::watchers::Scope;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
@@ -38,10 +38,11 @@ pub(crate) struct ParentLink {
     incarnations: AtomicU64,
     current: Mutex<Current>,
     /// The supervisor further up whose last handle was dropped.
-    dropped_supervisor: OnceLock<Box<ActorLabel>>,
+    pub(crate) dropped_supervisor: OnceLock<Box<ActorLabel>>,
 }
 
 /// The last start of a child, and its next state.
+#[derive(Default)]
 struct Current {
     start: u64,
     phase: Phase,
@@ -50,12 +51,13 @@ struct Current {
     previous: Option<Exit>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Phase {
     /// `on_start` has not returned.
     Starting,
     Started,
     /// The child has no state: it has not begun, or its end was reported.
+    #[default]
     Stateless,
     /// The actor has ended for good, and takes no other state.
     Ended,
@@ -76,12 +78,7 @@ impl Core {
             restart,
             name,
             incarnations: AtomicU64::new(0),
-            current: Mutex::new(Current {
-                start: 0,
-                phase: Phase::Stateless,
-                next: None,
-                previous: None,
-            }),
+            current: Mutex::default(),
             dropped_supervisor: OnceLock::new(),
         };
         // It is the first link, so there is none to be returned.
@@ -99,6 +96,7 @@ impl Core {
 
     /// Returns true if an actor whose incarnation ends in this way may have another one. Every end
     /// of an incarnation is decided here.
+    #[inline]
     pub(crate) fn may_go_on(&self, kind: ExitKind) -> bool {
         !self.has_signal(FINAL | GIVEN_UP)
             && self.parent_link().is_some_and(|link| {
@@ -122,15 +120,15 @@ impl Core {
             table.forget_passing();
         }
         let exit = Exit::new(self.label(), link.incarnation(), reason.clone());
-        let links = self.links();
-        lock(&links.children).forget_stopped();
         let sets = EventKinds::RESTARTS | EventKinds::of_reason(reason);
         self.record(sets, || EventKind::Exited(reason.clone()));
-        links.announce(Scope::Incarnation, self.peer(), &exit);
-        let report = link.end(Phase::Stateless, Some(exit), reason.clone());
+        let report = link.end(Phase::Stateless, Some(exit.clone()), reason.clone());
+        self.announce(Scope::Incarnation, &exit);
         // From here on the next incarnation may begin, also before the report is sent.
         self.signal(PAUSED);
-        link.send(report);
+        if let Some(report) = report {
+            report.send(&link.supervisor);
+        }
         true
     }
 
@@ -145,24 +143,6 @@ impl Core {
     }
 }
 
-impl dyn AnyActor {
-    /// Opens the mailbox of a paused actor again, and gives its task the next state, as the start
-    /// with this number. Returns the state if the actor is not paused.
-    pub(crate) fn resume(&self, start: u64, next: MessageLoop) -> Result<(), MessageLoop> {
-        let paused = !self.has_ended() && self.is_paused();
-        let Some(link) = self.parent_link().filter(|_| paused) else {
-            return Err(next);
-        };
-        let over = KILLED | KILLED_BELOW | FAILED | ENDING | SUSPENDED | PAUSED;
-        self.signals.fetch_and(!over, AcqRel);
-        *lock(&self.links().kill_reason) = None;
-        self.reopen();
-        link.begin(start, Some(next));
-        self.core().wake();
-        Ok(())
-    }
-}
-
 impl ParentLink {
     /// Returns the number of the incarnation that runs, from 1. Before the first it is 1, too.
     pub(crate) fn incarnation(&self) -> u64 {
@@ -174,17 +154,27 @@ impl ParentLink {
         self.name.as_ref().map(ChildName::shared)
     }
 
-    /// Begins the start with this number, with a state for a task that is paused.
-    pub(crate) fn begin(&self, start: u64, next: Option<MessageLoop>) {
+    /// Begins the start with this number. An actor that is paused comes with its `next` state: its
+    /// mailbox is opened again, and its task woken.
+    pub(crate) fn begin(&self, actor: &dyn AnyActor, start: u64, next: Option<MessageLoop>) {
+        if next.is_some() {
+            let over = KILLED | KILLED_BELOW | FAILED | ENDING | SUSPENDED | PAUSED;
+            actor.signals.fetch_and(!over, AcqRel);
+            *lock(&actor.links().kill_reason) = None;
+            actor.mailbox_state().reopen();
+        }
         let mut current = lock(&self.current);
         if current.phase == Phase::Ended {
             drop(current);
-            return catch_panic::dispose(next);
+            catch_panic::dispose(next);
+        } else {
+            self.incarnations.fetch_add(1, AcqRel);
+            current.start = start;
+            current.phase = Phase::Starting;
+            current.next = next;
+            drop(current);
         }
-        self.incarnations.fetch_add(1, AcqRel);
-        current.start = start;
-        current.phase = Phase::Starting;
-        current.next = next;
+        actor.core().wake();
     }
 
     pub(crate) fn take_next(&self) -> Option<MessageLoop> {
@@ -218,15 +208,16 @@ impl ParentLink {
 
     /// Ends the actor for good: `by_itself`, or because its supervisor has stopped it.
     pub(crate) fn report_end(&self, reason: &ExitReason, by_itself: bool) {
-        let report = self.end(Phase::Ended, None, reason.clone());
+        let Some(report) = self.end(Phase::Ended, None, reason.clone()) else {
+            return;
+        };
         if by_itself
-            && let Some(report) = &report
             && let Some(supervisor) = self.supervisor.upgrade()
             && let Some(siblings) = supervisor.child_table()
         {
             siblings.drop_unneeded_origin(self.key, report.start, reason.kind());
         }
-        self.send(report);
+        report.send(&self.supervisor);
     }
 
     /// Returns the report of the end, unless it was reported already.
@@ -250,16 +241,6 @@ impl ParentLink {
         })
     }
 
-    fn send(&self, report: Option<ExitReport>) {
-        if let Some(report) = report
-            && let Some(supervisor) = self.supervisor.upgrade()
-            && let Some(siblings) = supervisor.child_table()
-        {
-            siblings.queue.report(report);
-            supervisor.wake();
-        }
-    }
-
     /// Wakes the supervisor, which may wait for this child.
     pub(crate) fn wake_supervisor(&self) {
         if let Some(supervisor) = self.supervisor.upgrade() {
@@ -270,17 +251,5 @@ impl ParentLink {
     /// Returns true if there is a supervisor that can give the child another state.
     pub(crate) fn is_supervised(&self) -> bool {
         self.supervisor.strong_count() > 0
-    }
-
-    /// Stores the supervisor that ends because its last handle was dropped, and this child with it.
-    pub(crate) fn set_dropped_supervisor(&self, supervisor: &ActorLabel) {
-        self.dropped_supervisor
-            .get_or_init(|| Box::new(supervisor.clone()));
-    }
-
-    pub(crate) fn dropped_supervisor(&self) -> Option<&ActorLabel> {
-        self.dropped_supervisor
-            .get()
-            .map(|supervisor| &**supervisor)
     }
 }

@@ -3,15 +3,14 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering::AcqRel;
 
-use crate::cell::core::Core;
-use crate::cell::core::Links;
+use crate::cell::core::{Core, Links};
 use crate::cell::flags::RESERVED;
-use crate::cell::parent_link::ParentLink;
+use crate::cell::watchers::Scope;
 use crate::executor::message_hooks;
 use crate::exit::{Exit, ExitReason, ShutdownReason};
-use crate::lifecycle::watchers::Scope;
 use crate::metrics::actor::ActorMeter;
 use crate::system::registry::{AnyActor, Refusal};
+use crate::util::lock::lock;
 
 impl Core {
     /// Marks the actor as one that gets its task later.
@@ -38,9 +37,10 @@ impl Core {
     pub(crate) fn end_reason(&self) -> Option<ExitReason> {
         let reason = self.stage.reason();
         if let None | Some(ExitReason::Shutdown) = reason
-            && let Some(supervisor) = self.parent_link().and_then(ParentLink::dropped_supervisor)
+            && let Some(link) = self.parent_link()
+            && let Some(supervisor) = link.dropped_supervisor.get()
         {
-            let supervisor = supervisor.clone();
+            let supervisor = (**supervisor).clone();
             let why = ShutdownReason::LastHandleDropped { supervisor };
             return Some(ExitReason::ShutdownFor(Box::new(why)));
         }
@@ -49,8 +49,30 @@ impl Core {
 
     /// Returns the reason of a kill: by a link, or by a call.
     pub(crate) fn kill_reason(&self) -> ExitReason {
-        let by_link = self.links_if_any().and_then(Links::kill_reason);
+        let links = self.links_if_any();
+        let by_link = links.and_then(|links| lock(&links.kill_reason).clone());
         by_link.unwrap_or(ExitReason::Killed)
+    }
+
+    /// Stores the reason of the end for senders, before their asks are dropped.
+    #[inline]
+    pub(crate) fn begin_end(&self, reason: &ExitReason) {
+        self.stage.set_exit_reason(reason);
+        self.set_ending();
+    }
+
+    /// Returns true for a supervisor, and for an actor that has ever spawned a child.
+    #[inline]
+    pub(crate) fn has_had_children(&self) -> bool {
+        let spawned = |links: &Links| lock(&links.children).was_used();
+        self.child_table().is_some() || self.links_if_any().is_some_and(spawned)
+    }
+
+    /// Ends the children of a supervisor without waiting for them.
+    pub(crate) fn abandon_children(&self) {
+        if let Some(table) = self.child_table() {
+            table.abandon();
+        }
     }
 
     /// Ends the actor: frees its id and name, ends its own thread, records the end, and tells those
@@ -60,11 +82,7 @@ impl Core {
         self.system.registry.remove(self.id, self.name());
         self.end_thread();
         self.record_end(&reason);
-        self.set_ended(reason);
-    }
 
-    /// Marks the actor as ended for good, which is its last step.
-    pub(crate) fn set_ended(&self, reason: ExitReason) {
         // The supervisor is told first: a command that follows on the end finds it done.
         if let Some(link) = self.parent_link() {
             link.report_end(&reason, !self.is_final());
@@ -74,10 +92,10 @@ impl Core {
             self.system.executor.on_actor_end(self.id);
         }
         self.end_limits();
-        if let Some(links) = self.links_if_any()
+        if self.links_if_any().is_some()
             && let Some(exit) = self.exit()
         {
-            links.announce(Scope::Actor, self.peer(), &exit);
+            self.announce(Scope::Actor, &exit);
         }
         if let Some(link) = self.parent_link() {
             link.wake_supervisor();
@@ -94,9 +112,10 @@ impl Core {
 impl dyn AnyActor {
     /// Registers the actor, and starts its own thread if it has one.
     pub(crate) fn register(self: &Arc<Self>) -> Result<(), Refusal> {
-        self.system.registry.add(Arc::clone(self))?;
-        self.start_thread()?;
-        self.measure(ActorMeter::spawned);
+        let core = self.core();
+        core.system.registry.add(Arc::clone(self))?;
+        core.start_thread()?;
+        core.measure(ActorMeter::spawned);
         Ok(())
     }
 }
@@ -104,13 +123,9 @@ impl dyn AnyActor {
 impl dyn AnyActor + '_ {
     /// Ends an actor that has no task.
     pub(crate) fn end_unstarted(&self, reason: ExitReason) {
-        let core = self.core();
-        if let Some(child_table) = core.child_table() {
-            child_table.abandon();
-        }
-        core.stage.set_exit_reason(&reason);
-        core.set_ending();
+        self.abandon_children();
+        self.begin_end(&reason);
         self.drop_all_mail();
-        core.finish(reason);
+        self.finish(reason);
     }
 }

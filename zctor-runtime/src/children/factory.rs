@@ -1,7 +1,9 @@
-//! Children that are not started yet, whatever their protocol.
+//! Children that are not started yet, whatever their protocol. Their states are made and taken in
+//! `actor/child.rs`.
 
 use std::sync::Arc;
 
+use crate::children::arguments::Arguments;
 use crate::children::options::{Patience, Restart};
 use crate::lifecycle::state::MessageLoop;
 use crate::system::registry::AnyActor;
@@ -41,22 +43,18 @@ pub(crate) enum States {
     Many(Contained<Box<dyn FnMut() -> State + Send>>),
 }
 
+/// The factories in the state of a supervisor. It is a trait, so that the engine is compiled once.
+pub(crate) trait Factories {
+    /// Calls the factory of the declaration with this name.
+    fn child(&mut self, name: &'static str, index: usize, given: Option<Arguments>) -> AnyChild;
+}
+
 impl AnyChild {
     /// Returns a child without a state, for a factory that does not exist.
     pub fn none() -> AnyChild {
         AnyChild {
             settings: ChildSettings::default(),
             states: States::One(None),
-        }
-    }
-}
-
-impl States {
-    /// Makes a state, which may call the user's code. None if the only one was taken.
-    pub(crate) fn next(&mut self) -> Option<State> {
-        match self {
-            States::One(state) => state.take(),
-            States::Many(make) => Some((**make)()),
         }
     }
 }

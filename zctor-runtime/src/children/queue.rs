@@ -1,15 +1,15 @@
 //! The queue of a supervisor: the reports of its children and the commands of its handles, in the
-//! order in which they came.
+//! order in which they came. `requests.rs` fills and reads it.
 
 use std::any::Any;
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use crate::child_name::ChildName;
 use crate::children::error::ChildError;
 use crate::children::record::Key;
 use crate::exit::ExitReason;
-use crate::util::lock::lock;
+use crate::id::ActorLabel;
 
 pub(crate) enum Queued {
     Exited(ExitReport),
@@ -70,6 +70,12 @@ impl Command {
         matches!(self.request, Request::Start(_))
     }
 
+    /// Answers that there is no such child.
+    pub(crate) fn not_found(self, supervisor: ActorLabel) {
+        let child = self.child.clone();
+        self.answer(Err(ChildError::NotFound { supervisor, child }));
+    }
+
     pub(crate) fn answer(self, answer: Answer) {
         if let Some(sender) = self.answer {
             // An error says that the caller has gone.
@@ -79,12 +85,9 @@ impl Command {
 }
 
 #[derive(Default)]
-pub(crate) struct SupervisorQueue(Mutex<Inner>);
-
-#[derive(Default)]
-struct Inner {
-    stage: Stage,
-    queue: VecDeque<Queued>,
+pub(super) struct Queue {
+    pub(super) stage: Stage,
+    pub(super) entries: VecDeque<Queued>,
 }
 
 /// The state of a supervisor, as far as its queue depends on it.
@@ -100,86 +103,4 @@ pub(crate) enum Stage {
     Childless,
     /// It has ended.
     Closed,
-}
-
-impl SupervisorQueue {
-    pub(crate) fn stage(&self) -> Stage {
-        lock(&self.0).stage
-    }
-
-    /// Queues a report, or drops it if the supervisor reads no more.
-    pub(crate) fn report(&self, report: ExitReport) {
-        let mut inner = lock(&self.0);
-        if matches!(inner.stage, Stage::Open | Stage::Restarting) {
-            inner.queue.push_back(Queued::Exited(report));
-        }
-    }
-
-    /// Queues a command. Gives it back, with the reason, if the supervisor does not take it.
-    pub(crate) fn command(&self, command: Command) -> Result<(), (Command, Stage)> {
-        let mut inner = lock(&self.0);
-        match inner.stage {
-            Stage::Open => {}
-            Stage::Restarting if !command.is_start() => {}
-            stage => return Err((command, stage)),
-        }
-        inner.queue.push_back(Queued::Command(command));
-        Ok(())
-    }
-
-    /// Puts commands back that were taken and not carried out.
-    pub(crate) fn put_back(&self, commands: Vec<Command>) {
-        let mut inner = lock(&self.0);
-        if inner.stage != Stage::Closed {
-            for command in commands.into_iter().rev() {
-                inner.queue.push_front(Queued::Command(command));
-            }
-        }
-    }
-
-    /// Refuses starts until the supervisor has its next state, and returns those that wait.
-    pub(crate) fn pause(&self) -> Vec<Command> {
-        let mut inner = lock(&self.0);
-        if inner.stage == Stage::Open {
-            inner.stage = Stage::Restarting;
-        }
-        let (mut starts, mut others) = (Vec::new(), VecDeque::new());
-        for queued in std::mem::take(&mut inner.queue) {
-            match queued {
-                Queued::Command(command) if command.is_start() => starts.push(command),
-                other => others.push_back(other),
-            }
-        }
-        inner.queue = others;
-        starts
-    }
-
-    /// Takes starts again, as the supervisor has its next state.
-    pub(crate) fn resume(&self) {
-        let mut inner = lock(&self.0);
-        if inner.stage == Stage::Restarting {
-            inner.stage = Stage::Open;
-        }
-    }
-
-    pub(crate) fn next(&self) -> Option<Queued> {
-        let mut inner = lock(&self.0);
-        let next = inner.queue.pop_front();
-        if inner.queue.is_empty() {
-            // Many children may have ended at once. The memory for their reports is not kept.
-            inner.queue = VecDeque::new();
-        }
-        next
-    }
-
-    /// Refuses all commands from now on, and drops those that wait.
-    pub(crate) fn close(&self, stage: Stage) {
-        let mut inner = lock(&self.0);
-        if inner.stage != Stage::Closed {
-            inner.stage = stage;
-        }
-        let left = std::mem::take(&mut inner.queue);
-        drop(inner);
-        drop(left);
-    }
 }

@@ -1,35 +1,63 @@
-//! Commands of handles to a supervisor, and their refusal.
+//! Queues reports and commands for a supervisor, or refuses them, by its [`Stage`].
 
 use std::any::Any;
-use std::sync::Arc;
+use std::collections::VecDeque;
+use std::sync::{Arc, Weak};
 
 use crate::child_name::ChildName;
 use crate::children::error::{ChildError, StartArguments};
-use crate::children::queue::{Command, Request, Stage};
+use crate::children::queue::{Command, ExitReport, Queued, Request, Stage};
 use crate::children::record::{Key, Origin};
 use crate::children::spec::ChildSpec;
 use crate::children::table::ChildTable;
 use crate::id::ActorLabel;
+use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
+use crate::util::lock::lock;
+
+impl ExitReport {
+    /// Queues the report and wakes the supervisor. Drops it if the supervisor reads no more.
+    pub(crate) fn send(self, supervisor: &Weak<dyn AnyActor>) {
+        if let Some(supervisor) = supervisor.upgrade()
+            && let Some(table) = supervisor.child_table()
+        {
+            let mut queue = lock(&table.queue);
+            if matches!(queue.stage, Stage::Open | Stage::Restarting) {
+                queue.entries.push_back(Queued::Exited(self));
+            }
+            drop(queue);
+            supervisor.core().wake();
+        }
+    }
+}
 
 impl ChildTable {
+    pub(crate) fn stage(&self) -> Stage {
+        lock(&self.queue).stage
+    }
+
     /// Gives a command to the supervisor, or gives it back if the supervisor has ended.
     pub(crate) fn command(&self, command: Command) -> Result<(), Command> {
-        let Err((command, stage)) = self.queue.command(command) else {
-            if let Some(supervisor) = self.supervisor.upgrade() {
-                supervisor.wake();
-            }
-            return Ok(());
-        };
-        match stage {
-            Stage::Restarting => self.refuse(command),
+        let mut queue = lock(&self.queue);
+        match queue.stage {
+            Stage::Closed => return Err(command),
             Stage::Childless => {
+                drop(queue);
                 if let Some(supervisor) = self.label() {
-                    let child = command.child.clone();
-                    command.answer(Err(ChildError::NotFound { supervisor, child }));
+                    command.not_found(supervisor);
                 }
             }
-            Stage::Open | Stage::Closed => return Err(command),
+            Stage::Restarting if command.is_start() => {
+                drop(queue);
+                self.refuse(command);
+            }
+            Stage::Open | Stage::Restarting => {
+                queue.entries.push_back(Queued::Command(command));
+                drop(queue);
+                if let Some(supervisor) = self.supervisor.upgrade() {
+                    supervisor.wake();
+                }
+            }
         }
         Ok(())
     }
@@ -43,7 +71,7 @@ impl ChildTable {
         supervisor: ActorLabel,
     ) -> Result<(Request, ChildName), ChildError> {
         let child = name.clone().unwrap_or_else(|| ChildName::from(spec.name));
-        match self.queue.stage() {
+        match self.stage() {
             Stage::Open => match self.add(spec, name, origin, true) {
                 Some((key, name)) => Ok((Request::Start(key), name)),
                 None => Err(ChildError::AlreadyPresent { supervisor, child }),
@@ -55,13 +83,6 @@ impl ChildTable {
             }),
             Stage::Childless => Err(ChildError::NotFound { supervisor, child }),
             Stage::Closed => Err(ChildError::Stopped { supervisor }),
-        }
-    }
-
-    /// Refuses starts until the supervisor, which has no state now, has its next one.
-    pub(crate) fn pause(&self) {
-        for command in self.queue.pause() {
-            self.refuse(command);
         }
     }
 
@@ -92,5 +113,63 @@ impl ChildTable {
             self.forget(key);
         }
         catch_panic::catch(|| origin?.into_any(&spec)).flatten()
+    }
+
+    /// Puts commands back that were taken and not carried out.
+    pub(crate) fn put_back(&self, commands: Vec<Command>) {
+        let mut queue = lock(&self.queue);
+        if queue.stage != Stage::Closed {
+            for command in commands.into_iter().rev() {
+                queue.entries.push_front(Queued::Command(command));
+            }
+        }
+    }
+
+    /// Refuses starts, also the queued ones, until the supervisor has its next state.
+    pub(crate) fn pause(&self) {
+        let mut queue = lock(&self.queue);
+        if queue.stage == Stage::Open {
+            queue.stage = Stage::Restarting;
+        }
+        let mut starts = Vec::new();
+        for queued in std::mem::take(&mut queue.entries) {
+            match queued {
+                Queued::Command(command) if command.is_start() => starts.push(command),
+                other => queue.entries.push_back(other),
+            }
+        }
+        drop(queue);
+        for command in starts {
+            self.refuse(command);
+        }
+    }
+
+    /// Takes starts again, as the supervisor has its next state.
+    pub(crate) fn resume(&self) {
+        let mut queue = lock(&self.queue);
+        if queue.stage == Stage::Restarting {
+            queue.stage = Stage::Open;
+        }
+    }
+
+    pub(crate) fn next_queued(&self) -> Option<Queued> {
+        let mut queue = lock(&self.queue);
+        let next = queue.entries.pop_front();
+        if queue.entries.is_empty() {
+            // Many children may have ended at once. The memory for their reports is not kept.
+            queue.entries = VecDeque::new();
+        }
+        next
+    }
+
+    /// Refuses all commands from now on, and drops those that wait.
+    pub(crate) fn close(&self, stage: Stage) {
+        let mut queue = lock(&self.queue);
+        if queue.stage != Stage::Closed {
+            queue.stage = stage;
+        }
+        let left = std::mem::take(&mut queue.entries);
+        drop(queue);
+        drop(left);
     }
 }

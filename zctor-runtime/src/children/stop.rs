@@ -17,7 +17,7 @@ use crate::util::wait_queue::Ticket;
 /// The number of children that are stopped, or seen to have ended, in one poll.
 const TURN: usize = 128;
 
-/// The number of spawned children from which on those that have ended are searched for.
+/// The number of spawned children at which the search for ended ones begins.
 const FEW: usize = 8;
 
 /// A child that is to be stopped.
@@ -38,7 +38,7 @@ impl Drop for Entry {
     }
 }
 
-/// The children that an actor has spawned, in the order of their ids. Those that have ended are
+/// The children that an actor has spawned, in the order of their ids. Ended children are
 /// forgotten when the list has doubled: they need no memory for that.
 #[derive(Default)]
 pub(crate) struct SpawnedChildren(Option<Box<Spawned>>);
@@ -46,7 +46,7 @@ pub(crate) struct SpawnedChildren(Option<Box<Spawned>>);
 #[derive(Default)]
 struct Spawned {
     all: OrderedMap<u64, Entry>,
-    /// The number of children from which on those that have ended are forgotten.
+    /// The number of children at which the ended ones are forgotten.
     sweep_at: usize,
     /// The children that were taken to be stopped: a snapshot still shows their parent.
     stopping: Vec<ActorId>,
@@ -70,6 +70,10 @@ impl SpawnedChildren {
     #[must_use]
     pub(crate) fn remove(&mut self, id: ActorId) -> Option<Entry> {
         self.0.as_mut()?.all.remove(&id.get())
+    }
+
+    pub(crate) fn was_used(&self) -> bool {
+        self.0.is_some()
     }
 
     pub(crate) fn all(&self) -> Vec<Arc<dyn AnyActor>> {
@@ -132,10 +136,9 @@ struct Stopping {
 }
 
 impl StopChildren {
-    /// Begins to stop children, whose batches are in the order of their starts. None if there is no
-    /// batch.
-    pub(crate) fn new(batches: Vec<Vec<Entry>>, system: &SystemInner) -> Option<StopChildren> {
-        (!batches.is_empty()).then(|| StopChildren {
+    /// Begins to stop children, whose batches are in the order of their starts.
+    pub(crate) fn new(batches: Vec<Vec<Entry>>, system: &SystemInner) -> StopChildren {
+        StopChildren {
             batches,
             batch: Vec::new(),
             stopping: Vec::new(),
@@ -145,7 +148,7 @@ impl StopChildren {
             // only waited for that thread gets it then, and has a grace of its own.
             grace: system.grace.saturating_mul(2),
             executor: Arc::clone(&system.executor),
-        })
+        }
     }
 
     /// Returns some of the children that are stopping and may wait in a handler. The first is the

@@ -6,15 +6,15 @@
 //! group restarts, and a tree stops, in the order of the enum, whatever was started later.
 
 use std::any::Any;
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::time::Duration;
 
 use crate::child_name::ChildName;
 use crate::children::info::{ChildInfo, ChildState};
-use crate::children::queue::{Stage, SupervisorQueue};
+use crate::children::queue::{Queue, Stage};
 use crate::children::record::{ChildRecord, Key, Origin};
-use crate::children::restart_times::RestartTimes;
 use crate::children::spec::{ChildSpec, Supervision};
 use crate::children::stop::Entry;
 use crate::deadlock::{Wait, Waiter};
@@ -31,10 +31,11 @@ pub(crate) struct ChildTable {
     /// The declaration of the enum, or the settings that a pool was given.
     supervision: Mutex<Supervision>,
     pub(crate) system: Arc<SystemInner>,
-    pub(crate) queue: SupervisorQueue,
+    pub(super) queue: Mutex<Queue>,
     pub(crate) supervisor: Weak<dyn AnyActor>,
     records: Mutex<Records>,
-    pub(crate) restart_times: RestartTimes,
+    /// A copy of the planner's list of the last restarts, which other threads cannot reach.
+    pub(crate) restart_times: Mutex<VecDeque<Duration>>,
     /// The engine of the supervisor, between two polls. It is never dropped under this lock.
     pub(crate) engine: Mutex<Option<Box<dyn AnyEngine>>>,
     /// The supervisor starts all children before it stops: see
@@ -116,10 +117,10 @@ impl ChildTable {
         let table = ChildTable {
             supervision: Mutex::new(*supervision),
             system: Arc::clone(system),
-            queue: SupervisorQueue::default(),
+            queue: Mutex::default(),
             supervisor,
             records: Mutex::default(),
-            restart_times: RestartTimes::default(),
+            restart_times: Mutex::default(),
             engine: Mutex::new(None),
             starts_before_stop: AtomicBool::new(false),
             changes: AtomicU64::new(1),
@@ -230,6 +231,12 @@ impl ChildTable {
     /// Returns the actors of all children, in the order in which they start.
     pub(crate) fn actors(&self) -> Vec<Arc<dyn AnyActor>> {
         self.records(|records| records.all.pick(|child| Some(Arc::clone(&child.actor))))
+    }
+
+    /// Returns the number of restarts at `start` or later.
+    pub(crate) fn restarts_since(&self, start: Duration) -> usize {
+        let times = lock(&self.restart_times);
+        times.len() - times.partition_point(|time| *time < start)
     }
 
     pub(crate) fn info(&self) -> Vec<ChildInfo> {
@@ -356,18 +363,24 @@ impl ChildTable {
         batches
     }
 
-    /// Stores in all children that they end because the last handle of `supervisor` was dropped,
+    /// Stores in all descendants that they end because the last handle of `supervisor` was dropped,
     /// for the errors of their senders.
     pub(crate) fn set_dropped_supervisor(&self, supervisor: &ActorLabel) {
         for actor in &self.actors() {
-            actor.set_dropped_supervisor(supervisor);
+            if let Some(link) = actor.parent_link() {
+                // The first one stays.
+                let _ = link.dropped_supervisor.set(Box::new(supervisor.clone()));
+            }
+            if let Some(table) = actor.child_table() {
+                table.set_dropped_supervisor(supervisor);
+            }
         }
     }
 
     /// Ends all children for good without waiting for them, as their supervisor has no task that
     /// could wait.
     pub(crate) fn abandon(&self) {
-        self.queue.close(Stage::Closed);
+        self.close(Stage::Closed);
         for actor in self.actors().iter().rev() {
             if !actor.has_ended() {
                 actor.stop_as_child(false);

@@ -1,11 +1,15 @@
 //! A crash: the actor, what it was doing, and the panic or error.
+//!
+//! Only the panic hook knows the *site* of a panic: its location and backtrace. The hook cannot
+//! change the payload, so it leaves the site with its thread, where the code that catches the panic
+//! finds it by its text.
 
 use std::any::Any;
 use std::backtrace::Backtrace;
+use std::cell::Cell;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::exit::panic_site::{self, PanicSite};
 use crate::failure::{Failure, WithCauses};
 use crate::id::ActorLabel;
 use crate::util::catch_panic::{self, Contained};
@@ -90,19 +94,8 @@ const NO_TOKIO: &str = "; a simulation has none, as its time is virtual: use \
      `ctx.system().sleep(…)`, and doubles for what talks to the network";
 
 impl Cause {
-    /// Adds the text that `explain` returns for an error.
-    pub(crate) fn explained(self, explain: impl FnOnce(&Failure) -> Option<String>) -> Cause {
-        let Cause::Error(failure) = self else {
-            return self;
-        };
-        match catch_panic::catch(|| explain(&failure)).flatten() {
-            Some(text) => Cause::Ask(failure, text),
-            None => Cause::Error(failure),
-        }
-    }
-
-    pub(crate) fn panic(payload: Box<dyn Any + Send>) -> Cause {
-        let (payload, site) = panic_site::take(payload);
+    pub(crate) fn panic(payload: Payload) -> Cause {
+        let (payload, site) = take_site(payload);
         let text = Cause::text_of(&*payload);
         // The payload is the user's, and its drop may panic as well.
         catch_panic::dispose(payload);
@@ -111,12 +104,72 @@ impl Cause {
 
     /// Returns the text of a panic.
     pub(crate) fn text_of(payload: &(dyn Any + Send)) -> String {
-        let text = panic_site::text(payload).unwrap_or("a value that is not a text");
+        let text = text(payload).unwrap_or("a value that is not a text");
         // Tokio says this of its timers, sockets and tasks alike.
         if text.starts_with("there is no reactor running") {
             return format!("{text}{NO_TOKIO}");
         }
         text.to_owned()
+    }
+}
+
+/// The number of sites that a thread keeps: drops may panic while the first panic unwinds.
+const KEPT_SITES: usize = 4;
+
+type Payload = Box<dyn Any + Send>;
+
+thread_local! {
+    /// The last panics of this thread, with their texts.
+    static SITES: Cell<Vec<(Option<String>, PanicSite)>> = const { Cell::new(Vec::new()) };
+}
+
+pub(crate) struct PanicSite {
+    pub(crate) location: String,
+    pub(crate) backtrace: Option<Backtrace>,
+}
+
+/// The payload of a panic that is resumed on another thread.
+struct WithSite(Payload, PanicSite);
+
+/// Returns the text of a panic, if its payload is one.
+fn text(payload: &(dyn Any + Send)) -> Option<&str> {
+    let text = payload.downcast_ref::<&str>().copied();
+    text.or_else(|| payload.downcast_ref::<String>().map(String::as_str))
+}
+
+fn take_sites() -> Vec<(Option<String>, PanicSite)> {
+    SITES.try_with(Cell::take).unwrap_or_default()
+}
+
+/// Keeps the site of a panic of this thread. A panic without one discards the earlier sites, so
+/// that it is not taken for one of them.
+pub(crate) fn keep_site(payload: &(dyn Any + Send), site: Option<PanicSite>) {
+    let mut sites = take_sites();
+    if let Some(site) = site {
+        sites.truncate(KEPT_SITES - 1);
+        sites.insert(0, (text(payload).map(str::to_owned), site));
+        // A thread that ends has no crash to report.
+        let _ = SITES.try_with(|kept| kept.set(sites));
+    }
+}
+
+/// Returns the original payload of a panic that this thread has just caught, and its site.
+fn take_site(payload: Payload) -> (Payload, Option<PanicSite>) {
+    match payload.downcast::<WithSite>() {
+        Ok(both) => (both.0, Some(both.1)),
+        Err(payload) => {
+            let mut sites = take_sites().into_iter();
+            let found = sites.find(|(kept, _)| kept.as_deref() == text(&*payload));
+            (payload, found.map(|(_, site)| site))
+        }
+    }
+}
+
+/// Packs the site into the payload, for a panic that the task of an actor is to resume.
+pub(crate) fn attach_site(payload: Payload) -> Payload {
+    match take_site(payload) {
+        (payload, Some(site)) => Box::new(WithSite(payload, site)),
+        (payload, None) => payload,
     }
 }
 

@@ -2,7 +2,6 @@
 //! only `util`, `failure`, `id` and `child_name`. Begin with [`ExitReason`].
 
 pub(crate) mod crash;
-pub(crate) mod panic_site;
 pub(crate) mod poll_errors;
 
 use std::fmt;

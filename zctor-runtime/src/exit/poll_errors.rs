@@ -13,7 +13,7 @@
 use std::error::Error;
 use std::sync::Mutex;
 
-use crate::exit::crash::Crash;
+use crate::exit::crash::{Cause, Crash};
 use crate::failure::{Failure, WithCauses};
 use crate::id::ActorLabel;
 use crate::util::catch_panic;
@@ -70,8 +70,16 @@ impl PollErrors {
         Mutex::new(receiver)
     }
 
+    /// Returns the cause of a crash by this error.
+    pub(crate) fn cause_of(&self, failure: Failure) -> Cause {
+        match catch_panic::catch(|| self.explain(&failure)).flatten() {
+            Some(text) => Cause::Ask(failure, text),
+            None => Cause::Error(failure),
+        }
+    }
+
     /// Returns the text of `failure` with the ask that it comes from, if it comes from one.
-    pub(crate) fn explain(&self, failure: &Failure) -> Option<String> {
+    fn explain(&self, failure: &Failure) -> Option<String> {
         if self.failed_asks.is_empty() {
             return None;
         }

@@ -164,10 +164,10 @@ pub enum EventKind {
     /// This reader was too slow, and has missed this number of events. Other readers may have
     /// got them.
     Missed(u64),
-    /// The actor waited in a circle with others, and its wait ends with an error.
+    /// The actor waited in a cycle with others, and its wait ends with an error.
     #[non_exhaustive]
     Deadlock {
-        /// The circle, which begins with this actor.
+        /// The cycle, which begins with this actor.
         cycle: WaitCycle,
     },
 }

@@ -11,4 +11,3 @@ pub(crate) mod event_queue;
 pub(crate) mod signals;
 pub(crate) mod state;
 pub(crate) mod stats;
-pub(crate) mod watchers;

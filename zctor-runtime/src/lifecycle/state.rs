@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::sync::Mutex;
 use std::task::{Context, Poll};
 
-use crate::exit::{Cause, ExitReason, Place, ShutdownReason};
+use crate::exit::{ExitReason, Place, ShutdownReason};
 use crate::failure::Failure;
 use crate::util::lock::lock;
 use crate::util::wait_queue::{Ticket, WaitQueue};
@@ -19,14 +19,14 @@ pub(crate) type MessageLoop = Pin<Box<dyn Future<Output = End> + Send>>;
 pub(crate) enum End {
     Orderly,
     Shutdown(Box<ShutdownReason>),
-    Failed(Box<(Place, Cause)>),
+    Failed(Box<(Place, Failure)>),
     /// The actor of another node that this one relays to has ended.
     Remote(Box<ExitReason>),
 }
 
 impl End {
     pub(crate) fn failed(place: Place, failure: Failure) -> End {
-        End::Failed(Box::new((place, Cause::Error(failure))))
+        End::Failed(Box::new((place, failure)))
     }
 }
 
@@ -50,18 +50,7 @@ impl Inner {
     }
 }
 
-/// The first change of a starting actor.
-#[derive(Debug, Clone)]
-pub(crate) enum Milestone {
-    Started,
-    Ended(ExitReason),
-}
-
 impl Stage {
-    pub(crate) fn new() -> Stage {
-        Stage::default()
-    }
-
     pub(crate) fn set_started(&self) {
         // An actor that was given up during its start never starts.
         self.change(|stage| stage.started |= !stage.ended);
@@ -69,13 +58,10 @@ impl Stage {
 
     /// Stores the exit reason before the end, for the errors of messages that the actor does
     /// not take any more.
+    #[inline]
     pub(crate) fn set_exit_reason(&self, reason: &ExitReason) {
-        if matches!(reason, ExitReason::Normal) {
-            return;
-        }
-        let mut stage = lock(&self.0);
-        if stage.reason.is_none() {
-            stage.reason = Some(reason.clone());
+        if !matches!(reason, ExitReason::Normal) {
+            lock(&self.0).reason.get_or_insert_with(|| reason.clone());
         }
     }
 
@@ -109,19 +95,22 @@ impl Stage {
     fn change(&self, change: impl FnOnce(&mut Inner)) {
         let mut stage = lock(&self.0);
         change(&mut stage);
-        let watchers = stage.watchers.take_all();
-        drop(stage);
-        watchers.wake();
+        if stage.watchers.len() > 0 {
+            let watchers = stage.watchers.take_all();
+            drop(stage);
+            watchers.wake();
+        }
     }
 
+    /// Ready when the actor has started, or with its reason when it has ended without a start.
     pub(crate) fn poll_started(
         &self,
         ticket: &mut Option<Ticket>,
         cx: &Context<'_>,
-    ) -> Poll<Milestone> {
+    ) -> Poll<Result<(), ExitReason>> {
         self.poll(ticket, cx, |stage| match stage.ended() {
-            _ if stage.started => Some(Milestone::Started),
-            ended => ended.cloned().map(Milestone::Ended),
+            _ if stage.started => Some(Ok(())),
+            ended => ended.cloned().map(Err),
         })
     }
 
@@ -139,6 +128,13 @@ impl Stage {
         cx: &Context<'_>,
         look: impl Fn(&Inner) -> Option<T>,
     ) -> Poll<T> {
+        // A second poll mostly finds the change, and then needs no clone of the waker.
+        if ticket.is_some()
+            && let Some(seen) = look(&lock(&self.0))
+        {
+            *ticket = None;
+            return Poll::Ready(seen);
+        }
         let waker = cx.waker().clone();
         let mut stage = lock(&self.0);
         if let Some(seen) = look(&stage) {
@@ -167,14 +163,14 @@ mod tests {
     #[test]
     fn first_start_and_first_end_are_kept() {
         let cx = Context::from_waker(Waker::noop());
-        let stage = Stage::new();
+        let stage = Stage::default();
         let mut ticket = None;
         assert!(stage.poll_started(&mut ticket, &cx).is_pending());
         stage.set_started();
         stage.set_ended(ExitReason::Killed);
         stage.set_ended(ExitReason::Normal);
         let started = stage.poll_started(&mut ticket, &cx);
-        assert!(matches!(started, Poll::Ready(Milestone::Started)));
+        assert!(matches!(started, Poll::Ready(Ok(()))));
         let ended = stage.poll_ended(&mut ticket, &cx);
         assert!(matches!(ended, Poll::Ready(ExitReason::Killed)));
     }
@@ -182,22 +178,19 @@ mod tests {
     #[test]
     fn start_after_the_end_is_ignored() {
         let cx = Context::from_waker(Waker::noop());
-        let stage = Stage::new();
+        let stage = Stage::default();
         stage.set_ended(ExitReason::Killed);
         stage.set_started();
         let started = stage.poll_started(&mut None, &cx);
-        assert!(matches!(started, Poll::Ready(Milestone::Ended(_))));
+        assert!(matches!(started, Poll::Ready(Err(_))));
     }
 
     #[test]
     fn actor_can_end_without_a_start() {
         let cx = Context::from_waker(Waker::noop());
-        let stage = Stage::new();
+        let stage = Stage::default();
         stage.set_ended(ExitReason::Normal);
         let started = stage.poll_started(&mut None, &cx);
-        assert!(matches!(
-            started,
-            Poll::Ready(Milestone::Ended(ExitReason::Normal))
-        ));
+        assert!(matches!(started, Poll::Ready(Err(ExitReason::Normal))));
     }
 }

@@ -12,7 +12,6 @@ use crate::deadlock::tracker::Note;
 use crate::executor::block_on::{WaitInHandler, wait};
 use crate::exit::{Crash, ExitReason};
 use crate::id::ActorLabel;
-use crate::lifecycle::state::Milestone;
 use crate::protocol::Protocol;
 use crate::util::wait_queue::Ticket;
 
@@ -92,7 +91,7 @@ impl<P: Protocol> Future for Started<P> {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let Watch { cell, ticket, note } = &mut self.0;
         let cycle = note.verdict();
-        let Poll::Ready(milestone) = cell.stage.poll_started(ticket, cx) else {
+        let Poll::Ready(started) = cell.stage.poll_started(ticket, cx) else {
             if let Some(cycle) = cycle {
                 note.clear();
                 let actor = cell.label();
@@ -104,10 +103,10 @@ impl<P: Protocol> Future for Started<P> {
             return Poll::Pending;
         };
         note.clear();
-        Poll::Ready(match milestone {
-            Milestone::Started => Ok(()),
-            Milestone::Ended(ExitReason::Crashed(crash)) => Err(StartError::Crashed(crash)),
-            Milestone::Ended(reason) => Err(StartError::Ended {
+        Poll::Ready(match started {
+            Ok(()) => Ok(()),
+            Err(ExitReason::Crashed(crash)) => Err(StartError::Crashed(crash)),
+            Err(reason) => Err(StartError::Ended {
                 actor: cell.label(),
                 reason,
             }),

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use std::{fmt, thread};
 
 use crate::executor::Executor;
-use crate::exit::panic_site::{self, PanicSite};
+use crate::exit::crash::{PanicSite, keep_site};
 use crate::system::System;
 use crate::util::lock::lock;
 
@@ -95,7 +95,7 @@ fn install_hook() {
     INSTALLED.call_once(|| {
         let earlier = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
-            panic_site::keep(info.payload(), site_of(info));
+            keep_site(info.payload(), site_of(info));
             earlier(info);
         }));
     });

@@ -77,7 +77,7 @@ fn budget(table: &ChildTable) -> RestartBudget {
         .events
         .since_start()
         .saturating_sub(rules.within);
-    let used = u32::try_from(table.restart_times.count_since(start)).unwrap_or(u32::MAX);
+    let used = u32::try_from(table.restarts_since(start)).unwrap_or(u32::MAX);
     RestartBudget {
         left: rules.max_restarts.saturating_sub(used),
         max: rules.max_restarts,
@@ -92,10 +92,13 @@ fn state(actor: &dyn AnyActor) -> ActorState {
     let table = core.child_table();
     let between_states = core.is_paused()
         || core.is_suspended()
-        || table.is_some_and(|table| table.queue.stage() == Stage::Restarting);
+        || table.is_some_and(|table| table.stage() == Stage::Restarting);
     if between_states && !core.is_final() {
         ActorState::Restarting
-    } else if actor.is_closed() || core.is_ending() || started && core.place() == Place::Stop {
+    } else if actor.mailbox_state().is_closed()
+        || core.is_ending()
+        || started && core.place() == Place::Stop
+    {
         ActorState::Stopping
     } else if started && core.is_on_hold() {
         ActorState::Paused

@@ -6,9 +6,9 @@ use std::task::{Wake, Waker};
 
 use crate::cell::Cell;
 use crate::cell::route::{Command, Route, StandIn};
+use crate::cell::watchers::{Monitor, Observer, Scope, Watcher};
 use crate::exit::Exit;
 use crate::id::{ActorId, ActorLabel};
-use crate::lifecycle::watchers::{Monitor, Observer, Scope, Watcher};
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::protocol::remote_report::{Report, foreign_label};
@@ -139,13 +139,12 @@ impl Actor {
         let mut scope = Scope::Incarnation;
         if for_good {
             scope = Scope::Actor;
-            core.stage.set_exit_reason(&reason);
-            core.set_ending();
+            core.begin_end(&reason);
             core.stage.set_ended(reason.clone());
             core.end_limits();
         }
         let exit = Exit::new(core.label(), incarnation, reason);
-        core.links().announce(scope, core.peer(), &exit);
+        core.announce(scope, &exit);
     }
 }
 

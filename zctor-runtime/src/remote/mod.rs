@@ -16,8 +16,9 @@ pub(crate) mod predecessors;
 pub(crate) mod relay;
 
 pub use crate::cell::route::{Caller, Command, Route};
-pub use crate::lifecycle::watchers::Observer;
+pub use crate::cell::watchers::Observer;
 pub use crate::protocol::remote_report::{Ending, Problem, Report, Unanswered};
+
 pub use crate::remote::actor::{Actor, Hold, WeakActor, stand_in};
 pub use crate::remote::inbound::{Inlet, Outcome, PendingReply, is_awaited, no_caller, settle};
 pub use crate::remote::predecessors::Predecessors;

@@ -11,10 +11,10 @@ use std::task::Poll;
 use std::time::Duration;
 
 use crate::cell::Core;
+use crate::cell::watchers::Observer;
 use crate::executor::deadline::Deadline;
 use crate::exit::Exit;
 use crate::id::ActorId;
-use crate::lifecycle::watchers::Observer;
 use crate::remote::actor::Actor;
 use crate::util::lock::lock;
 

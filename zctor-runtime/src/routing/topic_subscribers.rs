@@ -15,9 +15,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Wake, Waker};
 
+use crate::cell::watchers::{Monitor, Scope, Ticket, Watcher};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
-use crate::lifecycle::watchers::{Monitor, Scope, Ticket, Watcher};
 use crate::mailbox::refused::Refused;
 use crate::messaging::recipient::{Recipient, WeakRecipient};
 use crate::routing::publish_report::Outcome;

@@ -10,7 +10,7 @@ use crate::actor::task;
 use crate::cell::Core;
 use crate::child_name::ChildName;
 use crate::children::error::ChildError;
-use crate::children::factory::{ChildSettings, State};
+use crate::children::factory::{ChildSettings, Factories, State};
 use crate::children::info::ChildState;
 use crate::children::options::Restart;
 use crate::children::queue::Request;
@@ -25,16 +25,16 @@ use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::End;
 use crate::mailbox::state::MOST;
 use crate::resilience::backoff::delay;
-use crate::supervision::engine::{Engine, Factory, Input, Last, Step};
+use crate::supervision::engine::{Engine, Input, Last, Step};
 use crate::supervision::plan::{Action, Down, Event, Refused};
 use crate::system::registry::{AnyActor, Refusal};
 use crate::util::catch_panic;
 
 impl Engine {
-    pub(crate) fn act(&mut self, action: Action, supervisor: &Core, factory: Factory<'_>) {
+    pub(crate) fn act(&mut self, action: Action, supervisor: &Core, factories: &mut dyn Factories) {
         match action {
-            Action::Start { child, incarnation } => {
-                if let Err(reason) = self.start(child, incarnation, factory) {
+            Action::Start { child, start } => {
+                if let Err(reason) = self.start(child, start, factories) {
                     let crashed = matches!(reason, ExitReason::Crashed(_));
                     self.last = self.table.record(child, |child| Last::new(child, reason));
                     // Otherwise the system is shutting down.
@@ -65,7 +65,12 @@ impl Engine {
     }
 
     /// Starts a child with a new state, as the start with this number.
-    fn start(&mut self, key: Key, start: u64, factory: Factory<'_>) -> Result<(), ExitReason> {
+    fn start(
+        &mut self,
+        key: Key,
+        start: u64,
+        factories: &mut dyn Factories,
+    ) -> Result<(), ExitReason> {
         let child = self.table.record(key, |child| {
             let actor = Arc::clone(&child.actor);
             (child.origin.take(), child.spec.name, actor)
@@ -81,7 +86,7 @@ impl Engine {
             return Ok(());
         };
         // The factory is the user's code, and is called without a lock.
-        let make = || make_state(&mut origin, declaration, factory);
+        let make = || make_state(&mut origin, declaration, factories);
         let made = match catch_unwind(AssertUnwindSafe(make)) {
             Ok(made) => made.ok_or(ExitReason::Shutdown),
             Err(payload) => {
@@ -146,9 +151,7 @@ impl Engine {
                 child.entry(keep)
             }));
         }
-        if let Some(children) = StopChildren::new(vec![batch], &self.table.system) {
-            self.step = Step::Stop(children);
-        }
+        self.step = Step::Stop(StopChildren::new(vec![batch], &self.table.system));
     }
 
     /// Ends the actor of a child for good that has ended and is not restarted for now.
@@ -248,14 +251,14 @@ impl Engine {
 fn make_state(
     origin: &mut Origin,
     declaration: &'static str,
-    factory: Factory<'_>,
+    factories: &mut dyn Factories,
 ) -> Option<(ChildSettings, State)> {
     let mut made = match origin {
-        Origin::Declared(index) => factory(declaration, *index, None),
-        Origin::Dynamic(arguments) => factory(declaration, 0, Some(arguments.give()?)),
-        Origin::Given(child) => return Some((child.settings.clone(), child.states.next()?)),
+        Origin::Declared(index) => factories.child(declaration, *index, None),
+        Origin::Dynamic(arguments) => factories.child(declaration, 0, Some(arguments.give()?)),
+        Origin::Given(child) => return Some((child.settings.clone(), child.next_state()?)),
     };
-    Some((made.settings, made.states.next()?))
+    made.next_state().map(|state| (made.settings, state))
 }
 
 /// Begins the next incarnation of a child: in its paused task, or in a new one. Returns the end of
@@ -288,9 +291,13 @@ fn begin(
     let Some(first) = (state.into_inner())(actor) else {
         return unsuitable("it made something else".to_owned());
     };
-    let Err(first) = actor.resume(start, first) else {
+    if let Some(link) = actor.parent_link()
+        && !actor.has_ended()
+        && actor.is_paused()
+    {
+        link.begin(&**actor, start, Some(first));
         return Ok(());
-    };
+    }
     let Some(link) = actor.parent_link().filter(|_| actor.claim()) else {
         catch_panic::dispose(first);
         return Err(ExitReason::Killed);
@@ -299,7 +306,7 @@ fn begin(
         // The first name stays.
         let _ = actor.rare().name.set(name);
     }
-    link.begin(start, None);
+    link.begin(&**actor, start, None);
     if let Err(refusal) = actor.prepare() {
         catch_panic::dispose(first);
         actor.end_unstarted(ExitReason::Shutdown);

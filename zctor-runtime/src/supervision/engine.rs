@@ -16,13 +16,10 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::vec;
 
-use crate::actor::behavior::Behavior;
+use crate::cell::Core;
 use crate::cell::parent_link::Phase;
-use crate::cell::{Cell, Core};
 use crate::child_name::ChildName;
-use crate::children::arguments::Arguments;
-use crate::children::error::ChildError;
-use crate::children::factory::AnyChild;
+use crate::children::factory::Factories;
 use crate::children::queue::{Command, ExitReport, Queued, Request};
 use crate::children::record::{ChildRecord, Key};
 use crate::children::stop::StopChildren;
@@ -33,13 +30,11 @@ use crate::deadlock::detector::search;
 use crate::deadlock::{Wait, Waiter};
 use crate::executor::deadline::Deadline;
 use crate::executor::timer_queue::TimerId;
-use crate::exit::ExitReason;
+use crate::exit::{ExitReason, Fate};
 use crate::id::ActorLabel;
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::End;
-use crate::messaging::handle::Handle;
-use crate::protocol::Protocol;
 use crate::supervision::plan::{Action, Event};
 use crate::supervision::planner::Planner;
 use crate::util::lock::lock;
@@ -99,10 +94,6 @@ impl Last {
     }
 }
 
-/// Calls the factory of a child in the state of the supervisor, with the name of its declaration,
-/// its index and its start arguments. It is dynamic, so that the engine is compiled once.
-pub(crate) type Factory<'a> = &'a mut dyn FnMut(&'static str, usize, Option<Arguments>) -> AnyChild;
-
 impl AnyEngine for Engine {
     fn waits(&self, home: &Arc<dyn Waiter>) -> Vec<Wait> {
         const STOP: u64 = 1 << 62;
@@ -113,7 +104,7 @@ impl AnyEngine for Engine {
                 let number = (child << 24 | start & 0xff_ffff) & (STOP - 1);
                 let actor = self.table.record(*child, |child| Arc::clone(&child.actor));
                 let starting = actor.and_then(|actor| actor.starting(*start));
-                let wait = |whom| Wait::by_state(number, whom, Awaited::Start);
+                let wait = |target| Wait::by_state(number, target, Awaited::Start);
                 starting.into_iter().map(wait).collect()
             }
             Step::Stop(children) => {
@@ -121,7 +112,7 @@ impl AnyEngine for Engine {
                     true => vec![Arc::clone(home)],
                     false => children.waiters(),
                 };
-                let wait = |whom| Wait::by_state(STOP, whom, Awaited::End);
+                let wait = |target| Wait::by_state(STOP, target, Awaited::End);
                 stopped.into_iter().map(wait).collect()
             }
         }
@@ -138,21 +129,11 @@ impl Engine {
     }
 
     /// Does all that can be done now. Ready when the supervisor is to end.
-    pub(crate) fn run<P, S>(state: &mut S, cell: &Arc<Cell<P>>, cx: &mut Context<'_>) -> Poll<()>
-    where
-        P: Protocol,
-        S: Behavior<P>,
-    {
-        let mut factory =
-            |name, index, arguments| state.child(&Handle::new(cell), name, index, arguments);
-        Engine::poll(cell, &mut factory, cx)
-    }
-
-    fn poll(supervisor: &Core, factory: Factory<'_>, cx: &mut Context<'_>) -> Poll<()> {
+    pub(crate) fn run(supervisor: &Core, factories: &mut dyn Factories) -> Poll<()> {
         let Some(mut engine) = Engine::take(supervisor) else {
             return Poll::Pending;
         };
-        engine.work(supervisor, factory, cx);
+        engine.work(supervisor, factories, &mut supervisor.task_context());
         let (waits, ends) = (!matches!(engine.step, Step::Next), engine.end.is_some());
         engine.put();
         if waits && let Some(plan) = supervisor.plan() {
@@ -201,7 +182,7 @@ impl Engine {
             end: None,
             table: Arc::clone(table),
         };
-        while let Some(queued) = engine.table.queue.next() {
+        while let Some(queued) = engine.table.next_queued() {
             // Reports are of children of an earlier incarnation.
             if let Queued::Command(command) = queued {
                 engine.inputs.push_back(Input::Command(command));
@@ -212,11 +193,11 @@ impl Engine {
     }
 
     /// Works until it has to wait, or until the supervisor is to end.
-    fn work(&mut self, supervisor: &Core, factory: Factory<'_>, cx: &mut Context<'_>) {
+    fn work(&mut self, supervisor: &Core, factories: &mut dyn Factories, cx: &mut Context<'_>) {
         let mut left = TURN;
         while self.end.is_none() {
             while left > 0
-                && let Some(queued) = self.table.queue.next()
+                && let Some(queued) = self.table.next_queued()
             {
                 left -= 1;
                 match queued {
@@ -232,8 +213,7 @@ impl Engine {
             left -= 1;
             match &mut self.step {
                 Step::Next => {}
-                Step::Start { child, start } => {
-                    let (child, start) = (*child, *start);
+                &mut Step::Start { child, start } => {
                     let has_started = |child: &ChildRecord| {
                         let link = child.actor.parent_link();
                         link.and_then(|link| link.phase(start)) == Some(Phase::Started)
@@ -250,7 +230,7 @@ impl Engine {
                 }
             }
             if let Some(action) = self.plan.next() {
-                self.act(action, supervisor, factory);
+                self.act(action, supervisor, factories);
             } else if let Some(input) = self.inputs.pop_front() {
                 self.begin_plan(input, supervisor);
             } else {
@@ -334,11 +314,7 @@ impl Engine {
             Input::Exited { child, start, last } => {
                 let kind = last.reason.kind();
                 self.last = Some(last);
-                self.plan(Event::Exited {
-                    child,
-                    incarnation: start,
-                    kind,
-                });
+                self.plan(Event::Exited { child, start, kind });
                 self.report_kill(child, supervisor);
             }
             Input::Due { child, token } => self.plan(Event::Due { child, token }),
@@ -348,11 +324,7 @@ impl Engine {
                     self.command = Some(command);
                     self.plan(event);
                 }
-                None => {
-                    let child = command.child.clone();
-                    let supervisor = supervisor.label();
-                    command.answer(Err(ChildError::NotFound { supervisor, child }));
-                }
+                None => command.not_found(supervisor.label()),
             },
         }
     }
@@ -360,9 +332,13 @@ impl Engine {
     pub(crate) fn plan(&mut self, event: Event) {
         let now = self.table.system.events.since_start();
         self.plan = self.planner.handle(event, now).into_iter();
-        self.table
-            .restart_times
-            .follow(self.planner.restart_times());
+        // The list only loses times at its front, and grows at its end.
+        let times = self.planner.restart_times();
+        let mut copy = lock(&self.table.restart_times);
+        let gone = copy.partition_point(|time| times.front().is_none_or(|first| time < first));
+        copy.drain(..gone);
+        let known = copy.len();
+        copy.extend(times.iter().skip(known));
     }
 
     /// Returns the event of a command, None if there is no such child.
@@ -371,15 +347,9 @@ impl Engine {
         let child = || table.find(&command.child);
         let rules = |child| table.record(child, |child| child.spec.rules);
         match &command.request {
-            Request::Start(child) => rules(*child).map(|rules| Event::Add {
-                child: *child,
-                rules,
-            }),
+            &Request::Start(child) => rules(child).map(|rules| Event::Add { child, rules }),
             Request::Restart => child().map(Event::Restart),
-            &Request::Renew { child, start } => Some(Event::Renew {
-                child,
-                incarnation: start,
-            }),
+            &Request::Renew { child, start } => Some(Event::Renew { child, start }),
             Request::Terminate => child().map(Event::Terminate),
             Request::Delete => child().map(Event::Delete),
             Request::Resize(size) => {
@@ -415,15 +385,12 @@ impl Engine {
             Action::Start { child: key, .. } | Action::Retry { child: key, .. } => *key == child,
             _ => false,
         });
-        let supervisor = supervisor.label();
-        let system = &self.table.system;
-        system.report_kill(
-            &supervisor,
-            &last.name,
-            &last.actor,
-            &last.reason,
-            restarted,
-        );
+        self.table.system.report_child(|| {
+            let (supervisor, child) = (supervisor.label(), &last.name);
+            let (actor, fate) = (last.actor.short(), Fate(Some(&last.reason)));
+            let is = if restarted { "is" } else { "is not" };
+            format!("the child `{child}` of {supervisor}, {actor}, {fate}; it {is} restarted")
+        });
     }
 }
 
@@ -438,8 +405,6 @@ impl Drop for Engine {
                 commands.push(command);
             }
         }
-        if !commands.is_empty() {
-            self.table.queue.put_back(commands);
-        }
+        self.table.put_back(commands);
     }
 }

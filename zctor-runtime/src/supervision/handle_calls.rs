@@ -83,10 +83,8 @@ impl Call {
     }
 
     pub(crate) fn poll(&mut self, cx: &mut task::Context<'_>) -> Poll<Answer> {
-        if let Some(begin) = self.begin.take()
-            && let Err(error) = self.send(begin)
-        {
-            return Poll::Ready(Err(error));
+        if let Some(begin) = self.begin.take() {
+            self.send(begin)?;
         }
         let Some(answer) = &mut self.answer else {
             return Poll::Pending;
@@ -100,9 +98,9 @@ impl Call {
                 return Poll::Ready(Err(ChildError::Deadlock { supervisor, cycle }));
             }
             if let Some((supervisor, request)) = &self.sent {
-                let whom = || PlanNode::of(Weak::clone(supervisor));
+                let plan = || PlanNode::of(Weak::clone(supervisor));
                 self.note
-                    .pending(cx, &whom, request, Awaited::Command, None);
+                    .pending(cx, &plan, request, Awaited::Command, None);
             }
             return Poll::Pending;
         };

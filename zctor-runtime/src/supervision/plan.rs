@@ -14,7 +14,7 @@ pub(crate) enum Event {
     Exited {
         child: Key,
         /// The number of the start that is over.
-        incarnation: u64,
+        start: u64,
         kind: ExitKind,
     },
     /// The time of an [`Action::Retry`] has come.
@@ -39,7 +39,7 @@ pub(crate) enum Event {
     /// A child that still runs with this start is to be stopped and started again.
     Renew {
         child: Key,
-        incarnation: u64,
+        start: u64,
     },
     Terminate(Key),
     Delete(Key),
@@ -47,8 +47,8 @@ pub(crate) enum Event {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Action {
-    /// Starts a child, and waits until it has started. `incarnation` is the number of the start.
-    Start { child: Key, incarnation: u64 },
+    /// Starts a child, and waits until it has started. The starts of a child are numbered.
+    Start { child: Key, start: u64 },
     /// Stops children at once, and waits until they have ended. With `keep` they keep their mail,
     /// as they are started again.
     Stop { children: Vec<Key>, keep: bool },

@@ -36,7 +36,7 @@ pub(crate) struct Child {
     pub(crate) rules: ChildRules,
     pub(crate) state: State,
     /// The number of the last start.
-    pub(crate) incarnation: u64,
+    pub(crate) start: u64,
     /// The token of the last retry.
     token: u64,
     /// The number of restarts in a row.
@@ -87,9 +87,9 @@ impl Planner {
 
     /// Numbers the next start of a child after this one, which was its last under an earlier
     /// planner. So no two starts of a child have one number, and late reports are told apart.
-    pub(crate) fn count_from(&mut self, key: Key, incarnation: u64) {
+    pub(crate) fn count_from(&mut self, key: Key, start: u64) {
         if let Some(child) = self.children.get_mut(&key) {
-            child.incarnation = incarnation;
+            child.start = start;
         }
     }
 
@@ -108,11 +108,7 @@ impl Planner {
                 self.plan.push(Action::Up);
             }
             Event::StartFailed(child) => self.start_failed(child),
-            Event::Exited {
-                child,
-                incarnation,
-                kind,
-            } => self.exited(child, incarnation, kind),
+            Event::Exited { child, start, kind } => self.exited(child, start, kind),
             Event::Due { child, token } => self.due(child, token),
             Event::Add { child, rules } => self.command_add(&[child], rules),
             Event::AddAll { from, to, rules } => {
@@ -121,7 +117,7 @@ impl Planner {
             }
             Event::RemoveFrom(child) => self.command_remove_from(child),
             Event::Restart(child) => self.command_restart(child),
-            Event::Renew { child, incarnation } => self.command_renew(child, incarnation),
+            Event::Renew { child, start } => self.command_renew(child, start),
             Event::Terminate(child) => self.command_terminate(child),
             Event::Delete(child) => self.command_delete(child),
         }
@@ -131,11 +127,11 @@ impl Planner {
 
     // ---- ends
 
-    fn exited(&mut self, key: Key, incarnation: u64, kind: ExitKind) {
+    fn exited(&mut self, key: Key, start: u64, kind: ExitKind) {
         let Some(child) = self.children.get_mut(&key) else {
             return;
         };
-        if child.state != State::Running || child.incarnation != incarnation {
+        if child.state != State::Running || child.start != start {
             // The child was stopped or started again meanwhile.
             return;
         }
@@ -216,21 +212,16 @@ impl Planner {
     }
 
     fn due(&mut self, key: Key, token: u64) {
-        let Some(child) = self.children.get(&key) else {
-            return;
-        };
-        let State::Restarting { charged } = child.state else {
-            return;
-        };
-        if child.token != token {
-            return;
+        if let Some(child) = self.children.get(&key)
+            && let State::Restarting { charged } = child.state
+            && child.token == token
+        {
+            if !charged && !self.intensity.charge(self.now) {
+                return self.give_up(key);
+            }
+            self.stop_group(key);
+            self.start_group(key);
         }
-        if !charged && !self.intensity.charge(self.now) {
-            self.give_up(key);
-            return;
-        }
-        self.stop_group(key);
-        self.start_group(key);
     }
 
     /// Returns the children that are restarted with this one, in the order of their starts.
@@ -246,8 +237,7 @@ impl Planner {
     /// forgotten.
     fn stop_group(&mut self, key: Key) {
         self.set(key, State::Stopped);
-        let mut batch: Vec<Key> = Vec::new();
-        let mut last: Option<ChildRules> = None;
+        let mut running = Vec::new();
         for key in self.group(key).into_iter().rev() {
             let Some(child) = self.children.get_mut(&key) else {
                 continue;
@@ -257,32 +247,21 @@ impl Planner {
             if rules.restart == Restart::Temporary {
                 self.children.remove(&key);
             }
-            if state != State::Running {
-                continue;
+            if state == State::Running {
+                running.push((key, rules));
             }
-            let together = last.is_some_and(|last| {
-                rules.kind.is_some() && rules.kind == last.kind && rules.restart == last.restart
-            });
-            if !together {
-                self.stop(&mut batch, last);
-            }
-            batch.push(key);
-            last = Some(rules);
         }
-        self.stop(&mut batch, last);
-    }
-
-    /// Adds the stop of a batch to the plan.
-    fn stop(&mut self, batch: &mut Vec<Key>, rules: Option<ChildRules>) {
-        let children = std::mem::take(batch);
-        let Some(rules) = rules.filter(|_| !children.is_empty()) else {
-            return;
+        let together = |(_, a): &(Key, ChildRules), (_, b): &(Key, ChildRules)| {
+            a.kind.is_some() && a.kind == b.kind && a.restart == b.restart
         };
-        let keep = rules.restart != Restart::Temporary;
-        let forgotten = if keep { Vec::new() } else { children.clone() };
-        self.plan.push(Action::Stop { children, keep });
-        for child in forgotten {
-            self.plan.push(Action::Forget(child));
+        for batch in running.chunk_by(together) {
+            let keep = batch[0].1.restart != Restart::Temporary;
+            let keys = || batch.iter().map(|(key, _)| *key);
+            let children = keys().collect();
+            self.plan.push(Action::Stop { children, keep });
+            if !keep {
+                self.plan.extend(keys().map(Action::Forget));
+            }
         }
     }
 
@@ -300,11 +279,11 @@ impl Planner {
         for key in keys {
             if let Some(child) = self.children.get_mut(key) {
                 child.state = State::Running;
-                child.incarnation += 1;
+                child.start += 1;
                 child.since = self.now;
                 self.plan.push(Action::Start {
                     child: *key,
-                    incarnation: child.incarnation,
+                    start: child.start,
                 });
             }
         }
@@ -394,7 +373,7 @@ impl Child {
         Child {
             rules,
             state: State::Stopped,
-            incarnation: 0,
+            start: 0,
             token: 0,
             attempts: 0,
             since: Duration::ZERO,

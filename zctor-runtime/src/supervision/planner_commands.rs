@@ -46,11 +46,10 @@ impl Planner {
 
     /// Restarts a running child without its group, a delay or a charge. A start that fails is
     /// retried and charged like that of any restart.
-    pub(crate) fn command_renew(&mut self, key: Key, incarnation: u64) {
+    pub(crate) fn command_renew(&mut self, key: Key, start: u64) {
         // Answered first, since a failed start drops the rest of the plan.
         self.plan.push(Action::Answer(Ok(())));
-        let runs =
-            |child: &Child| child.state == State::Running && child.incarnation == incarnation;
+        let runs = |child: &Child| child.state == State::Running && child.start == start;
         if self.children.get(&key).is_some_and(runs) {
             self.plan.push(Action::Stop {
                 children: vec![key],

@@ -17,7 +17,7 @@ pub(crate) struct Schedule {
     pub(crate) max_restarts: u32,
     pub(crate) within: u64,
     pub(crate) auto_shutdown: AutoShutdown,
-    /// Those that are declared come first.
+    /// Declared children come first.
     pub(crate) children: Vec<Child>,
     pub(crate) declared: usize,
     pub(crate) steps: Vec<Step>,
@@ -186,12 +186,8 @@ impl World<'_> {
         match step {
             Step::Exit(child, kind) => {
                 let child = child as Key;
-                if let Some(incarnation) = self.running.remove(&child) {
-                    self.waiting.push_back(Event::Exited {
-                        child,
-                        incarnation,
-                        kind,
-                    });
+                if let Some(start) = self.running.remove(&child) {
+                    self.waiting.push_back(Event::Exited { child, start, kind });
                 }
             }
             Step::Fail(child, times) => self.fails[child] = times,
@@ -227,7 +223,7 @@ impl World<'_> {
 
     fn act(&mut self, action: Action) -> Option<Key> {
         match action {
-            Action::Start { child, incarnation } => {
+            Action::Start { child, start } => {
                 let fails = &mut self.fails[child as usize];
                 if *fails > 0 {
                     *fails -= 1;
@@ -235,7 +231,7 @@ impl World<'_> {
                     return Some(child);
                 }
                 self.log.push(format!("start {child}"));
-                let before = self.running.insert(child, incarnation);
+                let before = self.running.insert(child, start);
                 assert_eq!(before, None, "never two");
             }
             Action::Stop { children, .. } => {

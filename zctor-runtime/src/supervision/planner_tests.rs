@@ -46,8 +46,8 @@ fn up(rules: Rules, children: &[ChildRules]) -> Planner {
     planner
 }
 
-fn start(child: Key, incarnation: u64) -> Action {
-    Action::Start { child, incarnation }
+fn start(child: Key, start: u64) -> Action {
+    Action::Start { child, start }
 }
 
 fn stop_kept(child: Key) -> Action {
@@ -57,16 +57,12 @@ fn stop_kept(child: Key) -> Action {
     }
 }
 
-fn exited(child: Key, incarnation: u64, kind: ExitKind) -> Event {
-    Event::Exited {
-        child,
-        incarnation,
-        kind,
-    }
+fn exited(child: Key, start: u64, kind: ExitKind) -> Event {
+    Event::Exited { child, start, kind }
 }
 
-fn crash(planner: &mut Planner, child: Key, incarnation: u64) -> Vec<Action> {
-    planner.handle(exited(child, incarnation, ExitKind::Error), Duration::ZERO)
+fn crash(planner: &mut Planner, child: Key, start: u64) -> Vec<Action> {
+    planner.handle(exited(child, start, ExitKind::Error), Duration::ZERO)
 }
 
 #[test]

@@ -41,7 +41,7 @@ pin_project! {
         #[pin]
         future: F,
         limit: Duration,
-        deadline: Deadline,
+        sleep: Sleep,
     }
 }
 
@@ -106,11 +106,10 @@ impl System {
     /// # system.shutdown().wait() }
     /// ```
     pub fn timeout<F: IntoFuture>(&self, limit: Duration, future: F) -> Timeout<F::IntoFuture> {
-        let executor = &self.inner().executor;
         Timeout {
             future: future.into_future(),
             limit,
-            deadline: Deadline::new(executor.clone(), executor.now().checked_add(limit)),
+            sleep: self.sleep(limit),
         }
     }
 }
@@ -158,10 +157,7 @@ impl<F: Future> Future for Timeout<F> {
             return Poll::Ready(Ok(output));
         }
         let limit = *this.limit;
-        let passed = this.deadline.poll_passed(cx);
-        if passed.is_pending() {
-            tracker::limit();
-        }
+        let passed = Pin::new(this.sleep).poll(cx);
         passed.map(|()| Err(TimedOut { limit }))
     }
 }

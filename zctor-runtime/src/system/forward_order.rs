@@ -4,7 +4,7 @@
 //! from one sender to one actor, their tasks wait in a queue: each sends its message when those
 //! before it were sent or dropped.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::HashMap;
 use std::mem::replace;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::{Acquire, Release};
@@ -14,6 +14,7 @@ use std::task::{Context, Poll, Waker};
 use crate::id::ActorId;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
+use crate::util::ordered_map::OrderedMap;
 
 /// The queues of a system: one for each [`Route`] with asks that wait.
 #[derive(Default)]
@@ -27,7 +28,7 @@ pub(crate) struct ForwardQueues {
 struct Inner {
     /// The number of the last place.
     last: u64,
-    queues: HashMap<Route, VecDeque<Place>>,
+    queues: HashMap<Route, OrderedMap<u64, Option<Waker>>>,
     /// The wakers of tasks whose turn has come, for the thread that calls `wake_due`.
     due: Vec<Waker>,
     waking: bool,
@@ -43,11 +44,6 @@ pub(crate) struct Route {
     pub(crate) limited: Option<&'static str>,
 }
 
-struct Place {
-    number: u64,
-    waker: Option<Waker>,
-}
-
 impl ForwardQueues {
     /// Returns true if no ask waits on this route.
     pub(crate) fn is_free(&self, route: Route) -> bool {
@@ -59,9 +55,7 @@ impl ForwardQueues {
         let mut inner = lock(&self.inner);
         inner.last += 1;
         let number = inner.last;
-        let waker = None;
-        let queue = inner.queues.entry(route).or_default();
-        queue.push_back(Place { number, waker });
+        inner.queues.entry(route).or_default().insert(number, None);
         self.waiting.fetch_add(1, Release);
         drop(inner);
         let queues = Arc::clone(self);
@@ -102,16 +96,11 @@ impl Turn {
         let waker = cx.waker().clone();
         let mut inner = lock(&self.queues.inner);
         let queue = inner.queues.get_mut(&self.route);
-        let place = queue.and_then(|queue| {
-            let first = queue.front()?.number;
-            let own = queue.binary_search_by_key(&self.number, |place| place.number);
-            let place = queue.get_mut(own.ok()?)?;
-            (place.number != first).then_some(place)
-        });
-        let Some(place) = place else {
+        let queue = queue.filter(|queue| queue.first_key() != Some(self.number));
+        let Some(place) = queue.and_then(|queue| queue.get_mut(&self.number)) else {
             return Poll::Ready(());
         };
-        let before = place.waker.replace(waker);
+        let before = place.replace(waker);
         drop(inner);
         drop(before);
         Poll::Pending
@@ -124,9 +113,10 @@ impl Drop for Turn {
         let Some(queue) = inner.queues.get_mut(&self.route) else {
             return;
         };
-        let own = queue.binary_search_by_key(&self.number, |place| place.number);
-        let left = own.ok().and_then(|own| queue.remove(own));
-        let next = queue.front_mut().and_then(|first| first.waker.take());
+        let left = queue.remove(&self.number);
+        let next = queue
+            .first_key()
+            .and_then(|key| queue.get_mut(&key)?.take());
         if queue.is_empty() {
             inner.queues.remove(&self.route);
         }

@@ -1,6 +1,6 @@
 //! The live actors of a system by number, name and protocol.
 //!
-//! This file closes the only circle of imports between folders: an actor finds others by its
+//! This file closes the only cycle of imports between folders: an actor finds others by its
 //! system, whose registry keeps actors of any protocol as [`AnyActor`], and
 //! [`core`](AnyActor::core) returns a type of `cell`.
 
@@ -14,25 +14,23 @@ use crate::cell::core::Core;
 use crate::deadlock::Waiter;
 use crate::id::ActorId;
 use crate::mailbox::send_waiters::SendWaiters;
+use crate::mailbox::state::MailboxState;
 use crate::system::id_map::IdMap;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
-use crate::util::wait_queue::{Ticket, WaitQueue, Wakers};
+use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// An actor of any protocol: the functions that depend on the protocol. The others are in its
 /// [`Core`], which `dyn AnyActor` dereferences to.
 pub(crate) trait AnyActor: Waiter {
     fn core(&self) -> &Core;
-    fn protocol(&self) -> TypeId;
     /// Returns the number of messages in the mailbox.
     fn mail(&self) -> usize;
     /// Returns the senders that wait for capacity in the mailbox.
     fn room(&self) -> Option<&SendWaiters>;
-    fn is_closed(&self) -> bool;
+    fn mailbox_state(&self) -> &MailboxState;
     /// Closes the mailbox: queued messages stay, none is added.
     fn close(&self);
-    /// Opens the mailbox again, for the next incarnation.
-    fn reopen(&self);
     /// Drops the messages that are queued now.
     fn drop_mail(&self);
     /// Closes the mailbox and drops all messages.
@@ -82,12 +80,8 @@ impl Members {
 
     /// Returns the index of a protocol, if there is one, to add or remove this actor.
     fn index_of(&mut self, actor: &dyn AnyActor) -> Option<&mut ProtocolIndex> {
-        if self.protocols.is_empty() {
-            return None;
-        }
-        let protocol = actor.protocol();
         let mut indexes = self.protocols.iter_mut();
-        indexes.find(|index| index.protocol == protocol)
+        indexes.find(|index| index.protocol == actor.profile.id)
     }
 
     /// Returns the index of a protocol, which is made if there is none.
@@ -97,7 +91,7 @@ impl Members {
         let place = place.unwrap_or_else(|| {
             let mut index = ProtocolIndex::new(protocol);
             for actor in self.actors.values() {
-                if actor.protocol() == protocol {
+                if actor.profile.id == protocol {
                     index.actors.insert(actor.id().get(), ());
                 }
             }
@@ -142,7 +136,8 @@ const MIN_CAPACITY: usize = 1024;
 
 impl Registry {
     pub(crate) fn add(&self, actor: Arc<dyn AnyActor>) -> Result<(), Refusal> {
-        let (id, name) = (actor.id(), actor.name());
+        let core = actor.core();
+        let (id, name) = (core.id, core.name());
         let mut members = lock(&self.0);
         if members.closed {
             return Err(Refusal::Closed);
@@ -171,13 +166,13 @@ impl Registry {
             }
             name.map(|name| members.names.remove(name));
         }
-        let waiters = match members.actors.is_empty() {
-            true => members.await_empty.take_all(),
-            false => Wakers::default(),
-        };
+        let is_empty = members.actors.is_empty();
+        let waiters = is_empty.then(|| members.await_empty.take_all());
         drop(members);
         drop(removed);
-        waiters.wake();
+        if let Some(waiters) = waiters {
+            waiters.wake();
+        }
     }
 
     pub(crate) fn find(&self, id: ActorId) -> Option<Arc<dyn AnyActor>> {

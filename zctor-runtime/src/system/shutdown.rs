@@ -151,11 +151,8 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
     // That ended the actors that only waited for a thread. The others have one, perhaps only
     // since a moment ago.
     system.executor.await_release(&mut || {
-        system
-            .registry
-            .all()
-            .iter()
-            .all(|actor| actor.is_given_up())
+        let actors = system.registry.all();
+        actors.iter().all(|actor| actor.is_given_up())
     });
     system.executor.context().enter(|| {
         for actor in system.registry.all() {

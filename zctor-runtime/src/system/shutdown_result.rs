@@ -121,14 +121,8 @@ impl ShutdownError {
 
 impl fmt::Display for ShutdownError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let ShutdownError {
-            system,
-            limit,
-            killed,
-            stuck,
-        } = self;
-        write!(f, "the system `{system}`")?;
-        write_overdue(f, *limit, killed, stuck)
+        write!(f, "the system `{}`", self.system)?;
+        write_overdue(f, self.limit, &self.killed, &self.stuck)
     }
 }
 

@@ -4,10 +4,9 @@ use std::fmt;
 use std::io::{self, Write};
 use std::time::Duration;
 
-use crate::child_name::ChildName;
 use crate::executor::Replacement;
+use crate::exit::ShutdownReason;
 use crate::exit::crash::Crash;
-use crate::exit::{ExitReason, Fate, ShutdownReason};
 use crate::failure::Failure;
 use crate::id::ActorLabel;
 use crate::system::inner::SystemInner;
@@ -69,26 +68,6 @@ impl SystemInner {
     /// Reports a shutdown that failed.
     pub(crate) fn report_failure(&self, failure: &Failure) {
         self.report(format_args!("{failure}"));
-    }
-
-    /// Reports a child that was killed, and not by its supervisor.
-    #[cold]
-    pub(crate) fn report_kill(
-        &self,
-        supervisor: &ActorLabel,
-        child: &ChildName,
-        actor: &ActorLabel,
-        reason: &ExitReason,
-        restarted: bool,
-    ) {
-        let then = match restarted {
-            true => "is restarted",
-            false => "is not restarted",
-        };
-        self.report_child(|| {
-            let (actor, fate) = (actor.short(), Fate(Some(reason)));
-            format!("the child `{child}` of {supervisor}, {actor}, {fate}; it {then}")
-        });
     }
 
     /// Reports how many lines were left out, if any were.

@@ -8,17 +8,9 @@ use std::sync::{Arc, Mutex, Weak};
 use crate::util::lock::lock;
 
 #[derive(Default)]
-pub(crate) struct Names(Mutex<Inner>);
-
-#[derive(Default)]
-struct Inner {
-    /// The number of topics that were given a name so far.
-    given: u64,
-    topics: HashMap<Arc<str>, Named>,
-}
+pub(crate) struct Names(Mutex<HashMap<Arc<str>, Named>>);
 
 struct Named {
-    number: u64,
     /// The name of the type of its values.
     carries: &'static str,
     topic: Weak<dyn Any + Send + Sync>,
@@ -27,8 +19,6 @@ struct Named {
 /// The name of a topic, which is free when this is dropped.
 pub(crate) struct Name {
     text: Arc<str>,
-    /// Another topic may have got the name just before this one is dropped.
-    number: u64,
     names: Arc<Names>,
 }
 
@@ -44,39 +34,27 @@ impl Names {
         make: impl FnOnce(Name) -> S,
     ) -> Result<Arc<S>, &'static str> {
         let mut names = lock(&self.0);
-        if let Some((topic, carries)) = names.find(name) {
+        if let Some(&Named { carries, ref topic }) = names.get(name)
+            && let Some(topic) = topic.upgrade()
+        {
             // This may be the last reference to the topic.
             drop(names);
             return topic.downcast().map_err(|_| carries);
         }
-        names.given += 1;
-        let (text, number) = (Arc::<str>::from(name), names.given);
+        let text = Arc::<str>::from(name);
         let made = Arc::new(make(Name {
             text: Arc::clone(&text),
-            number,
             names: Arc::clone(self),
         }));
         let topic: Weak<dyn Any + Send + Sync> = Arc::<S>::downgrade(&made);
-        let named = Named {
-            number,
-            carries,
-            topic,
-        };
-        names.add(text, named);
+        add(&mut names, text, Named { carries, topic });
         Ok(made)
     }
 }
 
-impl Inner {
-    fn find(&self, name: &str) -> Option<(Arc<dyn Any + Send + Sync>, &'static str)> {
-        let named = self.topics.get(name)?;
-        Some((named.topic.upgrade()?, named.carries))
-    }
-
-    /// Adds a topic, in place of one that is gone. (Not in the caller, which is generic.)
-    fn add(&mut self, name: Arc<str>, topic: Named) {
-        self.topics.insert(name, topic);
-    }
+/// Adds a topic, in place of one that is gone. (Not in the caller, which is generic.)
+fn add(names: &mut HashMap<Arc<str>, Named>, name: Arc<str>, topic: Named) {
+    names.insert(name, topic);
 }
 
 impl Name {
@@ -88,9 +66,10 @@ impl Name {
 impl Drop for Name {
     fn drop(&mut self) {
         let mut names = lock(&self.names.0);
-        let named = names.topics.get(&self.text);
-        if named.is_some_and(|named| named.number == self.number) {
-            names.topics.remove(&self.text);
+        let named = names.get(&self.text);
+        // Another topic may have the name already.
+        if named.is_some_and(|named| named.topic.strong_count() == 0) {
+            names.remove(&self.text);
         }
     }
 }
@@ -116,7 +95,7 @@ mod tests {
         drop(first);
         assert_eq!(find(&names, 'c').err(), Some("u8"));
         drop(same);
-        assert!(lock(&names.0).topics.is_empty());
+        assert!(lock(&names.0).is_empty());
         assert_eq!(find(&names, 'c').unwrap().1, 'c');
     }
 

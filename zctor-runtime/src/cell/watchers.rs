@@ -1,0 +1,79 @@
+//! The monitors and links of one actor, as data. `links.rs` adds them and tells them of an end.
+
+use std::sync::{Arc, Weak};
+use std::task::Waker;
+
+use crate::exit::Exit;
+use crate::id::ActorId;
+use crate::lifecycle::signals::Tag;
+use crate::system::registry::AnyActor;
+use crate::util::ordered_map::{Key, OrderedMap, Rank};
+
+/// Identifies an actor among the links of another one, also of another system. Ordered by the
+/// actor's number, so that links end in the same order in each run. (The address of its cell
+/// is unique as long as anything refers to the cell, even weakly.)
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Peer {
+    pub(crate) id: ActorId,
+    pub(crate) address: usize,
+}
+
+impl Key for Peer {
+    fn rank(self) -> Rank {
+        Rank::Pair(self.id.get(), self.address as u64)
+    }
+}
+
+/// The ends that a monitor is told of.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Scope {
+    /// The end for good.
+    Actor,
+    /// The end of the current incarnation as well.
+    Incarnation,
+}
+
+pub(crate) struct Monitor {
+    pub(crate) watcher: Watcher,
+    pub(crate) scope: Scope,
+}
+
+pub(crate) enum Watcher {
+    /// An actor, and the tag that it knows the monitor by.
+    Actor(Weak<dyn AnyActor>, Tag),
+    /// The subscription of the monitored actor to a topic.
+    Topic(Waker),
+    /// A cluster, which stays until the end for good.
+    Observer(Arc<dyn Observer>),
+}
+
+/// Learns of the ends of an actor on the actor's thread, so after all that the actor has sent.
+#[doc(hidden)]
+pub trait Observer: Send + Sync {
+    fn exited(&self, exit: &Exit, for_good: bool);
+}
+
+/// Identifies a monitor of one actor.
+pub(crate) type Ticket = u64;
+
+/// The monitors and links of one actor, which are told of its end. They hold the watching actors
+/// weakly.
+#[derive(Default)]
+pub(crate) struct Watchers {
+    last: Ticket,
+    pub(super) monitors: OrderedMap<Ticket, Monitor>,
+    pub(super) links: OrderedMap<Peer, Weak<dyn AnyActor>>,
+}
+
+impl Watchers {
+    pub(super) fn add(&mut self, monitor: Monitor) -> Ticket {
+        self.last += 1;
+        self.monitors.insert(self.last, monitor);
+        self.last
+    }
+
+    /// Returns the number of monitors and links.
+    pub(crate) fn len(&self) -> usize {
+        self.monitors.len() + self.links.len()
+    }
+}
