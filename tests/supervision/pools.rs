@@ -110,6 +110,10 @@ fn busy_worker_counts_as_load_with_each_mailbox() {
             busy.hang().unwrap();
             if bounded {
                 eventually("it is at work", || busy.queued() == 0);
+                // A worker with a bounded mailbox counts as busy until it has started.
+                eventually("the other is idle", || {
+                    (0..2).all(|_| pool.least_loaded() != busy)
+                });
             }
             for _ in 0..10 {
                 assert_ne!(pool.least_loaded(), busy);
