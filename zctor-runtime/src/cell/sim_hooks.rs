@@ -12,7 +12,7 @@ use std::time::Duration;
 use super::{Cell, Core};
 use crate::executor::background::spawn_background;
 use crate::executor::deadline::Deadline;
-use crate::executor::message_hooks::{Addressed, Fate, Handling, Origin};
+use crate::executor::message_hooks::{Addressed, Fate, Handling, MessageHooks, Origin};
 use crate::executor::task::TaskTag;
 use crate::lifecycle::signals::Signal;
 use crate::mailbox::refused::Refused;
@@ -61,7 +61,7 @@ impl<P: Protocol> Cell<P> {
         };
         let delivered = self.deliver_unobserved(envelope);
         if delivered.is_err() {
-            self.system.executor.on_refused(&message);
+            self.hooks().on_refused(&message);
         }
         delivered
     }
@@ -74,9 +74,9 @@ impl<P: Protocol> Cell<P> {
     }
 
     fn observe_sent(&self, message: &Addressed, envelope: P::Envelope) -> Option<P::Envelope> {
-        match self.system.executor.on_send(message) {
+        match self.hooks().on_send(message) {
             Fate::Queue => {
-                self.system.executor.on_queued(message);
+                self.hooks().on_queued(message);
                 Some(envelope)
             }
             Fate::Lose => {
@@ -105,14 +105,14 @@ impl<P: Protocol> Cell<P> {
     pub(crate) fn observe_dropped(&self, envelope: &P::Envelope, fault: Fault) {
         let newest = fault == Fault::Full && self.overflow_policy() == Overflow::DropNewest;
         let message = self.received(envelope);
-        self.system.executor.on_dropped(&message, newest);
+        self.hooks().on_dropped(&message, newest);
     }
 
     /// Shows the simulation that a newer message has replaced one.
     #[cold]
     pub(crate) fn observe_replaced(&self, kind: P::Kind, key: u64) {
         let message = self.addressed_by(kind, key);
-        self.system.executor.on_dropped(&message, false);
+        self.hooks().on_dropped(&message, false);
     }
 
     /// Shows the simulation that the actor begins to handle a message.
@@ -125,12 +125,12 @@ impl<P: Protocol> Cell<P> {
             own,
             content: self.content(envelope),
         };
-        self.system.executor.on_handle(&message, handling);
+        self.hooks().on_handle(&message, handling);
     }
 
     #[cfg(feature = "test")]
     fn content(&self, envelope: &P::Envelope) -> String {
-        match self.system.executor.is_traced() {
+        match self.hooks().is_traced() {
             true => crate::protocol::content::text::<P>(envelope),
             false => String::new(),
         }
@@ -144,9 +144,9 @@ impl<P: Protocol> Cell<P> {
     /// Shows the simulation the messages of the next batch.
     #[cold]
     pub(crate) fn observe_items(&self, items: &VecDeque<P::Envelope>) {
-        if self.system.executor.is_traced() {
+        if self.hooks().is_traced() {
             let contents = items.iter().map(|envelope| self.content(envelope));
-            self.system.executor.on_batch_items(contents.collect());
+            self.hooks().on_batch_items(contents.collect());
         }
     }
 
@@ -162,20 +162,24 @@ impl<P: Protocol> Cell<P> {
                 own: false,
                 content: String::new(),
             };
-            self.system.executor.on_handle(&message, handling);
+            self.hooks().on_handle(&message, handling);
         } else {
             // Else the trace would show these items at the next message.
-            self.system.executor.on_batch_items(Vec::new());
-            (0..all).for_each(|_| self.system.executor.on_dropped(&message, false));
+            self.hooks().on_batch_items(Vec::new());
+            (0..all).for_each(|_| self.hooks().on_dropped(&message, false));
         }
     }
 }
 
 impl Core {
+    pub(crate) fn hooks(&self) -> &dyn MessageHooks {
+        self.system.executor.hooks()
+    }
+
     /// Shows the simulation the source of a message that does not come from the mailbox.
     #[cold]
     pub(crate) fn observe_own(&self, what: &Signal) {
-        self.system.executor.on_signal(match what {
+        self.hooks().on_signal(match what {
             Signal::TimerFired(_) => Origin::Timer,
             Signal::PipeDone(_) => Origin::Pipe,
             Signal::StreamItem(..) | Signal::StreamEnded(_) | Signal::Panicked(..) => {
@@ -247,7 +251,7 @@ fn deliver_after(
 ) {
     actor.hold();
     let executor = Arc::clone(actor.executor());
-    let deadline = Deadline::new(Arc::clone(&executor), executor.now().checked_add(by));
+    let deadline = Deadline::after(&executor, by);
     let mut delivery = DelayedDelivery {
         actor,
         message,
@@ -269,10 +273,10 @@ impl DelayedDelivery {
             let Some(addressed) = self.message.describe() else {
                 return Ok(());
             };
-            actor.executor().on_queued(&addressed);
+            actor.hooks().on_queued(&addressed);
             let delivered = self.message.deliver();
             if delivered.is_err() {
-                actor.executor().on_dropped(&addressed, true);
+                actor.hooks().on_dropped(&addressed, true);
             }
             delivered
         };

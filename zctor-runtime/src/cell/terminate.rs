@@ -89,7 +89,7 @@ impl Core {
         }
         self.stage.set_ended(reason);
         if message_hooks::is_on() {
-            self.system.executor.on_actor_end(self.id);
+            self.hooks().on_actor_end(self.id);
         }
         self.end_limits();
         if self.links_if_any().is_some()

@@ -1,4 +1,4 @@
-//! The public description of a deadlock, and the search for a circle in the wait-for graph.
+//! The public description of a deadlock, and the search for a cycle in the wait-for graph.
 
 use std::fmt;
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::id::ActorLabel;
 use crate::util::ordered_map::OrderedMap;
 
-/// Actors that wait for one another in a circle, inside their handlers and hooks: a part of
+/// Actors that wait for one another in a cycle, inside their handlers and hooks: a part of
 /// [`AskError::Deadlock`](crate::AskError::Deadlock),
 /// [`TellError::cycle`](crate::TellError::cycle),
 /// [`StartError::Deadlock`](crate::StartError::Deadlock) and
@@ -89,7 +89,7 @@ impl WaitCycle {
     }
 
     /// Returns the actors, each of which waits for the next, and the last for the first. The
-    /// first is the one that began to wait last, and so closed the circle.
+    /// first is the one that began to wait last, and so closed the cycle.
     pub fn actors(&self) -> impl ExactSizeIterator<Item = &ActorLabel> {
         self.0.iter().map(|step| &step.who)
     }
@@ -120,7 +120,7 @@ impl fmt::Debug for WaitCycle {
 pub(crate) struct Knot<N, E> {
     /// All nodes with their waits; `start` is the first.
     pub(crate) members: Vec<(N, Vec<E>)>,
-    /// The circle from `start` back to itself.
+    /// The cycle from `start` back to itself.
     pub(crate) path: Vec<(N, E)>,
 }
 

@@ -1,4 +1,4 @@
-//! Searches for circles of waits, confirms and reports them: see `deadlock/mod.rs`.
+//! Searches for cycles of waits, confirms and reports them: see `deadlock/mod.rs`.
 
 use std::borrow::Borrow;
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::deadlock::cycle::{Awaited, Step, WaitCycle, knot};
 use crate::deadlock::{Member, Suspicion, Verdict, Wait, Waiter, ids};
 
-/// Confirms the circles that `actor`, which has just come to rest, may be on. If there is none,
+/// Confirms the cycles that `actor`, which has just come to rest, may be on. If there is none,
 /// searches for one.
 pub(crate) fn examine(actor: Arc<dyn Waiter>) {
     let waits = actor.waits();
@@ -32,7 +32,7 @@ pub(crate) fn examine(actor: Arc<dyn Waiter>) {
     }
 }
 
-/// Searches for a circle from `start`, or from an actor that is being stopped and that `start`
+/// Searches for a cycle from `start`, or from an actor that is being stopped and that `start`
 /// waits for.
 pub(crate) fn search(start: Arc<dyn Waiter>) {
     let mut stopping = Vec::new();
@@ -46,7 +46,7 @@ pub(crate) fn search(start: Arc<dyn Waiter>) {
     }
 }
 
-/// Returns whether there is a circle from `start` to itself, and has its members confirm it. Adds
+/// Returns whether there is a cycle from `start` to itself, and has its members confirm it. Adds
 /// the actors on the way that are being stopped to `stopping`.
 fn suspect(start: Arc<dyn Waiter>, stopping: &mut Vec<Arc<dyn Waiter>>) -> bool {
     let home = Arc::clone(&start);
@@ -110,7 +110,7 @@ fn closed_waits(
             return Vec::new();
         }
         if wait.what == Awaited::Shutdown {
-            // It waits for itself, gets the error, and goes on: no other actor is on that circle.
+            // It waits for itself, gets the error, and goes on: no other actor is on that cycle.
             if waiter.key() != home.key() {
                 return Vec::new();
             }
@@ -185,7 +185,7 @@ fn polls<W: Borrow<Wait>>(waits: &[W]) -> Vec<u64> {
     polls
 }
 
-/// Returns true once for a circle, which several of its members may confirm at the same time, each
+/// Returns true once for a cycle, which several of its members may confirm at the same time, each
 /// beginning with itself.
 fn is_first_report(path: &[(Arc<dyn Waiter>, Wait)]) -> bool {
     let fingerprint = path

@@ -1,4 +1,4 @@
-//! Detects actors that wait for one another in a circle.
+//! Detects actors that wait for one another in a cycle.
 //!
 //! Begin with [`Waits`], the waits of one actor; `tracker.rs` records them, `cycle.rs` searches
 //! the wait-for graph, and `detector.rs` confirms and reports a deadlock. The folder uses only
@@ -11,13 +11,13 @@
 //! and withdrawn by a flag without it: what the poll does later, such as to look for an answer
 //! once more, is seen after the flag by the actor that gives the answer. A future that is ready or
 //! dropped removes its wait. One that a handler polled once and left aside is recorded wrongly
-//! until the next poll; a circle through it is never confirmed.
+//! until the next poll; a cycle through it is never confirmed.
 //!
 //! **Subtasks.** A handler may poll futures with wakers of their own, as `FuturesUnordered` does,
 //! and a `join_all` of many. Such a future is polled again only when its own waker was woken, so
 //! its wait stays with the actor from poll to poll, until the future is ready or dropped. It may
 //! have been left aside, in the state or in a set that is not awaited any more. So these waits
-//! count only if there is no other, and to confirm a circle their own wakers are woken: a future
+//! count only if there is no other, and to confirm a cycle their own wakers are woken: a future
 //! that is not polled then is not awaited. Waits of futures that another task polls are not
 //! recorded.
 //!
@@ -27,26 +27,26 @@
 //! messages. Such waits are not recorded, but computed when a search comes to them. Their numbers
 //! are not used again either. ([`PlanNode`](crate::children::wait_node::PlanNode) is the plan.)
 //!
-//! **Search.** An actor that comes to rest publishes its waits, and then searches for a circle
-//! from itself ([`knot`](crate::deadlock::cycle::knot)). So the last actor of a circle that comes
+//! **Search.** An actor that comes to rest publishes its waits, and then searches for a cycle
+//! from itself ([`knot`](crate::deadlock::cycle::knot)). So the last actor of a cycle that comes
 //! to rest sees all of it. A child that pauses does not rest in a handler: its supervisor searches
 //! when the pause is reported, and when its plan begins to wait.
 //!
 //! **Kills.** An actor that is being stopped is killed when its limit is over. That frees all who
 //! wait for its end, and does not answer what it waits for itself. So the wait for such an end
-//! counts only on a circle that begins with the actor that is to end: it alone gets the error.
+//! counts only on a cycle that begins with the actor that is to end: it alone gets the error.
 //!
-//! **Confirmation.** A circle that the search found may be over already: a wait stays published
-//! until its actor is polled, and its answer may have come before. So a circle is first a
+//! **Confirmation.** A cycle that the search found may be over already: a wait stays published
+//! until its actor is polled, and its answer may have come before. So a cycle is first a
 //! [`Suspicion`], and all its members are woken. A member that was answered goes on, and its wait
 //! disappears. Waits have unique numbers, and an actor counts how often it came to rest. When all
 //! members have come to rest once more with the same waits, they had all of them at the time of
 //! the search; none was answered before it, and no member can have answered since. Only then is
 //! it a deadlock. (A wait by state only has to be the same when it is computed again.)
 //!
-//! **Verdict.** The wait that closed the circle ends with the error, or the next one that can: a
+//! **Verdict.** The wait that closed the cycle ends with the error, or the next one that can: a
 //! wait by state has no error to end with, and neither has [`stopped`](crate::Handle::stopped).
-//! All waits for mailbox capacity on the circle end as well, since the mailbox of an actor that
+//! All waits for mailbox capacity on the cycle end as well, since the mailbox of an actor that
 //! gave up stays as full as it was.
 
 pub(crate) mod cycle;
@@ -167,7 +167,7 @@ impl Wait {
         self.id & BY_STATE != 0
     }
 
-    /// Returns whether it can end with an error that names the circle.
+    /// Returns whether it can end with an error that names the cycle.
     pub(crate) fn can_fail(&self) -> bool {
         !self.is_by_state() && self.what != Awaited::End
     }
@@ -211,7 +211,7 @@ pub(crate) fn ids<W: Borrow<Wait>>(waits: &[W]) -> Vec<u64> {
 /// The waits of futures that are polled with wakers of their own, by their numbers. Never empty.
 pub(crate) type Subtasks = Option<Box<OrderedMap<u64, Wait>>>;
 
-/// With more subtasks at a time no circle is searched for, since each answer would look at all of
+/// With more subtasks at a time no cycle is searched for, since each answer would look at all of
 /// them.
 const MAX_SUBTASKS: usize = 64;
 
@@ -235,10 +235,10 @@ pub(crate) struct Waiting {
     limited: bool,
     /// The number of times that the actor came to rest.
     pub(crate) rests: u64,
-    /// Circles that the actor may be on, or wait for.
+    /// Cycles that the actor may be on, or wait for.
     pub(crate) suspicions: Vec<Arc<Suspicion>>,
     verdict: Option<Verdict>,
-    /// The fingerprint of the last circle that was [claimed](Waits::claim_event) here.
+    /// The fingerprint of the last cycle that was [claimed](Waits::claim_event) here.
     claimed: u64,
     /// Set while the actor blocks its own thread, when its task cannot be polled.
     waker: Option<Waker>,
@@ -279,14 +279,14 @@ impl Waiting {
     }
 }
 
-/// A circle that is to be confirmed.
+/// A cycle that is to be confirmed.
 pub(crate) struct Suspicion {
     pub(crate) members: Vec<Member>,
-    /// The circle itself, each member with its wait for the next.
+    /// The cycle itself, each member with its wait for the next.
     pub(crate) path: Vec<(Arc<dyn Waiter>, Wait)>,
 }
 
-/// An actor that the first member of a circle waits for, directly or not, as the search found it.
+/// An actor that the first member of a cycle waits for, directly or not, as the search found it.
 pub(crate) struct Member {
     pub(crate) waiter: Arc<dyn Waiter>,
     pub(crate) waits: Vec<u64>,
@@ -314,7 +314,7 @@ fn may_be_resting(waiter: &dyn Waiter) -> bool {
 
 impl Waits {
     /// Publishes waits, and gives the caller those of the last time to drop. Returns whether an
-    /// awaited actor is not waiting itself; if not, the caller searches for a circle.
+    /// awaited actor is not waiting itself; if not, the caller searches for a cycle.
     #[inline]
     pub(crate) fn publish(
         &self,
@@ -361,11 +361,11 @@ impl Waits {
         waiting.verdict.replace(verdict)
     }
 
-    /// Returns true for the first caller with this fingerprint of a circle.
-    pub(crate) fn claim_event(&self, circle: u64) -> bool {
+    /// Returns true for the first caller with this fingerprint of a cycle.
+    pub(crate) fn claim_event(&self, cycle: u64) -> bool {
         let mut guard = lock(&self.waiting);
         let waiting = guard.as_deref_mut();
-        waiting.is_some_and(|waiting| std::mem::replace(&mut waiting.claimed, circle) != circle)
+        waiting.is_some_and(|waiting| std::mem::replace(&mut waiting.claimed, cycle) != cycle)
     }
 
     /// Returns the first published waits, also those that a search leaves out since the handler

@@ -7,7 +7,7 @@ use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use crate::executor::Executor;
 use crate::executor::timer_queue::{TimerAction, TimerId};
@@ -28,6 +28,11 @@ impl Deadline {
             timer: None,
             executor,
         }
+    }
+
+    /// Returns the deadline `limit` from now. Beyond the range of the clock it is never ready.
+    pub(crate) fn after(executor: &Arc<dyn Executor>, limit: Duration) -> Deadline {
+        Deadline::new(Arc::clone(executor), executor.now().checked_add(limit))
     }
 
     pub(crate) fn at(&self) -> Option<Instant> {

@@ -73,6 +73,11 @@ pub(crate) trait MessageHooks {
     }
 }
 
+/// The hooks of a system with real threads.
+pub(crate) struct NoHooks;
+
+impl MessageHooks for NoHooks {}
+
 /// A message and its receiver.
 pub(crate) struct Addressed {
     pub(crate) to: ActorId,

@@ -31,14 +31,14 @@ use std::time::{Duration, Instant};
 
 use crate::executor::coarse_clock::CoarseClock;
 use crate::executor::load::WorkerMetrics;
-use crate::executor::message_hooks::MessageHooks;
+use crate::executor::message_hooks::{MessageHooks, NoHooks};
 use crate::executor::task::{Runnable, TaskTag};
 use crate::executor::timer_queue::{TimerAction, TimerId};
 use crate::executor::tokio_context::TokioContext;
 use crate::id::{ActorId, ActorLabel};
 
 /// Runs the tasks of one system.
-pub(crate) trait Executor: MessageHooks + Send + Sync {
+pub(crate) trait Executor: Send + Sync {
     /// Returns the current time.
     fn now(&self) -> Instant;
 
@@ -54,6 +54,11 @@ pub(crate) trait Executor: MessageHooks + Send + Sync {
 
     /// Cancels a timer. A timer that is about to fire may still do so.
     fn cancel_timer(&self, id: TimerId);
+
+    /// Returns the hooks that are shown each message. Only a simulation has any.
+    fn hooks(&self) -> &dyn MessageHooks {
+        &NoHooks
+    }
 
     /// Runs a job that may block, on a thread that runs no actors. An executor with a single
     /// thread runs the job at once.

@@ -56,9 +56,7 @@ pub(crate) const CRASH_REASON_LIMIT: Duration = Duration::from_millis(100);
 
 impl Crashed {
     fn new(reason: oneshot::AsyncReceiver<Crash>, actor: &dyn AnyActor) -> Crashed {
-        let executor = actor.executor();
-        let at = executor.now().checked_add(CRASH_REASON_LIMIT);
-        let deadline = Deadline::new(Arc::clone(executor), at);
+        let deadline = Deadline::after(actor.executor(), CRASH_REASON_LIMIT);
         Crashed { reason, deadline }
     }
 
@@ -115,9 +113,7 @@ impl<T, E> Answer<T, E> {
                 return Err(self.timed_out(delivery.actor()));
             }
             Some(limit) if self.deadline.is_none() => {
-                let executor = delivery.actor().executor();
-                let at = executor.now().checked_add(limit);
-                self.deadline = Some(Deadline::new(Arc::clone(executor), at));
+                self.deadline = Some(Deadline::after(delivery.actor().executor(), limit));
             }
             _ => {}
         }

@@ -193,7 +193,7 @@ impl std::error::Error for StartError {}
 /// [`Handle::stopped`](crate::Handle::stopped).
 ///
 /// It has no error. In a handler that the actor waits for, directly or not, it stays
-/// pending until another wait on that circle ends with an error. An actor that awaits
+/// pending until another wait on that cycle ends with an error. An actor that awaits
 /// its own end waits until it is killed.
 ///
 /// # Cancel safety

@@ -53,7 +53,7 @@ impl Predecessors {
             return;
         };
         let executor = &relay.system.executor;
-        let mut limit = Deadline::new(Arc::clone(executor), executor.now().checked_add(LIMIT));
+        let mut limit = Deadline::after(executor, LIMIT);
         poll_fn(|cx| match Pin::new(&mut ended).poll(cx) {
             Poll::Ready(_) => Poll::Ready(()),
             Poll::Pending => limit.poll_passed(cx),

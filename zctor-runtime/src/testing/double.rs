@@ -141,7 +141,7 @@ impl<P: Protocol> Drop for Double<P> {
             return;
         }
         let executor = in_real_time(&self.handle.cell().system.executor);
-        let mut limit = Deadline::new(Arc::clone(&executor), executor.now().checked_add(LIMIT));
+        let mut limit = Deadline::after(&executor, LIMIT);
         let mut stopped = self.handle.stopped();
         let end = poll_fn(|cx| match Pin::new(&mut stopped).poll(cx) {
             Poll::Ready(_) => Poll::Ready(()),

@@ -82,11 +82,8 @@ impl<T> TimedWait<T> {
         if self.limit.is_zero() {
             return Poll::Ready(None);
         }
-        let (executor, limit) = (&self.executor, self.limit);
-        let deadline = self.deadline.get_or_insert_with(|| {
-            let at = executor.now().checked_add(limit);
-            Deadline::new(Arc::clone(executor), at)
-        });
+        let start = || Deadline::after(&self.executor, self.limit);
+        let deadline = self.deadline.get_or_insert_with(start);
         deadline.poll_passed(cx).map(|()| None)
     }
 

@@ -11,7 +11,6 @@ use crate::executor::background::spawn_detached;
 use crate::executor::block_on::poll_until;
 use crate::executor::coarse_clock::CoarseClock;
 use crate::executor::load::{Measuring, WorkerMetrics};
-use crate::executor::message_hooks::MessageHooks;
 use crate::executor::task::Runnable;
 use crate::executor::threads::blocking_pool::BlockingPool;
 use crate::executor::threads::dedicated::DedicatedThreads;
@@ -93,8 +92,6 @@ impl ThreadExecutor {
         }
     }
 }
-
-impl MessageHooks for ThreadExecutor {}
 
 impl Executor for ThreadExecutor {
     fn now(&self) -> Instant {

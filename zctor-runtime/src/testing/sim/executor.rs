@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use crate::executor::background::spawn_background;
 use crate::executor::block_on::as_worker;
+use crate::executor::message_hooks::MessageHooks;
 use crate::executor::task::Runnable;
 use crate::executor::timer_queue::{TimerAction, TimerId};
 use crate::executor::{Executor, Job};
@@ -303,6 +304,10 @@ impl Executor for SimExecutor {
 
     fn runs_this_thread(&self) -> bool {
         self.runs_task_of(None)
+    }
+
+    fn hooks(&self) -> &dyn MessageHooks {
+        self
     }
 
     fn random(&self) -> u64 {

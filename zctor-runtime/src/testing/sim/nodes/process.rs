@@ -5,11 +5,10 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use crate::executor::background::spawn_background;
-use crate::executor::message_hooks::{Addressed, Fate, Handling, MessageHooks, Origin};
+use crate::executor::message_hooks::MessageHooks;
 use crate::executor::task::Runnable;
 use crate::executor::timer_queue::{TimerAction, TimerId};
 use crate::executor::{Executor, Job};
-use crate::id::ActorId;
 use crate::testing::sim::executor::SimExecutor;
 use crate::testing::sim::models::machine::{ProcessId, Status};
 
@@ -49,6 +48,11 @@ impl Executor for Process {
 
     fn in_actor_task(&self) -> bool {
         self.runs_this_thread()
+    }
+
+    /// The numbers of actors are unique in a simulation, so its hooks serve all nodes.
+    fn hooks(&self) -> &dyn MessageHooks {
+        &*self.sim
     }
 
     fn random(&self) -> u64 {
@@ -93,44 +97,5 @@ impl Executor for Process {
     fn run_blocking(&self, job: Job) {
         let tag = self.sim.state().background_tag();
         spawn_background(Arc::new(self.clone()), tag, async move { job() }).detach();
-    }
-}
-
-/// The numbers of actors are unique in a simulation, so its hooks serve all nodes.
-impl MessageHooks for Process {
-    fn on_send(&self, message: &Addressed) -> Fate {
-        self.sim.on_send(message)
-    }
-
-    fn on_queued(&self, message: &Addressed) {
-        self.sim.on_queued(message);
-    }
-
-    fn on_refused(&self, message: &Addressed) {
-        self.sim.on_refused(message);
-    }
-
-    fn on_dropped(&self, message: &Addressed, newest: bool) {
-        self.sim.on_dropped(message, newest);
-    }
-
-    fn on_signal(&self, origin: Origin) {
-        self.sim.on_signal(origin);
-    }
-
-    fn on_batch_items(&self, contents: Vec<String>) {
-        self.sim.on_batch_items(contents);
-    }
-
-    fn on_handle(&self, message: &Addressed, handling: Handling) {
-        self.sim.on_handle(message, handling);
-    }
-
-    fn on_actor_end(&self, actor: ActorId) {
-        self.sim.on_actor_end(actor);
-    }
-
-    fn is_traced(&self) -> bool {
-        self.sim.is_traced()
     }
 }
