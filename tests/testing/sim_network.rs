@@ -131,3 +131,59 @@ fn crash_is_silent_until_the_restart() {
         assert_eq!(drain(&system, &at_a).await.1, Some(ConnectionReset));
     });
 }
+
+#[test]
+fn connect_ends_although_a_crash_loses_the_answer() {
+    sim::explore(0..20, |system| async move {
+        let (a, b) = (system.node("a"), system.node("b"));
+        let listener = b.listen(80).unwrap();
+        let dial = a.clone().spawn(async move { a.connect("b", 80).await });
+        let _accepted = listener.accept().await.unwrap();
+        b.restart();
+        let _listener = b.listen(80).unwrap();
+        assert!(matches!(
+            system.timeout(SECOND, dial).await,
+            Ok(Some(Ok(_)))
+        ));
+    });
+}
+
+#[test]
+fn shutdown_is_answered_although_a_crash_loses_that_of_the_peer() {
+    sim::explore(0..20, |system| async move {
+        let (_, b, at_a, at_b) = pair(&system).await;
+        at_b.shutdown();
+        b.restart();
+        at_a.shutdown();
+        assert_ne!(drain(&system, &at_a).await.1, Some(TimedOut));
+    });
+}
+
+#[test]
+fn crash_can_lose_the_bytes_of_a_closed_connection() {
+    assert!((0..20).any(|seed| {
+        let sim = sim::Sim::new(seed);
+        let system = sim.system();
+        sim.block_on(async {
+            let (_, b, at_a, at_b) = pair(system).await;
+            at_b.write_all(&[1]).await.unwrap();
+            drop(at_b);
+            b.crash();
+            drain(system, &at_a).await.0.is_empty()
+        })
+        .unwrap()
+    }));
+}
+
+#[test]
+fn silence_stops_the_other_direction_after_one_window() {
+    sim::explore(0..10, |system| async move {
+        let (a, b, at_a, at_b) = pair(&system).await;
+        a.route_to(&b).set_window(10);
+        b.route_to(&a).silence();
+        a.spawn(async move { at_a.write_all(&[1; 25]).await });
+        assert_eq!(drain(&system, &at_b).await, (vec![1; 10], Some(TimedOut)));
+        b.route_to(&a).heal();
+        assert_eq!(drain(&system, &at_b).await, (vec![1; 15], None));
+    });
+}

@@ -169,6 +169,10 @@ impl SimExecutor {
             // An actor catches its own panics. This is for those that it cannot catch.
             let ran = catch_unwind(AssertUnwindSafe(|| as_worker(|| task.run())));
             self.state().running = None;
+            // `Disk::crash_after` may have cut the power during the poll.
+            if let Some(id) = process.filter(|id| !self.state().network.powered[id.node]) {
+                self.kill_node(id.node);
+            }
             match ran {
                 Ok(_) => {}
                 Err(panic) if process.is_some() => resume_unwind(panic),

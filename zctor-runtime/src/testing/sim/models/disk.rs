@@ -1,100 +1,114 @@
-//! The files of a node. Each has the bytes that reads see, the bytes that are durable, and the
-//! changes between the two.
+//! The disk of a node: its directory, files, capacity and planned faults.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use crate::testing::sim::models::directory::{Directory, NameChange};
+use crate::testing::sim::models::file::{Change, File};
 use crate::testing::sim::models::{draw, up_to};
 
+/// The most lost or torn changes that one line of the trace lists.
+const MAX_LISTED: usize = 16;
+
 pub(crate) struct DiskState {
-    pub(crate) names: BTreeMap<String, u64>,
+    directory: Directory,
     files: BTreeMap<u64, File>,
     /// The latest number that a file or a change was given.
     pub(crate) sequence: u64,
     pub(crate) capacity: usize,
     used: usize,
     pub(crate) sync_delay: RangeInclusive<Duration>,
+    pub(crate) faults: Faults,
+    pub(crate) operations: u64,
+    /// Lines for the caller to add to the trace.
+    pub(crate) notes: Vec<String>,
     random: fastrand::Rng,
 }
 
 #[derive(Default)]
-struct File {
-    visible: Vec<u8>,
-    durable: Vec<u8>,
-    unsynced: VecDeque<(u64, Change)>,
-}
-
-enum Change {
-    Write(usize, Vec<u8>),
-    Resize(usize),
-}
-
-impl Change {
-    fn apply(&self, file: &mut Vec<u8>) {
-        match self {
-            Change::Resize(size) => file.resize(*size, 0),
-            Change::Write(offset, bytes) => {
-                let end = offset + bytes.len();
-                file.resize(file.len().max(end), 0);
-                file[*offset..end].copy_from_slice(bytes);
-            }
-        }
-    }
-
-    /// Applies the bytes of a write before or behind a random one.
-    fn tear(self, file: &mut Vec<u8>, random: &mut fastrand::Rng) {
-        let Change::Write(offset, mut head) = self else {
-            return;
-        };
-        if random.bool() {
-            // The size reached the disk before the data.
-            file.resize(file.len().max(offset + head.len()), 0);
-        }
-        let tail = head.split_off(up_to(random, head.len()));
-        match random.u8(..4) {
-            0 => Change::Write(offset + head.len(), tail).apply(file),
-            _ => Change::Write(offset, head).apply(file),
-        }
-    }
+pub(crate) struct Faults {
+    /// The value of `operations` at which the next operation cuts the power.
+    pub(crate) crash_at: Option<u64>,
+    pub(crate) fail_write: bool,
+    pub(crate) fail_sync: bool,
 }
 
 impl DiskState {
     pub(crate) fn new(random: fastrand::Rng) -> DiskState {
         DiskState {
-            names: BTreeMap::new(),
+            directory: Directory::default(),
             files: BTreeMap::new(),
             sequence: 0,
             capacity: 1 << 30,
             used: 0,
             sync_delay: Duration::from_millis(1)..=Duration::from_millis(5),
+            faults: Faults::default(),
+            operations: 0,
+            notes: Vec::new(),
             random,
         }
     }
 
-    pub(crate) fn open(&mut self, name: &str) -> u64 {
-        *self.names.entry(name.to_owned()).or_insert_with(|| {
-            self.sequence += 1;
-            self.files.insert(self.sequence, File::default());
-            self.sequence
-        })
+    /// Counts an operation, or returns false if the power is cut in its place.
+    pub(crate) fn begin_operation(&mut self) -> bool {
+        let goes_on = self
+            .faults
+            .crash_at
+            .take_if(|at| *at == self.operations)
+            .is_none();
+        self.operations += u64::from(goes_on);
+        goes_on
     }
 
-    /// Gives a file another name, or removes it.
-    pub(crate) fn rename(&mut self, from: &str, to: Option<&str>) -> io::Result<()> {
-        let missing = || io::Error::new(ErrorKind::NotFound, format!("there is no file {from:?}"));
-        let file = self.names.remove(from).ok_or_else(missing)?;
-        let removed = to.map_or(Some(file), |to| self.names.insert(to.to_owned(), file));
-        if let Some(removed) = removed.and_then(|file| self.files.remove(&file)) {
-            self.used -= removed.visible.len();
-        }
+    pub(crate) fn names(&self) -> Vec<String> {
+        self.directory.visible.keys().cloned().collect()
+    }
+
+    pub(crate) fn find(&self, name: &str) -> io::Result<u64> {
+        let missing = || io::Error::new(ErrorKind::NotFound, format!("there is no file {name:?}"));
+        self.directory
+            .visible
+            .get(name)
+            .copied()
+            .ok_or_else(missing)
+    }
+
+    pub(crate) fn create(&mut self, name: &str) -> u64 {
+        let file = self.sequence + 1;
+        self.files.insert(file, File::default());
+        self.change_name(NameChange::Create(name.into(), file));
+        file
+    }
+
+    pub(crate) fn rename(&mut self, from: &str, to: &str) -> io::Result<()> {
+        self.find(from)?;
+        self.change_name(NameChange::Rename(from.into(), to.into()));
         Ok(())
+    }
+
+    pub(crate) fn remove(&mut self, name: &str) -> io::Result<()> {
+        self.find(name)?;
+        self.change_name(NameChange::Remove(name.into()));
+        Ok(())
+    }
+
+    fn change_name(&mut self, change: NameChange) {
+        self.sequence += 1;
+        let removed = self.directory.change(self.sequence, change);
+        if let Some(file) = removed.and_then(|file| self.files.get_mut(&file)) {
+            file.removed = true;
+            self.used -= std::mem::take(&mut file.visible).len();
+        }
     }
 
     fn file(&mut self, file: u64) -> io::Result<&mut File> {
         let removed = || io::Error::new(ErrorKind::NotFound, "the file was removed");
-        self.files.get_mut(&file).ok_or_else(removed)
+        self.files
+            .get_mut(&file)
+            .filter(|file| !file.removed)
+            .ok_or_else(removed)
     }
 
     pub(crate) fn bytes(&mut self, file: u64) -> io::Result<&[u8]> {
@@ -107,6 +121,14 @@ impl DiskState {
     }
 
     pub(crate) fn write(&mut self, file: u64, offset: usize, bytes: &[u8]) -> io::Result<()> {
+        self.file(file)?;
+        if std::mem::take(&mut self.faults.fail_write) {
+            let count = up_to(&mut self.random, bytes.len());
+            self.notes
+                .push(format!("a write at {offset} fails after {count} bytes"));
+            self.write(file, offset, &bytes[..count])?;
+            return Err(io::Error::other("the simulated disk has failed to write"));
+        }
         let fits = self
             .size_limit(file)?
             .saturating_sub(offset)
@@ -131,8 +153,7 @@ impl DiskState {
         self.sequence += 1;
         let (number, others) = (self.sequence, self.used - self.bytes(file)?.len());
         let file = self.file(file)?;
-        change.apply(&mut file.visible);
-        file.unsynced.push_back((number, change));
+        file.change(number, change);
         self.used = others + file.visible.len();
         Ok(())
     }
@@ -142,38 +163,58 @@ impl DiskState {
     }
 
     /// Makes the changes of a file durable, up to the one with the number `last`.
-    pub(crate) fn sync(&mut self, file: u64, last: u64) -> io::Result<()> {
-        let file = self.file(file)?;
-        while let Some((_, change)) = file.unsynced.pop_front_if(|(number, _)| *number <= last) {
-            change.apply(&mut file.durable);
+    pub(crate) fn sync_file(&mut self, file: u64, last: u64) -> io::Result<()> {
+        self.file(file)?;
+        if let Err(error) = self.check_sync() {
+            let random = &mut self.random.fork();
+            let damage = self.file(file)?.sync_partly(last, random);
+            self.note("the failed sync", damage);
+            return Err(error);
+        }
+        self.file(file)?.sync(last);
+        Ok(())
+    }
+
+    /// Like `sync_file`, but for the changes of names.
+    pub(crate) fn sync_directory(&mut self, last: u64) -> io::Result<()> {
+        self.check_sync()?;
+        for file in self.directory.sync(last) {
+            self.files.remove(&file);
         }
         Ok(())
     }
 
-    /// Keeps the first unsynced changes of each file, and loses, tears or keeps the later ones.
+    fn check_sync(&mut self) -> io::Result<()> {
+        if !std::mem::take(&mut self.faults.fail_sync) {
+            return Ok(());
+        }
+        self.notes.push("a sync fails".into());
+        Err(io::Error::other("the simulated disk has failed to sync"))
+    }
+
     pub(crate) fn lose_power(&mut self) {
-        let random = &mut self.random;
-        for file in self
-            .files
-            .values_mut()
-            .filter(|file| !file.unsynced.is_empty())
-        {
-            let count = file.unsynced.len();
-            let whole = up_to(random, count);
-            let (whole, begun) = match random.u8(..3) {
-                0 => (0, 0),
-                1 => (whole, whole + 1),
-                _ => (whole, count),
-            };
-            for (place, (_, change)) in file.unsynced.drain(..).take(begun).enumerate() {
-                if place < whole || (place > whole && random.bool()) {
-                    change.apply(&mut file.durable);
-                } else if random.bool() {
-                    change.tear(&mut file.durable, random);
-                }
-            }
-            file.visible.clone_from(&file.durable);
+        let damage = self.directory.lose_power(&mut self.random);
+        self.note("the directory", damage);
+        let mut files = std::mem::take(&mut self.files);
+        for (name, id) in self.directory.visible.clone() {
+            let mut file = files
+                .remove(&id)
+                .expect("a file stays until its removal is durable");
+            file.removed = false;
+            let damage = file.lose_power(&mut self.random);
+            self.note(&format!("the file {name:?}"), damage);
+            self.files.insert(id, file);
         }
         self.used = self.files.values().map(|file| file.visible.len()).sum();
+    }
+
+    fn note(&mut self, subject: &str, mut damage: Vec<String>) {
+        if damage.len() > MAX_LISTED {
+            let more = damage.drain(MAX_LISTED..).count();
+            damage.push(format!("and {more} more"));
+        }
+        if !damage.is_empty() {
+            self.notes.push(format!("{subject} {}", damage.join(", ")));
+        }
     }
 }

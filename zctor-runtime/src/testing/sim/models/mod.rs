@@ -5,7 +5,9 @@
 //! `nodes/` has the public handles to them.
 
 pub(crate) mod clock;
+mod directory;
 pub(crate) mod disk;
+mod file;
 pub(crate) mod machine;
 pub(crate) mod network;
 pub(crate) mod route;

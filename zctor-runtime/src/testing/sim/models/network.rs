@@ -44,13 +44,17 @@ struct Backlog {
 struct Socket {
     node: usize,
     peer_node: usize,
-    /// A process or a backlog has it.
+    /// The port that the peer has opened, once its `Open` has arrived.
+    port: Option<u16>,
+    /// True while a process or a backlog holds the socket.
     owned: bool,
     connected: bool,
     incoming: VecDeque<(Duration, Packet)>,
     unread: VecDeque<u8>,
     /// The bytes in `incoming`.
     in_flight: usize,
+    /// The bytes that were read while the route back was silent. They still fill the window.
+    unacknowledged: usize,
     sent_end: bool,
     received_end: bool,
     reset: bool,
@@ -171,6 +175,9 @@ impl Network {
             // A single `read` would stop where the ring wraps, which depends on its capacity.
             let count = buffer.len().min(socket.unread.len());
             socket.unread.read_exact(&mut buffer[..count])?;
+            if self.route_from(id).silent {
+                self.socket(id).unacknowledged += count;
+            }
             self.wake_writer(id ^ 1);
             return Poll::Ready(Ok(count));
         }
@@ -193,7 +200,7 @@ impl Network {
             _ => {}
         }
         let peer = self.socket(id ^ 1);
-        let used = peer.in_flight + peer.unread.len();
+        let used = peer.in_flight + peer.unread.len() + peer.unacknowledged;
         let route = self.route_from(id);
         let mut count = route.window.saturating_sub(used).min(bytes.len());
         if count == 0 {
@@ -277,6 +284,26 @@ impl Network {
         }
     }
 
+    /// Loses the last packets of all sockets of a node, closed ones too.
+    pub(crate) fn lose_power(&mut self, node: usize) {
+        self.powered[node] = false;
+        for id in self.select(|socket| socket.node == node) {
+            self.lose_tail(id);
+            // The packet that told of a reset or of the end may be among the lost ones.
+            let socket = self.socket(id);
+            (socket.reset, socket.sent_end) = (false, false);
+            let peer = self.socket(id ^ 1);
+            let has_answer = peer.connected || peer.reset || !peer.incoming.is_empty();
+            if !has_answer
+                && peer.owned
+                && let Some(port) = self.socket(id).port.take()
+            {
+                // TCP repeats a SYN that has no answer.
+                self.send(id ^ 1, Packet::Open(port));
+            }
+        }
+    }
+
     /// Closes the sockets and listeners of a node. Without power, it cannot tell their peers.
     pub(crate) fn end_process(&mut self, node: usize) {
         let listeners = self
@@ -288,9 +315,6 @@ impl Network {
             if self.powered[node] {
                 self.close(id);
             } else {
-                self.lose_tail(id);
-                // The packet that told of an earlier reset may be among the lost ones.
-                self.socket(id).reset = false;
                 self.release(id);
             }
         }
@@ -298,6 +322,12 @@ impl Network {
 
     /// Lets all packets arrive that are due.
     pub(crate) fn deliver(&mut self) {
+        for id in self.select(|socket| {
+            socket.unacknowledged > 0 && !self.routes[socket.node][socket.peer_node].silent
+        }) {
+            self.socket(id).unacknowledged = 0;
+            self.wake_writer(id ^ 1);
+        }
         loop {
             let mut next = None;
             for (id, socket) in &self.sockets {
@@ -337,6 +367,7 @@ impl Network {
             }
             _ if reset => return,
             Packet::Open(port) => {
+                self.socket(id).port = Some(port);
                 let Some(backlog) = self.listeners.get_mut(&(node, port)) else {
                     return self.reset(id);
                 };

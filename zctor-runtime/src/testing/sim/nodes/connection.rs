@@ -52,7 +52,7 @@ impl SimNode {
     /// # Errors
     /// `AddrInUse` if the port has a listener; another error if the process has ended.
     pub fn listen(&self, port: u16) -> io::Result<Listener> {
-        let (process, address) = (self.process(), (self.index, port));
+        let (process, address) = (self.calling_process(), (self.index, port));
         process.network(|network| network.listen(address))??;
         Ok(Listener { process, address })
     }
@@ -64,7 +64,7 @@ impl SimNode {
     /// `HostUnreachable` if no node has the name; `ConnectionRefused` if the port has
     /// no listener; another error if the process of this node has ended.
     pub async fn connect(&self, node: &str, port: u16) -> io::Result<Connection> {
-        let process = self.process();
+        let process = self.calling_process();
         let peer = self
             .sim
             .state()

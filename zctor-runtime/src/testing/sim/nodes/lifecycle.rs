@@ -11,6 +11,7 @@ use crate::system::inner::SystemInner;
 use crate::system::shutdown::shut_down;
 use crate::system::{DEFAULT_LIMIT, System};
 use crate::testing::sim::executor::SimExecutor;
+use crate::testing::sim::models::disk::DiskState;
 use crate::testing::sim::models::machine::{Machine, ProcessId, Status};
 use crate::testing::sim::state::{Ready, SimState};
 use crate::util::catch_panic;
@@ -129,6 +130,25 @@ impl SimExecutor {
         });
         self.state().machines[id.node].status = Status::Ended;
         system
+    }
+
+    /// Calls `work` with the disk of a node, and adds the notes of the disk to the trace.
+    pub(crate) fn with_disk<T>(&self, node: usize, work: impl FnOnce(&mut DiskState) -> T) -> T {
+        let mut state = self.state();
+        let disk = &mut state.machines[node].disk;
+        let (result, notes) = (work(disk), std::mem::take(&mut disk.notes));
+        drop(state);
+        for note in notes {
+            self.note(Some(node), format_args!("{note}"));
+        }
+        result
+    }
+
+    /// Takes the disk and the network from a node. `kill_node` must follow.
+    pub(crate) fn cut_power(&self, node: usize) {
+        self.note(Some(node), format_args!("crashes"));
+        self.with_network(|network| network.lose_power(node));
+        self.with_disk(node, DiskState::lose_power);
     }
 
     pub(crate) fn kill_node(&self, node: usize) {

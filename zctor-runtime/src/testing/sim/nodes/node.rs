@@ -76,19 +76,19 @@ fn start(sim: &Arc<SimExecutor>, node: usize) -> System {
 }
 
 impl SimNode {
-    /// Returns its name, which is also its address and the name of its system.
+    /// Returns the node's name, which is also its address and the name of its system.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Returns the system of its latest start. A shutdown of that system ends the process.
+    /// Returns the system of the node's latest start. A shutdown of that system ends the process.
     #[must_use]
     pub fn system(&self) -> System {
         lock(&self.system).clone()
     }
 
-    /// Returns true if its process has not ended. It may be frozen.
+    /// Returns true if the node's process has not ended. It may be frozen.
     #[must_use]
     pub fn is_alive(&self) -> bool {
         !self.process().is_terminated()
@@ -108,11 +108,8 @@ impl SimNode {
     /// may be lost or torn, and peers hear nothing. After a restart, the node resets
     /// each old connection on which a peer has sent more.
     pub fn crash(&self) {
-        self.note(format_args!("crashes"));
-        self.sim
-            .with_network(|network| network.powered[self.index] = false);
+        self.sim.cut_power(self.index);
         self.sim.kill_node(self.index);
-        self.sim.state().machines[self.index].disk.lose_power();
     }
 
     /// Starts a new process with an empty system. A node that is alive
@@ -156,13 +153,13 @@ impl SimNode {
         self.system().sleep(duration)
     }
 
-    /// Returns its time of day. A simulation starts on 1 January 2000, 00:00 UTC.
+    /// Returns the node's time of day. A simulation starts on 1 January 2000, 00:00 UTC.
     #[must_use]
     pub fn time(&self) -> SystemTime {
         self.with_clock(|clock, now| clock.wall(now))
     }
 
-    /// Sets its time of day, ahead or back. Instants and timers do not change.
+    /// Sets the node's time of day, ahead or back. Instants and timers do not change.
     pub fn set_time(&self, time: SystemTime) {
         match time.duration_since(self.time()) {
             Ok(by) => self.note(format_args!("its time of day goes ahead by {by:?}")),
@@ -174,7 +171,7 @@ impl SimNode {
         self.with_clock(|clock, now| clock.set_wall(now, time));
     }
 
-    /// Lets its clock drift: it counts `rate` seconds in a second of the simulation.
+    /// Lets the node's clock drift: it counts `rate` seconds in a second of the simulation.
     /// This applies to instants, to the time of day, and to all timers.
     ///
     /// # Panics
@@ -200,6 +197,17 @@ impl SimNode {
 
     pub(crate) fn process(&self) -> Process {
         Process::latest(&self.sim, self.index)
+    }
+
+    /// Like `process`, but a task that has restarted its own node gets its own, ended process.
+    pub(crate) fn calling_process(&self) -> Process {
+        let mut process = self.process();
+        let state = self.sim.state();
+        let caller = state.running.and(state.running_on);
+        process.id = caller
+            .filter(|id| id.node == self.index)
+            .unwrap_or(process.id);
+        process
     }
 
     /// Adds a fault of this node to the trace.

@@ -27,7 +27,7 @@ impl Process {
 
     /// Fails once the process has ended, so that its destructors reach neither disk nor network.
     pub(crate) fn check_alive(&self) -> io::Result<()> {
-        if !self.is_terminated() {
+        if !self.is_terminated() && self.sim.state().network.powered[self.id.node] {
             return Ok(());
         }
         let name = self.sim.node_name(self.id.node);
