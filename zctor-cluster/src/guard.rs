@@ -1,9 +1,10 @@
 //! Guards against users' panics, and against texts of other nodes.
 
+use std::fmt::{self, Display, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// The most characters that are kept of a text.
+/// The length at which a text is cut, in bytes.
 const MAX_TEXT: usize = 1_000;
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -27,8 +28,29 @@ pub(crate) fn dispose<T>(value: T) {
     let _ = catch(|| drop(value));
 }
 
-/// Returns the beginning of `text`, with spaces in place of control characters.
-pub(crate) fn plain(text: &str) -> String {
-    let visible = |it: char| if it.is_control() { ' ' } else { it };
-    text.chars().take(MAX_TEXT).map(visible).collect()
+/// Returns the beginning of `text` with control characters escaped, for a log or a terminal.
+pub(crate) fn plain(text: &(impl Display + ?Sized)) -> String {
+    let mut line = Line(String::new());
+    if write!(line, "{text}").is_err() {
+        line.0.push('…');
+    }
+    line.0
+}
+
+/// A text that refuses to grow beyond the limit.
+struct Line(String);
+
+impl Write for Line {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        for letter in text.chars() {
+            if self.0.len() >= MAX_TEXT {
+                return Err(fmt::Error);
+            }
+            match letter.is_control() {
+                true => write!(self, "{}", letter.escape_default())?,
+                false => self.0.push(letter),
+            }
+        }
+        Ok(())
+    }
 }

@@ -11,6 +11,7 @@ use serde::de::{
 
 use super::budget::Budget;
 use super::error::CodecError;
+use super::variant::read_by_name;
 
 /// The number of values that can be nested in one another.
 pub(super) const MAX_DEPTH: u32 = 128;
@@ -21,15 +22,28 @@ const MAX_RESERVED: usize = 1024;
 /// The least that an element is charged. It bounds the time for elements without any bytes.
 const LEAST_ELEMENT: usize = 32;
 
+/// The kind of input, as far as the adapter must know it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Dialect {
+    /// postcard with the names of variants.
+    Compact,
+    /// MessagePack with the human-readable forms of types.
+    Evolvable,
+    /// Plain postcard, in which the filler bytes of a probe select a variant.
+    Filler,
+}
+
 /// Decodes a value within the limits.
 #[inline]
 pub(super) fn decode<'de, S: DeserializeSeed<'de>>(
     seed: S,
     format: impl Deserializer<'de>,
+    dialect: Dialect,
     budget: &Budget,
 ) -> Result<S::Value, CodecError> {
     let at = Place {
         budget,
+        dialect,
         depth: 0,
         paid: usize::MAX,
         is_collection: false,
@@ -44,6 +58,7 @@ struct Place<'a> {
     /// The size that the outer value has for this one. A larger value is behind a pointer.
     paid: usize,
     depth: u32,
+    dialect: Dialect,
     /// True if the inner values take memory of their own, unlike the fields of a struct.
     is_collection: bool,
 }
@@ -82,12 +97,12 @@ impl<'a> Place<'a> {
     }
 
     #[inline]
-    fn ours<T>(self, result: Result<T, impl de::Error>) -> Result<T, CodecError> {
+    fn restore_error<T>(self, result: Result<T, impl de::Error>) -> Result<T, CodecError> {
         result.map_err(|error| self.budget.restore(error))
     }
 
     #[inline]
-    fn theirs<T, E: de::Error>(self, result: Result<T, CodecError>) -> Result<T, E> {
+    fn store_error<T, E: de::Error>(self, result: Result<T, CodecError>) -> Result<T, E> {
         result.map_err(|error| self.budget.store(error))
     }
 }
@@ -103,7 +118,7 @@ macro_rules! deserialize {
         #[inline]
         fn $method<V: Visitor<'de>>(self, $($name: $type,)* visitor: V) -> Result<V::Value, CodecError> {
             let at = self.at.enter(size_of::<V::Value>(), $is_collection)?;
-            at.ours(self.inner.$method($($name,)* at.wrap(visitor)))
+            at.restore_error(self.inner.$method($($name,)* at.wrap(visitor)))
         }
     )*};
 }
@@ -127,11 +142,26 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Bounded<'_, D> {
         deserialize_tuple(length: usize)
         deserialize_tuple_struct(name: &'static str, length: usize)
         deserialize_struct(name: &'static str, fields: &'static [&'static str])
-        deserialize_enum(name: &'static str, variants: &'static [&'static str])
+    }
+
+    #[inline]
+    fn deserialize_enum<V: Visitor<'de>>(
+        self,
+        name: &'static str,
+        variants: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, CodecError> {
+        let at = self.at.enter(size_of::<V::Value>(), false)?;
+        at.restore_error(match at.dialect {
+            Dialect::Compact => read_by_name(self.inner, at.wrap(visitor)),
+            _ => self
+                .inner
+                .deserialize_enum(name, variants, at.wrap(visitor)),
+        })
     }
 
     fn is_human_readable(&self) -> bool {
-        false
+        self.at.dialect == Dialect::Evolvable
     }
 }
 
@@ -139,7 +169,7 @@ macro_rules! visit_plain {
     ($($method:ident($($name:ident: $type:ty)?))*) => {$(
         #[inline]
         fn $method<E: de::Error>(self $(, $name: $type)?) -> Result<V::Value, E> {
-            self.at.theirs(self.inner.$method($($name)?))
+            self.at.store_error(self.inner.$method($($name)?))
         }
     )*};
 }
@@ -148,7 +178,7 @@ macro_rules! visit_nested {
     ($($method:ident($access:ident))*) => {$(
         #[inline]
         fn $method<A: $access<'de>>(self, access: A) -> Result<V::Value, A::Error> {
-            self.at.theirs(self.inner.$method(self.at.wrap(access)))
+            self.at.store_error(self.inner.$method(self.at.wrap(access)))
         }
     )*};
 }
@@ -182,9 +212,9 @@ impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Bounded<'_, S> {
     fn deserialize<D: Deserializer<'de>>(self, format: D) -> Result<S::Value, D::Error> {
         let at = self.at.holding::<S::Value>();
         if at.is_collection {
-            at.theirs::<(), D::Error>(at.budget.spend(at.paid.max(LEAST_ELEMENT)))?;
+            at.store_error::<(), D::Error>(at.budget.spend(at.paid.max(LEAST_ELEMENT)))?;
         }
-        at.theirs(self.inner.deserialize(at.wrap(format)))
+        at.store_error(self.inner.deserialize(at.wrap(format)))
     }
 }
 
@@ -197,7 +227,7 @@ impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Bounded<'_, A> {
         seed: S,
     ) -> Result<Option<S::Value>, CodecError> {
         self.at
-            .ours(self.inner.next_element_seed(self.at.wrap(seed)))
+            .restore_error(self.inner.next_element_seed(self.at.wrap(seed)))
     }
 
     fn size_hint(&self) -> Option<usize> {
@@ -212,14 +242,16 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for Bounded<'_, A> {
         &mut self,
         seed: S,
     ) -> Result<Option<S::Value>, CodecError> {
-        self.at.ours(self.inner.next_key_seed(self.at.wrap(seed)))
+        self.at
+            .restore_error(self.inner.next_key_seed(self.at.wrap(seed)))
     }
 
     fn next_value_seed<S: DeserializeSeed<'de>>(
         &mut self,
         seed: S,
     ) -> Result<S::Value, CodecError> {
-        self.at.ours(self.inner.next_value_seed(self.at.wrap(seed)))
+        self.at
+            .restore_error(self.inner.next_value_seed(self.at.wrap(seed)))
     }
 
     fn size_hint(&self) -> Option<usize> {
@@ -235,7 +267,9 @@ impl<'a, 'de, A: EnumAccess<'de>> EnumAccess<'de> for Bounded<'a, A> {
         self,
         seed: S,
     ) -> Result<(S::Value, Self::Variant), CodecError> {
-        let (name, variant) = self.at.ours(self.inner.variant_seed(self.at.wrap(seed)))?;
+        let (name, variant) = self
+            .at
+            .restore_error(self.inner.variant_seed(self.at.wrap(seed)))?;
         Ok((name, self.at.wrap(variant)))
     }
 }
@@ -244,7 +278,7 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Bounded<'_, A> {
     type Error = CodecError;
 
     fn unit_variant(self) -> Result<(), CodecError> {
-        self.at.ours(self.inner.unit_variant())
+        self.at.restore_error(self.inner.unit_variant())
     }
 
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(
@@ -252,7 +286,7 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Bounded<'_, A> {
         seed: S,
     ) -> Result<S::Value, CodecError> {
         self.at
-            .ours(self.inner.newtype_variant_seed(self.at.wrap(seed)))
+            .restore_error(self.inner.newtype_variant_seed(self.at.wrap(seed)))
     }
 
     fn tuple_variant<V: Visitor<'de>>(
@@ -261,7 +295,7 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Bounded<'_, A> {
         visitor: V,
     ) -> Result<V::Value, CodecError> {
         self.at
-            .ours(self.inner.tuple_variant(length, self.at.wrap(visitor)))
+            .restore_error(self.inner.tuple_variant(length, self.at.wrap(visitor)))
     }
 
     fn struct_variant<V: Visitor<'de>>(
@@ -270,6 +304,6 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Bounded<'_, A> {
         visitor: V,
     ) -> Result<V::Value, CodecError> {
         self.at
-            .ours(self.inner.struct_variant(fields, self.at.wrap(visitor)))
+            .restore_error(self.inner.struct_variant(fields, self.at.wrap(visitor)))
     }
 }

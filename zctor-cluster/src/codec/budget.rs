@@ -7,7 +7,7 @@ use serde::de;
 use super::error::CodecError;
 
 /// The memory that any decoded message may take, in bytes.
-const BASE: usize = 16 << 20;
+const BASE: usize = 1 << 20;
 
 /// The memory that each encoded byte adds to that. An empty `HashMap` takes 48 bytes for one.
 const FACTOR: usize = 64;

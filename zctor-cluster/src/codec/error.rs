@@ -1,9 +1,8 @@
 //! The error of encoding and decoding.
 
-use std::fmt::{self, Display, Write};
+use std::fmt::{self, Display};
 
-/// The length at which a text is cut, in bytes. Serde quotes its input, which a peer supplies.
-const MAX_TEXT: usize = 1024;
+use crate::guard::plain;
 
 /// The reason for which a value cannot be encoded or decoded.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,11 +11,8 @@ pub struct CodecError(Box<str>);
 impl CodecError {
     #[cold]
     pub(super) fn new(text: impl Display) -> Self {
-        let mut line = Line(String::new());
-        if write!(line, "{text}").is_err() {
-            line.0.push('…');
-        }
-        CodecError(line.0.into())
+        // Serde quotes its input, which a peer supplies.
+        CodecError(plain(&text).into())
     }
 
     /// Returns the error for sending a variant with `#[internal]`.
@@ -38,24 +34,6 @@ impl CodecError {
             0 => Ok(()),
             count => Err(Self::new(format_args!("{count} bytes are left over"))),
         }
-    }
-}
-
-/// A text of limited length, with control characters escaped.
-struct Line(String);
-
-impl Write for Line {
-    fn write_str(&mut self, text: &str) -> fmt::Result {
-        for letter in text.chars() {
-            if self.0.len() >= MAX_TEXT {
-                return Err(fmt::Error);
-            }
-            match letter.is_control() {
-                true => self.0.extend(letter.escape_default()),
-                false => self.0.push(letter),
-            }
-        }
-        Ok(())
     }
 }
 

@@ -7,7 +7,7 @@ use postcard::ser_flavors::Flavor;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::bounded;
+use super::bounded::{self, Dialect};
 use super::budget::Budget;
 use super::error::CodecError;
 use super::fingerprint::fingerprint;
@@ -28,7 +28,7 @@ pub trait Format {
     fn fingerprint<T: DeserializeOwned>() -> u64;
 }
 
-/// The format of `#[actor(remote)]`: postcard.
+/// The format of `#[actor(remote)]`: postcard, with the names of variants.
 pub enum Compact {}
 
 impl Format for Compact {
@@ -53,7 +53,8 @@ impl Format for Compact {
     #[inline]
     fn read<T: DeserializeOwned>(bytes: &mut &[u8], budget: &Budget) -> Result<T, CodecError> {
         let mut format = postcard::Deserializer::from_bytes(bytes);
-        let value = bounded::decode(PhantomData, &mut format, budget).map_err(explain)?;
+        let value =
+            bounded::decode(PhantomData, &mut format, Dialect::Compact, budget).map_err(explain)?;
         *bytes = format.finalize().map_err(CodecError::new)?;
         Ok(value)
     }
@@ -114,7 +115,7 @@ impl Format for Evolvable {
     /// Takes all of `bytes`: the borrowing deserializer does not tell where a value ends.
     fn read<T: DeserializeOwned>(bytes: &mut &[u8], budget: &Budget) -> Result<T, CodecError> {
         let mut format = rmp_serde::Deserializer::from_read_ref(std::mem::take(bytes));
-        bounded::decode(PhantomData, &mut format, budget)
+        bounded::decode(PhantomData, &mut format, Dialect::Evolvable, budget)
     }
 
     fn fingerprint<T: DeserializeOwned>() -> u64 {

@@ -1,7 +1,8 @@
 //! An adapter for serde's serializers that refuses values which would arrive as other values.
 //!
 //! postcard leaves no trace of a skipped field, so the next bytes would be read in its place.
-//! MessagePack writes `None`, `Some(None)` and `Some(())` alike.
+//! MessagePack writes `None`, `Some(None)` and `Some(())` alike. In the compact format the adapter
+//! also writes the name of a variant in place of its index: see `variant.rs`.
 
 use std::cell::Cell;
 
@@ -81,6 +82,25 @@ macro_rules! compound {
     )*};
 }
 
+macro_rules! variant_with_fields {
+    ($method:ident -> $parts:ident $(, $key:literal)?) => {
+        type $parts = Lossless<'a, S::$parts, EVOLVABLE>;
+
+        #[inline]
+        fn $method(self, name: Name, index: u32, variant: Name, length: usize) -> Result<Self::$parts, S::Error> {
+            // postcard writes the index like the length of a string, so the bytes complete one.
+            let index = if EVOLVABLE { index } else { variant.len() as u32 };
+            let mut parts = self.inner.$method(name, index, variant, length)?;
+            if !EVOLVABLE {
+                for byte in variant.as_bytes() {
+                    ser::$parts::serialize_field(&mut parts, $($key,)? byte)?;
+                }
+            }
+            Ok(Lossless::new(parts, self.refusal))
+        }
+    };
+}
+
 impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EVOLVABLE> {
     type Ok = S::Ok;
     type Error = S::Error;
@@ -91,7 +111,6 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         serialize_u8(v: u8) serialize_u16(v: u16) serialize_u32(v: u32) serialize_u64(v: u64)
         serialize_i128(v: i128) serialize_u128(v: u128)
         serialize_str(v: &str) serialize_bytes(v: &[u8]) serialize_unit_struct(name: Name)
-        serialize_unit_variant(name: Name, index: u32, variant: Name)
     }
 
     compound! {
@@ -100,10 +119,22 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         serialize_tuple(length: usize) -> SerializeTuple
         serialize_tuple_struct(name: Name, length: usize) -> SerializeTupleStruct
         serialize_struct(name: Name, length: usize) -> SerializeStruct
-        serialize_tuple_variant(name: Name, index: u32, variant: Name, length: usize)
-            -> SerializeTupleVariant
-        serialize_struct_variant(name: Name, index: u32, variant: Name, length: usize)
-            -> SerializeStructVariant
+    }
+
+    variant_with_fields!(serialize_tuple_variant -> SerializeTupleVariant);
+    variant_with_fields!(serialize_struct_variant -> SerializeStructVariant, "name");
+
+    #[inline]
+    fn serialize_unit_variant(
+        self,
+        name: Name,
+        index: u32,
+        variant: Name,
+    ) -> Result<S::Ok, S::Error> {
+        match EVOLVABLE {
+            true => self.inner.serialize_unit_variant(name, index, variant),
+            false => self.inner.serialize_str(variant),
+        }
     }
 
     fn serialize_none(self) -> Result<S::Ok, S::Error> {
@@ -138,12 +169,16 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         value: &T,
     ) -> Result<S::Ok, S::Error> {
         let value = self.wrap(value, false);
+        if !EVOLVABLE {
+            return (variant, value).serialize(self.inner);
+        }
         self.inner
             .serialize_newtype_variant(name, index, variant, &value)
     }
 
+    /// Inside `tag`, `untagged` and `flatten`, serde always reads the human-readable form.
     fn is_human_readable(&self) -> bool {
-        false
+        EVOLVABLE
     }
 }
 

@@ -3,7 +3,7 @@
 //! Begin with `remote.rs`: the trait that `#[actor(remote)]` implements. Generated code lists the
 //! variants and their fields, and `message.rs` lays them out. Each value is in one of the two
 //! formats of `format.rs`; it is encoded through `lossless.rs` and decoded through `bounded.rs`.
-//! Nodes compare their enums by `schema.rs`. The folder uses nothing else of the crate.
+//! Nodes compare their enums by `schema.rs`. Of the crate, the folder uses only `guard.rs`.
 
 #[cfg(doctest)]
 #[doc = include_str!("../../../docs/cluster-messages.md")]
@@ -20,6 +20,7 @@ mod probe;
 mod remote;
 mod schema;
 mod values;
+mod variant;
 
 pub use error::CodecError;
 pub use format::{Compact, Evolvable};

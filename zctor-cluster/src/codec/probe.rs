@@ -15,7 +15,7 @@ use serde::de::{
     VariantAccess, Visitor,
 };
 
-use super::bounded;
+use super::bounded::{self, Dialect};
 use super::budget::Budget;
 use super::error::CodecError;
 
@@ -248,7 +248,7 @@ impl<'de> SeqAccess<'de> for Parts<'_> {
             return seed.deserialize(self.probe).map(Some);
         }
         let mut filler = postcard::Deserializer::from_bytes(self.probe.filler);
-        bounded::decode(seed, &mut filler, &Budget::of(&[])).map(Some)
+        bounded::decode(seed, &mut filler, Dialect::Filler, &Budget::of(&[])).map(Some)
     }
 }
 

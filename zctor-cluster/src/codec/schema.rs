@@ -9,6 +9,7 @@ use super::error::CodecError;
 use super::fingerprint::Hash;
 use super::format::{Compact, Format, read_all};
 use super::values::{Codec, ReplyCodec};
+use crate::guard::plain;
 
 /// The number of differences that a mismatch lists.
 const MAX_LISTED: usize = 12;
@@ -111,7 +112,7 @@ impl Schema {
         let mut listed: Vec<String> = differences
             .by_ref()
             .take(MAX_LISTED)
-            .map(|(tag, difference)| format!("`{}` {difference}", CodecError::new(tag)))
+            .map(|(tag, difference)| format!("`{}` {difference}", plain(tag)))
             .collect();
         match differences.count() {
             0 if listed.is_empty() => return Ok(()),

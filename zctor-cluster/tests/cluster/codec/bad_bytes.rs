@@ -71,7 +71,10 @@ fn endless_nesting_is_an_error_on_a_small_stack() {
     #[derive(Serialize, Deserialize)]
     struct Empty {}
     let decode_all = || {
-        assert_fails(decode::<Short<Tree>>(&short(&[0; 100_000])), "128 deep");
+        assert_fails(
+            decode::<Short<Tree>>(&short(&b"\x02In".repeat(100_000))),
+            "128 deep",
+        );
         assert_fails(
             decode::<Named<Tree>>(&named(&b"\x81\xa2In".repeat(100_000))),
             "128 deep",
@@ -129,6 +132,14 @@ fn small_input_for_gigabytes_of_values_is_an_error() {
         send::<Named<Vec<Large>>>(Named::Put(nones())),
         "would take more than",
     );
+}
+
+#[test]
+fn short_message_gets_one_mebibyte() {
+    type Large = Option<[[u64; 32]; 32]>;
+    let nones = |count| send::<Short<Vec<Large>>>(Short::Put(vec![None::<u8>; count]));
+    assert!(nones(100).is_ok());
+    assert_fails(nones(200), "more than 1 MiB");
 }
 
 #[test]

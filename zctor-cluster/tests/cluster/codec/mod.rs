@@ -10,5 +10,6 @@ mod evolvable;
 mod fingerprints;
 mod forms;
 mod fuzz;
+mod serde_attributes;
 mod support;
 mod upgrade;
