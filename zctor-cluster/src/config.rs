@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::guard::plain;
 use crate::link::Link;
 use crate::session::limits::{self, FAILURE_TIMEOUTS, MAX_MESSAGE, MAX_PEERS, MAX_TEXT};
 
@@ -50,7 +51,8 @@ impl Config {
     /// Adds the address of a node through which this one joins. One seed has to answer.
     ///
     /// A node that is among its own seeds starts alone if no other seed lets it in, so all nodes
-    /// can share one list. A seed that is not connected is dialed for as long as the node runs.
+    /// can share one list; it fails if all the others refuse its version or certificate. A seed
+    /// that is not connected is dialed for as long as the node runs.
     pub fn seed(mut self, address: impl Into<String>) -> Self {
         self.seeds.push(address.into());
         self
@@ -103,7 +105,7 @@ impl Config {
         } else if self.seeds.len() > MAX_PEERS {
             format!("there must be at most {MAX_PEERS} seeds")
         } else if let Some(seed) = self.seeds.iter().find(|seed| !limits::is_address(seed)) {
-            let seed = limits::printable(seed);
+            let seed = plain(seed);
             format!("seed `{seed}` must have 1 to {MAX_TEXT} bytes, and no control characters")
         } else if !FAILURE_TIMEOUTS.contains(&self.failure_timeout) {
             format!("failure_timeout must be in {FAILURE_TIMEOUTS:?}")

@@ -10,8 +10,9 @@ use super::node_task::NodeTask;
 use super::shared::Shared;
 use super::upper::Upper;
 use crate::config::Config;
+use crate::guard::plain;
 use crate::link::{Endpoint, LinkError, LinkErrorKind};
-use crate::session::limits::{MAX_TEXT, Timing, is_address, printable};
+use crate::session::limits::{MAX_TEXT, Timing, is_address};
 use crate::session::{Hello, JoinError, Membership, Node};
 
 /// A running node. It runs until it leaves or its system ends, also if this value is dropped.
@@ -37,7 +38,7 @@ impl Driver {
         config: Config,
         upper: Arc<dyn Upper>,
     ) -> Result<Self, JoinError> {
-        let node = printable(&config.name);
+        let node = plain(&config.name);
         if let Err(reason) = config.check() {
             return Err(JoinError::Config { node, reason });
         }
@@ -57,7 +58,10 @@ impl Driver {
             message_limit: config.message_limit,
         };
         let deadline = clock.now().saturating_add(config.join_limit());
-        let membership = Membership::new(local.clone(), &config.seeds, deadline);
+        let mut membership = Membership::new(local.clone(), &config.seeds, deadline);
+        if !endpoint.has_exclusive_address() {
+            membership.look_for_namesake();
+        }
         let shared = Shared::new(local, clock, membership);
         let (sender, joined) = oneshot::channel();
         let running = Arc::new(RwLock::new(()));

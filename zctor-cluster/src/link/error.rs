@@ -3,6 +3,8 @@
 use std::fmt;
 use std::sync::Arc;
 
+use crate::guard::plain;
+
 /// The reason for which a link cannot be used, or a lane has ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkError {
@@ -31,19 +33,12 @@ pub enum LinkErrorKind {
 }
 
 impl LinkError {
-    /// Makes an error. Control characters in `message` are escaped, since peers supply parts of it.
+    /// Makes an error. Peers supply parts of `message`, so it is cut after 1,000 bytes, and its
+    /// control characters are escaped.
     pub fn new(kind: LinkErrorKind, message: impl fmt::Display) -> Self {
-        let mut text = String::new();
-        for character in message.to_string().chars() {
-            if character.is_control() {
-                text.extend(character.escape_default());
-            } else {
-                text.push(character);
-            }
-        }
         Self {
             kind,
-            message: text.into(),
+            message: plain(&message).into(),
         }
     }
 

@@ -12,6 +12,8 @@ pub const MAX_FRAME: usize = 256 * 1024;
 /// A future of an endpoint or a lane. Any executor can poll it, and dropping it cancels it.
 pub type Opening<T> = Pin<Box<dyn Future<Output = Result<T, LinkError>> + Send>>;
 
+pub(super) type LaneResult = Result<Box<dyn Lane>, LinkError>;
+
 /// The configuration of a way to reach other nodes.
 ///
 /// No method of a link, its endpoints or its lanes blocks, or needs a particular executor.
@@ -24,6 +26,12 @@ pub trait Link: Debug + Send + Sync + 'static {
 pub trait Endpoint: Send + Sync + 'static {
     /// Returns the address that other nodes pass to [`open`](Self::open) to reach this one.
     fn address(&self) -> &str;
+
+    /// Returns false if another endpoint can listen at the same address. A node that may start
+    /// alone then dials its own address, to find a running node with its name.
+    fn has_exclusive_address(&self) -> bool {
+        true
+    }
 
     /// Checks that `address` is well-formed and allowed, without any use of the network.
     ///

@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::end::{Refusal, Violation};
 use super::limits::{self, FAILURE_TIMEOUTS, MAX_MESSAGE, MAX_PEERS, MAX_TEXT, Timing, VERSION};
 use super::node::Node;
+use crate::guard::plain;
 use crate::link::MAX_FRAME;
 
 /// The first bytes of a hello. They and the version behind them stay in all versions.
@@ -113,7 +114,7 @@ impl<'a> Frame<'a> {
                 }
             }
             Self::Ping(probe) | Self::Pong(probe) => out.extend(probe.to_le_bytes()),
-            Self::Abort(reason) => out.extend(limits::printable(reason).bytes()),
+            Self::Abort(reason) => out.extend(plain(reason).bytes()),
         }
         out.extend(stamp.number.to_le_bytes());
         out.extend([stamp.silence, self.kind()]);
@@ -151,7 +152,7 @@ impl<'a> Frame<'a> {
             6 => Self::Ping(u64::from_le_bytes(reader.array()?)),
             7 => Self::Pong(u64::from_le_bytes(reader.array()?)),
             8 => Self::Goodbye,
-            9 => Self::Abort(limits::printable(&String::from_utf8_lossy(reader.rest()))),
+            9 => Self::Abort(plain(&String::from_utf8_lossy(reader.rest()))),
             _ => return Err(Violation::UnknownKind(kind)),
         };
         if !reader.0.is_empty() {

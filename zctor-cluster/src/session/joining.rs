@@ -42,18 +42,20 @@ impl Joining {
                 .as_ref()
                 .is_some_and(|it| self.welcomed_by.contains(it))
         };
-        let seeds = || targets.iter().filter(|(_, it)| it.is_seed);
+        let is_own = |it: &Target| it.is_local() || it.is_shared;
+        let seeds = || targets.iter().filter(|(_, it)| it.is_seed && !is_own(it));
         let is_in = seeds().any(|(_, seed)| welcomed(seed));
         if is_in {
             // The other nodes get a moment, so that a join usually returns with all of them.
             self.deadline = self.deadline.min(now + local.timing.heartbeat());
         }
         let is_late = now >= self.deadline;
-        if is_in || seeds().next().is_none() || seeds().any(|(_, seed)| seed.is_local()) {
+        let all_refuse = seeds().all(|(_, it)| it.failure.as_ref().is_some_and(End::is_lasting));
+        let is_own_seed = targets.iter().any(|(_, it)| it.is_seed && is_own(it));
+        if is_in || seeds().next().is_none() || (is_own_seed && !all_refuse) {
             let all_tried = targets.iter().all(|(_, it)| welcomed(it) || has_failed(it));
             return (all_tried || is_late).then_some(Ok(()));
         }
-        let all_refuse = seeds().all(|(_, it)| it.failure.as_ref().is_some_and(End::is_lasting));
         if !all_refuse && !is_late {
             return None;
         }

@@ -29,12 +29,6 @@ pub(crate) fn is_address(text: &str) -> bool {
     (1..=MAX_TEXT).contains(&text.len()) && !text.chars().any(char::is_control)
 }
 
-/// Returns the start of `text` with control characters replaced, for a log or a terminal.
-pub(crate) fn printable(text: &str) -> String {
-    let visible = |it: char| if it.is_control() { '\u{fffd}' } else { it };
-    text.chars().take(500).map(visible).collect()
-}
-
 /// A failure timeout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Timing(pub(crate) Duration);

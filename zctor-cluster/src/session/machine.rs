@@ -11,9 +11,10 @@ use std::time::Duration;
 use super::end::{End, Refusal, Violation};
 use super::event::{Command, Event};
 use super::frame::{Frame, Hello};
-use super::limits::{PAYLOAD_ROOM, Timing, printable};
+use super::limits::{PAYLOAD_ROOM, Timing};
 use super::node::Node;
 use super::outgoing::Outgoing;
+use crate::guard::plain;
 use crate::link::LinkError;
 
 /// The protocol on one lane. After each input the caller takes all [events](Self::next_event).
@@ -71,7 +72,7 @@ impl Session {
     pub(crate) fn new(now: Duration, local: &Hello, certified: Option<&str>) -> Self {
         Self {
             local: local.node.clone(),
-            certified: certified.map(printable),
+            certified: certified.map(plain),
             timing: local.timing,
             message_limit: local.message_limit,
             peer_limit: 0,
@@ -276,7 +277,7 @@ impl Session {
 
     /// Ends the session, since the payload that it has just returned cannot be read.
     pub(crate) fn reject_payload(&mut self, now: Duration, reason: &str) {
-        self.abort(now, Violation::Payload(printable(reason)));
+        self.abort(now, Violation::Payload(plain(reason)));
     }
 
     /// Returns true if the caller is to [`offer`](Self::offer) a payload.

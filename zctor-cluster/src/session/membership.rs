@@ -10,10 +10,11 @@ use super::end::{End, Refusal};
 use super::event::{Action, Command, Event, LaneId};
 use super::frame::{Contact, Hello};
 use super::joining::{Joining, has_failed};
-use super::limits::{MAX_PEERS, MAX_UNFINISHED, printable};
+use super::limits::{MAX_PEERS, MAX_UNFINISHED};
 use super::node::{Incarnations, Node};
 use super::problems::Problems;
 use super::targets::Targets;
+use crate::guard::plain;
 
 /// The membership as one node sees it. After each input the caller calls [`tick`](Self::tick), and
 /// takes all [actions](Self::next_action).
@@ -75,6 +76,11 @@ impl Membership {
             actions: VecDeque::new(),
             local,
         }
+    }
+
+    /// Makes the join look for another node at this node's address.
+    pub(crate) fn look_for_namesake(&mut self) {
+        self.targets.dial_own(&self.local.address);
     }
 
     pub(crate) fn next_action(&mut self) -> Option<Action> {
@@ -202,7 +208,7 @@ impl Membership {
 
     fn add_lane(&mut self, address: &str, dialed: bool) -> LaneId {
         self.last_lane += 1;
-        let address = printable(address);
+        let address = plain(address);
         let record = LaneRecord {
             address,
             dialed,

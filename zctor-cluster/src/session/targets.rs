@@ -16,6 +16,8 @@ const MAX_DIALS: usize = 64;
 #[derive(Default)]
 pub(super) struct Target {
     pub(super) is_seed: bool,
+    /// True for the address of this node, if another node may listen there too.
+    pub(super) is_shared: bool,
     /// The node that is expected at the address. Of a seed, the node that answered last.
     pub(super) name: Option<String>,
     /// The reason for which the last attempt has failed.
@@ -63,6 +65,18 @@ impl Targets {
             by_address: seeds.iter().map(|it| (it.clone(), target(it))).collect(),
             timing: local.timing,
             random: fastrand::Rng::with_seed(local.node.instance()),
+        }
+    }
+
+    /// Plans to dial the node's own address, unless a seed has to let the node in anyway.
+    pub(super) fn dial_own(&mut self, address: &str) {
+        if self.by_address.is_empty() || self.by_address.contains_key(address) {
+            let own = Target {
+                is_seed: true,
+                is_shared: true,
+                ..Target::default()
+            };
+            self.by_address.insert(address.to_owned(), own);
         }
     }
 

@@ -13,9 +13,11 @@ use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Sleep, sleep, timeout};
 
 use super::address::Address;
+use super::dial::dial;
 use super::socket::Socket;
 use crate::link::framed::Framed;
 use crate::link::io_thread::IoThread;
+use crate::link::traits::LaneResult;
 use crate::link::{Endpoint, Lane, LinkError, LinkErrorKind, Opening, Tls};
 
 const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
@@ -23,12 +25,8 @@ const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
 const MAX_HANDSHAKES: usize = 128;
 /// The pause after `accept` has failed, as it does while the process has no descriptor left.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(200);
-/// The time for each IP address of a host name but the last.
-const CONNECT_TIME: Duration = Duration::from_secs(1);
 /// Without this buffer, rustls reads a few KiB with each system call.
 const TLS_READ_BUFFER: usize = 64 * 1024;
-
-type LaneResult = Result<Box<dyn Lane>, LinkError>;
 
 #[derive(Clone, Debug)]
 pub(super) struct Settings {
@@ -172,17 +170,5 @@ async fn accept(tls: Tls, socket: Socket, peer: String) -> LaneResult {
 }
 
 async fn connect(address: &Address) -> io::Result<TcpStream> {
-    let addresses = address.resolve().await?;
-    let (last, others) = addresses.split_last().ok_or(io::ErrorKind::NotFound)?;
-    for other in others {
-        if let Ok(Ok(stream)) = timeout(CONNECT_TIME, TcpStream::connect(other)).await {
-            return Ok(stream);
-        }
-    }
-    let stream = TcpStream::connect(last).await?;
-    // A socket that dials a free port of its machine can get that port, and reach itself.
-    if stream.local_addr()? == *last {
-        return Err(io::ErrorKind::ConnectionRefused.into());
-    }
-    Ok(stream)
+    dial(address.resolve().await?).await
 }

@@ -5,6 +5,7 @@
 
 mod address;
 mod config;
+mod dial;
 mod endpoint;
 mod socket;
 

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use async_nats::{ConnectOptions, ServerAddr};
-use rustls::ClientConfig;
+use rustls::{ClientConfig, RootCertStore};
 
 use super::endpoint::NatsEndpoint;
 use super::subjects::Subjects;
@@ -31,7 +31,7 @@ pub struct Nats {
     servers: String,
     prefix: String,
     login: Option<Login>,
-    encryption: Option<Encryption>,
+    encryption: Encryption,
     insecure: bool,
 }
 
@@ -44,6 +44,8 @@ enum Login {
 
 #[derive(Clone)]
 enum Encryption {
+    /// TLS where a URL or a server asks for it, with the authorities of the operating system.
+    Platform,
     Authority(Vec<u8>),
     Mutual(Tls),
 }
@@ -55,7 +57,7 @@ impl Nats {
             servers: servers.into(),
             prefix: "zctor".into(),
             login: None,
-            encryption: None,
+            encryption: Encryption::Platform,
             insecure: false,
         }
     }
@@ -101,13 +103,13 @@ impl Nats {
 
     /// Requires TLS, and trusts the authorities in `pem` in place of the operating system's.
     pub fn authority(mut self, pem: impl Into<Vec<u8>>) -> Self {
-        self.encryption = Some(Encryption::Authority(pem.into()));
+        self.encryption = Encryption::Authority(pem.into());
         self
     }
 
     /// Like [`authority`](Self::authority), but also shows the server a certificate.
     pub fn tls(mut self, tls: Tls) -> Self {
-        self.encryption = Some(Encryption::Mutual(tls));
+        self.encryption = Encryption::Mutual(tls);
         self
     }
 
@@ -118,9 +120,7 @@ impl Nats {
     }
 
     fn only_loopback(&self) -> bool {
-        self.login.is_none()
-            && !matches!(self.encryption, Some(Encryption::Mutual(_)))
-            && !self.insecure
+        self.login.is_none() && !matches!(self.encryption, Encryption::Mutual(_)) && !self.insecure
     }
 
     fn servers(&self) -> Result<Vec<ServerAddr>, LinkError> {
@@ -153,7 +153,7 @@ impl Nats {
         Ok(server)
     }
 
-    fn options(&self) -> Result<ConnectOptions, LinkError> {
+    fn options(&self, servers: &[ServerAddr]) -> Result<ConnectOptions, LinkError> {
         let mut options = match self.login.clone() {
             None => ConnectOptions::new(),
             Some(Login::Token(secret) | Login::Password { password: secret, .. }) if secret.is_empty() => {
@@ -168,12 +168,15 @@ impl Nats {
             // A server on loopback announces the others of its cluster, which may be anywhere.
             options = options.ignore_discovered_servers();
         }
-        if let Some(encryption) = &self.encryption {
-            options = options
-                .require_tls(true)
-                .tls_client_config(encryption.config()?);
-        }
-        Ok(options)
+        // Without a config the client takes the default provider of rustls, which panics in a
+        // program that has the features of two providers.
+        options = options.tls_client_config(self.encryption.config()?);
+        Ok(match self.encryption {
+            Encryption::Platform if !servers.iter().any(ServerAddr::tls_required) => {
+                options.tls_optional()
+            }
+            _ => options.require_tls(true),
+        })
     }
 }
 
@@ -183,6 +186,12 @@ impl Encryption {
             .with_safe_default_protocol_versions()
             .expect("ring supports the default versions");
         Ok(match self {
+            Self::Platform => {
+                // The client reports errors of this store, if it comes to a handshake.
+                let mut roots = RootCertStore::empty();
+                roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+                builder.with_root_certificates(roots).with_no_client_auth()
+            }
             Self::Authority(pem) => builder
                 .with_root_certificates(Pem::new("the authority", pem)?.authorities()?)
                 .with_no_client_auth(),
@@ -197,18 +206,16 @@ impl Link for Nats {
     fn listen(&self, node: &str) -> Opening<Box<dyn Endpoint>> {
         let (link, node) = (self.clone(), node.to_owned());
         Box::pin(async move {
-            let (servers, options) = (link.servers()?, link.options()?);
+            let servers = link.servers()?;
             let subjects = Subjects::new(&link.prefix)?;
             let thread = IoThread::start().await?;
-            thread
-                .run(NatsEndpoint::connect(
-                    node,
-                    servers,
-                    options,
-                    subjects,
-                    thread.clone(),
-                ))
-                .await
+            let runner = thread.clone();
+            let connect = async move {
+                // This reads files, so it must not run on the caller's executor.
+                let options = link.options(&servers)?;
+                NatsEndpoint::connect(node, servers, options, subjects, thread).await
+            };
+            runner.run(connect).await
         })
     }
 }
@@ -255,7 +262,10 @@ mod tests {
         ];
         for end in ["\n", "\r\n", "\r", " \n  "] {
             assert!(
-                Nats::new("").credentials(lines.join(end)).options().is_ok(),
+                Nats::new("")
+                    .credentials(lines.join(end))
+                    .options(&[])
+                    .is_ok(),
                 "{end:?}"
             );
         }

@@ -16,6 +16,7 @@ use super::flow::{ACCEPT, OPEN, SUBSCRIPTION_CAPACITY};
 use super::pump::{Inbox, disconnected, lost};
 use super::subjects::Subjects;
 use crate::link::io_thread::IoThread;
+use crate::link::traits::LaneResult;
 use crate::link::{Endpoint, Lane, LinkError, LinkErrorKind, Opening};
 
 /// The most lanes and errors that wait for `poll_accept`.
@@ -26,8 +27,6 @@ const PING_INTERVAL: Duration = Duration::from_secs(3);
 const SERVER_TIME: Duration = Duration::from_secs(10);
 /// The time by which a node delays a lane to its own name, so that a namesake answers first.
 const OWN_NAME_DELAY: Duration = Duration::from_millis(250);
-
-type LaneResult = Result<Box<dyn Lane>, LinkError>;
 
 pub(super) struct NatsEndpoint {
     connection: Arc<Connection>,
@@ -101,6 +100,10 @@ impl NatsEndpoint {
 impl Endpoint for NatsEndpoint {
     fn address(&self) -> &str {
         &self.connection.node
+    }
+
+    fn has_exclusive_address(&self) -> bool {
+        false
     }
 
     fn check_address(&self, address: &str) -> Result<(), LinkError> {
@@ -192,7 +195,7 @@ impl Connection {
         }
     }
 
-    async fn serve(&self, mut requests: Subscriber, accept: &mpsc::Sender<LaneResult>) {
+    async fn serve(self: &Arc<Self>, mut requests: Subscriber, accept: &mpsc::Sender<LaneResult>) {
         while let Some(request) = requests.next().await {
             let Some(to) = request.reply.filter(|_| request.payload == OPEN) else {
                 continue;
@@ -200,11 +203,16 @@ impl Connection {
             let Some(peer) = self.subjects.owner(&to) else {
                 continue;
             };
-            let Ok(place) = accept.reserve().await else {
+            let Ok(place) = accept.clone().reserve_owned().await else {
                 return;
             };
             if to.contains(&self.instance) {
-                tokio::time::sleep(OWN_NAME_DELAY).await;
+                let (this, to, peer) = (Arc::clone(self), to.clone(), peer.to_owned());
+                tokio::spawn(async move {
+                    tokio::time::sleep(OWN_NAME_DELAY).await;
+                    place.send(this.accept(&to, &peer).await);
+                });
+                continue;
             }
             place.send(self.accept(&to, peer).await);
         }
@@ -224,11 +232,22 @@ fn report_events(
     disconnect: watch::Sender<LinkError>,
     accept: mpsc::Sender<LaneResult>,
 ) -> ConnectOptions {
+    let loss = disconnect.borrow().clone();
     options.event_callback(move |event| {
         let problem = match event {
             Event::Disconnected => {
-                disconnect.send_modify(|_| {});
-                Some(disconnect.borrow().clone())
+                disconnect.send_replace(loss.clone());
+                Some(loss.clone())
+            }
+            Event::ClientError(reason) => {
+                let error = lost(format!("{loss}, and cannot connect again: {reason}"));
+                let is_new = *disconnect.borrow() != error;
+                // `open` reads the text. A notification would end lanes.
+                disconnect.send_if_modified(|stored| {
+                    stored.clone_from(&error);
+                    false
+                });
+                is_new.then_some(error)
             }
             Event::ServerError(error) => {
                 let message = format!("{server} says to this node: {error}");

@@ -11,9 +11,9 @@ use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 
+use super::errors::fault;
 use super::pem::Pem;
 use super::verifier::Verifier;
-use super::wording::fault;
 use crate::link::{LinkError, LinkErrorKind};
 
 /// The credentials of a node for mutual TLS.

@@ -12,6 +12,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use crate::link::{LinkError, LinkErrorKind};
 
 const MAX_LENGTH: usize = 1 << 20;
+const BEGIN_IN_BASE64: &str = "LS0tLS1CRUdJTi";
 
 /// PEM text, and the name that errors give it. Errors never quote the text, which may be a key.
 pub(in crate::link) struct Pem {
@@ -21,13 +22,25 @@ pub(in crate::link) struct Pem {
 
 impl Pem {
     pub(super) fn read(role: &str, path: &Path) -> Result<Self, LinkError> {
-        if path.to_string_lossy().contains("-----BEGIN") {
+        let text = path.to_string_lossy();
+        if text.contains("-----BEGIN") {
             return Err(invalid(
                 role,
                 "is PEM text and not a path: use `Tls::from_pem`",
             ));
         }
-        let name = format!("{role} `{}`", path.display());
+        if text.contains(BEGIN_IN_BASE64) {
+            return Err(invalid(
+                role,
+                "is PEM text in base64 and not a path: decode it, and use `Tls::from_pem`",
+            ));
+        }
+        // The body of a key without its first line has at least 64 characters, and begins with M.
+        let is_base64 = |it: char| it.is_ascii_alphanumeric() || "+/=\r\n ".contains(it);
+        let name = match text.len() >= 64 && text.starts_with('M') && text.chars().all(is_base64) {
+            true => format!("{role} `{text:.8}…`"),
+            false => format!("{role} `{text:.300}`"),
+        };
         let mut bytes = Vec::new();
         File::open(path)
             .and_then(|file| file.take(MAX_LENGTH as u64 + 1).read_to_end(&mut bytes))

@@ -72,3 +72,27 @@ fn name_that_the_certificate_does_not_have_is_refused_by_the_peer() {
         panic!("{error}");
     });
 }
+
+#[test]
+fn own_seed_that_all_other_seeds_refuse_fails_the_join() {
+    within(async {
+        let link = |name| Direct::new("127.0.0.1:0").tls(Authority::new().tls(name));
+        let config = |name, link| Config::new(name, link).failure_timeout(Duration::from_secs(60));
+        let system = System::new().unwrap();
+        let a = Cluster::join(&system, config("a", link("a")))
+            .await
+            .unwrap();
+        let reserved = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let own = reserved.local_addr().unwrap().to_string();
+        let error = refusal(
+            config("b", link("b").advertise(&own))
+                .seed(&own)
+                .seed(a.address()),
+        )
+        .await;
+        assert!(
+            error.contains("authority") && !error.contains(&own),
+            "{error}"
+        );
+    });
+}

@@ -9,6 +9,7 @@ use zctor_cluster::link::LinkErrorKind::{
     Authentication, Closed, Config, Insecure, Lost, Unreachable,
 };
 use zctor_cluster::link::{Endpoint, Lane, Link, MAX_FRAME, Nats};
+use zctor_cluster::{Cluster, ClusterError, JoinError};
 
 use super::certificates::Authority;
 use super::conformance::{self, Case, suite};
@@ -340,6 +341,13 @@ fn tls_checks_the_server_and_shows_a_certificate() {
                 Authentication,
                 &["not signed by an authority"],
             );
+            assert_fails(
+                link().listen("a").await,
+                Authentication,
+                &["not signed by an authority"],
+            );
+            // The use of the default provider installs it, or panics if rustls has two.
+            assert!(rustls::crypto::CryptoProvider::get_default().is_none());
             let distrusting = link().authority(Authority::new().pem());
             assert_fails(
                 distrusting.listen("a").await,
@@ -355,5 +363,48 @@ fn tls_checks_the_server_and_shows_a_certificate() {
                 .await
                 .is_err()
         );
+    });
+}
+
+#[test]
+#[ignore = "needs nats-server"]
+fn refused_reconnect_is_reported_with_its_reason() {
+    within(async {
+        let server = Server::start("");
+        let (a, port) = (listen(&server.url(), "a").await, server.port.clone());
+        drop(server);
+        let _server = Server::start_at(&port, "authorization { token: new }");
+        let reason = "cannot connect again: nats: authorization violation";
+        while !accept(&*a)
+            .await
+            .is_err_and(|error| error.to_string().contains(reason))
+        {}
+        assert_fails(a.open("b").await, Unreachable, &["cannot connect again"]);
+    });
+}
+
+#[test]
+#[ignore = "needs nats-server"]
+fn taken_name_fails_the_join_of_a_node_that_may_start_alone() {
+    within(async {
+        let server = Server::start("");
+        let systems = [(); 2].map(|()| zctor::System::new().unwrap());
+        let config = || zctor_cluster::Config::new("a", Nats::new(server.url()));
+        let _first = Cluster::join(&systems[0], config().seed("a"))
+            .await
+            .unwrap();
+        for config in [config().seed("a"), config()] {
+            // On a busy machine the first node can answer too late.
+            let error = loop {
+                match Cluster::join(&systems[1], config.clone()).await {
+                    Ok(second) => second.leave().await.unwrap(),
+                    Err(error) => break error,
+                }
+            };
+            assert!(
+                matches!(error, ClusterError::Join(JoinError::NameTaken { .. })),
+                "{error}"
+            );
+        }
     });
 }

@@ -102,6 +102,16 @@ fn unusable_file_is_named_with_its_fault() {
 }
 
 #[test]
+fn key_in_base64_in_place_of_a_path_is_not_quoted() {
+    let key = Authority::new().issue("a").key;
+    let body: String = key.lines().filter(|line| !line.starts_with('-')).collect();
+    for text in [format!("LS0tLS1CRUdJTiBQ{body}"), body] {
+        let error = Tls::from_files(&text, &text, &text).unwrap_err();
+        assert!(!error.to_string().contains(&text[30..60]), "{error}");
+    }
+}
+
+#[test]
 fn key_in_place_of_a_path_is_not_quoted() {
     let key = Authority::new().issue("a").key;
     let error = Tls::from_files(&key, &key, &key).unwrap_err().to_string();

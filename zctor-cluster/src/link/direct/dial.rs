@@ -1,0 +1,70 @@
+//! Connects to the first IP address of a host that answers.
+
+use std::io;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use tokio::net::TcpStream;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+/// The time after which the next address is tried beside those that have not answered.
+const HEAD_START: Duration = Duration::from_millis(250);
+
+pub(super) async fn dial(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
+    first_success(addresses.into_iter().map(connect).collect()).await
+}
+
+async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
+    let stream = TcpStream::connect(address).await?;
+    // A socket that dials a free port of its machine can get that port, and reach itself.
+    if stream.local_addr()? == address {
+        return Err(io::ErrorKind::ConnectionRefused.into());
+    }
+    Ok(stream)
+}
+
+/// Starts the attempts one after the other. Returns the first success, or the last error.
+async fn first_success<T: Send + 'static>(
+    attempts: Vec<impl Future<Output = io::Result<T>> + Send + 'static>,
+) -> io::Result<T> {
+    let (mut waiting, mut running) = (attempts.into_iter(), JoinSet::new());
+    let mut last_error = io::ErrorKind::NotFound.into();
+    loop {
+        if let Some(attempt) = waiting.next() {
+            running.spawn(attempt);
+        }
+        match timeout(HEAD_START, running.join_next()).await {
+            Ok(Some(joined)) => match joined? {
+                Ok(value) => return Ok(value),
+                Err(error) => last_error = error,
+            },
+            Ok(None) => return Err(last_error),
+            Err(_) => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{HEAD_START, first_success, io};
+
+    #[test]
+    fn silent_and_refusing_addresses_do_not_end_a_slow_attempt() {
+        let attempt = |place| async move {
+            match place {
+                0 => std::future::pending().await,
+                1 => tokio::time::sleep(2 * HEAD_START).await,
+                _ => return Err(io::Error::other("refused")),
+            }
+            Ok(place)
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_time()
+            .build()
+            .unwrap();
+        let run = |first| runtime.block_on(first_success((first..4).map(attempt).collect()));
+        assert_eq!(run(0).unwrap(), 1);
+        assert_eq!(run(2).unwrap_err().to_string(), "refused");
+    }
+}
