@@ -1,4 +1,4 @@
-//! Remote actors of zctor beside a bare loop and Erlang.
+//! Remote actors of zctor beside a bare loop, kameo, ractor_cluster and Erlang.
 //!
 //! ```sh
 //! cargo run --release --manifest-path benches/cluster/Cargo.toml --all-features

@@ -3,6 +3,10 @@
 mod bare;
 #[cfg(feature = "erlang")]
 mod erlang;
+#[cfg(feature = "kameo")]
+mod kameo;
+#[cfg(feature = "ractor")]
+mod ractor;
 mod zctor;
 
 use std::process::Command;
@@ -41,6 +45,10 @@ pub const ALL: &[Library] = &[
         zctor::server::<false>,
     ),
     rust("bare", bare::caller, bare::server),
+    #[cfg(feature = "kameo")]
+    rust("kameo", kameo::caller, kameo::server),
+    #[cfg(feature = "ractor")]
+    rust("ractor", ractor::caller, ractor::server),
     #[cfg(feature = "erlang")]
     Library {
         name: "erlang",
