@@ -172,7 +172,7 @@ fn every_kind_of_end_is_an_event() {
             [
                 "Newest#1 started",
                 "Newest#1 skipped 2 `Ask`: nobody waited any more",
-                "Newest#1 was killed",
+                "Newest#1 killed",
                 "Newest#2 \"left\" started",
                 "Newest#2 \"left\" was shut down",
             ]
@@ -220,7 +220,7 @@ fn blocked_handler_is_an_event() {
             [
                 "dropped 1 `Number`: it has ended",
                 "was killed, but blocks its thread in the handler of `Pass`: it counts as dead",
-                "was killed",
+                "killed",
             ]
         );
         // The thread is no part of the actor's life any more, so its end is no event.
@@ -414,7 +414,7 @@ fn events_can_be_read_by_an_actor() {
         let brief = Brief::spawn(&other, Mayfly);
         assert_eq!(next.wait().unwrap(), "started");
         brief.kill();
-        assert_eq!(reader.next().wait().unwrap(), "was killed");
+        assert_eq!(reader.next().wait().unwrap(), "killed");
         drop(brief);
         other.shutdown().wait().unwrap();
         system.shutdown().wait().unwrap();

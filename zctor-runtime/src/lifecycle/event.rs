@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use crate::child_name::ChildName;
 use crate::deadlock::cycle::WaitCycle;
-use crate::exit::{Crash, ExitReason, Fate, Place};
+use crate::exit::{Crash, ExitReason, Place};
 use crate::id::ActorLabel;
 use crate::resilience::breaker_state::CircuitChange;
 
@@ -265,9 +265,6 @@ impl fmt::Display for EventKind {
                 actor.short()
             ),
             EventKind::Stopped(ExitReason::Crashed(_)) => f.write_str("ended by its crash"),
-            EventKind::Stopped(reason @ (ExitReason::Killed | ExitReason::Linked(_))) => {
-                Fate(Some(reason)).fmt(f)
-            }
             EventKind::Stopped(reason) => reason.fmt(f),
             EventKind::Crashed(crash) => write!(f, "crashed {crash}"),
             EventKind::Dropped {
@@ -367,8 +364,8 @@ mod tests {
     const EACH_KIND: &str = r#"Shop#1 started
 Shop#1 stopped
 Shop#1 was shut down
-Shop#1 was killed
-Shop#1 was ended by its link to Lamp#2 "hall": killed
+Shop#1 killed
+Shop#1 ended by its link to Lamp#2 "hall": killed
 Shop#1 ended by its crash
 Shop#1 was shut down: gave up, as more than 3 restarts were needed within 60s; the last was of `hall`, which was killed
 Shop#1 has ended for now: killed
