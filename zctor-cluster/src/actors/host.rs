@@ -1,6 +1,7 @@
 //! [`Host`]: this node, as the sessions with all other nodes share it.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -34,6 +35,8 @@ pub(crate) struct Host {
     pub(super) at_end: Box<dyn Fn(u64) + Send + Sync>,
     /// The places of starts for other nodes. A start can outlive its session.
     pub(crate) starts: Arc<Semaphore>,
+    /// A handle has led through a middle node at some time.
+    pub(super) has_indirect: AtomicBool,
     began: Instant,
 }
 
@@ -53,6 +56,7 @@ impl Host {
             peers: Mutex::default(),
             at_end: Box::new(at_end),
             starts: Arc::new(Semaphore::new(MAX_STARTS)),
+            has_indirect: AtomicBool::new(false),
             began: system.now(),
         })
     }

@@ -3,11 +3,13 @@
 //! A node that passes a remote handle on lends its own stand-in, and names the origin. The receiver
 //! claims the actor there, and gives the stand-in back when that is confirmed, so the actor is held
 //! all the time. A receiver without a session with the origin keeps the stand-in, and its messages
-//! take the way through the middle node.
+//! take the way through the middle node. While it has such a handle, all further ones of that actor
+//! are clones of it: messages on a second way could overtake.
 
 use std::any::TypeId;
 use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 
 use zctor::__private::remote::{Actor, Hold, stand_in};
@@ -16,7 +18,7 @@ use zctor::Handle;
 use crate::actors::peer::{Answer, Peer, Tables};
 use crate::actors::record::{Exited, Key, MAX_ENTRIES, Order, Origin, Record};
 use crate::actors::route::RemoteActor;
-use crate::codec::{Remote, Schema};
+use crate::codec::{Remote, Schema, Tags};
 use crate::guard::{lock, plain};
 
 /// The fewest new imports between two sweeps.
@@ -28,6 +30,7 @@ pub(crate) struct Import {
     /// The incarnation of the actor, as far as it is known.
     pub(super) incarnation: u64,
     protocol: TypeId,
+    pub(super) tags: Tags,
     key: Key,
     /// The number of times that the handle has arrived since it was last given back.
     count: u64,
@@ -104,7 +107,8 @@ impl Offer {
             Offer::There(loan) => loan,
         };
         loan.schema.check::<P>()?;
-        let handle = match loan.at_home().or_else(|| loan.claim()) {
+        let known = loan.at_home().or_else(|| loan.held_indirectly());
+        let handle = match known.or_else(|| loan.claim()) {
             Some(handle) => handle,
             None => loan.keep().ok_or(Unfit::TooMany)?,
         };
@@ -124,6 +128,22 @@ impl Loan {
         let host = &self.peer.host;
         let origin = self.origin.as_ref().filter(|it| it.node == host.name)?;
         host.exports.redeem(origin.key).ok()?.export.actor.handle()
+    }
+
+    /// Returns a handle of the same actor that leads through a middle node, and is in use.
+    fn held_indirectly<P: Remote>(&self) -> Option<Handle<P>> {
+        let host = &self.peer.host;
+        if !host.has_indirect.load(Relaxed) {
+            return None;
+        }
+        let key = self.origin.as_ref().map_or(self.key, |origin| origin.key);
+        host.peers().iter().find_map(|middle| {
+            middle.with(|tables| {
+                let imports = tables.imports.get(tables.indirect.get(&key)?)?;
+                let mut held = imports.iter().filter(|import| import.count > 0);
+                held.find_map(|import| import.actor.handle())
+            })?
+        })
     }
 
     /// Returns a handle that leads straight to the actor of a third node.
@@ -150,6 +170,9 @@ impl Loan {
     /// Returns a handle that leads to the node that has sent it.
     fn keep<P: Remote>(&mut self) -> Option<Handle<P>> {
         let (peer, origin) = (&self.peer, self.origin.as_ref());
+        if origin.is_some() {
+            peer.host.has_indirect.store(true, Relaxed);
+        }
         let handle = peer.with(|tables| tables.import(peer, self.key, &self.name, origin))??;
         self.is_counted = true;
         Some(handle)
@@ -190,6 +213,9 @@ impl Tables {
         if imports.iter().any(|import| import.key != key) {
             return None;
         }
+        if let Some(origin) = origin.filter(|_| imports.is_empty()) {
+            self.indirect.insert(origin.key, key.actor);
+        }
         if let Some(import) = imports.iter_mut().find(|it| it.protocol == protocol) {
             import.count += 1;
             return import.actor.handle();
@@ -201,6 +227,7 @@ impl Tables {
             actor: Actor::of(&handle),
             incarnation: 1,
             protocol,
+            tags: P::ZCTOR_TAGS,
             key,
             count: 1,
         });
@@ -217,6 +244,8 @@ impl Tables {
         for (actor, _) in unused {
             self.outbox.push(&Record::Forget { actor }, &[]);
         }
+        self.indirect
+            .retain(|_, actor| self.imports.contains_key(actor));
         let (cost, room) = (
             self.imports.len() + self.links.len(),
             MAX_ENTRIES - self.imports.len(),

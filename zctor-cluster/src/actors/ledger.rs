@@ -6,6 +6,8 @@ use std::collections::VecDeque;
 pub(crate) struct Ledger<T> {
     runs: VecDeque<(T, u64)>,
     settled: u64,
+    /// The number of all tells, less the revoked ones.
+    revocable: u64,
 }
 
 impl<T> Default for Ledger<T> {
@@ -13,12 +15,14 @@ impl<T> Default for Ledger<T> {
         Ledger {
             runs: VecDeque::new(),
             settled: 0,
+            revocable: 0,
         }
     }
 }
 
 impl<T: Clone> Ledger<T> {
     pub(crate) fn add(&mut self, is_same: impl FnOnce(&T) -> bool, make: impl FnOnce() -> T) {
+        self.revocable += 1;
         match self.runs.back_mut().filter(|(last, _)| is_same(last)) {
             Some((_, count)) => *count += 1,
             None => self.runs.push_back((make(), 1)),
@@ -41,6 +45,13 @@ impl<T: Clone> Ledger<T> {
         runs
     }
 
+    /// Limits a `count` of tells that were lost after their confirmation to the number sent.
+    pub(crate) fn revoke(&mut self, count: u64) -> u64 {
+        let count = count.min(self.revocable);
+        self.revocable -= count;
+        count
+    }
+
     pub(crate) fn runs(&self) -> usize {
         self.runs.len()
     }
@@ -60,5 +71,6 @@ mod tests {
         assert_eq!(ledger.settle(1), []);
         assert_eq!(ledger.settle(4), [('a', 1), ('b', 1)]);
         assert_eq!(ledger.settle(u64::MAX), [('b', 1), ('a', 1)]);
+        assert_eq!([4, u64::MAX, 1].map(|it| ledger.revoke(it)), [4, 2, 0]);
     }
 }

@@ -10,14 +10,17 @@
 //! | `host.rs`, `peer.rs` | the tables of this node, and of one session |
 //! | `exports.rs`, `imports.rs`, `handles.rs` | handles that leave, handles that arrive, and serde for both |
 //! | `route.rs` | sending, on the sender's thread |
+//! | `credit.rs`, `losses.rs` | backpressure for remote children; reports of lost tells |
 //! | `reader.rs`, `replies.rs` | receiving, in the driver's task; replying, on the actor's thread |
 
 pub(crate) mod clock;
+pub(crate) mod credit;
 pub(crate) mod exports;
 pub(crate) mod handles;
 pub(crate) mod host;
 pub(crate) mod imports;
 pub(crate) mod ledger;
+pub(crate) mod losses;
 pub(crate) mod outbox;
 pub(crate) mod peer;
 pub(crate) mod reader;

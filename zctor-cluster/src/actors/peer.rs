@@ -5,10 +5,10 @@
 //! value of users is dropped there.
 
 use std::any::TypeId;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::task::Waker;
 
 use zctor::__private::remote::{Actor, Ending, Problem, Report, Unanswered};
@@ -19,9 +19,8 @@ use crate::actors::host::Host;
 use crate::actors::imports::{Import, Offer};
 use crate::actors::ledger::Ledger;
 use crate::actors::outbox::Outbox;
-use crate::actors::record::Record;
+use crate::actors::record::{Key, Record};
 use crate::actors::replies::OpenAsk;
-use crate::events::ClusterEvent;
 use crate::guard::{catch, lock};
 
 /// Senders are refused when so many runs of tells are not confirmed.
@@ -50,8 +49,8 @@ impl<F: FnOnce(Answer<'_>) + Send> Waiting for F {
 pub(crate) struct Address {
     pub(super) to: Option<Actor>,
     pub(super) message: &'static str,
-    /// The tell was passed on, so its loss is no error for the senders of the stand-in.
-    pub(super) is_relayed: bool,
+    /// The session and the tag of a tell that was passed on. Its loss is an error there, not here.
+    pub(super) source: Option<Box<(Weak<Peer>, &'static str)>>,
 }
 
 /// Degrees to which the other node fails to read, as multiples of the limit of the queue. Replies
@@ -91,6 +90,10 @@ pub(crate) struct Tables {
     pub(super) leases: BTreeMap<u64, Lease>,
     /// The stand-ins of its actors: one for each type that an actor is known by.
     pub(super) imports: BTreeMap<u64, Vec<Import>>,
+    /// The imports that lead on to a third node, by their keys there.
+    pub(super) indirect: BTreeMap<Key, u64>,
+    /// Our actors with a request for credit that waits for room.
+    pub(super) full: BTreeSet<u64>,
     /// The number of new imports until unused ones are removed.
     pub(super) until_sweep: usize,
     /// The labels of linked actors of the other node, by the numbers of our actor and theirs.
@@ -227,25 +230,6 @@ impl Peer {
 
     pub(crate) fn unreachable(&self) -> Problem {
         Problem::Unreachable(self.name().to_owned())
-    }
-
-    /// Counts tells as lost, with one event for each actor.
-    pub(crate) fn report_lost(&self, runs: Vec<(Address, u64)>, reason: &str) {
-        let mut actors = BTreeMap::new();
-        for (address, count) in runs {
-            let Some(actor) = address.to else { continue };
-            let error = (!address.is_relayed).then_some(reason);
-            actor.record_lost(address.message, count, error);
-            actors.entry(actor.id()).or_insert((actor, 0)).1 += count;
-        }
-        for (actor, count) in actors.into_values() {
-            self.host.events.publish(ClusterEvent::Lost {
-                node: self.node.clone(),
-                actor: actor.label().to_string(),
-                count,
-                reason: reason.to_owned(),
-            });
-        }
     }
 
     /// Ends the session, and tells all that had something on the way.

@@ -149,6 +149,14 @@ impl Reader {
                     lent.give_back();
                 }
             }
+            Record::Credit { request, actor } => peer.grant_credit(request, held(peer, actor)),
+            Record::LostBeyond {
+                actor,
+                label,
+                tag,
+                count,
+                reason,
+            } => peer.lost_beyond(actor, label, tag, count, reason),
             Record::Forget { actor } => peer.forget(actor),
             Record::Exited {
                 actor,

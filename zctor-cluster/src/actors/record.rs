@@ -104,6 +104,19 @@ pub(crate) enum Record<'a> {
     Forget {
         actor: u64,
     },
+    /// Answered when the mailbox has room. The body of the reply is the number of free places.
+    Credit {
+        request: u64,
+        actor: u64,
+    },
+    /// Tells that the stand-in `actor` had taken were lost on their further way.
+    LostBeyond {
+        actor: u64,
+        label: &'a str,
+        tag: &'a str,
+        count: u64,
+        reason: &'a str,
+    },
 }
 
 /// A call on a remote handle that is no message. `with` is an actor of the sender.
@@ -130,7 +143,7 @@ pub(crate) enum Order<'a> {
 }
 
 /// The number of an actor, and the proof that its node has lent a handle of it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Key {
     pub(crate) actor: u64,
     pub(crate) proof: [u8; 8],

@@ -3,6 +3,7 @@
 //! An ask has no task. The waker of its reply channel encodes the reply on the thread that answers,
 //! so the reply keeps its place among all that the actor sends.
 
+use std::pin::Pin;
 use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Wake, Waker};
 use std::time::{Duration, Instant};
@@ -14,6 +15,7 @@ use zctor::__private::remote::{
 
 use crate::actors::handles::{decode, encode};
 use crate::actors::imports::Offer;
+use crate::actors::losses::set_source;
 use crate::actors::peer::{Backlog, Peer};
 use crate::actors::record::{MAX_ENTRIES, Record};
 use crate::codec::{PortSource, Remote, ReplyCodec};
@@ -28,6 +30,7 @@ pub(crate) trait Target: Send + Sync {
         body: &[u8],
         offers: Vec<Offer>,
     ) -> Result<(), Unanswered>;
+    fn credit(&self) -> Pin<Box<dyn Future<Output = usize> + Send>>;
     fn stop(&self);
     fn kill(&self);
     fn batch(&self, tag: &str, plan: Option<(usize, Duration)>);
@@ -65,12 +68,17 @@ impl<P: Remote> Target for Inlet<P> {
             return Err(why);
         }
         let deadline = arrival.ask.and_then(|(_, deadline)| deadline);
+        let _source = arrival.actor.route().map(|_| set_source(arrival.peer));
         // The key of a message with `#[latest]` is users' code.
         match catch(|| Inlet::deliver(self, envelope, deadline)) {
             // A refused ask is answered through its port.
             _ if arrival.ask.is_some() => Ok(()),
             delivered => delivered.map_err(|panic| arrival.unreadable(&panic))?,
         }
+    }
+
+    fn credit(&self) -> Pin<Box<dyn Future<Output = usize> + Send>> {
+        Box::pin(Inlet::credit(self))
     }
 
     fn stop(&self) {
@@ -101,10 +109,10 @@ struct Ports<'a>(Arrival<'a>, Option<Arc<dyn OpenAsk>>);
 
 impl PortSource for Ports<'_> {
     fn make<T: TypedPort>(&mut self, codec: ReplyCodec<T::Reply, T::Error>) -> T {
-        let Some((request, _)) = self.0.ask else {
+        let Some((request, deadline)) = self.0.ask else {
             return no_caller();
         };
-        let (port, reply) = PendingReply::open(self.0.actor.clone());
+        let (port, reply) = PendingReply::open(self.0.actor.clone(), deadline);
         self.1 = Some(Arc::new(Replier {
             peer: Arc::clone(self.0.peer),
             request,

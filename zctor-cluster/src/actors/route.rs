@@ -1,7 +1,7 @@
 //! The route of a stand-in: it encodes on the sender's thread, straight into the outbox.
 
 use std::any::Any;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::task::Waker;
 use std::time::Duration;
 
@@ -12,6 +12,7 @@ use zctor::__private::remote::{
 use zctor::Kind;
 
 use crate::actors::handles::{Encoded, decode, encode};
+use crate::actors::losses::take_source;
 use crate::actors::peer::{Address, Answer, Peer, Waiting};
 use crate::actors::record::{Key, Order, Origin, Record};
 use crate::codec::{PortSink, Remote, ReplyCodec, Tags};
@@ -62,6 +63,9 @@ impl RemoteActor {
             return Ok(None);
         };
         let message = P::kind(envelope).name();
+        let source = matches!(caller, Caller::Relays(_))
+            .then(take_source)
+            .flatten();
         let encoded = encode(&self.peer.host, self.peer.message_limit(), |out| {
             P::encode(envelope, out)
         })
@@ -69,24 +73,24 @@ impl RemoteActor {
             let node = self.peer.name();
             Problem::Encoding(format!("the message for the node `{node}` {error}"))
         })?;
-        let mut port = TakenPort(None);
+        let mut port = TakenPort(None, caller);
         // A panic in the drop of a field has no consequence.
         let _ = catch(|| {
             slot.take()
                 .map(|envelope| P::into_port(envelope, &mut port))
         });
         match port.0 {
-            Some(waiting) => return Ok(self.ask(&encoded, caller, waiting)),
-            None => self.tell(&encoded, message, matches!(caller, Caller::Relays(_))),
+            Some(waiting) => return Ok(self.ask(&encoded, port.1, waiting)),
+            None => self.tell(&encoded, message, source.as_ref()),
         }
         Ok(None)
     }
 
-    fn address(&self, message: &'static str, is_relayed: bool) -> Address {
+    fn address(&self, message: &'static str, source: Option<&Weak<Peer>>) -> Address {
         Address {
             to: self.stand_in.upgrade(),
             message,
-            is_relayed,
+            source: source.and_then(|it| Some(Box::new((it.clone(), self.tag(message)?)))),
         }
     }
 
@@ -94,11 +98,12 @@ impl RemoteActor {
         self.peer.report_lost(vec![(address, 1)], reason);
     }
 
-    fn tell(&self, encoded: &Encoded, message: &'static str, is_relayed: bool) {
+    fn tell(&self, encoded: &Encoded, message: &'static str, source: Option<&Weak<Peer>>) {
         let record = Record::Tell { actor: self.actor };
-        let address = || self.address(message, is_relayed);
+        let address = || self.address(message, source);
         let is_same = |last: &Address| {
-            (last.message, last.is_relayed) == (message, is_relayed)
+            last.message == message
+                && last.source.as_ref().map(|it| it.0.as_ptr()) == source.map(Weak::as_ptr)
                 && last.to.as_ref().is_some_and(|to| self.stand_in.is(to))
         };
         let queued = self.peer.with(|tables| {
@@ -139,8 +144,12 @@ impl RemoteActor {
         Some(request)
     }
 
+    fn tag(&self, message: &str) -> Option<&'static str> {
+        Some(self.tags.iter().find(|(name, _)| *name == message)?.1)
+    }
+
     fn batch(&self, message: &str, plan: Option<(usize, Duration)>) {
-        if let Some((_, tag)) = self.tags.iter().find(|(name, _)| *name == message) {
+        if let Some(tag) = self.tag(message) {
             self.order(Order::Batch { tag, plan });
         }
     }
@@ -177,7 +186,8 @@ impl Route for RemoteActor {
                 with: exit.id().get(),
                 exit: exit.into(),
             }),
-            Command::Lost(message, reason) => self.lose(self.address(message, false), reason),
+            Command::Lost(message, reason) => self.lose(self.address(message, None), reason),
+            Command::Credit(relay) => self.peer.request_credit(self.actor, relay),
             Command::Flush(message) => self.batch(message, None),
             Command::Configure(message, max, within) => self.batch(message, Some((max, within))),
         }
@@ -210,12 +220,15 @@ impl Peer {
     }
 }
 
-/// The port of an ask that has a caller.
-struct TakenPort(Option<Box<dyn Waiting>>);
+/// The port of an ask that has a caller, and that caller.
+struct TakenPort(Option<Box<dyn Waiting>>, Caller);
 
 impl PortSink for TakenPort {
     fn take<T: TypedPort>(&mut self, port: T, codec: ReplyCodec<T::Reply, T::Error>) {
         if is_awaited(&port).is_some() {
+            if let Caller::Relays(deadline @ None) = &mut self.1 {
+                *deadline = port.port().relayed_deadline();
+            }
             self.0 = Some(Box::new(Asker { port, codec }));
         }
     }

@@ -63,6 +63,8 @@ pub enum Command<'a> {
     Lost(&'static str, &'a str),
     Flush(&'static str),
     Configure(&'static str, usize, Duration),
+    /// A relay asks for [`Inlet::credit`](crate::remote::Inlet::credit). No answer means no limit.
+    Credit(oneshot::Sender<usize>),
 }
 
 /// The state that makes a cell a stand-in.
@@ -114,6 +116,16 @@ impl StandIn {
 impl Core {
     pub(crate) fn stand_in(&self) -> Option<&StandIn> {
         self.rare.get()?.latest.get()?.downcast_ref()
+    }
+
+    pub(crate) fn is_relay(&self) -> bool {
+        self.rare
+            .get()
+            .is_some_and(|rare| rare.links.is_relay.load(Acquire))
+    }
+
+    pub(crate) fn set_relay(&self) {
+        self.rare().links.is_relay.store(true, Release);
     }
 
     /// Sends `command` if this is a stand-in. Returns false for a local actor.

@@ -239,6 +239,11 @@ impl MailboxState {
         both(self.0.load(Relaxed))
     }
 
+    /// Returns the number of occupied places of a bounded mailbox.
+    pub(crate) fn ordinary(&self) -> usize {
+        number(self.0.load(SeqCst) & ORDINARY)
+    }
+
     /// Returns true if the actor of a bounded mailbox is handling a message, roughly.
     pub(crate) fn is_busy(&self) -> bool {
         self.0.load(Relaxed) & BUSY != 0

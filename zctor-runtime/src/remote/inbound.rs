@@ -1,6 +1,6 @@
 //! Messages and replies that come from another node.
 
-use std::future::Future;
+use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
@@ -13,11 +13,12 @@ use crate::exit::{Crash, ExitReason};
 use crate::mailbox::batch_settings::BatchPlan;
 use crate::mailbox::refused::Refused;
 use crate::messaging::handle::Handle;
+use crate::messaging::relayed_deadline::RelayedDeadline;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
 use crate::messaging::reply_future::CRASH_REASON_LIMIT;
 use crate::protocol::any_reply::{AnyPort, PortTaker, WithoutCaller};
 use crate::protocol::remote_report::{Report, Unanswered};
-use crate::protocol::{Fault, Protocol};
+use crate::protocol::{Fault, Overflow, Protocol};
 use crate::remote::actor::Actor;
 use crate::util::catch_panic;
 
@@ -52,6 +53,34 @@ impl<P: Protocol> Inlet<P> {
         let why = Unanswered::refused(refused, &self.0);
         refuse::<P>(slot, &why);
         Err(why)
+    }
+
+    /// Waits until the mailbox has room, and returns the number of messages that it takes then:
+    /// `usize::MAX` if it refuses none, and 0 if it is bounded and closed.
+    pub fn credit(&self) -> impl Future<Output = usize> + Send + use<P> {
+        let cell = Arc::clone(&self.0);
+        async move {
+            let drops = matches!(cell.overflow, Overflow::DropNewest | Overflow::DropOldest);
+            let (Some(room), None, false) = (&cell.mailbox.room, cell.stand_in(), drops) else {
+                return usize::MAX;
+            };
+            let mut ticket = scopeguard::guard(None, |ticket| {
+                if let Some(ticket) = ticket {
+                    room.leave(ticket, false);
+                }
+            });
+            let mut free = 0;
+            let mut look = || {
+                free = room.capacity.saturating_sub(cell.mailbox.state.ordinary());
+                match free {
+                    _ if cell.mailbox.is_closed() => Err(Refused::Closed),
+                    0 => Err(Refused::Full),
+                    _ => Ok(()),
+                }
+            };
+            let found = poll_fn(|cx| room.poll(&mut ticket, cx.waker(), &mut look)).await;
+            found.map_or(0, |()| free)
+        }
     }
 
     pub fn stop(&self) {
@@ -129,6 +158,8 @@ pub fn settle<T: TypedPort>(port: T, outcome: Outcome<T::Reply, T::Error>) {
 /// The deadlock detector does not see it, so it can be polled inside the poll of any actor.
 pub struct PendingReply<T, E> {
     actor: Actor,
+    /// Dropped before the reply channel.
+    _deadline: Option<RelayedDeadline>,
     awaited: AwaitedReply<T, E>,
     /// Set when the handler has crashed, until the reason is known.
     crash: Option<oneshot::AsyncReceiver<Crash>>,
@@ -136,11 +167,13 @@ pub struct PendingReply<T, E> {
 }
 
 impl<T, E> PendingReply<T, E> {
-    /// Opens the reply channel of an ask to `actor`.
-    pub fn open(actor: Actor) -> (Port<T, E>, PendingReply<T, E>) {
+    /// Opens the reply channel of an ask to `actor`. A relay passes the `deadline` on.
+    pub fn open(actor: Actor, deadline: Option<Instant>) -> (Port<T, E>, PendingReply<T, E>) {
         let (port, awaited) = open();
+        let relayed = deadline.filter(|_| actor.0.is_relay());
         let pending = PendingReply {
             actor,
+            _deadline: relayed.and_then(|at| RelayedDeadline::set(&awaited.reply, at)),
             awaited,
             crash: None,
             timer: None,
@@ -168,7 +201,8 @@ impl<T, E> PendingReply<T, E> {
         }
         let actor = self.actor.0.core();
         let stopped = || Unanswered::refused(Refused::Closed, actor);
-        Poll::Ready(match ready!(Pin::new(&mut self.awaited.reply).poll(cx)) {
+        let content = ready!(Pin::new(&mut self.awaited.reply).poll(cx));
+        Poll::Ready(match content.map(|content| content.0) {
             Ok(Ok(reply)) => Ok(Ok(reply)),
             Ok(Err(NoReply::Failed(error))) => Ok(Err(error)),
             Ok(Err(NoReply::Crashed(crash))) => {

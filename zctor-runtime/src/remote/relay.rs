@@ -3,6 +3,9 @@
 //! Its supervisor has a local actor, the relay, so the handle and the mailbox outlive a restart.
 //! Each incarnation of the relay starts an actor elsewhere, passes the mail on, and ends with the
 //! reason of that actor.
+//!
+//! A relay sends as many messages as the remote mailbox has free places, and then asks again.
+//! Meanwhile its own mailbox fills, and applies the overflow policy to the senders.
 
 use std::future::{Future, pending, poll_fn};
 use std::sync::Arc;
@@ -25,7 +28,7 @@ use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::protocol::remote_report::Unanswered;
 use crate::protocol::{Kind, Protocol};
 use crate::remote::actor::Actor;
-use crate::remote::inbound::refuse;
+use crate::remote::inbound::{Inlet, refuse};
 use crate::remote::predecessors::Predecessors;
 use crate::routing::pool_builder::ActorPoolBuilder;
 
@@ -53,6 +56,7 @@ where
     F: Future<Output = Result<Handle<P>, Failure>> + Send + 'static,
 {
     cell.at_opening();
+    cell.set_relay();
     let cell = Arc::clone(cell);
     Box::pin(async move {
         killed.wait(&cell).await;
@@ -64,15 +68,15 @@ where
             // The first relay counts the losses, should two have one actor.
             let _ = stand_in.relay.set(Arc::<Cell<P>>::downgrade(&cell));
         }
+        let mut relay = Relay {
+            target: target.clone(),
+            id: cell.id,
+            killed,
+            credit: 0,
+        };
+        relay.credit = credit_of(&target).await;
         cell.at_start();
-        let mut relay = boxed(
-            &cell,
-            Relay {
-                target: target.clone(),
-                id: cell.id,
-                killed,
-            },
-        );
+        let mut relay = boxed(&cell, relay);
         let (mut ticket, mut started) = (None, false);
         poll_fn(|cx| {
             // The end comes first, so that the mail stays for the next incarnation.
@@ -91,10 +95,21 @@ where
     })
 }
 
+/// Waits for room in the mailbox of `target`. Returns 0 if that is about to end.
+async fn credit_of<P: Protocol>(target: &Handle<P>) -> usize {
+    let (answer, credit) = oneshot::async_channel();
+    match target.cell().command_remote(Command::Credit(answer)) {
+        true => credit.await.unwrap_or(usize::MAX),
+        false => Inlet::of(target).credit().await,
+    }
+}
+
 struct Relay<P: Protocol> {
     target: Handle<P>,
     id: ActorId,
     killed: Predecessors,
+    /// The number of messages that the target has room for.
+    credit: usize,
 }
 
 impl<P: Protocol> Behavior<P> for Relay<P> {
@@ -125,6 +140,7 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
                 relay.record_lost(message, 1, None);
             }
         });
+        let (handle, credit) = (&self.target, &mut self.credit);
         async move {
             let (delivery, why) = &mut *state;
             let sent = poll_fn(|cx| match ready!(delivery.queue(cx)) {
@@ -134,13 +150,24 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
                     target.send_remote(refused, slot, Caller::Relays(None), Some(cx.waker()))
                 }
             });
+            let mut is_ending = false;
             if let Err(refused) = sent.await {
                 *why = Unanswered::refused(refused, target);
-                if let Unanswered::Stopped(_) | Unanswered::Problem(Problem::Unreachable(_)) = why {
-                    // The target is about to end, and would refuse the rest of the mail too.
-                    drop(state);
-                    pending::<()>().await;
-                }
+                is_ending = matches!(
+                    why,
+                    Unanswered::Stopped(_) | Unanswered::Problem(Problem::Unreachable(_))
+                );
+            }
+            drop(state);
+            // It waits with no message in hand, so that all stay for the next incarnation.
+            *credit = match *credit {
+                _ if is_ending => 0,
+                0 | 1 => credit_of(handle).await,
+                more => more - 1,
+            };
+            if *credit == 0 {
+                // The target is about to end, and would refuse the rest of the mail.
+                pending::<()>().await;
             }
             Ok(())
         }

@@ -5,7 +5,7 @@ use zctor::prelude::*;
 use zctor_cluster::{Cluster, ClusterError};
 
 use super::net::{MOMENT, SECOND, simulate};
-use super::store::{Shelf, Store, assert_names, log, lost};
+use super::store::{Shelf, Store, assert_names, log, lost, share};
 
 /// Registers a kind whose actors begin with `mark` and their argument.
 fn offer(node: &Cluster, mark: u32) {
@@ -132,6 +132,80 @@ fn late_ask_to_a_remote_child_is_withdrawn() {
                 .is_timeout()
         );
         assert_eq!(shop.stock().items().wait()?, [2, 7]);
+        Ok(())
+    });
+}
+
+#[test]
+fn ask_whose_time_is_over_on_the_way_to_a_child_or_pool_is_not_handled() {
+    simulate(|net, a, b| {
+        offer(b, 2);
+        let shop = Shop::start(a.system(), Premises(a.clone())).wait()?;
+        let pool = a.pool::<Store>("store", 7_u32).size(1).spawn(a.system())?;
+        pool.next().items().wait()?;
+        let from_a_third_node = share(&shop.stock(), a, &net.node("c"));
+        net.slow_down(a, b, SECOND / 2);
+        for child in [shop.stock(), pool.next().clone(), from_a_third_node] {
+            let before = child.append(1).send();
+            let late = child.append(1).timeout(SECOND / 4).send();
+            let in_time = child.append(1).timeout(SECOND * 2).send();
+            assert!(late.wait().unwrap_err().is_timeout());
+            assert_eq!(before.wait()? + 1, in_time.wait()?);
+        }
+        Ok(())
+    });
+}
+
+/// Registers a kind whose mailbox has four places.
+fn offer_bounded(node: &Cluster) {
+    let spawn = |system: &System, _: u32| {
+        Store::builder(Shelf::default())
+            .mailbox(4)
+            .spawn(system)
+            .unwrap()
+    };
+    node.register_kind::<Store, _>("store", spawn).unwrap();
+}
+
+#[test]
+fn full_mailbox_of_a_worker_refuses_senders_and_loses_nothing() {
+    simulate(|net, a, b| {
+        offer_bounded(b);
+        for node in [a, b] {
+            let pool = node.pool::<Store>("store", 0_u32).size(1).mailbox(4);
+            let pool = pool.spawn(node.system())?;
+            let worker = pool.next();
+            worker.sleep(SECOND * 2)?;
+            let taken = Vec::from_iter((0..20).filter(|item| {
+                net.pass(MOMENT);
+                worker.push(*item).is_ok()
+            }));
+            assert_eq!(taken, Vec::from_iter(0..8));
+            net.pass(SECOND * 2);
+            assert_eq!((worker.items().wait()?, worker.dropped()), (taken, 0));
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn mail_that_waits_for_credit_is_handled_before_a_stop_or_after_a_restart() {
+    simulate(|net, a, b| {
+        offer_bounded(a);
+        offer_bounded(b);
+        for (stops, first) in [(true, 0), (false, 4)] {
+            let shop = Shop::start(a.system(), Premises(a.clone())).wait()?;
+            shop.stock().sleep(SECOND)?;
+            (0..50).try_for_each(|item| shop.stock().push(item))?;
+            let items = shop.stock().items().send();
+            net.pass(SECOND / 2);
+            if stops {
+                shop.stop();
+            } else {
+                net.cut(a, b);
+            }
+            assert_eq!(items.wait()?, Vec::from_iter(first..50));
+        }
         Ok(())
     });
 }

@@ -1,10 +1,12 @@
 //! Handles inside messages.
 
-use zctor::{ExitReason, Spawn, Topic};
+use zctor::{ExitReason, Spawn, Topic, Undelivered};
 use zctor_cluster::Cluster;
 
 use super::net::{MOMENT, Net, SECOND, simulate, simulate_once};
-use super::store::{Shelf, Store, StoreHandle, Tie, end, share, shared, store};
+use super::store::{
+    Shelf, Store, StoreHandle, Tie, assert_names, end, log, lost, share, shared, store,
+};
 
 #[test]
 fn sent_handle_keeps_its_actor_alive_until_it_is_dropped_or_its_node_leaves() {
@@ -124,9 +126,8 @@ fn handle_in_a_refused_message_is_given_back() {
     });
 }
 
-/// Returns the handles of an actor of `a` on `b`, and on a new node that has a link only to `b`.
-fn through(net: &Net, actor: &StoreHandle, a: &Cluster, b: &Cluster) -> [StoreHandle; 2] {
-    let c = &net.node("c");
+/// Returns the handles of an actor of `a` on `b`, and on `c`, which keeps only its link to `b`.
+fn through(net: &Net, actor: &StoreHandle, [a, b, c]: [&Cluster; 3]) -> [StoreHandle; 2] {
     net.cut(a, c);
     net.pass(SECOND * 10);
     let (middle, (real, keeper)) = (share(actor, a, b), shared(b, c));
@@ -135,19 +136,28 @@ fn through(net: &Net, actor: &StoreHandle, a: &Cluster, b: &Cluster) -> [StoreHa
 }
 
 #[test]
-fn tell_lost_behind_a_middle_node_is_counted_there_and_refuses_none_of_its_senders() {
+fn tell_lost_behind_a_middle_node_is_reported_to_its_first_sender() {
     simulate(|net, a, b| {
         let actor = Store::builder(Shelf::default())
             .mailbox(2)
             .spawn(a.system())?;
-        let [middle, far] = through(net, &actor, a, b);
+        let c = &net.node("c");
+        let ([middle, far], log) = (through(net, &actor, [a, b, c]), log(c));
         actor.sleep(SECOND)?;
         net.pass(MOMENT);
         (0..3).try_for_each(|item| far.push(item))?;
         net.pass(SECOND * 2);
-        assert_eq!(middle.dropped(), 1);
+        assert_eq!((middle.dropped(), far.dropped(), lost(&log)), (1, 1, 1));
+        let error = far.push(9).unwrap_err();
+        assert_eq!(error.reason(), Undelivered::Lost);
+        assert_names(&error, &["@a", "full"]);
         middle.push(3)?;
         assert_eq!(middle.items().wait()?, [0, 1, 3]);
+        net.cut(a, b);
+        (0..2).try_for_each(|item| far.push(item))?;
+        end(&far);
+        net.pass(MOMENT);
+        assert_eq!((far.dropped(), lost(&log)), (3, 3));
         Ok(())
     });
 }
@@ -155,10 +165,29 @@ fn tell_lost_behind_a_middle_node_is_counted_there_and_refuses_none_of_its_sende
 #[test]
 fn ask_whose_time_is_over_behind_a_middle_node_is_not_handled() {
     simulate(|net, a, b| {
-        let [_, far] = through(net, &store(a), a, b);
+        let [_, far] = through(net, &store(a), [a, b, &net.node("c")]);
         net.slow_down(b, a, SECOND / 2);
         let _late = far.append(1).timeout(SECOND / 4).send();
         assert!(far.items().wait()?.is_empty());
+        Ok(())
+    });
+}
+
+#[test]
+fn later_handle_does_not_overtake_one_through_a_middle_node() {
+    simulate(|net, a, b| {
+        let (c, actor) = (&net.node("c"), store(a));
+        let [_, first] = through(net, &actor, [a, b, c]);
+        net.heal(a, c);
+        let second = share(&actor, a, c);
+        net.slow_down(b, a, SECOND / 2);
+        first.push(1)?;
+        second.push(2)?;
+        assert_eq!(first.items().wait()?, [1, 2]);
+        drop((first, second));
+        let name = format!("a{}", actor.id().get());
+        let third = c.lookup::<Store>(&name).wait()?;
+        assert_eq!(c.node_of(&third).name(), "a");
         Ok(())
     });
 }

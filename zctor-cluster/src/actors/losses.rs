@@ -1,0 +1,87 @@
+//! Reports of lost tells: the count, the event, and the error for the next sender.
+//!
+//! A middle node remembers the session that a tell came from, and reports its loss there.
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+
+use crate::actors::peer::{Address, Peer};
+use crate::actors::record::Record;
+use crate::events::ClusterEvent;
+use crate::guard::plain;
+
+thread_local! {
+    /// The runtime lies between the reader and the route of a stand-in, and knows no sessions.
+    static SOURCE: Cell<Option<Weak<Peer>>> = const { Cell::new(None) };
+}
+
+/// Marks the message that this thread passes on next as one of `peer`, until the result is dropped.
+pub(super) fn set_source(peer: &Arc<Peer>) -> impl Sized + use<> {
+    SOURCE.set(Some(Arc::downgrade(peer)));
+    scopeguard::guard((), |()| SOURCE.set(None))
+}
+
+pub(super) fn take_source() -> Option<Weak<Peer>> {
+    SOURCE.take()
+}
+
+impl Peer {
+    /// Counts tells as lost, with one event for each actor.
+    pub(crate) fn report_lost(&self, runs: Vec<(Address, u64)>, reason: &str) {
+        let mut actors = BTreeMap::new();
+        for (address, count) in runs {
+            let Some(actor) = address.to else { continue };
+            let error = address.source.is_none().then_some(reason);
+            actor.record_lost(address.message, count, error);
+            if let Some((source, tag)) = address.source.as_deref()
+                && let Some(source) = source.upgrade()
+            {
+                source.push(&Record::LostBeyond {
+                    actor: actor.id().get(),
+                    label: &plain(&actor.label().to_string()),
+                    tag,
+                    count,
+                    reason: &plain(reason),
+                });
+            }
+            actors.entry(actor.id()).or_insert((actor, 0)).1 += count;
+        }
+        for (actor, count) in actors.into_values() {
+            self.publish_lost(actor.label().to_string(), count, reason);
+        }
+    }
+
+    /// Counts tells that were lost behind the other node.
+    pub(super) fn lost_beyond(&self, actor: u64, label: &str, tag: &str, count: u64, reason: &str) {
+        let found = self.with(|tables| {
+            let mut imports = tables.imports.get(&actor).into_iter().flatten();
+            let address = imports.find_map(|import| {
+                let (message, _) = import.tags.iter().find(|(_, it)| *it == tag)?;
+                Some(Address {
+                    to: Some(import.actor.clone()),
+                    message,
+                    source: None,
+                })
+            });
+            (address, tables.tells.revoke(count))
+        });
+        match found {
+            None | Some((_, 0)) => {}
+            Some((Some(address), count)) => {
+                self.report_lost(vec![(address, count)], &plain(reason))
+            }
+            // The end of the actor has come first.
+            Some((None, count)) => self.publish_lost(plain(label), count, &plain(reason)),
+        }
+    }
+
+    fn publish_lost(&self, actor: String, count: u64, reason: &str) {
+        self.host.events.publish(ClusterEvent::Lost {
+            node: self.node.clone(),
+            actor,
+            count,
+            reason: reason.to_owned(),
+        });
+    }
+}
