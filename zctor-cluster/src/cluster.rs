@@ -8,8 +8,8 @@ use serde::de::DeserializeOwned;
 use zctor::__private::remote::{self, Actor, Predecessors};
 use zctor::{ActorPoolBuilder, Child, Handle, Recipient, System};
 
-use crate::actors::host::Limits;
 use crate::actors::route::RemoteActor;
+use crate::actors::tables::Limits;
 use crate::codec::Remote;
 use crate::driver::Driver;
 use crate::error::ClusterError;

@@ -32,6 +32,9 @@ pub use codec::Remote;
 pub use config::Config;
 pub use error::ClusterError;
 pub use events::ClusterEvent;
+#[cfg(feature = "test")]
+#[doc(hidden)]
+pub use names::fuzz::fuzz_records;
 pub use pending::Pending;
 #[cfg(feature = "test")]
 #[doc(hidden)]

@@ -5,9 +5,8 @@
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
-use crate::actors::exports::Export;
-use crate::actors::peer::{Answer, Peer};
 use crate::actors::record::Record;
+use crate::actors::tables::{Answer, Export, Peer};
 
 impl Peer {
     /// Asks for the credit of an actor of the other node. It is 0 if the session ends.

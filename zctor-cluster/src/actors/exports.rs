@@ -7,67 +7,21 @@
 //! no handle.
 
 use std::any::TypeId;
-use std::collections::{BTreeMap, HashMap, VecDeque};
-use std::hash::{BuildHasher, RandomState};
-use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::hash::BuildHasher;
+use std::sync::{Arc, OnceLock, Weak};
 
-use zctor::__private::remote::{Actor, Ending, Hold, Inlet, Observer};
+use zctor::__private::remote::{Actor, Ending, Inlet, Observer};
 use zctor::{Exit, Handle};
 
-use crate::actors::host::Host;
 use crate::actors::outbox::Outbox;
-use crate::actors::peer::{Peer, Tables};
 use crate::actors::record::{Exited, Key, Record};
-use crate::actors::replies::Target;
 use crate::actors::route::RemoteActor;
+use crate::actors::tables::{Export, Exports, Host, Lease, Lent, Peer, Tables};
 use crate::codec::Remote;
 use crate::guard::{lock, plain};
 
 /// The number of ends that are remembered, for claims that cross them.
 const RECENT_ENDS: usize = 1024;
-
-/// An actor that can be lent. It does not keep the actor alive.
-pub(crate) struct Export {
-    pub(crate) actor: Actor,
-    pub(crate) key: Key,
-    pub(super) target: Box<dyn Target>,
-    /// The name that its stand-ins show.
-    name: String,
-    protocol: TypeId,
-    schema: Arc<[u8]>,
-    /// Set before the sessions are told, which a new lease checks under the lock of its session.
-    end: OnceLock<Exited>,
-}
-
-/// A handle of an export.
-pub(crate) struct Lent {
-    pub(crate) export: Arc<Export>,
-    /// The actor stops when the other node gives the handle back, or leaves.
-    pub(crate) is_child: bool,
-    _hold: Hold,
-}
-
-pub(crate) struct Lease {
-    pub(super) export: Arc<Export>,
-    count: u64,
-    /// Set while the count is not zero.
-    lent: Option<Lent>,
-}
-
-#[derive(Default)]
-pub(crate) struct Exports {
-    table: Mutex<Table>,
-    /// The key of the proofs. It is not from the system's generator, whose numbers other nodes see.
-    /// A simulation still repeats itself, since proofs have one length and are only compared.
-    secret: RandomState,
-}
-
-#[derive(Default)]
-struct Table {
-    alive: BTreeMap<u64, Arc<Export>>,
-    ended: VecDeque<(u64, Exited)>,
-    schemas: HashMap<TypeId, Arc<[u8]>>,
-}
 
 impl Lent {
     fn new(export: &Arc<Export>) -> Lent {

@@ -10,10 +10,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Deserializer, Serializer, de, ser};
 use zctor::Handle;
 
-use crate::actors::exports::Lent;
-use crate::actors::host::Host;
-use crate::actors::imports::Offer;
 use crate::actors::record::MAX_HANDLES;
+use crate::actors::tables::{Host, Lent, Offer};
 use crate::codec::{CodecError, Remote};
 use crate::guard::{catch, plain};
 

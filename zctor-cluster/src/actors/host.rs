@@ -1,6 +1,5 @@
 //! [`Host`]: this node, as the sessions with all other nodes share it.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -8,37 +7,12 @@ use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use zctor::System;
 
-use crate::actors::exports::Exports;
-use crate::actors::peer::Peer;
+use crate::actors::tables::{Exports, Host, Limits, Peer};
 use crate::events::Subscribers;
 use crate::guard::lock;
 
 /// The most actors that other nodes have asked for, and whose start has not ended.
 pub(crate) const MAX_STARTS: usize = 1 << 14;
-
-/// Sizes in bytes.
-#[derive(Clone, Copy)]
-pub(crate) struct Limits {
-    pub(crate) message: usize,
-    /// Senders are refused when this much waits for one node.
-    pub(crate) queue: usize,
-}
-
-pub(crate) struct Host {
-    pub(crate) system: System,
-    pub(crate) name: String,
-    pub(crate) limits: Limits,
-    pub(crate) exports: Exports,
-    pub(crate) events: Subscribers,
-    pub(crate) peers: Mutex<BTreeMap<String, Arc<Peer>>>,
-    /// Called with the number of an exported actor that has ended, before other nodes are told.
-    pub(super) at_end: Box<dyn Fn(u64) + Send + Sync>,
-    /// The places of starts for other nodes. A start can outlive its session.
-    pub(crate) starts: Arc<Semaphore>,
-    /// A handle has led through a middle node at some time.
-    pub(super) has_indirect: AtomicBool,
-    began: Instant,
-}
 
 impl Host {
     pub(crate) fn new(

@@ -12,51 +12,17 @@ use std::fmt;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 
-use zctor::__private::remote::{Actor, Hold, stand_in};
+use zctor::__private::remote::{Actor, stand_in};
 use zctor::Handle;
 
-use crate::actors::peer::{Answer, Peer, Tables};
 use crate::actors::record::{Exited, Key, MAX_ENTRIES, Order, Origin, Record};
 use crate::actors::route::RemoteActor;
-use crate::codec::{Remote, Schema, Tags};
+use crate::actors::tables::{Answer, Import, Loan, Offer, Peer, Tables, TheirSchema};
+use crate::codec::{Remote, Schema};
 use crate::guard::{lock, plain};
 
 /// The fewest new imports between two sweeps.
 const MIN_SWEEP: usize = 256;
-
-/// A stand-in. It outlives its last handle, for monitors, until a sweep finds it unused.
-pub(crate) struct Import {
-    pub(super) actor: Actor,
-    /// The incarnation of the actor, as far as it is known.
-    pub(super) incarnation: u64,
-    protocol: TypeId,
-    pub(super) tags: Tags,
-    key: Key,
-    /// The number of times that the handle has arrived since it was last given back.
-    count: u64,
-}
-
-/// A protocol of the other node, and our types that were found to fit it.
-pub(crate) struct TheirSchema {
-    schema: Schema,
-    fitting: Mutex<Vec<TypeId>>,
-}
-
-/// A handle in a message, before serde has shown its type.
-pub(crate) enum Offer {
-    Here(Hold),
-    There(Box<Loan>),
-}
-
-/// A handle of another node. Its drop gives it back, unless a stand-in has counted it.
-pub(crate) struct Loan {
-    pub(super) peer: Arc<Peer>,
-    pub(super) key: Key,
-    pub(super) schema: Arc<TheirSchema>,
-    pub(super) name: String,
-    pub(super) origin: Option<Origin>,
-    pub(super) is_counted: bool,
-}
 
 /// Reason why an offer gives no handle of a type.
 pub(crate) enum Unfit {

@@ -6,8 +6,8 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
-use crate::actors::peer::{Address, Peer};
 use crate::actors::record::Record;
+use crate::actors::tables::{Address, Peer};
 use crate::events::ClusterEvent;
 use crate::guard::plain;
 

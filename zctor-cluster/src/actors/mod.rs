@@ -7,7 +7,8 @@
 //! | file | job |
 //! |---|---|
 //! | `record.rs`, `outbox.rs`, `ledger.rs`, `clock.rs` | pure: the format, the queue, unconfirmed tells, deadlines |
-//! | `host.rs`, `peer.rs` | the tables of this node, and of one session |
+//! | `tables.rs` | the data; begin here |
+//! | `host.rs`, `peer.rs` | this node; the lock, the requests and the end of one session |
 //! | `exports.rs`, `imports.rs`, `handles.rs` | handles that leave, handles that arrive, and serde for both |
 //! | `route.rs` | sending, on the sender's thread |
 //! | `credit.rs`, `losses.rs` | backpressure for remote children; reports of lost tells |
@@ -27,3 +28,4 @@ pub(crate) mod reader;
 pub(crate) mod record;
 pub(crate) mod replies;
 pub(crate) mod route;
+pub(crate) mod tables;

@@ -4,53 +4,25 @@
 //! with its record, and none after the end. Nothing is woken under the lock, and no handle, port or
 //! value of users is dropped there.
 
-use std::any::TypeId;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Mutex};
 use std::task::Waker;
 
-use zctor::__private::remote::{Actor, Ending, Problem, Report, Unanswered};
+use zctor::__private::remote::{Ending, Problem, Report, Unanswered};
 
 use crate::Node;
-use crate::actors::exports::{Lease, Lent};
-use crate::actors::host::Host;
-use crate::actors::imports::{Import, Offer};
-use crate::actors::ledger::Ledger;
-use crate::actors::outbox::Outbox;
-use crate::actors::record::{Key, Record};
-use crate::actors::replies::OpenAsk;
+use crate::actors::record::Record;
+use crate::actors::tables::{Answer, Host, Lent, Peer, Tables, Waiting};
 use crate::guard::{catch, lock};
 
 /// Senders are refused when so many runs of tells are not confirmed.
 const MAX_RUNS: usize = 1 << 22;
 
-/// The body of a reply with its handles, or the reason why there is none.
-pub(crate) type Answer<'a> = Result<(&'a [u8], Vec<Offer>), Unanswered>;
-
-/// A request that waits for its answer.
-pub(crate) trait Waiting: Send {
-    fn answer(self: Box<Self>, peer: &Peer, answer: Answer<'_>);
-
-    fn is_withdrawn(&self) -> bool {
-        false
-    }
-}
-
 impl<F: FnOnce(Answer<'_>) + Send> Waiting for F {
     fn answer(self: Box<Self>, _: &Peer, answer: Answer<'_>) {
         self(answer);
     }
-}
-
-/// The stand-in and the variant of a tell.
-#[derive(Clone)]
-pub(crate) struct Address {
-    pub(super) to: Option<Actor>,
-    pub(super) message: &'static str,
-    /// The session and the tag of a tell that was passed on. Its loss is an error there, not here.
-    pub(super) source: Option<Box<(Weak<Peer>, &'static str)>>,
 }
 
 /// Degrees to which the other node fails to read, as multiples of the limit of the queue. Replies
@@ -60,46 +32,6 @@ pub(crate) enum Backlog {
     RefuseAsks = 2,
     DropReplies = 4,
     EndSession = 8,
-}
-
-pub(crate) struct Peer {
-    pub(crate) host: Arc<Host>,
-    pub(crate) node: Node,
-    /// None when the session has ended.
-    tables: Mutex<Option<Tables>>,
-    /// The session goes on and its queue has room. Like `queued`, it is written under the lock.
-    is_ready: AtomicBool,
-    queued: AtomicUsize,
-    message_limit: usize,
-}
-
-#[derive(Default)]
-pub(crate) struct Tables {
-    pub(crate) outbox: Outbox,
-    pub(super) driver: Option<Waker>,
-    /// Senders that wait for room.
-    senders: Vec<Waker>,
-    is_closing: bool,
-    pub(super) tells: Ledger<Address>,
-    pub(super) requests: BTreeMap<u64, Box<dyn Waiting>>,
-    /// Requests whose cancellation shows only in their reply ports.
-    pub(super) relayed: Vec<u64>,
-    /// The asks of the other node, each with the number of its actor.
-    pub(super) asks: BTreeMap<u64, (u64, Arc<dyn OpenAsk>)>,
-    /// The actors that the other node may reach.
-    pub(super) leases: BTreeMap<u64, Lease>,
-    /// The stand-ins of its actors: one for each type that an actor is known by.
-    pub(super) imports: BTreeMap<u64, Vec<Import>>,
-    /// The imports that lead on to a third node, by their keys there.
-    pub(super) indirect: BTreeMap<Key, u64>,
-    /// Our actors with a request for credit that waits for room.
-    pub(super) full: BTreeSet<u64>,
-    /// The number of new imports until unused ones are removed.
-    pub(super) until_sweep: usize,
-    /// The labels of linked actors of the other node, by the numbers of our actor and theirs.
-    pub(super) links: BTreeMap<(u64, u64), String>,
-    /// The numbers of the schemas that were sent.
-    pub(super) schemas: HashMap<TypeId, usize>,
 }
 
 impl Peer {

@@ -10,11 +10,9 @@ use zctor::__private::remote::Unanswered;
 use zctor::Sleep;
 
 use crate::actors::clock::ClockOffset;
-use crate::actors::exports::Export;
-use crate::actors::imports::{Loan, Offer, TheirSchema};
-use crate::actors::peer::{Answer, Backlog, Peer};
+use crate::actors::peer::Backlog;
 use crate::actors::record::{MAX_ENTRIES, MAX_HANDLES, Order, Record};
-use crate::actors::replies::Arrival;
+use crate::actors::tables::{Answer, Arrival, Export, Loan, Offer, Peer, TheirSchema};
 use crate::codec::Schema;
 use crate::guard::plain;
 
@@ -30,14 +28,16 @@ pub(crate) trait Names {
     fn named(&self, peer: &Peer, name: &str, present: bool) -> Result<(), String>;
     fn find(&self, peer: &Peer, request: u64, is_group: bool, name: &str);
     fn has_kind(&self, kind: &str) -> bool;
-    fn spawn(
-        &self,
-        peer: &Arc<Peer>,
-        request: u64,
-        kind: &str,
-        is_child: bool,
-        argument: (&[u8], Vec<Offer>),
-    );
+    fn spawn(&self, peer: &Arc<Peer>, spawn: SpawnRequest<'_>);
+}
+
+/// A [`Record::Spawn`] with its body and its handles.
+pub(crate) struct SpawnRequest<'a> {
+    pub(crate) request: u64,
+    pub(crate) kind: &'a str,
+    pub(crate) is_child: bool,
+    pub(crate) argument: &'a [u8],
+    pub(crate) offers: Vec<Offer>,
 }
 
 pub(crate) struct Reader {
@@ -179,10 +179,13 @@ impl Reader {
                 is_child,
             } => names.spawn(
                 peer,
-                request,
-                kind,
-                is_child,
-                (body, std::mem::take(&mut self.offers)),
+                SpawnRequest {
+                    request,
+                    kind,
+                    is_child,
+                    argument: body,
+                    offers: std::mem::take(&mut self.offers),
+                },
             ),
         }
         Ok(())

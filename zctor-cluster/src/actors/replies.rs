@@ -10,48 +10,16 @@ use std::time::{Duration, Instant};
 
 use zctor::__private::TypedPort;
 use zctor::__private::remote::{
-    Actor, Inlet, Outcome, PendingReply, Problem, Report, Unanswered, no_caller,
+    Inlet, Outcome, PendingReply, Problem, Report, Unanswered, no_caller,
 };
 
 use crate::actors::handles::{decode, encode};
-use crate::actors::imports::Offer;
 use crate::actors::losses::set_source;
-use crate::actors::peer::{Backlog, Peer};
+use crate::actors::peer::Backlog;
 use crate::actors::record::{MAX_ENTRIES, Record};
+use crate::actors::tables::{Arrival, Offer, OpenAsk, Peer, Target};
 use crate::codec::{PortSource, Remote, ReplyCodec};
 use crate::guard::{catch, dispose, lock};
-
-/// The mailbox of an export.
-pub(crate) trait Target: Send + Sync {
-    /// Decodes a message and queues it, without waiting. After an error the caller tells the sender.
-    fn deliver(
-        &self,
-        arrival: Arrival<'_>,
-        body: &[u8],
-        offers: Vec<Offer>,
-    ) -> Result<(), Unanswered>;
-    fn credit(&self) -> Pin<Box<dyn Future<Output = usize> + Send>>;
-    fn stop(&self);
-    fn kill(&self);
-    fn batch(&self, tag: &str, plan: Option<(usize, Duration)>);
-}
-
-/// The circumstances of a message.
-#[derive(Clone, Copy)]
-pub(crate) struct Arrival<'a> {
-    pub(super) peer: &'a Arc<Peer>,
-    pub(super) actor: &'a Actor,
-    /// The request and the deadline of an ask.
-    pub(super) ask: Option<(u64, Option<Instant>)>,
-}
-
-/// An ask of another node that is not answered yet.
-pub(crate) trait OpenAsk: Send + Sync {
-    /// Begins to wait for the reply. The port must not be with the actor yet.
-    fn begin(self: Arc<Self>, deadline: Option<Instant>);
-    /// Closes the reply channel, so that the actor skips the message.
-    fn withdraw(&self);
-}
 
 impl<P: Remote> Target for Inlet<P> {
     fn deliver(

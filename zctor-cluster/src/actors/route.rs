@@ -13,8 +13,8 @@ use zctor::Kind;
 
 use crate::actors::handles::{Encoded, decode, encode};
 use crate::actors::losses::take_source;
-use crate::actors::peer::{Address, Answer, Peer, Waiting};
 use crate::actors::record::{Key, Order, Origin, Record};
+use crate::actors::tables::{Address, Answer, Peer, Waiting};
 use crate::codec::{PortSink, Remote, ReplyCodec, Tags};
 use crate::guard::{catch, plain};
 

@@ -3,18 +3,23 @@
 //! Its lock is taken before that of a session, so each node gets the changes in their order.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::pin::Pin;
 use std::sync::{Arc, Mutex, Weak};
 use std::task::Waker;
 
 use zctor::System;
 
-use crate::actors::exports::Lent;
-use crate::actors::host::{Host, Limits};
-use crate::actors::peer::{Peer, wake_all};
+use crate::actors::peer::wake_all;
 use crate::actors::record::{MAX_ENTRIES, MAX_HANDLES, MAX_NAME, Record};
+use crate::actors::tables::{Host, Lent, Limits, Offer, Peer};
 use crate::error::ClusterError;
 use crate::guard::{dispose, lock, plain};
-use crate::names::kinds::Factory;
+
+/// The future that calls the user's function, and waits for the start of the actor.
+pub(super) type Start = Pin<Box<dyn Future<Output = Result<Lent, String>> + Send>>;
+
+/// Decodes an argument.
+pub(crate) type Factory = Arc<dyn Fn(Arc<Host>, &[u8], Vec<Offer>) -> Start + Send + Sync>;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Title {

@@ -5,10 +5,9 @@ use std::time::Duration;
 use zctor::__private::remote::{Problem, Unanswered};
 use zctor::Handle;
 
-use crate::actors::exports::Lent;
 use crate::actors::imports::{Unfit, typed};
-use crate::actors::peer::{Answer, Peer};
 use crate::actors::record::Record;
+use crate::actors::tables::{Answer, Lent, Peer};
 use crate::codec::Remote;
 use crate::error::ClusterError;
 use crate::guard::{catch, lock};

@@ -1,30 +1,22 @@
 //! Kinds: actors that a node starts when another asks for one.
 
-use std::pin::Pin;
 use std::sync::Arc;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zctor::{Handle, System};
 
-use crate::actors::exports::Lent;
 use crate::actors::handles::{decode, encode};
-use crate::actors::host::{Host, MAX_STARTS};
-use crate::actors::imports::{Offer, typed};
-use crate::actors::peer::{Answer, Peer};
-use crate::actors::reader::Names;
+use crate::actors::host::MAX_STARTS;
+use crate::actors::imports::typed;
+use crate::actors::reader::{Names, SpawnRequest};
 use crate::actors::record::Record;
+use crate::actors::tables::{Answer, Lent, Offer, Peer};
 use crate::codec::{Remote, decode_value, encode_value};
 use crate::error::ClusterError;
 use crate::guard::{catch, lock, plain};
-use crate::names::directory::{Directory, check_name};
+use crate::names::directory::{Directory, Factory, Start, check_name};
 use crate::names::find::{Subject, request};
-
-/// The future that calls the user's function, and waits for the start of the actor.
-type Start = Pin<Box<dyn Future<Output = Result<Lent, String>> + Send>>;
-
-/// Decodes an argument.
-pub(crate) type Factory = Arc<dyn Fn(Arc<Host>, &[u8], Vec<Offer>) -> Start + Send + Sync>;
 
 pub(crate) fn factory<P, A>(
     spawn: impl Fn(&System, A) -> P::Handle + Send + Sync + 'static,
@@ -82,19 +74,13 @@ impl Directory {
 
     /// Starts an actor for another node, in a task of its own. The reply has its handle, or as its
     /// body the reason why there is none.
-    pub(super) fn serve_spawn(
-        &self,
-        peer: &Arc<Peer>,
-        request: u64,
-        kind: &str,
-        is_child: bool,
-        (body, offers): (&[u8], Vec<Offer>),
-    ) {
+    pub(super) fn serve_spawn(&self, peer: &Arc<Peer>, spawn: SpawnRequest<'_>) {
+        let request = spawn.request;
         let Ok(place) = Arc::clone(&self.host.starts).try_acquire_owned() else {
             let reason = format!("{MAX_STARTS} actors are still starting there; try again later");
             return peer.reply(request, reason.as_bytes(), &[]);
         };
-        let Some(start) = self.start(kind, body, offers) else {
+        let Some(start) = self.start(spawn.kind, spawn.argument, spawn.offers) else {
             return peer.reply(request, &[], &[]);
         };
         let peer = Arc::clone(peer);
@@ -103,7 +89,7 @@ impl Directory {
             drop(place);
             match started {
                 Ok(mut lent) => {
-                    lent.is_child = is_child;
+                    lent.is_child = spawn.is_child;
                     peer.reply(request, &[], std::slice::from_ref(&lent));
                     if peer.has_room(None).is_err() {
                         // The node of the supervisor has left meanwhile.

@@ -7,6 +7,8 @@
 
 pub(crate) mod directory;
 pub(crate) mod find;
+#[cfg(feature = "test")]
+pub(crate) mod fuzz;
 pub(crate) mod kinds;
 pub(crate) mod sessions;
 #[cfg(test)]

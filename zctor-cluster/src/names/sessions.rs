@@ -5,10 +5,9 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use crate::Node;
-use crate::actors::imports::Offer;
-use crate::actors::peer::Peer;
-use crate::actors::reader::{Names, Reader};
+use crate::actors::reader::{Names, Reader, SpawnRequest};
 use crate::actors::record::{MAX_ENTRIES, MAX_NAME, Record};
+use crate::actors::tables::Peer;
 use crate::driver::{Conversation, Upper};
 use crate::events::ClusterEvent;
 use crate::guard::lock;
@@ -122,14 +121,7 @@ impl Names for Directory {
         lock(&self.lists).kinds.contains_key(kind)
     }
 
-    fn spawn(
-        &self,
-        peer: &Arc<Peer>,
-        request: u64,
-        kind: &str,
-        is_child: bool,
-        argument: (&[u8], Vec<Offer>),
-    ) {
-        self.serve_spawn(peer, request, kind, is_child, argument);
+    fn spawn(&self, peer: &Arc<Peer>, spawn: SpawnRequest<'_>) {
+        self.serve_spawn(peer, spawn);
     }
 }

@@ -1,51 +1,19 @@
 //! A session with a mock node that sends false records.
 
 use std::sync::Arc;
-use std::task::{Context as TaskContext, Poll, Waker};
+use std::task::{Context as TaskContext, Waker};
 
+use zctor::__private::remote::{Ending, Unanswered};
 use zctor::prelude::*;
 use zctor::sim::Sim;
 
 use crate::Node;
-use crate::actors::host::{Limits, MAX_STARTS};
-use crate::actors::record::{Key, MAX_HANDLES, Order, Record};
-use crate::codec::Remote;
-use crate::driver::{Conversation, Upper};
-use crate::names::directory::{Directory, Title};
-use crate::names::kinds::Factory;
-use crate::names::sessions::Sessions;
-
-#[actor(remote)]
-enum Counter {
-    #[reply(u32)]
-    Add(u32),
-}
-
-struct Tally(u32);
-
-#[handlers]
-impl CounterActor for Tally {
-    fn add(&mut self, by: u32) -> u32 {
-        self.0 = self.0.wrapping_add(by);
-        self.0
-    }
-}
-
-/// Returns a node with a counter under the name "main".
-fn node(sim: &Sim) -> (Sessions, CounterHandle) {
-    let limits = Limits {
-        message: 1_000,
-        queue: 1_000,
-    };
-    let directory = Directory::new(sim.system(), "here", limits);
-    let counter = Counter::spawn(sim.system(), Tally(0));
-    let lent = directory
-        .host
-        .export(&counter, Some(&"x".repeat(255)))
-        .unwrap();
-    directory.add(&Title::name("main"), &lent).unwrap();
-    (Sessions(Arc::clone(&directory)), counter)
-}
+use crate::actors::host::MAX_STARTS;
+use crate::actors::record::{Exited, Key, MAX_HANDLES, Order, Record};
+use crate::codec::{Remote, encode_value};
+use crate::driver::Upper;
+use crate::names::directory::Factory;
+use crate::names::fuzz::{Counter, FIND, HANDLE, drain, fuzz_records, node};
 
 fn payload(records: &[Record<'_>]) -> Vec<u8> {
     let mut bytes = vec![0; 8];
@@ -53,37 +21,13 @@ fn payload(records: &[Record<'_>]) -> Vec<u8> {
         let mut body = Vec::new();
         match record {
             Record::Schema => body = Counter::schema().to_bytes(),
+            Record::Spawn { .. } => encode_value(&(), &mut body).unwrap(),
             _ => Counter::encode(&Counter::Add(1).seal(), &mut body).unwrap(),
         }
         record.write(&body, &mut bytes);
     }
     bytes
 }
-
-fn drain(session: &mut dyn Conversation) {
-    let cx = &mut TaskContext::from_waker(Waker::noop());
-    while let Poll::Ready(payload) = session.poll_payload(cx) {
-        let mut rest = &payload[8..];
-        while !rest.is_empty() {
-            Record::read(&mut rest).unwrap();
-        }
-    }
-}
-
-const FIND: Record<'_> = Record::Find {
-    request: 1,
-    is_group: false,
-    name: "main",
-};
-const HANDLE: Record<'_> = Record::Handle {
-    key: Key {
-        actor: 1,
-        proof: [0; 8],
-    },
-    schema: 0,
-    name: "",
-    origin: None,
-};
 
 #[test]
 fn guessed_number_reaches_no_actor() {
@@ -126,51 +70,84 @@ fn guessed_number_reaches_no_actor() {
 
 #[test]
 fn damaged_payloads_end_the_session_at_most() {
-    let sim = Sim::new(0);
-    let (sessions, counter) = node(&sim);
-    let (actor, holders) = (counter.id().get(), counter.holders());
-    let valid = payload(&[
+    let actor = node(&Sim::new(0)).1.id().get();
+    let exit = || Exited {
+        incarnation: 1,
+        report: Ending::Killed.into(),
+    };
+    let order = |order| Record::Order { actor, order };
+    let (request, count, text) = (1, u64::MAX, "Add");
+    let records = [
         FIND,
         Record::Schema,
         HANDLE,
         Record::Tell { actor },
         Record::Ask {
             actor,
-            request: 2,
-            deadline: Some(u64::MAX),
+            request,
+            deadline: Some(count),
         },
+        Record::Reply { request },
+        Record::NoReply {
+            request,
+            why: Unanswered::Crashed(Some(exit().report)),
+        },
+        Record::Cancel { request },
+        Record::Taken { tells: count },
         Record::Lost {
             tells: 1,
-            count: u64::MAX,
-            reason: "full",
+            count,
+            reason: text,
         },
+        Record::LostBeyond {
+            actor: 1,
+            label: text,
+            tag: text,
+            count,
+            reason: text,
+        },
+        Record::Credit { request, actor },
+        Record::Exited {
+            actor: 1,
+            exit: exit(),
+            for_good: true,
+        },
+        order(Order::Stop),
+        order(Order::Link {
+            with: 1,
+            label: text,
+        }),
+        order(Order::LinkEnded {
+            with: 1,
+            exit: exit(),
+        }),
         Record::Named {
             name: "main",
             present: true,
         },
         Record::Spawn {
-            request: 3,
-            kind: "any",
+            request,
+            kind: "counter",
             is_child: true,
         },
-        Record::Release {
-            actor,
-            count: u64::MAX,
-        },
-    ]);
+        Record::Release { actor, count },
+        Record::Forget { actor },
+    ]
+    .map(|record| payload(&[record]));
     let (mut random, mut refused) = (fastrand::Rng::with_seed(1), 0);
-    for round in 0..5_000 {
-        let mut bytes = valid.clone();
-        for _ in 0..round % 4 {
-            bytes[random.usize(..valid.len())] = random.u8(..) >> random.u8(..6);
+    for round in 0..2_000 {
+        let mut bytes = vec![0; 8];
+        for _ in 0..8 {
+            bytes.extend(&records[random.usize(..records.len())][8..]);
         }
-        bytes.truncate(random.usize(..valid.len() * 3));
-        let mut session = sessions.joined(Node::new("other", 1), 1_000);
-        refused += u32::from(session.received(&bytes).is_err());
-        drain(&mut *session);
+        let length = bytes.len();
+        for _ in 0..round % 4 {
+            bytes[random.usize(..length)] = random.u8(..) >> random.u8(..6);
+        }
+        bytes.truncate(random.usize(..length * 5));
+        refused += u32::from(!fuzz_records(&bytes));
     }
-    assert!((1_000..4_000).contains(&refused), "{refused}");
-    assert_eq!(counter.holders(), holders);
+    assert!((400..1_600).contains(&refused), "{refused}");
 }
 
 #[test]
