@@ -77,10 +77,10 @@ struct Ports<'a>(Arrival<'a>, Option<Arc<dyn OpenAsk>>);
 
 impl PortSource for Ports<'_> {
     fn make<T: TypedPort>(&mut self, codec: ReplyCodec<T::Reply, T::Error>) -> T {
-        let Some((request, deadline)) = self.0.ask else {
+        let Some((request, _)) = self.0.ask else {
             return no_caller();
         };
-        let (port, reply) = PendingReply::open(self.0.actor.clone(), deadline);
+        let (port, reply) = PendingReply::open(self.0.actor.clone());
         self.1 = Some(Arc::new(Replier {
             peer: Arc::clone(self.0.peer),
             request,

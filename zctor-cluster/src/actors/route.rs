@@ -73,14 +73,14 @@ impl RemoteActor {
             let node = self.peer.name();
             Problem::Encoding(format!("the message for the node `{node}` {error}"))
         })?;
-        let mut port = TakenPort(None, caller);
+        let mut port = TakenPort(None);
         // A panic in the drop of a field has no consequence.
         let _ = catch(|| {
             slot.take()
                 .map(|envelope| P::into_port(envelope, &mut port))
         });
         match port.0 {
-            Some(waiting) => return Ok(self.ask(&encoded, port.1, waiting)),
+            Some(waiting) => return Ok(self.ask(&encoded, caller, waiting)),
             None => self.tell(&encoded, message, source.as_ref()),
         }
         Ok(None)
@@ -220,15 +220,12 @@ impl Peer {
     }
 }
 
-/// The port of an ask that has a caller, and that caller.
-struct TakenPort(Option<Box<dyn Waiting>>, Caller);
+/// The port of an ask that has a caller.
+struct TakenPort(Option<Box<dyn Waiting>>);
 
 impl PortSink for TakenPort {
     fn take<T: TypedPort>(&mut self, port: T, codec: ReplyCodec<T::Reply, T::Error>) {
         if is_awaited(&port).is_some() {
-            if let Caller::Relays(deadline @ None) = &mut self.1 {
-                *deadline = port.port().relayed_deadline();
-            }
             self.0 = Some(Box::new(Asker { port, codec }));
         }
     }

@@ -75,7 +75,7 @@ fn pattern(actor: &Actor, variant: &Variant) -> TokenStream {
     let (envelope, ident) = (&actor.names.envelope, &variant.ident);
     let fields = slots(&variant.fields, |field| &field.slot);
     let port = variant.ask.as_ref().map(|_| local("port"));
-    let rest = super::trace::rest(variant);
+    let rest = super::hidden_fields::rest(actor, variant);
     quote!(#envelope::#ident { #fields #port #rest })
 }
 

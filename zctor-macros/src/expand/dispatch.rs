@@ -157,7 +157,7 @@ fn arm(actor: &Actor, variant: &Variant) -> TokenStream {
     let (context, port, result) = (local("ctx"), local("port"), local("result"));
     let (cfg, ident, method) = (&variant.cfg, &variant.ident, &variant.method);
     let fields = slots(&variant.fields, |field| &field.slot);
-    let rest = super::trace::rest(variant);
+    let rest = super::hidden_fields::rest(actor, variant);
     let values = tokens::each(&variant.fields, |field| {
         let (cfg, slot) = (&field.cfg, &field.slot);
         quote!(#cfg #slot,)

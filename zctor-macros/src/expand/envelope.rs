@@ -17,7 +17,6 @@ pub(super) fn envelope(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
         actor.generics.arguments(),
         actor.generics.clause(),
     );
-    let trace = super::trace::field(actor);
     let variants = tokens::each(&actor.variants, |variant| {
         let (cfg, ident) = (&variant.cfg, &variant.ident);
         let fields = tokens::each(&variant.fields, |field| {
@@ -28,7 +27,8 @@ pub(super) fn envelope(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
             let port = local("port");
             quote!(#port: #ty,)
         });
-        quote!(#cfg #ident { #trace #fields #port },)
+        let hidden = super::hidden_fields::declarations(actor, variant);
+        quote!(#cfg #ident { #hidden #fields #port },)
     });
     let protocol = &actor.generics.actor;
     let sound = vouching.clause();

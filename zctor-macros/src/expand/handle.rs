@@ -128,7 +128,7 @@ fn method(actor: &Actor, variant: &Variant, vouching: &Vouching<'_>) -> TokenStr
     let (method, ident, parameters) = (&variant.method, &variant.ident, parameters(variant));
     let kind = &actor.names.kind;
     let mut fields = slots(&variant.fields, |field| &field.parameter);
-    fields.extend(super::trace::value(actor));
+    fields.extend(super::hidden_fields::values(actor, variant));
     let verb = if variant.ask.is_some() {
         "Asks"
     } else {

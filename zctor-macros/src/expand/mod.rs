@@ -13,6 +13,7 @@ mod double;
 mod envelope;
 mod flow;
 mod handle;
+mod hidden_fields;
 mod interface;
 mod kind;
 mod latest;
@@ -22,7 +23,6 @@ mod protocol;
 mod remote;
 mod seal;
 mod supervisor;
-mod trace;
 mod vouch;
 
 pub(crate) use documented::documented;

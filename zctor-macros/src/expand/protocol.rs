@@ -63,7 +63,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
         let (cfg, ident, message) = (&variant.cfg, &variant.ident, message(actor, variant));
         let fields = slots(&variant.fields, |field| &field.slot);
         let port = variant.ask.as_ref().map(|_| local("port"));
-        let rest = super::trace::rest(variant);
+        let rest = super::hidden_fields::rest(actor, variant);
         let taken = super::envelope::port(actor, variant).map(|ty| {
             let ports = local("ports");
             quote!((&&#zp::PortBy::<#ty>::new()).zctor_take(#port, #ports);)
@@ -101,7 +101,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     let latest = super::latest::key(actor, vouching);
     let gather = super::batches::gather(actor);
     let constants = super::flow::constants(actor);
-    let trace = super::trace::accessor(actor);
+    let hidden = super::hidden_fields::accessors(actor);
     let content = super::content::content(actor);
     quote! {
         #room
@@ -139,7 +139,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
                 match #value { #refuse #phantom }
             }
             #content
-            #trace
+            #hidden
         }
     }
 }

@@ -206,14 +206,18 @@ fn decode_variant(actor: &Actor, variant: &Variant) -> Option<TokenStream> {
         };
         quote!(#cfg let #slot = #reader.field(#tag, #codec, #zp::#default)?;)
     });
-    let (cfg, ident, trace) = (&variant.cfg, &variant.ident, super::trace::value(actor));
+    let (cfg, ident, hidden) = (
+        &variant.cfg,
+        &variant.ident,
+        super::hidden_fields::values(actor, variant),
+    );
     let fields = slots(&variant.fields, |field| &field.slot);
     let reply = variant.ask.iter().map(reply_codec);
     Some(quote! {
         #cfg #tag => {
             #reads
             #reader.end()?;
-            #zp::Ok(#envelope::#ident { #trace #fields #(#port: __ZctorPorts::make(#ports, #reply))* })
+            #zp::Ok(#envelope::#ident { #hidden #fields #(#port: __ZctorPorts::make(#ports, #reply))* })
         }
     })
 }

@@ -22,8 +22,8 @@ pub(super) fn seal(actor: &Actor, variant: &Variant) -> TokenStream {
         quote!(#port: (&&#zp::PortBy::<#ty>::new()).zctor_make(#ports),)
     });
     let slots = slots(&variant.fields, |field| &field.slot);
-    let trace = super::trace::value(actor);
-    let sealed = quote!(#envelope::#ident { #trace #slots #port });
+    let hidden = super::hidden_fields::values(actor, variant);
+    let sealed = quote!(#envelope::#ident { #hidden #slots #port });
     match variant.style {
         Style::Unit => quote!(#cfg #name::#ident => #sealed,),
         Style::Struct => {

@@ -92,8 +92,6 @@ pub(crate) struct Links {
     pub(crate) children: Mutex<SpawnedChildren>,
     /// The end of a linked actor comes as a message.
     pub(crate) trapping: AtomicBool,
-    /// An incarnation has passed its mail to another node.
-    pub(crate) is_relay: AtomicBool,
     /// The reason of a kill by a link.
     pub(crate) kill_reason: Mutex<Option<ExitReason>>,
 }

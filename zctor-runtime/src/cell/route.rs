@@ -118,16 +118,6 @@ impl Core {
         self.rare.get()?.latest.get()?.downcast_ref()
     }
 
-    pub(crate) fn is_relay(&self) -> bool {
-        self.rare
-            .get()
-            .is_some_and(|rare| rare.links.is_relay.load(Acquire))
-    }
-
-    pub(crate) fn set_relay(&self) {
-        self.rare().links.is_relay.store(true, Release);
-    }
-
     /// Sends `command` if this is a stand-in. Returns false for a local actor.
     pub(crate) fn command_remote(&self, command: Command<'_>) -> bool {
         let stand_in = self.stand_in();

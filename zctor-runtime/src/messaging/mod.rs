@@ -15,7 +15,6 @@ pub(crate) mod error_text;
 pub(crate) mod flush;
 pub(crate) mod handle;
 pub(crate) mod recipient;
-pub(crate) mod relayed_deadline;
 pub(crate) mod reply_channel;
 pub(crate) mod reply_future;
 pub(crate) mod retry_ask;

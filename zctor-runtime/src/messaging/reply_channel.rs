@@ -8,28 +8,17 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::task::{self, Poll, Waker};
-use std::time::Instant;
 
 use crate::deadlock::HandedOver;
 use crate::deadlock::tracker;
 use crate::exit::poll_errors::CrashReceiver;
 use crate::id::ActorId;
-use crate::messaging::relayed_deadline::RelayedDeadline;
 use crate::protocol::any_reply::{AnyAnswer, AnyPort, Fault, Received, WithoutCaller};
 use crate::protocol::remote_report::Unanswered;
 use crate::util::catch_panic;
 
-/// The result of an ask.
+/// The content of a reply channel.
 pub(crate) type Outcome<T, E> = Result<T, NoReply<E>>;
-
-/// The content of a reply channel. It is `Debug` for each reply type, as [`RelayedDeadline`] needs.
-pub(crate) struct Content<T, E>(pub(crate) Outcome<T, E>);
-
-impl<T, E> fmt::Debug for Content<T, E> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Content")
-    }
-}
 
 /// Reason why there is no reply.
 pub(crate) enum NoReply<E> {
@@ -56,10 +45,10 @@ impl<E> NoReply<E> {
 
 /// The sending end of a reply channel. None if nothing waits for the reply.
 #[doc(hidden)]
-pub struct Port<T, E = Infallible>(Option<oneshot::Sender<Content<T, E>>>);
+pub struct Port<T, E = Infallible>(Option<oneshot::Sender<Outcome<T, E>>>);
 
 impl<T, E> Port<T, E> {
-    fn open() -> (Port<T, E>, oneshot::AsyncReceiver<Content<T, E>>) {
+    fn open() -> (Port<T, E>, oneshot::AsyncReceiver<Outcome<T, E>>) {
         let (sender, receiver) = oneshot::async_channel();
         (Port(Some(sender)), receiver)
     }
@@ -78,11 +67,6 @@ impl<T, E> Port<T, E> {
         self.0.as_ref().is_some_and(oneshot::Sender::is_closed)
     }
 
-    /// Returns the deadline of an ask that was sent to a relay.
-    pub fn relayed_deadline(&self) -> Option<Instant> {
-        RelayedDeadline::get(self.0.as_ref()?)
-    }
-
     /// Sends the outcome, or gives it back if the caller has stopped waiting.
     ///
     /// Sending wakes the caller, whose waker may belong to any executor: a panic in it has no
@@ -91,8 +75,8 @@ impl<T, E> Port<T, E> {
         let Some(sender) = self.0.take() else {
             return Err(outcome);
         };
-        match catch_unwind(AssertUnwindSafe(|| sender.send(Content(outcome)))) {
-            Ok(sent) => sent.map_err(|unsent| unsent.into_inner().0),
+        match catch_unwind(AssertUnwindSafe(|| sender.send(outcome))) {
+            Ok(sent) => sent.map_err(oneshot::SendError::into_inner),
             Err(panic) => {
                 catch_panic::dispose(panic);
                 Ok(())
@@ -124,7 +108,7 @@ impl<T, E> Drop for Port<T, E> {
         };
         // Either wakes the caller.
         catch_panic::catch(|| match why {
-            Some(why) => drop(sender.send(Content(Err(why)))),
+            Some(why) => drop(sender.send(Err(why))),
             None => drop(sender),
         });
     }
@@ -163,13 +147,13 @@ impl<T, E> WithoutCaller for DeferredPort<T, E> {
     }
 }
 
-impl<T: Send + 'static, E: Send + 'static> AnyAnswer for oneshot::AsyncReceiver<Content<T, E>> {
+impl<T: Send + 'static, E: Send + 'static> AnyAnswer for oneshot::AsyncReceiver<Outcome<T, E>> {
     fn look(&mut self) -> Received {
         let mut cx = task::Context::from_waker(Waker::noop());
         let Poll::Ready(outcome) = Pin::new(self).poll(&mut cx) else {
             return Received::Nothing;
         };
-        match outcome.map(|content| content.0) {
+        match outcome {
             Ok(Ok(reply)) => Received::Reply(Box::new(reply), type_name::<T>()),
             Ok(Err(NoReply::Failed(error))) => Received::Failed(Box::new(error), type_name::<E>()),
             Ok(Err(NoReply::Fault(fault))) => Received::Fault(fault),
@@ -269,7 +253,7 @@ impl<P: TypedPort> AnyPort for P {
 /// The receiving end of a reply channel.
 #[doc(hidden)]
 pub struct AwaitedReply<T, E = Infallible> {
-    pub(crate) reply: oneshot::AsyncReceiver<Content<T, E>>,
+    pub(crate) reply: oneshot::AsyncReceiver<Outcome<T, E>>,
     /// Set only for an ask with a deferred reply.
     pub(crate) handed_over: Option<HandedOver>,
 }

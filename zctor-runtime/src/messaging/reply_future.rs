@@ -1,6 +1,5 @@
 //! The waiting side of an ask: the reply, or the error in its place.
 
-use std::fmt::Debug;
 use std::pin::Pin;
 use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
@@ -14,8 +13,7 @@ use crate::executor::deadline::Deadline;
 use crate::exit::crash::Crash;
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
-use crate::messaging::relayed_deadline::RelayedDeadline;
-use crate::messaging::reply_channel::{AwaitedReply, Content, NoReply};
+use crate::messaging::reply_channel::{AwaitedReply, NoReply, Outcome};
 use crate::messaging::send::AnyDelivery;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
@@ -25,7 +23,7 @@ use crate::util::wait_queue::Ticket;
 /// [`Delivery`](crate::messaging::send::Delivery) until it is queued.
 pub(crate) struct Answer<T, E> {
     /// None once it has come.
-    reply: Option<oneshot::AsyncReceiver<Content<T, E>>>,
+    reply: Option<oneshot::AsyncReceiver<Outcome<T, E>>>,
     rare: Option<Box<Rare>>,
     pub(crate) message: &'static str,
     pub(crate) limit: Option<Duration>,
@@ -44,8 +42,6 @@ enum Rare {
     Crashed(Crashed),
     /// The message is with another node.
     Remote { _cancels: Outstanding },
-    /// The actor is a relay. Dropped before the reply channel.
-    Relayed { _deadline: RelayedDeadline },
 }
 
 /// A wait for the reason of a crash.
@@ -117,8 +113,8 @@ impl<T, E> Answer<T, E> {
                 return Err(self.timed_out(delivery.actor()));
             }
             Some(limit) if self.deadline.is_none() => {
-                let reply = self.reply.as_ref().map(|reply| reply as &dyn Debug);
-                self.deadline = Some(start_clock(delivery, limit, reply, &mut self.rare));
+                let deadline = Deadline::after(delivery.actor().executor(), limit);
+                delivery.set_deadline(self.deadline.insert(deadline).at());
             }
             _ => {}
         }
@@ -220,30 +216,26 @@ impl<T, E> Answer<T, E> {
             self.finish();
             return Poll::Ready(Err(AskError::refused(refused, actor, self.message)));
         };
-        if let Ok(Content(Err(NoReply::Crashed(reason)))) = reply {
+        if let Ok(Err(NoReply::Crashed(reason))) = reply {
+            self.reply = None;
             self.note.clear();
             let reason = reason.into_inner().unwrap_or_else(PoisonError::into_inner);
             self.rare = Some(Box::new(Rare::Crashed(Crashed::new(reason, actor))));
-            self.reply = None;
             return self.poll_crashed(actor, cx);
         }
         self.finish();
         let stopped = || AskError::refused(Refused::Closed, actor, self.message);
         Poll::Ready(match reply {
-            Ok(Content(Ok(value))) => Ok(value),
-            Ok(Content(Err(NoReply::Failed(error)))) => {
+            Ok(Ok(value)) => Ok(value),
+            Ok(Err(NoReply::Failed(error))) => {
                 tracker::ask_failed(|| actor.failed_ask(self.message));
                 Err(AskError::Failed(error))
             }
-            Ok(Content(Err(NoReply::Fault(fault)))) => {
-                Err(AskError::of_fault(fault, actor, self.message))
-            }
-            Ok(Content(Err(NoReply::Remote(why)))) => {
-                Err(AskError::of_remote(*why, actor, self.message))
-            }
-            Ok(Content(Err(NoReply::EndedWith(id)))) if id == actor.label().id() => Err(stopped()),
+            Ok(Err(NoReply::Fault(fault))) => Err(AskError::of_fault(fault, actor, self.message)),
+            Ok(Err(NoReply::Remote(why))) => Err(AskError::of_remote(*why, actor, self.message)),
+            Ok(Err(NoReply::EndedWith(id))) if id == actor.label().id() => Err(stopped()),
             Err(_) if actor.is_ending() => Err(stopped()),
-            Ok(Content(Err(NoReply::EndedWith(_) | NoReply::Crashed(_)))) | Err(_) => {
+            Ok(Err(NoReply::EndedWith(_) | NoReply::Crashed(_))) | Err(_) => {
                 Err(AskError::NoReply {
                     actor: actor.label(),
                     message: self.message,
@@ -327,16 +319,16 @@ impl<T, E> Answer<T, E> {
     /// Closes the reply channel. A reply in it is dropped, which may panic.
     fn drop_reply(&mut self) {
         if let Some(reply) = self.reply.take() {
-            self.rare = None;
             catch_panic::dispose(reply);
+            self.rare = None;
         }
     }
 
     fn finish(&mut self) {
+        self.reply = None;
         if self.rare.is_some() {
             self.rare = None;
         }
-        self.reply = None;
         if self.deadline.is_some() {
             self.deadline = None;
         }
@@ -349,23 +341,6 @@ impl<T, E> Drop for Answer<T, E> {
     fn drop(&mut self) {
         self.drop_reply();
     }
-}
-
-/// The part of [`Answer::begin`] that is compiled once.
-fn start_clock(
-    delivery: &dyn AnyDelivery,
-    limit: Duration,
-    reply: Option<&dyn Debug>,
-    rare: &mut Option<Box<Rare>>,
-) -> Deadline {
-    let actor = delivery.actor().core();
-    let deadline = Deadline::after(actor.executor(), limit);
-    if actor.is_relay()
-        && let Some((reply, at)) = reply.zip(deadline.at())
-    {
-        *rare = RelayedDeadline::set(reply, at).map(|it| Box::new(Rare::Relayed { _deadline: it }));
-    }
-    deadline
 }
 
 /// Drops a message that was not queued, and counts it as returned.

@@ -11,7 +11,7 @@ use crate::deadlock::tracker::{self, Note};
 use crate::mailbox::refused::Refused;
 use crate::mailbox::send_waiters::SendWaiters;
 use crate::messaging::handle::Handle;
-use crate::protocol::{Kind, Overflow, Protocol};
+use crate::protocol::{AskDeadline, Kind, Overflow, Protocol};
 use crate::system::registry::AnyActor;
 use crate::util::wait_queue::Ticket;
 
@@ -31,6 +31,8 @@ pub(crate) trait AnyDelivery {
     fn is_pending(&self) -> bool;
     /// Returns the actor and the `Option` of the envelope, for a route to another node.
     fn parts(&mut self) -> (&Core, &mut dyn Any);
+    /// Writes the deadline into the message, if that has a field for it.
+    fn set_deadline(&mut self, at: AskDeadline);
     /// Drops the message.
     fn withdraw(&mut self);
     /// Queues the message without waiting. A refused one stays here.
@@ -78,6 +80,12 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
 
     fn parts(&mut self) -> (&Core, &mut dyn Any) {
         (self.handle.cell(), &mut self.envelope)
+    }
+
+    fn set_deadline(&mut self, at: AskDeadline) {
+        if let Some(deadline) = self.envelope.as_mut().and_then(P::deadline) {
+            *deadline = at;
+        }
     }
 
     fn withdraw(&mut self) {

@@ -29,6 +29,9 @@ use crate::protocol::any_reply::{Discarded, PortMaker, PortTaker};
 pub use crate::protocol::variant::{Style, Variant};
 use crate::trace::Trace;
 
+/// The deadline of an ask, which waits with it in the mailbox of a remote child.
+pub type AskDeadline = Option<std::time::Instant>;
+
 /// A message enum, as `#[actor]` describes it. Not implemented by hand.
 ///
 /// Generic code can be written over any protocol:
@@ -116,6 +119,11 @@ pub trait Protocol: Sized + Send + 'static {
     /// Returns the field for the cause of a message. None without the feature `tracing`.
     #[doc(hidden)]
     fn trace(_envelope: &mut Self::Envelope) -> Option<&mut Trace> {
+        None
+    }
+    /// Returns the field for the deadline of an ask. None unless the actor is `remote`.
+    #[doc(hidden)]
+    fn deadline(_envelope: &mut Self::Envelope) -> Option<&mut AskDeadline> {
         None
     }
     /// Returns the key of a message with `#[latest]`.

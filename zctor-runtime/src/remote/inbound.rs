@@ -13,7 +13,6 @@ use crate::exit::{Crash, ExitReason};
 use crate::mailbox::batch_settings::BatchPlan;
 use crate::mailbox::refused::Refused;
 use crate::messaging::handle::Handle;
-use crate::messaging::relayed_deadline::RelayedDeadline;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
 use crate::messaging::reply_future::CRASH_REASON_LIMIT;
 use crate::protocol::any_reply::{AnyPort, PortTaker, WithoutCaller};
@@ -33,15 +32,18 @@ impl<P: Protocol> Inlet<P> {
         Inlet(Arc::clone(handle.cell()))
     }
 
-    /// Queues a message without waiting. A stand-in passes the `deadline` of an ask on.
+    /// Queues a message without waiting. A stand-in or a relay passes the `deadline` of an ask on.
     ///
     /// # Errors
     /// If it is refused. An ask is answered with the same error.
     pub fn deliver(
         &self,
-        envelope: P::Envelope,
+        mut envelope: P::Envelope,
         deadline: Option<Instant>,
     ) -> Result<(), Unanswered> {
+        if let Some(field) = P::deadline(&mut envelope) {
+            *field = deadline;
+        }
         let Err((refused, envelope)) = self.0.deliver(envelope) else {
             return Ok(());
         };
@@ -158,8 +160,6 @@ pub fn settle<T: TypedPort>(port: T, outcome: Outcome<T::Reply, T::Error>) {
 /// The deadlock detector does not see it, so it can be polled inside the poll of any actor.
 pub struct PendingReply<T, E> {
     actor: Actor,
-    /// Dropped before the reply channel.
-    _deadline: Option<RelayedDeadline>,
     awaited: AwaitedReply<T, E>,
     /// Set when the handler has crashed, until the reason is known.
     crash: Option<oneshot::AsyncReceiver<Crash>>,
@@ -167,13 +167,11 @@ pub struct PendingReply<T, E> {
 }
 
 impl<T, E> PendingReply<T, E> {
-    /// Opens the reply channel of an ask to `actor`. A relay passes the `deadline` on.
-    pub fn open(actor: Actor, deadline: Option<Instant>) -> (Port<T, E>, PendingReply<T, E>) {
+    /// Opens the reply channel of an ask to `actor`.
+    pub fn open(actor: Actor) -> (Port<T, E>, PendingReply<T, E>) {
         let (port, awaited) = open();
-        let relayed = deadline.filter(|_| actor.0.is_relay());
         let pending = PendingReply {
             actor,
-            _deadline: relayed.and_then(|at| RelayedDeadline::set(&awaited.reply, at)),
             awaited,
             crash: None,
             timer: None,
@@ -201,8 +199,7 @@ impl<T, E> PendingReply<T, E> {
         }
         let actor = self.actor.0.core();
         let stopped = || Unanswered::refused(Refused::Closed, actor);
-        let content = ready!(Pin::new(&mut self.awaited.reply).poll(cx));
-        Poll::Ready(match content.map(|content| content.0) {
+        Poll::Ready(match ready!(Pin::new(&mut self.awaited.reply).poll(cx)) {
             Ok(Ok(reply)) => Ok(Ok(reply)),
             Ok(Err(NoReply::Failed(error))) => Ok(Err(error)),
             Ok(Err(NoReply::Crashed(crash))) => {

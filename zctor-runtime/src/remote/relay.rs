@@ -56,7 +56,6 @@ where
     F: Future<Output = Result<Handle<P>, Failure>> + Send + 'static,
 {
     cell.at_opening();
-    cell.set_relay();
     let cell = Arc::clone(cell);
     Box::pin(async move {
         killed.wait(&cell).await;
@@ -124,10 +123,11 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
 
     fn dispatch<'a>(
         &'a mut self,
-        envelope: P::Envelope,
+        mut envelope: P::Envelope,
         ctx: &'a mut Context<P>,
     ) -> impl HookFuture + 'a {
         let message = P::kind(&envelope).name();
+        let caller = Caller::Relays(P::deadline(&mut envelope).and_then(|at| *at));
         let state = (
             Delivery::new(&self.target, envelope),
             Unanswered::Stopped(None),
@@ -147,7 +147,7 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
                 Ok(()) => Poll::Ready(Ok(None)),
                 Err(refused) => {
                     let (target, slot) = delivery.parts();
-                    target.send_remote(refused, slot, Caller::Relays(None), Some(cx.waker()))
+                    target.send_remote(refused, slot, caller, Some(cx.waker()))
                 }
             });
             let mut is_ending = false;
