@@ -190,7 +190,7 @@ impl ActorTask {
         if self.actor.pause(&reason) {
             self.state = State::Paused(reason);
         } else {
-            // It was told to end meanwhile, and may have kept children for its next state.
+            // The actor was told to end meanwhile, and may have kept children for its next state.
             self.end_incarnation(reason);
         }
     }

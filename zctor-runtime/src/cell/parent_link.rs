@@ -122,8 +122,8 @@ impl Core {
         let exit = Exit::new(self.label(), link.incarnation(), reason.clone());
         let sets = EventKinds::RESTARTS | EventKinds::of_reason(reason);
         self.record(sets, || EventKind::Exited(reason.clone()));
-        let report = link.end(Phase::Stateless, Some(exit.clone()), reason.clone());
         self.announce(Scope::Incarnation, &exit);
+        let report = link.end(Phase::Stateless, Some(exit), reason.clone());
         // From here on the next incarnation may begin, also before the report is sent.
         self.signal(PAUSED);
         if let Some(report) = report {

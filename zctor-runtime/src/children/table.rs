@@ -368,7 +368,7 @@ impl ChildTable {
     pub(crate) fn set_dropped_supervisor(&self, supervisor: &ActorLabel) {
         for actor in &self.actors() {
             if let Some(link) = actor.parent_link() {
-                // The first one stays.
+                // The first supervisor stays.
                 let _ = link.dropped_supervisor.set(Box::new(supervisor.clone()));
             }
             if let Some(table) = actor.child_table() {
