@@ -228,6 +228,20 @@ fn watched_actor_keeps_its_last_messages_until_the_last_watch_ends() {
 }
 
 #[test]
+fn actor_that_is_watched_after_a_burst_has_each_wait_timed() {
+    within(60, || {
+        let system = system_with(Metrics::Sampled);
+        let job = Job::spawn(&system, Worker);
+        (0..100_001).for_each(|_| job.quick().unwrap());
+        job.refuse().wait().unwrap_err();
+        let watch = system.watch(job.id()).unwrap();
+        (0..100).for_each(|_| job.quick().unwrap());
+        job.refuse().wait().unwrap_err();
+        assert_eq!(watch.read().waiting.count(), 101);
+    });
+}
+
+#[test]
 fn messages_from_many_threads_are_all_counted() {
     within(60, || {
         for mode in [Metrics::Sampled, Metrics::Exact] {

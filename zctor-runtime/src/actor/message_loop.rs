@@ -262,7 +262,7 @@ where
 
 struct Turn<'a, P: Protocol> {
     inbox: Inbox<'a, P::Envelope, QueueOf<P>>,
-    /// A copy of the cell's, which shares a cache line with the counter that senders write.
+    /// The actor's meter. The cell's pointer shares a cache line with the senders' counter.
     meter: Option<&'a ActorMeter>,
     /// The batches that are being collected. Boxed twice, so that other actors pay one word.
     batches: Option<Box<Box<dyn Collects<P>>>>,

@@ -75,7 +75,7 @@ impl<P: Protocol> Cell<P> {
         #[cfg(feature = "tracing")]
         match &mut delivered {
             Ok(()) => self.count_flow(Sender::current, kind),
-            // It leaves no step and no count, since its sender may try again.
+            // A refused message leaves no step and no count, since its sender may try again.
             Err((_, envelope)) => take_trace::<P>(envelope).withdraw(),
         }
         delivered

@@ -73,7 +73,7 @@ fn add(counter: &AtomicU64, more: u64) -> u64 {
 #[repr(C)]
 pub(crate) struct ActorMeter {
     protocol: Arc<ProtocolMeter>,
-    /// The protocol's, one pointer nearer.
+    /// The protocol's coarse clock, kept here to save a load.
     coarse: Arc<CoarseClock>,
     stamps: Stamps,
     is_watched: AtomicBool,
@@ -127,7 +127,8 @@ impl ActorMeter {
     /// Called by a sender after its message was counted into the mailbox, and before it is pushed.
     #[inline]
     pub(crate) fn queued(&self, variant: usize) {
-        if !self.stamps.sent.add_to_run(variant) {
+        let is_timed = self.coarse.read() == STOPPED || self.is_watched.load(Relaxed);
+        if is_timed || !self.stamps.sent.add_to_run(variant) {
             self.queued_outside_of_run(variant);
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! An atomic addition costs a tenth of a tell, and several tells if threads contend for it. So at a
 //! high rate each sending thread gets a *row* of counters that it alone writes. It uses them for a
-//! *run* of 64 messages at a time, in which it decides nothing.
+//! *run* of 64 messages at a time, of which only the first can be a sample.
 
 use std::cell::Cell;
 use std::sync::OnceLock;
@@ -25,7 +25,7 @@ const GAP: usize = 15;
 static CLAIMED: AtomicU32 = AtomicU32::new(0);
 
 thread_local! {
-    /// The row of this thread, or `ROWS`. Apart from `CLAIM`, whose destructor makes it slower to read.
+    /// The row of this thread, or `ROWS`. Separate from `CLAIM`, whose destructor makes it slower to read.
     static ROW: Cell<usize> = const { Cell::new(ROWS) };
     static CLAIM: Claim = Claim::new();
 }
@@ -52,13 +52,14 @@ impl Drop for Claim {
     }
 }
 
-/// The counts wrap.
+/// The numbers of messages that were sent to one actor. They wrap.
 pub(super) struct SentCounts {
-    /// One for each variant, and a gap.
+    /// The counters of each variant that all threads share, and a gap.
     shared: Box<[Shared]>,
-    /// Each row begins with a gap.
+    /// The rows of all threads, each behind a gap.
     rows: OnceLock<Box<[AtomicU32]>>,
     row_len: usize,
+    phase: u32,
 }
 
 struct Shared {
@@ -77,6 +78,7 @@ impl SentCounts {
             shared: shared.collect(),
             rows: OnceLock::new(),
             row_len: GAP + variants,
+            phase: first % SAMPLE,
         }
     }
 
@@ -107,7 +109,9 @@ impl SentCounts {
         if let Some(own) = self.own(variant)
             && self.shared[variant].fast_samples.load(Relaxed) == FAST_SAMPLES
         {
-            let count = own.fetch_add(1, Relaxed);
+            // Rows are sampled at different counts, or the first message of each would be a sample.
+            let phase = (self.phase + ROW.get() as u32) * SAMPLE;
+            let count = own.fetch_add(1, Relaxed).wrapping_add(phase);
             return count.is_multiple_of(SPARSE_SAMPLE).then_some(SPARSE_SAMPLE);
         }
         self.add(variant).is_multiple_of(SAMPLE).then_some(SAMPLE)
@@ -119,7 +123,7 @@ impl SentCounts {
         self.shared[variant].count.fetch_add(1, Relaxed)
     }
 
-    /// Takes the nanoseconds between two messages, as measured from one sample to the next.
+    /// Updates the rate by the nanoseconds between two messages. Claims a row if the rate is high.
     pub(super) fn set_interval(&self, variant: usize, interval: u64) {
         let fast_samples = &self.shared[variant].fast_samples;
         match fast_samples.load(Relaxed) {

@@ -102,7 +102,9 @@ impl Stamps {
     #[cold]
     #[inline(never)]
     fn stamp_sample(&self, variant: usize, weight: u32, clock: &MeterClock) {
-        let stamp = self.newest(variant, weight, clock.now());
+        // The time is read last, so that it is not before that of the message with this number.
+        let mut stamp = self.newest(variant, weight, 0);
+        stamp.time = clock.now();
         let mut queues = lock(&self.queues);
         let queue = queue_of(&mut queues, variant);
         self.insert(&mut queue.stamps, variant, stamp);
@@ -161,7 +163,9 @@ impl Stamps {
         let mut found = None;
         while let Some(stamp) = stamps.pop_front_if(|it| !is_before(number, it.number)) {
             if stamp.number == number && stamp.weight > 0 {
-                found = Some(stamp);
+                // Two senders at the same moment may have stamped one message.
+                let weight = stamp.weight + found.map_or(0, |other: Stamp| other.weight);
+                found = Some(Stamp { weight, ..stamp });
             }
         }
         let next = stamps
