@@ -105,7 +105,12 @@ fn swarm(identity: u8) -> Result<Swarm<remote::Behaviour>> {
 
 async fn drive(mut swarm: Swarm<remote::Behaviour>) {
     while let Some(event) = swarm.next().await {
-        if let SwarmEvent::ConnectionEstablished { .. } = event {
+        if let SwarmEvent::ConnectionEstablished {
+            peer_id, endpoint, ..
+        } = event
+        {
+            // Lookups ask only the peers whose address is known.
+            swarm.add_peer_address(peer_id, endpoint.get_remote_address().clone());
             CONNECTED.notify_one();
         }
     }
