@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use crate::support::{Gate, eventually, within};
+use crate::support::{Gate, HANG, eventually, within};
 use zctor::prelude::*;
 use zctor::test::{Probe, TestClock};
 use zctor::{BreakerSettings, CircuitBreaker, ExitReason, Rate, RateLimiter, ShutdownError};
@@ -121,7 +121,8 @@ impl ClerkActor for Desk {
 
 fn system(clock: &TestClock) -> System {
     let builder = System::builder().workers(2).quiet().clock(clock);
-    builder.build().unwrap()
+    // The clock does not wait for a blocked handler, and on a busy machine any may seem blocked.
+    builder.blocked_after(HANG).build().unwrap()
 }
 
 fn clerk(system: &System, clock: &TestClock) -> (ClerkHandle, Log) {
