@@ -5,6 +5,8 @@
 //! programs, and `TRYBUILD=overwrite cargo test -p ui-tests` writes the `.stderr` files again. Read each
 //! change as a user would.
 
+mod correct;
+
 use trybuild::TestCases;
 
 /// Mistakes that most users make once. Their messages do not depend on the version of the compiler.
@@ -44,7 +46,7 @@ fn common_mistakes_get_the_expected_messages() {
 #[test]
 fn correct_programs_compile_and_run() {
     if is_long() {
-        TestCases::new().pass("pass/*.rs");
+        correct::build_and_run();
     }
 }
 
