@@ -10,7 +10,7 @@ use crate::process::Process;
 /// The figures of each row of the table.
 pub type Samples = [Vec<f64>; 5];
 
-const KILLS: usize = 3;
+const KILLS: usize = 7;
 
 /// The time for both nodes to become idle, before a kill and before a restart.
 const PAUSE: Duration = Duration::from_millis(50);

@@ -60,11 +60,13 @@ impl AsyncRead for Socket {
             match (&*SockRef::from(&self.stream)).read(room.initialize_unfilled()) {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
                 result => {
-                    self.polling.answered();
+                    self.polling.answered(Instant::now());
                     return Poll::Ready(result.map(|count| room.advance(count)));
                 }
             }
             if self.polling.goes_on(Instant::now()) {
+                // The thread that is to answer may be waiting for this processor.
+                std::thread::yield_now();
                 cx.waker().wake_by_ref();
                 return Poll::Pending;
             }
@@ -135,8 +137,11 @@ impl BusyPoll {
         starts
     }
 
-    fn answered(&mut self) {
-        (self.since, self.backoff) = (None, 0);
+    /// Ends the polling. An answer can be read late, after the thread has yielded to a busy one.
+    fn answered(&mut self, now: Instant) {
+        if self.goes_on(now) {
+            (self.since, self.backoff) = (None, 0);
+        }
     }
 
     fn goes_on(&mut self, now: Instant) -> bool {
@@ -161,9 +166,7 @@ mod tests {
         let (mut polling, now) = (BusyPoll::new(Duration::from_micros(limit)), Instant::now());
         let write = |_: &u32| {
             let started = polling.start(now);
-            if polling.goes_on(now + Duration::from_micros(answer_after)) {
-                polling.answered();
-            }
+            polling.answered(now + Duration::from_micros(answer_after));
             started
         };
         (0..10_000).filter(write).count()
