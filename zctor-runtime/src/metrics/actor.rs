@@ -69,7 +69,7 @@ fn add(counter: &AtomicU64, more: u64) -> u64 {
 }
 
 /// The fields keep their order: senders read the first four for each message, and the actor writes
-/// those behind the gap, a cache line further.
+/// those between the gaps, a cache line further.
 #[repr(C)]
 pub(crate) struct ActorMeter {
     protocol: Arc<ProtocolMeter>,
@@ -90,6 +90,8 @@ pub(crate) struct ActorMeter {
     /// The start of the current handler, and its variant.
     began: AtomicU64,
     variant: AtomicUsize,
+    /// The next allocation is often the queue of the mailbox.
+    _end_gap: [u64; 7],
 }
 
 impl ActorMeter {
@@ -111,6 +113,7 @@ impl ActorMeter {
             schedules: AtomicU64::new(number),
             began: AtomicU64::new(NONE),
             variant: AtomicUsize::new(0),
+            _end_gap: [0; 7],
         }
     }
 
