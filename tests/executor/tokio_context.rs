@@ -421,3 +421,34 @@ fn loop_over_a_tokio_channel_yields_only_at_yield_now() {
         system.shutdown().wait().unwrap();
     });
 }
+
+#[test]
+fn future_of_a_state_connects_a_tokio_socket() {
+    use std::io;
+
+    #[actor]
+    enum Client {
+        #[reply(u8)]
+        Read,
+    }
+    struct Connection(TcpStream);
+    #[handlers]
+    impl ClientActor for Connection {
+        async fn read(&mut self) -> io::Result<u8> {
+            self.0.read_u8().await
+        }
+    }
+    within(10, || {
+        let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = server.local_addr().unwrap();
+        let system = System::new().unwrap();
+        let client = Client::spawn_from(&system, async move {
+            let socket = TcpStream::connect(address).await?;
+            Ok::<_, io::Error>(Connection(socket))
+        });
+        let (mut peer, _) = server.accept().unwrap();
+        io::Write::write_all(&mut peer, &[7]).unwrap();
+        assert_eq!(client.read().wait().unwrap(), 7);
+        system.shutdown().wait().unwrap();
+    });
+}

@@ -762,36 +762,3 @@ fn inherent_functions_of_the_enum_take_precedence() {
         system.shutdown().wait().unwrap();
     });
 }
-
-#[cfg(feature = "tokio")]
-#[test]
-fn future_connects_a_tokio_socket() {
-    use tokio::io::AsyncReadExt;
-    use tokio::net::TcpStream;
-
-    #[actor]
-    enum Client {
-        #[reply(u8)]
-        Read,
-    }
-    struct Connection(TcpStream);
-    #[handlers]
-    impl ClientActor for Connection {
-        async fn read(&mut self) -> io::Result<u8> {
-            self.0.read_u8().await
-        }
-    }
-    within(10, || {
-        let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let address = server.local_addr().unwrap();
-        let system = System::new().unwrap();
-        let client = Client::spawn_from(&system, async move {
-            let socket = TcpStream::connect(address).await?;
-            Ok::<_, io::Error>(Connection(socket))
-        });
-        let (mut peer, _) = server.accept().unwrap();
-        io::Write::write_all(&mut peer, &[7]).unwrap();
-        assert_eq!(client.read().wait().unwrap(), 7);
-        system.shutdown().wait().unwrap();
-    });
-}

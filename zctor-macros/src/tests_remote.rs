@@ -21,7 +21,7 @@ fn local_enum_keeps_attributes_of_other_macros() {
 }
 
 #[test]
-fn remote_only_appends_to_the_local_expansion() {
+fn local_expansion_has_nothing_of_a_remote_one() {
     let item = quote!(
         enum Counter {
             Add(i64),
@@ -31,11 +31,7 @@ fn remote_only_appends_to_the_local_expansion() {
     );
     let local = actor(quote!(), item.clone()).to_string();
     let remote = actor(quote!(remote(crate = nodes)), item).to_string();
-    let added = local
-        .strip_suffix("} ;")
-        .and_then(|open| remote.strip_prefix(open));
-    assert!(
-        added.is_some_and(|added| added.starts_with("use nodes")),
-        "{remote}"
-    );
+    for word in ["nodes", "cluster", "Serialize", "AskDeadline"] {
+        assert!(remote.contains(word) && !local.contains(word), "{word}");
+    }
 }

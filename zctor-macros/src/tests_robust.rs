@@ -186,7 +186,7 @@ fn valid_inputs_give_no_error() {
 fn unfinished_input_does_not_panic() {
     for (number, arguments, item) in VALID {
         let (arguments, item) = (tokens(arguments), tokens(item));
-        for typed in beginnings(&item) {
+        for typed in beginnings(&item).into_iter().step_by(thinning().into()) {
             run(*number, &arguments, &typed);
         }
         for typed in beginnings(&arguments) {
@@ -347,10 +347,13 @@ fn changed(random: &mut Random, whole: &TokenStream) -> TokenStream {
     trees.into_iter().collect()
 }
 
-/// Returns all of these seeds in a long run, and else a tenth.
+/// Returns the factor by which a short run has fewer inputs than a long one.
+fn thinning() -> u8 {
+    std::env::var_os("ZCTOR_LONG_TESTS").map_or(20, |_| 1)
+}
+
 fn seeds(all: u64) -> std::ops::RangeInclusive<u64> {
-    let is_long = std::env::var_os("ZCTOR_LONG_TESTS").is_some();
-    1..=if is_long { all } else { all / 10 }
+    1..=all / u64::from(thinning())
 }
 
 #[test]

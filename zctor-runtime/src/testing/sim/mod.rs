@@ -49,7 +49,7 @@
 //! fails. Two tellers put money on one account here; each asks for the balance
 //! and then sets it:
 //!
-//! ```
+//! ```standalone_crate
 //! use zctor::prelude::*;
 //! use zctor::sim::Explorer;
 //!
