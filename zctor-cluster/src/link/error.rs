@@ -10,6 +10,8 @@ use crate::guard::plain;
 pub struct LinkError {
     kind: LinkErrorKind,
     message: Arc<str>,
+    /// True if the peer has refused the certificate of this node.
+    pub(crate) blames_own_certificate: bool,
 }
 
 /// The kinds of [`LinkError`].
@@ -39,6 +41,7 @@ impl LinkError {
         Self {
             kind,
             message: plain(&message).into(),
+            blames_own_certificate: false,
         }
     }
 

@@ -65,6 +65,16 @@ pub(crate) enum Violation {
 }
 
 impl End {
+    /// Returns true if the peer refuses the version or the certificate of this node.
+    pub(super) fn rejects_this_node(&self) -> bool {
+        match self {
+            Self::Link(error) => error.blames_own_certificate,
+            // A peer aborts a handshake if the name is not that of the certificate.
+            Self::Violation(Violation::Version(_)) | Self::Aborted(_) => true,
+            _ => false,
+        }
+    }
+
     /// Returns true if another attempt will end likewise until a node is configured differently.
     pub(super) fn is_lasting(&self) -> bool {
         use LinkErrorKind::{Authentication, Config, Insecure, Protocol};

@@ -50,9 +50,12 @@ impl Joining {
             self.deadline = self.deadline.min(now + local.timing.heartbeat());
         }
         let is_late = now >= self.deadline;
-        let all_refuse = seeds().all(|(_, it)| it.failure.as_ref().is_some_and(End::is_lasting));
+        let all_ended =
+            |test: fn(&End) -> bool| seeds().all(|(_, it)| it.failure.as_ref().is_some_and(test));
+        let all_refuse = all_ended(End::is_lasting);
         let is_own_seed = targets.iter().any(|(_, it)| it.is_seed && is_own(it));
-        if is_in || seeds().next().is_none() || (is_own_seed && !all_refuse) {
+        if is_in || seeds().next().is_none() || (is_own_seed && !all_ended(End::rejects_this_node))
+        {
             let all_tried = targets.iter().all(|(_, it)| welcomed(it) || has_failed(it));
             return (all_tried || is_late).then_some(Ok(()));
         }

@@ -40,7 +40,10 @@ pub(in crate::link) fn explain(error: &io::Error, peer: &str) -> Option<LinkErro
         ),
         _ => (Protocol, format!("TLS with {peer} failed: {error}")),
     };
-    Some(LinkError::new(kind, message))
+    let mut explained = LinkError::new(kind, message);
+    explained.blames_own_certificate =
+        kind == Authentication && matches!(error, Error::AlertReceived(_));
+    Some(explained)
 }
 
 /// Completes a sentence that begins with "the certificate".

@@ -7,7 +7,7 @@ use zctor_cluster::link::{Direct, Endpoint, Link, Opening, Tls};
 use zctor_cluster::{Cluster, Config};
 
 use super::certificates::Authority;
-use super::support::within;
+use super::support::{accept, receive, send, within};
 
 async fn refusal(config: Config) -> String {
     let system = System::new().unwrap();
@@ -73,26 +73,51 @@ fn name_that_the_certificate_does_not_have_is_refused_by_the_peer() {
     });
 }
 
+/// Joins node `b`, whose seeds are itself and `other`.
+async fn join_as_own_seed(link: Direct, other: &str) -> Result<(), String> {
+    let reserved = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let own = reserved.local_addr().unwrap().to_string();
+    let config = Config::new("b", link.advertise(&own)).failure_timeout(Duration::from_secs(60));
+    let system = System::new().unwrap();
+    let joined = Cluster::join(&system, config.seed(&own).seed(other)).await;
+    joined
+        .map(drop)
+        .map_err(|error| error.to_string())
+        .inspect_err(|error| assert!(!error.contains(&own), "{error}"))
+}
+
 #[test]
-fn own_seed_that_all_other_seeds_refuse_fails_the_join() {
+fn own_seed_starts_alone_if_another_service_has_the_port_of_the_other() {
     within(async {
-        let link = |name| Direct::new("127.0.0.1:0").tls(Authority::new().tls(name));
-        let config = |name, link| Config::new(name, link).failure_timeout(Duration::from_secs(60));
-        let system = System::new().unwrap();
-        let a = Cluster::join(&system, config("a", link("a")))
-            .await
-            .unwrap();
-        let reserved = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let own = reserved.local_addr().unwrap().to_string();
-        let error = refusal(
-            config("b", link("b").advertise(&own))
-                .seed(&own)
-                .seed(a.address()),
-        )
-        .await;
-        assert!(
-            error.contains("authority") && !error.contains(&own),
-            "{error}"
+        let service = Direct::new("127.0.0.1:0").listen("service").await.unwrap();
+        let (system, address) = (System::new().unwrap(), service.address().to_owned());
+        system.spawn(async move {
+            let mut lane = accept(&*service).await.unwrap();
+            send(&mut lane, b"220 mail service ready").await.unwrap();
+            while receive(&mut lane).await.is_ok() {}
+        });
+        assert_eq!(
+            join_as_own_seed(Direct::new("127.0.0.1:0"), &address).await,
+            Ok(())
         );
+    });
+}
+
+#[test]
+fn own_seed_fails_the_join_only_if_the_refused_certificate_is_its_own() {
+    within(async {
+        let (theirs, ours, system) = (Authority::new(), Authority::new(), System::new().unwrap());
+        let link = |tls| Direct::new("127.0.0.1:0").tls(tls);
+        let config =
+            Config::new("a", link(theirs.tls("a"))).failure_timeout(Duration::from_secs(60));
+        let a = Cluster::join(&system, config).await.unwrap();
+        assert_eq!(
+            join_as_own_seed(link(ours.tls("b")), &a.address()).await,
+            Ok(())
+        );
+        let own = ours.issue("b");
+        let tls = Tls::from_pem(ours.pem() + &theirs.pem(), own.certificate, own.key).unwrap();
+        let error = join_as_own_seed(link(tls), &a.address()).await.unwrap_err();
+        assert!(error.contains("authority"), "{error}");
     });
 }
