@@ -4,7 +4,7 @@
 //! claims the actor there, and gives the stand-in back when that is confirmed, so the actor is held
 //! all the time. A receiver without a session with the origin keeps the stand-in, and its messages
 //! take the way through the middle node. While it has such a handle, all further ones of that actor
-//! are clones of it: messages on a second way could overtake.
+//! are clones of it, unless that node is leaving: messages on a second way could overtake.
 
 use std::any::TypeId;
 use std::collections::BTreeSet;
@@ -105,6 +105,9 @@ impl Loan {
         let key = self.origin.as_ref().map_or(self.key, |origin| origin.key);
         host.peers().iter().find_map(|middle| {
             middle.with(|tables| {
+                if tables.is_closing {
+                    return None;
+                }
                 let imports = tables.imports.get(tables.indirect.get(&key)?)?;
                 let mut held = imports.iter().filter(|import| import.count > 0);
                 held.find_map(|import| import.actor.handle())

@@ -193,6 +193,27 @@ fn later_handle_does_not_overtake_one_through_a_middle_node() {
 }
 
 #[test]
+fn handle_is_direct_while_the_middle_node_is_leaving() {
+    simulate(|net, a, b| {
+        let (c, actor) = (&net.node("c"), store(a));
+        let _indirect = through(net, &actor, [a, b, c]);
+        net.heal(a, c);
+        assert_eq!(c.node_of(&share(&actor, a, c)).name(), "b");
+        net.slow_down(c, b, SECOND * 2);
+        let leaving = b.clone();
+        b.system()
+            .spawn(async move { leaving.leave().await.unwrap() });
+        net.pass(MOMENT);
+        let direct = c
+            .lookup::<Store>(&format!("a{}", actor.id().get()))
+            .wait()?;
+        net.pass(SECOND * 10);
+        assert_eq!(direct.append(1).wait()?, 1);
+        Ok(())
+    });
+}
+
+#[test]
 fn subscription_holds_a_remote_actor_until_it_ends() {
     simulate(|net, a, b| {
         let ((real, remote), topic) = (shared(b, a), Topic::new());
