@@ -196,6 +196,12 @@ impl ParentLink {
         lock(&self.current).phase == Phase::Started
     }
 
+    /// Returns true if an incarnation has ended, and the next has not begun.
+    pub(crate) fn is_between_states(&self) -> bool {
+        let current = lock(&self.current);
+        current.phase == Phase::Stateless && current.previous.is_some()
+    }
+
     /// Marks the start as succeeded, and wakes the supervisor, which waits for that.
     pub(crate) fn set_started(&self) {
         let mut current = lock(&self.current);

@@ -91,6 +91,7 @@ fn state(actor: &dyn AnyActor) -> ActorState {
     let started = link.map_or_else(|| core.stage.has_started(), ParentLink::is_started);
     let table = core.child_table();
     let between_states = core.is_paused()
+        || link.is_some_and(ParentLink::is_between_states)
         || core.is_suspended()
         || table.is_some_and(|table| table.stage() == Stage::Restarting);
     if between_states && !core.is_final() {
