@@ -9,16 +9,33 @@ use crate::actors::record::Record;
 use crate::actors::tables::{Answer, Export, Peer};
 
 impl Peer {
-    /// Asks for the credit of an actor of the other node. It is 0 if the session ends.
+    /// Asks for the credit of an actor of the other node. The credit is 0 if the session ends.
     pub(super) fn request_credit(&self, actor: u64, relay: oneshot::Sender<usize>) {
+        self.request_number(|request| Record::Credit { request, actor }, relay);
+    }
+
+    /// Asks for the status of an actor's mailbox. The status is "closed" if the session ends.
+    pub(super) fn request_status(&self, actor: u64, relay: oneshot::Sender<usize>) {
+        self.request_number(|request| Record::Status { request, actor }, relay);
+    }
+
+    fn request_number(
+        &self,
+        record: impl Fn(u64) -> Record<'static>,
+        relay: oneshot::Sender<usize>,
+    ) {
         let waiting = move |answer: Answer<'_>| {
             let bytes = answer.ok().and_then(|(body, _)| body.try_into().ok());
-            let credit = bytes.map_or(0, u64::from_le_bytes);
+            let number = bytes.map_or(0, u64::from_le_bytes);
             // The relay may have ended.
-            let _ = relay.send(usize::try_from(credit).unwrap_or(usize::MAX));
+            let _ = relay.send(usize::try_from(number).unwrap_or(usize::MAX));
         };
-        let record = |request| Record::Credit { request, actor };
         self.request(record, &[], &[], Box::new(waiting));
+    }
+
+    pub(super) fn report_status(&self, request: u64, export: Option<Arc<Export>>) {
+        let status = export.map_or(0, |export| export.target.status());
+        self.reply(request, &(status as u64).to_le_bytes(), &[]);
     }
 
     /// Answers when the mailbox has room. At most one task waits for each actor.

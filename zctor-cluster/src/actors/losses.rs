@@ -12,7 +12,8 @@ use crate::events::ClusterEvent;
 use crate::guard::plain;
 
 thread_local! {
-    /// The runtime lies between the reader and the route of a stand-in, and knows no sessions.
+    /// The session of the message that this thread passes on. The reader sets it for the route of
+    /// a stand-in, since the runtime between them knows no sessions.
     static SOURCE: Cell<Option<Weak<Peer>>> = const { Cell::new(None) };
 }
 

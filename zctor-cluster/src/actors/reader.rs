@@ -149,6 +149,7 @@ impl Reader {
                     lent.give_back();
                 }
             }
+            Record::Status { request, actor } => peer.report_status(request, held(peer, actor)),
             Record::Credit { request, actor } => peer.grant_credit(request, held(peer, actor)),
             Record::LostBeyond {
                 actor,

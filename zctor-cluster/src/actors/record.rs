@@ -117,6 +117,11 @@ pub(crate) enum Record<'a> {
         count: u64,
         reason: &'a str,
     },
+    /// Answered at once. The body of the reply is the status of the mailbox.
+    Status {
+        request: u64,
+        actor: u64,
+    },
 }
 
 /// A call on a remote handle that is no message. `with` is an actor of the sender.

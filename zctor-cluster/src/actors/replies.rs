@@ -45,6 +45,10 @@ impl<P: Remote> Target for Inlet<P> {
         }
     }
 
+    fn status(&self) -> usize {
+        Inlet::status(self)
+    }
+
     fn credit(&self) -> Pin<Box<dyn Future<Output = usize> + Send>> {
         Box::pin(Inlet::credit(self))
     }

@@ -188,6 +188,7 @@ impl Route for RemoteActor {
             }),
             Command::Lost(message, reason) => self.lose(self.address(message, None), reason),
             Command::Credit(relay) => self.peer.request_credit(self.actor, relay),
+            Command::Status(relay) => self.peer.request_status(self.actor, relay),
             Command::Flush(message) => self.batch(message, None),
             Command::Configure(message, max, within) => self.batch(message, Some((max, within))),
         }

@@ -92,7 +92,8 @@ pub(crate) struct Tables {
 pub(crate) struct Address {
     pub(super) to: Option<Actor>,
     pub(super) message: &'static str,
-    /// The session and the tag of a tell that was passed on. Its loss is an error there, not here.
+    /// The session and the tag of a tell that was passed on. If the tell is lost, the next sender
+    /// on the node of that session gets the error.
     pub(super) source: Option<Box<(Weak<Peer>, &'static str)>>,
 }
 
@@ -162,6 +163,7 @@ pub(crate) trait Target: Send + Sync {
         offers: Vec<Offer>,
     ) -> Result<(), Unanswered>;
     fn credit(&self) -> Pin<Box<dyn Future<Output = usize> + Send>>;
+    fn status(&self) -> usize;
     fn stop(&self);
     fn kill(&self);
     fn batch(&self, tag: &str, plan: Option<(usize, Duration)>);

@@ -107,6 +107,7 @@ fn damaged_payloads_end_the_session_at_most() {
             reason: text,
         },
         Record::Credit { request, actor },
+        Record::Status { request, actor },
         Record::Exited {
             actor: 1,
             exit: exit(),

@@ -4,6 +4,7 @@
 use std::fmt;
 use std::future::{Future, ready};
 use std::sync::Arc;
+use std::task::Poll;
 
 use crate::actor::batching::Batched;
 use crate::actor::context::Context;
@@ -33,6 +34,16 @@ pub(crate) trait Behavior<P: Protocol>: Send + 'static {
     const WHOLE: bool = false;
     /// True if it starts the children of a supervisor.
     const SUPERVISES: bool = true;
+    /// True for a relay, whose `ready` depends on credit, and so changes between messages.
+    const RELAYS: bool = false;
+
+    /// Lets a relay receive credit, before `ready` is asked.
+    fn update_credit(&mut self, _cell: &Cell<P>) {}
+
+    /// Ready when a relay that is to stop will get no credit for its held mail.
+    fn poll_stalled(&mut self, _cell: &Cell<P>) -> Poll<()> {
+        Poll::Ready(())
+    }
 
     fn ready(&self, _next: P::Kind) -> bool {
         true

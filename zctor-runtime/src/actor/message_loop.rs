@@ -412,6 +412,10 @@ impl<P: Protocol> Turn<'_, P> {
             // It is too early to look whether it is to stop.
             return Poll::Pending;
         }
+        if const { S::RELAYS } {
+            state.update_credit(ctx.cell());
+            self.refusals.forget();
+        }
         self.left -= 1;
         // In a burst, most messages take this short way.
         if const { takes_mail_in_order::<P, S>() } && !ctx.has_own() && self.inbox.has_drained() {
@@ -442,6 +446,9 @@ impl<P: Protocol> Turn<'_, P> {
                 }
                 // Closed by a kill that has come since the look above.
                 Next::Closed if ctx.cell().is_killed() => return Poll::Pending,
+                Next::Closed if const { S::RELAYS } && self.inbox.ahead() > 0 => {
+                    return state.poll_stalled(ctx.cell()).map(|()| None);
+                }
                 Next::Closed => return Poll::Ready(self.own(state, ctx, true)),
                 Next::Behind => {
                     for _ in 0..BEHIND_SPINS {

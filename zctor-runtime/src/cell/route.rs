@@ -65,6 +65,8 @@ pub enum Command<'a> {
     Configure(&'static str, usize, Duration),
     /// A relay asks for [`Inlet::credit`](crate::remote::Inlet::credit). No answer means no limit.
     Credit(oneshot::Sender<usize>),
+    /// A relay asks for [`Inlet::status`](crate::remote::Inlet::status).
+    Status(oneshot::Sender<usize>),
 }
 
 /// The state that makes a cell a stand-in.

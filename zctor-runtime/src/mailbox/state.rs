@@ -205,6 +205,12 @@ impl MailboxState {
         !self.is_closed() && self.0.fetch_or(CLOSED, SeqCst) & CLOSED == 0
     }
 
+    /// Returns true if a bounded mailbox is full and its actor idle, so all messages are held.
+    pub(crate) fn is_stalled(&self, capacity: usize) -> bool {
+        let word = self.0.load(SeqCst);
+        word & BUSY == 0 && number(word & ORDINARY) >= capacity
+    }
+
     pub(crate) fn reopen(&self) {
         if self.is_closed() {
             self.0.fetch_and(!CLOSED, SeqCst);

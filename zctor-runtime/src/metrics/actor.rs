@@ -90,7 +90,7 @@ pub(crate) struct ActorMeter {
     /// The start of the current handler, and its variant.
     began: AtomicU64,
     variant: AtomicUsize,
-    /// The next allocation is often the queue of the mailbox.
+    /// Padding against false sharing: the next allocation is often the queue of the mailbox.
     _end_gap: [u64; 7],
 }
 

@@ -24,6 +24,11 @@ use crate::util::catch_panic;
 /// The result of an ask: the reply or the declared error, or the reason why there is neither.
 pub type Outcome<T, E> = Result<Result<T, E>, Unanswered>;
 
+// The results of `Inlet::status`, as they are sent to other nodes.
+pub(super) const CLOSED: usize = 0;
+const OPEN: usize = 1;
+pub(super) const STALLED: usize = 2;
+
 /// The mailbox of an actor, for messages of other nodes. It does not keep the actor alive.
 pub struct Inlet<P: Protocol>(Arc<Cell<P>>);
 
@@ -58,10 +63,13 @@ impl<P: Protocol> Inlet<P> {
     }
 
     /// Waits until the mailbox has room, and returns the number of messages that it takes then:
-    /// `usize::MAX` if it refuses none, and 0 if it is bounded and closed.
+    /// `usize::MAX` if it refuses none, and 0 if it is closed.
     pub fn credit(&self) -> impl Future<Output = usize> + Send + use<P> {
         let cell = Arc::clone(&self.0);
         async move {
+            if cell.stand_in().is_none() && cell.mailbox.is_closed() {
+                return 0;
+            }
             let drops = matches!(cell.overflow, Overflow::DropNewest | Overflow::DropOldest);
             let (Some(room), None, false) = (&cell.mailbox.room, cell.stand_in(), drops) else {
                 return usize::MAX;
@@ -82,6 +90,17 @@ impl<P: Protocol> Inlet<P> {
             };
             let found = poll_fn(|cx| room.poll(&mut ticket, cx.waker(), &mut look)).await;
             found.map_or(0, |()| free)
+        }
+    }
+
+    /// Returns 0 if the mailbox is closed, 2 if it is full of held messages, and otherwise 1.
+    pub fn status(&self) -> usize {
+        let mailbox = &self.0.mailbox;
+        match &mailbox.room {
+            _ if self.0.stand_in().is_some() => OPEN,
+            _ if mailbox.is_closed() => CLOSED,
+            Some(room) if mailbox.state.is_stalled(room.capacity) => STALLED,
+            _ => OPEN,
         }
     }
 

@@ -6,11 +6,12 @@
 //! the message on its own thread. So a local message passes no additional branch, and a remote one
 //! no additional task.
 //!
-//! Begin with `cell/route.rs`. Here, `actor.rs` and `inbound.rs` act for other nodes, and `relay.rs`
-//! and `predecessors.rs` are for the child of a supervisor whose state is elsewhere. The folder uses
-//! all up to `routing`.
+//! Begin with `cell/route.rs`. Here, `actor.rs` and `inbound.rs` act for other nodes, and `relay.rs`,
+//! `credit.rs` and `predecessors.rs` are for the child of a supervisor whose state is elsewhere. The
+//! folder uses all up to `routing`.
 
 pub(crate) mod actor;
+pub(crate) mod credit;
 pub(crate) mod inbound;
 pub(crate) mod predecessors;
 pub(crate) mod relay;

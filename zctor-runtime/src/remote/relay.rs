@@ -6,6 +6,7 @@
 //!
 //! A relay sends as many messages as the remote mailbox has free places, and then asks again.
 //! Meanwhile its own mailbox fills, and applies the overflow policy to the senders.
+//! Messages of high priority take no place, and need no credit.
 
 use std::future::{Future, pending, poll_fn};
 use std::sync::Arc;
@@ -26,9 +27,10 @@ use crate::mailbox::refused::Problem;
 use crate::messaging::handle::Handle;
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::protocol::remote_report::Unanswered;
-use crate::protocol::{Kind, Protocol};
+use crate::protocol::{Kind, Protocol, is_high};
 use crate::remote::actor::Actor;
-use crate::remote::inbound::{Inlet, refuse};
+use crate::remote::credit::Credit;
+use crate::remote::inbound::refuse;
 use crate::remote::predecessors::Predecessors;
 use crate::routing::pool_builder::ActorPoolBuilder;
 
@@ -71,9 +73,9 @@ where
             target: target.clone(),
             id: cell.id,
             killed,
-            credit: 0,
+            credit: Credit::refused(&target),
         };
-        relay.credit = credit_of(&target).await;
+        relay.credit = Credit::first(&target).await;
         cell.at_start();
         let mut relay = boxed(&cell, relay);
         let (mut ticket, mut started) = (None, false);
@@ -94,26 +96,31 @@ where
     })
 }
 
-/// Waits for room in the mailbox of `target`. Returns 0 if that is about to end.
-async fn credit_of<P: Protocol>(target: &Handle<P>) -> usize {
-    let (answer, credit) = oneshot::async_channel();
-    match target.cell().command_remote(Command::Credit(answer)) {
-        true => credit.await.unwrap_or(usize::MAX),
-        false => Inlet::of(target).credit().await,
-    }
-}
-
 struct Relay<P: Protocol> {
     target: Handle<P>,
     id: ActorId,
     killed: Predecessors,
-    /// The number of messages that the target has room for.
-    credit: usize,
+    credit: Credit,
 }
 
 impl<P: Protocol> Behavior<P> for Relay<P> {
+    const HOLDS: bool = true;
+    const RELAYS: bool = true;
     const WHOLE: bool = true;
     const SUPERVISES: bool = false;
+
+    fn ready(&self, next: P::Kind) -> bool {
+        self.credit.allows(P::VARIANTS[next.index()].is_high())
+    }
+
+    fn update_credit(&mut self, cell: &Cell<P>) {
+        self.credit.update(&self.target, &mut cell.task_context());
+    }
+
+    fn poll_stalled(&mut self, cell: &Cell<P>) -> Poll<()> {
+        self.credit
+            .poll_stalled(&self.target, &mut cell.task_context())
+    }
 
     fn on_stop<'a>(&'a mut self, _: &'a mut Context<P>) -> impl HookFuture + 'a {
         self.target.stop();
@@ -127,6 +134,7 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
         ctx: &'a mut Context<P>,
     ) -> impl HookFuture + 'a {
         let message = P::kind(&envelope).name();
+        let takes_place = !is_high::<P>(&envelope);
         let caller = Caller::Relays(P::deadline(&mut envelope).and_then(|at| *at));
         let state = (
             Delivery::new(&self.target, envelope),
@@ -159,15 +167,11 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
                 );
             }
             drop(state);
-            // It waits with no message in hand, so that all stay for the next incarnation.
-            *credit = match *credit {
-                _ if is_ending => 0,
-                0 | 1 => credit_of(handle).await,
-                more => more - 1,
-            };
-            if *credit == 0 {
-                // The target is about to end, and would refuse the rest of the mail.
-                pending::<()>().await;
+            if is_ending {
+                // The relay keeps the rest of the mail, which the target would refuse.
+                *credit = Credit::refused(handle);
+            } else if takes_place {
+                credit.spend(handle);
             }
             Ok(())
         }

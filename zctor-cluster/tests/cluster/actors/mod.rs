@@ -2,6 +2,7 @@
 
 mod bad_input;
 mod children;
+mod credit;
 mod ends;
 mod handles;
 mod messages;

@@ -1,0 +1,131 @@
+//! Remote children whose mailbox is full of held messages, or closed for a while.
+
+use zctor::prelude::*;
+use zctor_cluster::Cluster;
+
+use super::net::{SECOND, simulate};
+
+#[actor(remote, mailbox = 4)]
+enum Gate {
+    Job,
+    #[priority(high)]
+    Open,
+    #[reply(u32)]
+    Done,
+}
+
+#[derive(Default)]
+struct Jobs {
+    is_open: bool,
+    done: u32,
+}
+
+#[handlers]
+impl GateActor for Jobs {
+    fn ready(&self, next: GateKind) -> bool {
+        self.is_open || next != GateKind::Job
+    }
+
+    fn job(&mut self) {
+        self.done += 1;
+    }
+
+    fn open(&mut self) {
+        self.is_open = true;
+    }
+
+    fn done(&mut self) -> u32 {
+        self.done
+    }
+
+    async fn on_stop(&mut self, ctx: &mut Context<Gate>) {
+        ctx.system().sleep(SECOND).await;
+    }
+}
+
+#[supervisor]
+enum Yard {
+    #[child]
+    Gate(Gate),
+}
+
+/// The node of a supervisor whose child is on `b`, or None for a local child.
+struct Site(Option<Cluster>);
+
+impl YardChildren for Site {
+    fn gate(&mut self, _: &YardHandle) -> Child<Gate> {
+        match &self.0 {
+            Some(node) => node.child_on("b", "gate", ()),
+            None => Gate::child(Jobs::default()),
+        }
+    }
+}
+
+fn yard(node: &Cluster) -> YardHandle {
+    Yard::start(node.system(), Site(Some(node.clone())))
+        .wait()
+        .unwrap()
+}
+
+fn offer(node: &Cluster) {
+    node.register_kind::<Gate, ()>("gate", |system, ()| Gate::spawn(system, Jobs::default()))
+        .unwrap();
+}
+
+#[test]
+fn high_priority_passes_mail_that_waits_for_credit() {
+    simulate(|net, a, b| {
+        offer(b);
+        for yard in [a, b].map(yard) {
+            for _ in 0..6 {
+                yard.gate().job().wait()?;
+                net.pass(SECOND / 4);
+            }
+            let done = yard.gate().done().timeout(SECOND * 3).send();
+            net.pass(SECOND);
+            yard.gate().open()?;
+            assert_eq!(done.wait()?, 6);
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn child_that_is_full_of_held_mail_stops() {
+    simulate(|net, a, b| {
+        offer(b);
+        for (node, jobs) in [(a, 4), (a, 6), (b, 4), (b, 6)] {
+            let yard = yard(node);
+            let gate = yard.gate();
+            for _ in 0..jobs {
+                gate.job().wait()?;
+                net.pass(SECOND / 4);
+            }
+            yard.stop();
+            net.pass(SECOND * 2);
+            assert!(!gate.is_alive());
+            assert_eq!(b.system().actor_count(), 0);
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn mail_for_a_closed_target_waits_until_its_own_supervisor_has_restarted_it() {
+    simulate(|net, a, b| {
+        let owner = Yard::start(b.system(), Site(None)).wait()?;
+        let target = owner.gate();
+        b.register_kind::<Gate, ()>("gate", move |_, ()| {
+            target.stop();
+            target.clone()
+        })?;
+        let yard = yard(a);
+        yard.gate().job().wait()?;
+        yard.gate().open()?;
+        net.pass(SECOND * 3);
+        assert_eq!(yard.gate().done().timeout(SECOND).wait()?, 1);
+        assert_eq!(yard.gate().dropped(), 0);
+        owner.stop();
+        Ok(())
+    });
+}
