@@ -1,0 +1,7 @@
+//! Replicated actors: `#[actor(replicated)]` on the nodes of a cluster.
+
+#![forbid(unsafe_code)]
+#![warn(missing_docs)]
+
+mod runtime;
+mod types;

@@ -1,0 +1,1 @@
+//! Replicated actors, as their users see them.
