@@ -4,4 +4,7 @@
 #![warn(missing_docs)]
 
 mod runtime;
+mod storage;
 mod types;
+
+pub use storage::{Storage, StorageError};

@@ -1,0 +1,132 @@
+//! The file of redb, with the operations that a full disk has refused.
+//!
+//! After any I/O error redb refuses reads until it is opened again, which writes. So it never
+//! sees a full disk: the refused operation and all later ones wait here in their order, and reads
+//! see them. A commit is durable only once `drain` has succeeded.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex};
+use std::{fmt, io};
+
+use redb::{BackendError, StorageBackend};
+
+use super::error::is_full;
+use super::volume::{File, lock};
+
+#[derive(Clone)]
+pub(super) struct Backlog {
+    file: Arc<dyn File>,
+    waiting: Arc<Mutex<VecDeque<Operation>>>,
+}
+
+enum Operation {
+    Write(u64, Vec<u8>),
+    SetLen(u64),
+    Sync,
+}
+
+impl Backlog {
+    pub(super) fn new(file: Box<dyn File>) -> Self {
+        Self {
+            file: file.into(),
+            waiting: Arc::default(),
+        }
+    }
+
+    /// Carries out the waiting operations. It can be called again after `StorageFull`.
+    pub(super) fn drain(&self) -> io::Result<()> {
+        let mut waiting = lock(&self.waiting);
+        while let Some(operation) = waiting.front() {
+            match operation {
+                Operation::Write(offset, bytes) => self.file.write(*offset, bytes)?,
+                Operation::SetLen(len) => self.file.set_len(*len)?,
+                Operation::Sync => self.sync()?,
+            }
+            waiting.pop_front();
+        }
+        Ok(())
+    }
+
+    /// Syncs, and never fails with `StorageFull`: the kernel drops the pages of a failed sync, so
+    /// a second one would succeed without them.
+    fn sync(&self) -> io::Result<()> {
+        self.file
+            .sync()
+            .map_err(|error| io::Error::other(format!("a sync failed: {error}")))
+    }
+
+    fn change(
+        &self,
+        now: impl FnOnce() -> io::Result<()>,
+        later: impl FnOnce() -> Operation,
+    ) -> Result<(), BackendError> {
+        // Not locked during `now`, so that reads do not wait for a sync.
+        if lock(&self.waiting).is_empty() {
+            match now() {
+                Err(error) if is_full(&error) => {}
+                done => return Ok(done?),
+            }
+        }
+        lock(&self.waiting).push_back(later());
+        Ok(())
+    }
+}
+
+impl StorageBackend for Backlog {
+    fn len(&self) -> Result<u64, BackendError> {
+        let waiting = lock(&self.waiting);
+        Ok(waiting
+            .iter()
+            .fold(self.file.len()?, |len, operation| match operation {
+                Operation::Write(offset, bytes) => len.max(offset + bytes.len() as u64),
+                Operation::SetLen(len) => *len,
+                Operation::Sync => len,
+            }))
+    }
+
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
+        let waiting = lock(&self.waiting);
+        if waiting.is_empty() {
+            drop(waiting);
+            return Ok(self.file.read(offset, out)?);
+        }
+        let len = out.len() as u64;
+        let place = |position: u64| position.saturating_sub(offset).min(len) as usize;
+        out.fill(0);
+        self.file
+            .read(offset, &mut out[..place(self.file.len()?)])?;
+        for operation in waiting.iter() {
+            match operation {
+                Operation::Write(at, bytes) => {
+                    let overlap = &mut out[place(*at)..place(at + bytes.len() as u64)];
+                    let skipped = offset.saturating_sub(*at).min(bytes.len() as u64) as usize;
+                    overlap.copy_from_slice(&bytes[skipped..][..overlap.len()]);
+                }
+                Operation::SetLen(end) => out[place(*end)..].fill(0),
+                Operation::Sync => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
+        self.change(|| self.file.set_len(len), || Operation::SetLen(len))
+    }
+
+    fn sync_data(&self) -> Result<(), BackendError> {
+        self.change(|| self.sync(), || Operation::Sync)
+    }
+
+    fn write(&self, offset: u64, bytes: &[u8]) -> Result<(), BackendError> {
+        self.change(
+            || self.file.write(offset, bytes),
+            || Operation::Write(offset, bytes.into()),
+        )
+    }
+}
+
+impl fmt::Debug for Backlog {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Backlog")
+    }
+}

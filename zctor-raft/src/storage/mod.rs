@@ -1,0 +1,30 @@
+//! The durable data of a replica: its identity, vote, log and snapshot.
+//!
+//! `docs/replication-storage.md` describes the files. From the lowest layer: `volume/` has
+//! files in a directory, in memory or on a simulated disk. `records` has the stored types.
+//! `backlog`, `mark`, `identity`, `database`, `snapshot` and `backup` each handle one file, and
+//! block. `log` is the view in memory, `writer` commits its changes in groups, and `store` is
+//! the interface for the replica.
+
+mod backlog;
+mod backup;
+mod blocking;
+mod database;
+mod error;
+mod identity;
+#[cfg(feature = "test")]
+mod inspect;
+mod location;
+mod log;
+mod mark;
+mod raft_log;
+pub(crate) mod records;
+mod snapshot;
+mod store;
+mod volume;
+mod writer;
+
+pub use error::StorageError;
+pub use location::Storage;
+pub(crate) use snapshot::{SnapshotWriter, StoredSnapshot};
+pub(crate) use store::Store;

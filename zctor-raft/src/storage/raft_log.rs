@@ -1,0 +1,100 @@
+//! The log traits of openraft, for `Store`.
+
+use std::fmt::Debug;
+use std::io;
+use std::ops::{Bound, RangeBounds};
+use std::sync::atomic::Ordering;
+
+use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
+
+use super::store::Store;
+use crate::types::{Entry, LogId, Types, Vote};
+
+impl RaftLogReader<Types> for Store {
+    async fn try_get_log_entries<R>(&mut self, range: R) -> io::Result<Vec<Entry>>
+    where
+        R: RangeBounds<u64> + Clone + Debug + Send,
+    {
+        let start = match range.start_bound() {
+            Bound::Included(index) => *index,
+            Bound::Excluded(index) => index.saturating_add(1),
+            Bound::Unbounded => 0,
+        };
+        let end = match range.end_bound() {
+            Bound::Included(index) => index.saturating_add(1),
+            Bound::Excluded(index) => *index,
+            Bound::Unbounded => u64::MAX,
+        };
+        Ok(self.read(start..end, u64::MAX).await?)
+    }
+
+    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
+        let limit = self.0.read_limit.load(Ordering::Relaxed);
+        Ok(self.read(start..end, limit).await?)
+    }
+
+    async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
+        Ok(self.0.shared.pending().log.state.vote.map(Into::into))
+    }
+}
+
+impl RaftLogStorage<Types> for Store {
+    type LogReader = Self;
+
+    async fn get_log_state(&mut self) -> io::Result<LogState<Types>> {
+        let state = &self.0.shared.pending().log.state;
+        Ok(LogState {
+            last_purged_log_id: state.purged.map(Into::into),
+            last_log_id: state.last.map(Into::into),
+        })
+    }
+
+    async fn get_log_reader(&mut self) -> Self {
+        self.clone()
+    }
+
+    async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
+        let vote = Some((*vote).into());
+        Ok(self
+            .durably(|pending| pending.log.state.vote = vote)
+            .await?)
+    }
+
+    /// Leaves the write to the next commit: after a restart, the leader sends the index again.
+    async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
+        self.0.shared.pending().log.state.committed = committed.map(Into::into);
+        Ok(())
+    }
+
+    async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
+        Ok(self.0.shared.pending().log.state.committed.map(Into::into))
+    }
+
+    async fn append<I>(&mut self, entries: I, flushed: IOFlushed<Types>) -> io::Result<()>
+    where
+        I: IntoIterator<Item = Entry> + Send,
+    {
+        Ok(self.0.shared.submit(|pending| {
+            for entry in entries {
+                pending.log.append(entry.into());
+            }
+            Box::new(move |result| flushed.io_completed(result.map_err(Into::into)))
+        })?)
+    }
+
+    /// Returns before the sync. Each later acknowledgement covers the truncation.
+    async fn truncate_after(&mut self, last: Option<LogId>) -> io::Result<()> {
+        Ok(self.0.shared.submit(|pending| {
+            pending.log.truncate_after(last.map(Into::into));
+            Box::new(drop)
+        })?)
+    }
+
+    /// Returns before the sync. openraft purges only behind a snapshot that is stored.
+    async fn purge(&mut self, last: LogId) -> io::Result<()> {
+        Ok(self.0.shared.submit(|pending| {
+            pending.log.purge(last.into());
+            Box::new(drop)
+        })?)
+    }
+}

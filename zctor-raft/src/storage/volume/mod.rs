@@ -1,0 +1,64 @@
+//! Files by name: in a directory, in memory or on a simulated disk. All calls may block.
+
+mod directory;
+mod memory;
+#[cfg(feature = "test")]
+mod simulated;
+
+use std::io;
+use std::path::Path;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use futures_util::future::BoxFuture;
+
+pub(super) use directory::{Directory, sync_parent};
+pub(super) use memory::Memory;
+#[cfg(feature = "test")]
+pub(super) use simulated::Simulated;
+
+/// The exclusive use of a volume, until it is dropped.
+pub(super) type Claim = Box<dyn Send + Sync>;
+
+pub(super) trait Volume: Send + Sync {
+    /// Returns the name of the volume in errors.
+    fn path(&self) -> &Path;
+    /// Creates the volume if needed, and locks it. Returns `None` if it is in use.
+    fn claim(&self) -> io::Result<Option<Claim>>;
+    fn names(&self) -> io::Result<Vec<String>>;
+    /// Opens a file, and creates it if needed.
+    fn open(&self, name: &str) -> io::Result<Box<dyn File>>;
+    fn rename(&self, from: &str, to: &str) -> io::Result<()>;
+    fn remove(&self, name: &str) -> io::Result<()>;
+    /// Makes the names of the files durable.
+    fn sync(&self) -> io::Result<()>;
+
+    /// Returns the wait for one sync, if blocking calls take no time.
+    fn delay(&self) -> Option<BoxFuture<'static, io::Result<()>>> {
+        None
+    }
+
+    /// Returns the size of the recent entries that stay in memory.
+    fn cache_bytes(&self) -> u64 {
+        32 << 20
+    }
+}
+
+pub(super) trait File: Send + Sync {
+    fn len(&self) -> io::Result<u64>;
+    fn set_len(&self, len: u64) -> io::Result<()>;
+    /// Fills all of `out`, or fails with `UnexpectedEof`.
+    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()>;
+    fn write(&self, offset: u64, bytes: &[u8]) -> io::Result<()>;
+    fn sync(&self) -> io::Result<()>;
+
+    /// Reads the start of the file, up to `limit` bytes.
+    fn head(&self, limit: usize) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0; self.len()?.min(limit as u64) as usize];
+        self.read(0, &mut bytes)?;
+        Ok(bytes)
+    }
+}
+
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
