@@ -127,6 +127,12 @@ impl Cluster {
         self.driver.address()
     }
 
+    /// Returns the [size](Config::message_limit) of the largest message of this node.
+    #[must_use]
+    pub fn message_limit(&self) -> usize {
+        self.directory.host.limits.message
+    }
+
     /// Returns the system of this node. It does not keep the system running.
     #[must_use]
     pub fn system(&self) -> &System {

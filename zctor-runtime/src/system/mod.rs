@@ -154,6 +154,12 @@ impl System {
         self.inner.executor.random()
     }
 
+    /// Writes a line of zctor-raft to stderr, unless the system is quiet.
+    #[doc(hidden)]
+    pub fn report(&self, line: fmt::Arguments<'_>) {
+        self.inner.report(line);
+    }
+
     /// Reserves `name` for a node of zctor-cluster until the result is dropped. None if this system
     /// has such a node already.
     #[doc(hidden)]
