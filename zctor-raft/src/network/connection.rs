@@ -1,0 +1,231 @@
+//! openraft's network: the requests of one member to another.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use futures_util::future::{BoxFuture, Either, select};
+use futures_util::stream::{BoxStream, Stream, StreamExt};
+use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::{Backoff, RPCOption};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
+    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+};
+use openraft::type_config::alias::SnapshotOf;
+use openraft::{ErrorSubject, ErrorVerb};
+use openraft::{RaftNetworkFactory, RaftNetworkV2, ToStorageResult};
+
+use super::Peers;
+use super::pipeline::{Answer, Pipeline};
+use super::wire::{Append, Request, Response, Rpc};
+use crate::storage::StoredSnapshot;
+use crate::types::{MemberId, Types, Vote};
+
+type RpcResult<T> = Result<T, RPCError<Types>>;
+
+#[derive(Clone)]
+pub(crate) struct Network {
+    pub(crate) peers: Peers,
+    pub(crate) group: u64,
+    pub(crate) snapshot_part: usize,
+    /// The pause before another attempt to reach a member.
+    pub(crate) backoff: Duration,
+    /// The time without an answer after which a stream of appends is given up.
+    pub(crate) stall_limit: Duration,
+}
+
+pub(crate) struct Connection {
+    network: Network,
+    member: MemberId,
+    node: String,
+    append_as: fn(Append) -> Rpc,
+}
+
+impl RaftNetworkFactory<Types> for Network {
+    type Network = Connection;
+
+    async fn new_client(&mut self, member: MemberId, node: &String) -> Connection {
+        Connection {
+            network: self.clone(),
+            member,
+            node: node.clone(),
+            append_as: Rpc::Append,
+        }
+    }
+
+    async fn new_heartbeat_client(&mut self, member: MemberId, node: &String) -> Connection {
+        Connection {
+            append_as: Rpc::Heartbeat,
+            ..self.new_client(member, node).await
+        }
+    }
+}
+
+fn unanswered() -> Unreachable<Types> {
+    Unreachable::from_string("the member is away, or has refused the request")
+}
+
+impl Connection {
+    fn send(&self, rpc: Rpc) -> impl Future<Output = Response> + Send + use<> {
+        let (group, member) = (self.network.group, self.member);
+        let request = Request::Raft { group, member, rpc };
+        let response = self.network.peers.request(&self.node, &request);
+        async { response.await.unwrap_or(Response::Refused) }
+    }
+
+    fn append(&self, request: AppendEntriesRequest<Types>) -> Answer {
+        let can_conflict = request.prev_log_id.is_some();
+        let response = self.send((self.append_as)(Append {
+            vote: request.vote.into(),
+            previous: request.prev_log_id.map(Into::into),
+            committed: request.leader_commit.map(Into::into),
+            entries: request.entries.into_iter().map(Into::into).collect(),
+        }));
+        Box::pin(async move {
+            match response.await {
+                Response::Done => Ok(AppendEntriesResponse::Success),
+                Response::Conflict if can_conflict => Ok(AppendEntriesResponse::Conflict),
+                Response::Vote(vote) => Ok(AppendEntriesResponse::HigherVote(vote.into())),
+                _ => Err(unanswered().into()),
+            }
+        })
+    }
+
+    async fn ask_for_vote(
+        &self,
+        request: VoteRequest<Types>,
+        is_pre_vote: bool,
+    ) -> RpcResult<VoteResponse<Types>> {
+        let response = self.send(Rpc::Vote {
+            vote: request.vote.into(),
+            last: request.last_log_id.map(Into::into),
+            is_pre_vote,
+            is_transfer: request.leadership_transfer,
+        });
+        let Response::Ballot {
+            vote,
+            is_granted,
+            last,
+        } = response.await
+        else {
+            return Err(unanswered().into());
+        };
+        Ok(VoteResponse::new(
+            Vote::from(vote),
+            last.map(Into::into),
+            is_granted,
+        ))
+    }
+
+    /// Sends one part at a time, so that a heartbeat waits behind at most one.
+    async fn send_snapshot(
+        &self,
+        vote: Vote,
+        snapshot: SnapshotOf<Types, StoredSnapshot>,
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
+        let transfer = self.network.peers.cluster().system().random();
+        let (meta, data) = (snapshot.meta, snapshot.snapshot);
+        let mut offset = 0;
+        while offset < data.len() {
+            let bytes = data.read_at(offset, self.network.snapshot_part).await;
+            let bytes = bytes
+                .map_err(std::io::Error::from)
+                .sto_res(|| (ErrorSubject::<Types>::Snapshot(None), ErrorVerb::Read))?;
+            let length = bytes.len() as u64;
+            let part = Rpc::SnapshotPart {
+                vote: vote.into(),
+                transfer,
+                offset,
+                bytes: bytes.into(),
+            };
+            let Response::Done = self.send(part).await else {
+                return Err(unanswered().into());
+            };
+            offset += length;
+        }
+        let end = Rpc::SnapshotEnd {
+            vote: vote.into(),
+            transfer,
+            meta: meta.into(),
+            checksum: data.checksum(),
+        };
+        match self.send(end).await {
+            Response::Vote(vote) => Ok(SnapshotResponse::new(vote.into())),
+            _ => Err(unanswered().into()),
+        }
+    }
+}
+
+impl RaftNetworkV2<Types> for Connection {
+    type SnapshotData = StoredSnapshot;
+
+    async fn append_entries(
+        &mut self,
+        request: AppendEntriesRequest<Types>,
+        _: RPCOption,
+    ) -> RpcResult<AppendEntriesResponse<Types>> {
+        self.append(request).await
+    }
+
+    fn stream_append<'s, S>(
+        &'s mut self,
+        input: S,
+        _: RPCOption,
+    ) -> BoxFuture<'s, RpcResult<BoxStream<'s, RpcResult<StreamAppendResult<Types>>>>>
+    where
+        S: Stream<Item = AppendEntriesRequest<Types>> + Send + Unpin + 'static,
+    {
+        let limit = self.network.stall_limit;
+        let pipeline = Pipeline::new(input.boxed(), Box::new(|it| self.append(it)), limit);
+        Box::pin(std::future::ready(Ok(pipeline.boxed())))
+    }
+
+    async fn vote(
+        &mut self,
+        request: VoteRequest<Types>,
+        _: RPCOption,
+    ) -> RpcResult<VoteResponse<Types>> {
+        self.ask_for_vote(request, false).await
+    }
+
+    async fn pre_vote(
+        &mut self,
+        request: VoteRequest<Types>,
+        _: RPCOption,
+    ) -> RpcResult<VoteResponse<Types>> {
+        self.ask_for_vote(request, true).await
+    }
+
+    async fn full_snapshot(
+        &mut self,
+        vote: Vote,
+        snapshot: SnapshotOf<Types, StoredSnapshot>,
+        cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
+        _: RPCOption,
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
+        match select(pin!(cancel), pin!(self.send_snapshot(vote, snapshot))).await {
+            Either::Left((closed, _)) => Err(closed.into()),
+            Either::Right((result, _)) => result,
+        }
+    }
+
+    async fn transfer_leader(
+        &mut self,
+        request: TransferLeaderRequest<Types>,
+        _: RPCOption,
+    ) -> RpcResult<TransferLeaderResponse<Types>> {
+        let response = self.send(Rpc::Transfer {
+            from: (*request.from_leader()).into(),
+            to: *request.to_node_id(),
+            last: request.last_log_id().copied().map(Into::into),
+        });
+        match response.await {
+            Response::Done => Ok(Ok(())),
+            _ => Err(unanswered().into()),
+        }
+    }
+
+    fn backoff(&self) -> Option<Backoff> {
+        Some(Backoff::new(std::iter::repeat(self.network.backoff)))
+    }
+}

@@ -1,0 +1,234 @@
+//! The answers of a replica to clients and to other members.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+
+use bytes::Bytes;
+use futures_util::future::{Either, select};
+use openraft::ReadPolicy;
+use openraft::errors::{ClientWriteError, RaftError};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest,
+};
+use zctor::{Reply, handlers};
+
+use super::member::{Member, Raft};
+use super::state::Snapshot;
+use crate::network::wire::{
+    Append, Call, CallError, RaftEndpointActor, Request, Response, Rpc, encode,
+};
+use crate::types::{Payload, Vote};
+
+pub(super) struct Endpoint(pub(super) Arc<Member>);
+
+#[handlers]
+impl RaftEndpointActor for Endpoint {
+    /// Proposals and appends reach openraft within their first poll, and so keep their order.
+    fn request(&mut self, value: Bytes, reply: Reply<Bytes>) {
+        let member = Arc::clone(&self.0);
+        self.0.scope.begin(async move {
+            let response = member.answer(value).await;
+            reply.send(encode(&response.unwrap_or(Response::Refused)));
+        });
+    }
+}
+
+impl Drop for Endpoint {
+    fn drop(&mut self) {
+        self.0.stop(Ok(()));
+    }
+}
+
+impl Member {
+    /// Rare requests are boxed, to keep the future of the others small.
+    async fn answer(&self, bytes: Bytes) -> Option<Response> {
+        let request = postcard::from_bytes(&bytes).ok()?;
+        drop(bytes);
+        match request {
+            Request::Client(call) => {
+                Some(Response::Client(self.serve(self.raft.get()?, call).await))
+            }
+            Request::Raft { group, member, rpc } => {
+                let raft = self.raft_of(group).filter(|it| *it.node_id() == member)?;
+                self.answer_member(raft, rpc).await
+            }
+            Request::ReadIndex { group } => {
+                let read = self
+                    .raft_of(group)?
+                    .ensure_linearizable(ReadPolicy::ReadIndex);
+                Some(Response::Index(read.await.ok()?.index()))
+            }
+            Request::Identify => Some(Response::Identity(self.identity())),
+            Request::Enlist(group) => {
+                if let Err(error) = Box::pin(self.adopt(group)).await {
+                    self.stop(Err(error));
+                    return None;
+                }
+                Some(Response::Identity(self.identity()))
+            }
+            Request::Change {
+                group,
+                change,
+                is_repeated,
+            } => {
+                let raft = self.raft_of(group).filter(|it| it.is_leader())?;
+                let result = Box::pin(self.lead_change(raft, change, is_repeated)).await;
+                Some(result.map_or_else(Response::Unchanged, |()| Response::Done))
+            }
+        }
+    }
+
+    async fn serve(&self, raft: &Raft, call: Call) -> Result<Bytes, CallError> {
+        match call {
+            Call::StaleQuery(request) => self.query(&request, true).await,
+            _ if !raft.is_leader() => Err(self.not_leader()),
+            Call::Propose(request) => self.propose(raft, &request).await,
+            Call::Query(request) => {
+                // Reads that arrive during one round of heartbeats share the next.
+                let confirmed = raft.ensure_linearizable(ReadPolicy::ReadIndex).await;
+                confirmed.map_err(|_| self.not_leader())?;
+                self.query(&request, false).await
+            }
+        }
+    }
+
+    fn not_leader(&self) -> CallError {
+        CallError::NotLeader(self.status().leader.filter(|it| it != self.node()))
+    }
+
+    async fn propose(&self, raft: &Raft, request: &[u8]) -> Result<Bytes, CallError> {
+        if self.store.is_full() {
+            return Err(CallError::DiskFull);
+        }
+        // From a node with a higher limit. An entry that fits into no append would block the log.
+        if request.len() > self.peers.max_bytes() {
+            return Err(CallError::NotSent);
+        }
+        let system = self.system();
+        let payload = self.gate.stamp(request, system.time(), system.random());
+        let payload = payload.map_err(|answer| CallError::Refused(answer.into()))?;
+        match raft.client_write(Payload(payload.into())).await {
+            Ok(response) => Ok(response.data),
+            Err(RaftError::APIError(ClientWriteError::ForwardToLeader(to))) => {
+                Err(CallError::NotLeader(to.leader_node))
+            }
+            // Also an entry that this log has discarded: another member may still commit it.
+            Err(_) => Err(CallError::Unknown),
+        }
+    }
+
+    async fn query(&self, request: &[u8], is_stale: bool) -> Result<Bytes, CallError> {
+        let mut applied = self.state.applied.lock().await;
+        // The state of a node outside of the group would stay behind for ever.
+        let is_member = applied
+            .meta
+            .last_membership
+            .get_node(&self.store.id())
+            .is_some();
+        if is_stale && (!is_member || self.is_removed.load(Relaxed)) {
+            return Err(self.not_leader());
+        }
+        let machine = applied.machine.as_mut().ok_or(CallError::NotLeader(None))?;
+        let system = self.system();
+        Ok(machine
+            .query(request, system.time(), system.random())
+            .into())
+    }
+
+    async fn answer_member(&self, raft: &Raft, rpc: Rpc) -> Option<Response> {
+        match rpc {
+            // Entries would gather in memory.
+            Rpc::Append(_) if self.store.is_full() => None,
+            Rpc::Append(request) => append(raft, request).await,
+            Rpc::Heartbeat(request) => {
+                let response = heartbeat(raft, request).await;
+                if let Some(Response::Done) = response {
+                    self.has_heard.store(true, Relaxed);
+                    self.is_removed.store(false, Relaxed);
+                }
+                response
+            }
+            Rpc::Vote {
+                vote,
+                last,
+                is_pre_vote,
+                is_transfer,
+            } => {
+                let request = VoteRequest {
+                    vote: vote.into(),
+                    last_log_id: last.map(Into::into),
+                    leadership_transfer: is_transfer,
+                };
+                let ballot = if is_pre_vote {
+                    raft.pre_vote(request).await.ok()?
+                } else {
+                    raft.vote(request).await.ok()?
+                };
+                Some(Response::Ballot {
+                    vote: ballot.vote.into(),
+                    is_granted: ballot.vote_granted,
+                    last: ballot.last_log_id.map(Into::into),
+                })
+            }
+            Rpc::Transfer { from, to, last } => {
+                let request = TransferLeaderRequest::new(from.into(), to, last.map(Into::into));
+                Box::pin(raft.handle_transfer_leader(request))
+                    .await
+                    .ok()?
+                    .ok()?;
+                Some(Response::Done)
+            }
+            Rpc::SnapshotPart {
+                vote,
+                transfer,
+                offset,
+                bytes,
+            } => {
+                Box::pin(self.receive_part(vote.into(), transfer, offset, bytes)).await?;
+                Some(Response::Done)
+            }
+            Rpc::SnapshotEnd {
+                vote,
+                transfer,
+                meta,
+                checksum,
+            } => {
+                let snapshot = Box::pin(self.receive_end(transfer, checksum)).await?;
+                let snapshot = Snapshot {
+                    meta: meta.into(),
+                    snapshot,
+                };
+                let installed = Box::pin(raft.install_full_snapshot(vote.into(), snapshot)).await;
+                Some(Response::Vote(installed.ok()?.vote.into()))
+            }
+        }
+    }
+}
+
+async fn append(raft: &Raft, request: Append) -> Option<Response> {
+    let request = AppendEntriesRequest {
+        vote: request.vote.into(),
+        prev_log_id: request.previous.map(Into::into),
+        entries: request.entries.into_iter().map(Into::into).collect(),
+        leader_commit: request.committed.map(Into::into),
+    };
+    match raft.append_entries(request).await.ok()? {
+        AppendEntriesResponse::Success => Some(Response::Done),
+        AppendEntriesResponse::Conflict => Some(Response::Conflict),
+        AppendEntriesResponse::HigherVote(vote) => Some(Response::Vote(vote.into())),
+        AppendEntriesResponse::PartialSuccess(_) => None,
+    }
+}
+
+/// Answers as soon as the leader's vote is accepted. openraft would wait until all earlier entries
+/// are synced, so that a slow or full disk would hold up reads.
+async fn heartbeat(raft: &Raft, request: Append) -> Option<Response> {
+    let vote = Vote::from(request.vote);
+    let is_accepted = raft.with_raft_state(move |state| *state.vote_ref() == vote);
+    match select(pin!(append(raft, request)), pin!(is_accepted)).await {
+        Either::Left((response, _)) => response,
+        Either::Right((Ok(true), _)) => Some(Response::Done),
+        Either::Right((_, response)) => response.await,
+    }
+}

@@ -1,0 +1,97 @@
+//! [`ReplicaError`].
+
+use std::fmt;
+use std::time::Duration;
+
+use zctor::WaitInHandler;
+
+use crate::machine::Halt;
+use crate::storage::StorageError;
+
+/// The reason why a replica did not start, has stopped, or did not carry out a call.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub enum ReplicaError {
+    /// A setting is invalid.
+    Config(String),
+    /// This node runs a replica of that name already.
+    AlreadyRunning(String),
+    /// The storage cannot be opened, read or written.
+    Storage(StorageError),
+    /// The storage belongs to another group than a majority of the voters.
+    #[non_exhaustive]
+    ForeignData {
+        /// The id of the group in this node's storage.
+        stored: u64,
+        /// The id of the group on `nodes`.
+        found: u64,
+        /// The nodes of that majority.
+        nodes: Vec<String>,
+    },
+    /// A committed entry cannot be applied.
+    Halted(Halt),
+    /// The state cannot be written to a snapshot, or read from one.
+    Snapshot(String),
+    /// The node of this name is no member of the group.
+    NotMember(String),
+    /// The change of the members or the leader is not possible.
+    Refused(String),
+    /// The time is over. A change may have taken effect, or still do so.
+    #[non_exhaustive]
+    Timeout {
+        /// The time that the call had.
+        limit: Duration,
+        /// The last known obstacle.
+        reason: String,
+    },
+    /// The replica has stopped, its node has left the cluster, or its system has ended.
+    Stopped,
+    /// The consensus library has failed.
+    Internal(String),
+    /// `.wait()` was called where it would block a worker thread.
+    WaitInHandler(WaitInHandler),
+}
+
+impl fmt::Display for ReplicaError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Config(problem) => write!(f, "invalid settings of a replica: {problem}"),
+            Self::AlreadyRunning(name) => write!(
+                f,
+                "this node has a replica of {name:?} already: stop it first"
+            ),
+            Self::Storage(error) => error.fmt(f),
+            Self::ForeignData {
+                stored,
+                found,
+                nodes,
+            } => write!(
+                f,
+                "the storage has the data of another cluster: its group is {stored:016x}, and that \
+                 of {nodes:?} is {found:016x}. Use this node's own directory, or start with an \
+                 empty one and call `replace` on a member"
+            ),
+            Self::Halted(halt) => halt.fmt(f),
+            Self::Snapshot(problem) => write!(f, "the snapshot {problem}"),
+            Self::NotMember(node) => write!(
+                f,
+                "the node {node:?} is no member: `status()` lists the members"
+            ),
+            Self::Refused(reason) => write!(f, "the change was refused: {reason}"),
+            Self::Timeout { limit, reason } => write!(f, "no result after {limit:?}: {reason}"),
+            Self::Stopped => f.write_str("the replica or its node has stopped"),
+            Self::Internal(problem) => {
+                write!(f, "openraft has failed, restart the replica: {problem}")
+            }
+            Self::WaitInHandler(error) => error.fmt(f),
+        }
+    }
+}
+
+impl std::error::Error for ReplicaError {}
+
+impl From<StorageError> for ReplicaError {
+    fn from(error: StorageError) -> Self {
+        ReplicaError::Storage(error)
+    }
+}

@@ -1,0 +1,266 @@
+//! [`Replica`]: a member of a group, as its program sees it.
+
+use std::fmt;
+use std::path::PathBuf;
+use std::pin::pin;
+use std::sync::Arc;
+
+use futures_util::future::{Either, select};
+use openraft_rt::WatchReceiver;
+use tokio::sync::oneshot;
+use zctor_cluster::Cluster;
+
+use super::lifecycle::{Running, launch};
+use super::member::Member;
+use super::{Config, Pending, ReplicaError, Status};
+use crate::machine::{Changes, Machine};
+use crate::network::Peers;
+use crate::network::wire::Change;
+use crate::typed::Replicated;
+
+/// This node's replica of a replicated actor.
+///
+/// A clone is cheap. The replica runs until [`stop`](Replica::stop), a failure, or the end of its
+/// node, also without a `Replica`. zctor's `docs/replication-operations.md` has examples.
+///
+/// Changes of the members and of the leader work on any member and under load. They need a
+/// majority, and are tried until [`Config::change_timeout`] ends them with
+/// [`ReplicaError::Timeout`]. A second call then takes the steps that remain.
+pub struct Replica<P: Replicated> {
+    handle: P::Handle,
+    control: Control,
+}
+
+/// The part of a [`Replica`] that is not generic.
+#[derive(Clone)]
+struct Control {
+    cluster: Cluster,
+    running: Running,
+    changes: Changes,
+}
+
+pub(crate) fn start<P: Replicated>(
+    cluster: &Cluster,
+    name: &str,
+    config: Config,
+    machine: Machine,
+) -> Pending<Replica<P>> {
+    let control = Control::start(cluster.clone(), name.to_owned(), config, machine);
+    let name = name.to_owned();
+    Pending::new(cluster.system(), async move {
+        let control = control.await?;
+        let peers = Peers::new(&control.cluster, &name);
+        let handle = crate::client::handle::<P>(&control.cluster, &name, peers);
+        Ok(Replica { handle, control })
+    })
+}
+
+impl<P: Replicated> Replica<P> {
+    /// Returns the handle of the actor. It follows the leader, and outlives this replica.
+    #[must_use]
+    pub fn handle(&self) -> P::Handle {
+        self.handle.clone()
+    }
+
+    /// Returns this replica's view of the group, without asking another node.
+    #[must_use]
+    pub fn status(&self) -> Status {
+        self.control.status()
+    }
+
+    /// Returns a signal for the changes of this replica's state from now on.
+    #[must_use]
+    pub fn changes(&self) -> Changes {
+        self.control.changes.fresh()
+    }
+
+    /// Adds a member without a vote, and waits until it has caught up. The node runs a replica with
+    /// [`Config::join`].
+    ///
+    /// # Errors
+    ///
+    /// [`ReplicaError::Refused`] if the node has the data of another group, is a member with other
+    /// storage, or would be the 33rd member.
+    pub fn add_learner(&self, node: &str) -> Pending<()> {
+        self.control.change(Change::AddLearner(node.to_owned()))
+    }
+
+    /// Makes a learner a voter, as soon as it has caught up.
+    ///
+    /// # Errors
+    ///
+    /// [`ReplicaError::NotMember`].
+    pub fn promote(&self, node: &str) -> Pending<()> {
+        self.control.change(Change::Promote(node.to_owned()))
+    }
+
+    /// Removes a voter or a learner, which may be dead or the leader. Its replica is not stopped.
+    ///
+    /// # Errors
+    ///
+    /// [`ReplicaError::NotMember`], and [`ReplicaError::Refused`] if no majority of the remaining
+    /// voters answers.
+    pub fn remove(&self, node: &str) -> Pending<()> {
+        self.control.change(Change::Remove(node.to_owned()))
+    }
+
+    /// Lets `new` catch up, and gives it the place of `old`. For a node that has lost its disk,
+    /// both names are the same.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`add_learner`](Replica::add_learner) and [`remove`](Replica::remove).
+    pub fn replace(&self, old: &str, new: &str) -> Pending<()> {
+        let (old, new) = (old.to_owned(), new.to_owned());
+        self.control.change(Change::Replace { old, new })
+    }
+
+    /// Makes a voter the leader, without waiting for an election timeout.
+    ///
+    /// # Errors
+    ///
+    /// [`ReplicaError::NotMember`], and [`ReplicaError::Refused`] for a learner.
+    pub fn transfer_leadership(&self, node: &str) -> Pending<()> {
+        self.control
+            .change(Change::TransferLeadership(node.to_owned()))
+    }
+
+    /// Takes a snapshot of this replica, behind which its log is cut. Returns the index of the last
+    /// entry in it.
+    ///
+    /// # Errors
+    ///
+    /// [`ReplicaError::Snapshot`] and [`ReplicaError::Storage`]. The log is then kept.
+    pub fn snapshot(&self) -> Pending<u64> {
+        self.control.snapshot(None)
+    }
+
+    /// Takes a snapshot and writes it to a file, for [`Config::restore`]. Returns its index.
+    ///
+    /// It has all commands that were acknowledged before the call, if a leader confirms that within
+    /// two election timeouts. Otherwise it has those that this replica has applied, and stderr gets
+    /// a warning.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`snapshot`](Replica::snapshot). An earlier file at `path` is then kept.
+    pub fn backup(&self, path: impl Into<PathBuf>) -> Pending<u64> {
+        self.control.snapshot(Some(path.into()))
+    }
+
+    /// Stops this replica, and waits until its tasks, state and files are freed. A leader first
+    /// tries to hand over. The node stays a member.
+    ///
+    /// # Errors
+    ///
+    /// The reason, if the replica had failed before.
+    pub fn stop(&self) -> Pending<()> {
+        self.control.stop()
+    }
+
+    /// Waits until this replica has stopped.
+    ///
+    /// # Errors
+    ///
+    /// The reason, if it has failed: mostly [`ReplicaError::Halted`] or [`ReplicaError::Storage`].
+    pub fn stopped(&self) -> Pending<()> {
+        self.control.stopped()
+    }
+}
+
+impl Control {
+    fn start(cluster: Cluster, name: String, config: Config, machine: Machine) -> Pending<Control> {
+        Pending::new(&cluster.system().clone(), async move {
+            let changes = machine.changes();
+            let running = launch(&cluster, &name, config, machine).await?;
+            Ok(Control {
+                cluster,
+                running,
+                changes,
+            })
+        })
+    }
+
+    fn status(&self) -> Status {
+        let member = self.running.member.upgrade();
+        let end = self.running.end.borrow_watched().clone();
+        match (end, member) {
+            (Some(end), _) => end.status,
+            (None, Some(member)) => member.status(),
+            (None, None) => Status {
+                node: self.cluster.name().to_owned(),
+                ..Status::default()
+            },
+        }
+    }
+
+    fn change(&self, change: Change) -> Pending<()> {
+        self.call(|member| async move { member.change(change).await })
+    }
+
+    fn snapshot(&self, backup: Option<PathBuf>) -> Pending<u64> {
+        self.call(|member| async move {
+            match backup {
+                Some(path) => member.back_up(path).await,
+                None => member.take_snapshot().await,
+            }
+        })
+    }
+
+    fn stop(&self) -> Pending<()> {
+        let (member, stopped) = (self.running.member.clone(), self.stopped());
+        Pending::new(self.cluster.system(), async move {
+            if let Some(member) = member.upgrade() {
+                member.scope.clone().spawn(async move {
+                    member.abdicate().await;
+                    member.stop(Ok(()));
+                });
+            }
+            stopped.await
+        })
+    }
+
+    fn stopped(&self) -> Pending<()> {
+        let mut end = self.running.end.clone();
+        Pending::new(self.cluster.system(), async move {
+            while end.changed().await.is_ok() {}
+            end.borrow_watched().clone().map_or(Ok(()), |it| it.reason)
+        })
+    }
+
+    /// Runs `work` as a task of the replica, until the caller or the replica is gone.
+    fn call<T, F>(&self, work: impl FnOnce(Arc<Member>) -> F + Send + 'static) -> Pending<T>
+    where
+        T: Send + 'static,
+        F: Future<Output = Result<T, ReplicaError>> + Send,
+    {
+        let member = self.running.member.clone();
+        Pending::new(self.cluster.system(), async move {
+            let member = member.upgrade().ok_or(ReplicaError::Stopped)?;
+            let (mut sender, result) = oneshot::channel();
+            member.scope.clone().spawn(async move {
+                let result = match select(pin!(work(member)), pin!(sender.closed())).await {
+                    Either::Left((result, _)) => result,
+                    Either::Right(_) => return,
+                };
+                sender.send(result).ok();
+            });
+            result.await.unwrap_or(Err(ReplicaError::Stopped))
+        })
+    }
+}
+
+impl<P: Replicated> Clone for Replica<P> {
+    fn clone(&self) -> Self {
+        Replica {
+            handle: self.handle(),
+            control: self.control.clone(),
+        }
+    }
+}
+
+impl<P: Replicated> fmt::Debug for Replica<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Replica").field(&self.status()).finish()
+    }
+}

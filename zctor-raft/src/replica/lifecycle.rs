@@ -1,0 +1,277 @@
+//! The task that opens, runs and closes a replica.
+
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex, OnceLock, Weak};
+
+use openraft_rt::{WatchReceiver, WatchSender};
+use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, mpsc, oneshot};
+use zctor::Spawn;
+use zctor_cluster::{Cluster, ClusterError};
+
+use super::endpoint::Endpoint;
+use super::group::{self, Backup};
+use super::member::{Member, Raft, Topic};
+use super::state::{State, Stopper};
+use super::status::voters_warning;
+use super::{Config, ReplicaError, Role, Status};
+use crate::machine::Machine;
+use crate::network::wire::{RaftEndpoint, RaftEndpointHandle};
+use crate::network::{Network, Peers};
+use crate::runtime::{Scope, sleep, watch};
+use crate::storage::Store;
+
+/// The size of the entries of one append, unless one alone is larger.
+const APPEND_BYTES: usize = 256 << 10;
+
+/// A replica that has started. It holds nothing that a stop has to free.
+#[derive(Clone)]
+pub(super) struct Running {
+    pub(super) member: Weak<Member>,
+    /// Closed when the replica has ended; without a value if its system has dropped it.
+    pub(super) end: watch::Receiver<Option<End>>,
+}
+
+#[derive(Clone)]
+pub(super) struct End {
+    pub(super) status: Status,
+    pub(super) reason: Result<(), ReplicaError>,
+}
+
+struct Launch {
+    name: String,
+    config: Config,
+    machine: Machine,
+    peers: Peers,
+    scope: Scope,
+}
+
+pub(super) async fn launch(
+    cluster: &Cluster,
+    name: &str,
+    config: Config,
+    machine: Machine,
+) -> Result<Running, ReplicaError> {
+    config.check(cluster, name)?;
+    let scope = Scope::new(cluster.system(), config.election_timeout / 2);
+    let launch = Launch {
+        name: name.to_owned(),
+        config,
+        machine,
+        peers: Peers::new(cluster, name),
+        scope: scope.clone(),
+    };
+    let (started, result) = oneshot::channel();
+    cluster.system().spawn(scope.run(launch.run(started)));
+    result.await.unwrap_or(Err(ReplicaError::Stopped))
+}
+
+impl Launch {
+    async fn run(self, started: oneshot::Sender<Result<Running, ReplicaError>>) {
+        let (stopper, mut stop) = mpsc::channel(1);
+        let (member, backup) = match self.open(stopper).await {
+            Ok(opened) => opened,
+            Err(error) => return drop(started.send(Err(error))),
+        };
+        let endpoint = RaftEndpoint::spawn(member.system(), Endpoint(Arc::clone(&member)));
+        if let Err(error) = member.start(&endpoint, backup).await {
+            let error = stop.try_recv().ok().and_then(Result::err).unwrap_or(error);
+            member.close(endpoint).await;
+            return drop(started.send(Err(error)));
+        }
+        let (ended, end) = watch::channel(None);
+        let running = Running {
+            member: Arc::downgrade(&member),
+            end,
+        };
+        if started.send(Ok(running)).is_err() {
+            member.stop(Ok(()));
+        }
+        let reason = stop.recv().await.unwrap_or(Ok(()));
+        if let Err(error) = &reason {
+            member.report(&format!("stopped: {error}"));
+        }
+        let status = Status {
+            role: Role::Stopped,
+            leader: None,
+            ..member.status()
+        };
+        ended.send(Some(End { status, reason })).ok();
+        member.close(endpoint).await;
+    }
+
+    async fn open(self, stopper: Stopper) -> Result<(Arc<Member>, Option<Backup>), ReplicaError> {
+        let Launch {
+            name,
+            config,
+            machine,
+            peers,
+            scope,
+        } = self;
+        let cluster = peers.cluster();
+        let store = Store::open(&config.storage, scope.system(), &name, cluster.name()).await?;
+        store.set_read_limit(APPEND_BYTES.min(cluster.message_limit() / 4));
+        let backup = match config.backup.clone() {
+            Some(path) => store.read_backup(path).await.map(Some),
+            None => Ok(None),
+        };
+        let (group, backup) = match group::stored(&store).and_then(|group| Ok((group, backup?))) {
+            Ok(both) => both,
+            Err(error) => {
+                store.close().await;
+                return Err(error);
+            }
+        };
+        let member = Member {
+            name,
+            config,
+            scope,
+            peers,
+            gate: machine.gate(),
+            state: State::new(machine, store.clone(), stopper.clone()),
+            store,
+            stopper,
+            backup: backup.as_ref().map(|(_, data)| data.checksum()),
+            group: OnceCell::new_with(group),
+            adopted: Notify::new(),
+            raft: OnceLock::new(),
+            has_heard: AtomicBool::new(false),
+            is_removed: AtomicBool::new(false),
+            changing: AsyncMutex::default(),
+            snapshotting: AsyncMutex::default(),
+            incoming: AsyncMutex::default(),
+            warnings: Mutex::default(),
+        };
+        Ok((Arc::new(member), backup))
+    }
+}
+
+impl Member {
+    /// Takes all steps of the start that need no other node.
+    async fn start(
+        self: &Arc<Self>,
+        endpoint: &RaftEndpointHandle,
+        backup: Option<Backup>,
+    ) -> Result<(), ReplicaError> {
+        self.warn(Topic::Recovery, self.store.recovery());
+        if let Some((_, data)) = &backup {
+            self.verify(data.clone()).await?;
+        }
+        match self
+            .peers
+            .cluster()
+            .register(&self.peers.endpoint_name(self.node()), endpoint)
+        {
+            Ok(()) => {}
+            Err(ClusterError::NameTaken { .. }) => {
+                return Err(ReplicaError::AlreadyRunning(self.name.clone()));
+            }
+            Err(ClusterError::Closed { .. }) => return Err(ReplicaError::Stopped),
+            Err(other) => return Err(ReplicaError::Config(other.to_string())),
+        }
+        if self.group.initialized() {
+            self.start_raft(backup).await?;
+            self.check_group().await?;
+        } else {
+            self.warn(
+                Topic::Voters,
+                voters_warning(self.config.first_voters().len()),
+            );
+            let member = Arc::clone(self);
+            self.scope.spawn(async move {
+                if let Err(error) = member.start_raft(backup).await {
+                    member.stop(Err(error));
+                }
+            });
+        }
+        let member = Arc::clone(self);
+        self.scope
+            .spawn(async move { member.stop(member.maintain().await) });
+        Ok(())
+    }
+
+    async fn start_raft(self: &Arc<Self>, backup: Option<Backup>) -> Result<(), ReplicaError> {
+        let group = self.find_group().await?;
+        self.seed(group, backup).await?;
+        if let Some((meta, data)) = self.store.snapshot() {
+            self.state.load(meta, &data).await?;
+        }
+        let network = Network {
+            peers: self.peers.clone(),
+            group: group.id,
+            snapshot_part: self.config.snapshot_part.min(self.peers.max_bytes()),
+            backoff: self.config.heartbeat,
+            stall_limit: self.config.election_timeout * 5,
+        };
+        let config = self.config.for_openraft(&self.name).validate();
+        let config = Arc::new(config.map_err(|it| ReplicaError::Config(it.to_string()))?);
+        let raft = Raft::new(
+            self.store.id(),
+            config,
+            network,
+            self.store.clone(),
+            self.state.clone(),
+        );
+        let raft = raft.await.map_err(|it| self.cause(it))?;
+        // The first metrics are out when the first request is answered.
+        raft.is_initialized().await.map_err(|it| self.cause(it))?;
+        self.raft.set(raft.clone()).ok();
+        self.scope.spawn(Arc::clone(self).keep_snapshots());
+        self.scope.spawn(Arc::clone(self).watch_raft(raft));
+        Ok(())
+    }
+
+    /// Warns about the number of voters, and stops the replica when openraft has ended.
+    async fn watch_raft(self: Arc<Self>, raft: Raft) {
+        let mut metrics = raft.server_metrics();
+        loop {
+            let members = Arc::clone(&metrics.borrow_and_update().membership_config);
+            if let Some(voters) = members.membership().get_joint_config().last() {
+                self.warn(Topic::Voters, voters_warning(voters.len()));
+            }
+            if metrics.changed().await.is_err() {
+                break;
+            }
+        }
+        let fatal = raft.is_initialized().await;
+        self.stop(fatal.map(drop).map_err(|it| self.cause(it)));
+    }
+
+    /// Makes the periodic checks, until the node leaves its cluster.
+    async fn maintain(&self) -> Result<(), ReplicaError> {
+        let name = self.peers.endpoint_name(self.node());
+        let cluster = self.peers.cluster();
+        while cluster
+            .lookup_on::<RaftEndpoint>(self.node(), &name)
+            .await
+            .is_ok()
+        {
+            sleep(self.config.election_timeout).await;
+            let full = || "the disk is full: writes wait until there is space".to_owned();
+            self.warn(Topic::Disk, self.store.is_full().then(full));
+            let Some(raft) = self.raft.get() else {
+                continue;
+            };
+            let metrics = self.metrics();
+            self.drop_old_parts(metrics.current_term);
+            self.complete_change(raft).await;
+            let limit = self.config.election_timeout.as_millis() as u64;
+            let has_majority = metrics.millis_since_quorum_ack.is_some_and(|it| it < limit);
+            if !self.has_heard.swap(false, Relaxed) && !has_majority {
+                self.check_group().await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Frees the name, the tasks, the state and the files. To the group this is a crash.
+    async fn close(self: Arc<Self>, endpoint: RaftEndpointHandle) {
+        endpoint.stop();
+        let _ = endpoint.stopped().await;
+        self.scope.close().await;
+        self.incoming.lock().await.take();
+        let machine = self.state.applied.lock().await.machine.take();
+        self.store.close().await;
+        drop(machine);
+    }
+}

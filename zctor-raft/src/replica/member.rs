@@ -1,0 +1,137 @@
+//! [`Member`]: the state that the tasks of a replica share.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+
+use openraft::RaftMetrics;
+use openraft_rt::WatchReceiver;
+use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell};
+use zctor::System;
+
+use super::state::{State, Stopper};
+use super::{Config, ReplicaError, Role, Status};
+use crate::machine::Gate;
+use crate::network::Peers;
+use crate::network::wire::Group;
+use crate::runtime::Scope;
+use crate::storage::{SnapshotWriter, Store};
+use crate::types::Types;
+
+pub(super) type Raft = openraft::Raft<Types, State>;
+
+pub(super) struct Member {
+    pub(super) name: String,
+    pub(super) config: Config,
+    pub(super) scope: Scope,
+    pub(super) peers: Peers,
+    pub(super) store: Store,
+    pub(super) state: State,
+    pub(super) gate: Gate,
+    pub(super) stopper: Stopper,
+    /// The checksum of the backup in `config`.
+    pub(super) backup: Option<u32>,
+    /// Set when the group is on the disk.
+    pub(super) group: OnceCell<Group>,
+    /// Signals that `group` is set.
+    pub(super) adopted: Notify,
+    /// Set after `group`.
+    pub(super) raft: OnceLock<Raft>,
+    /// Set by each heartbeat, and cleared by the check for silence.
+    pub(super) has_heard: AtomicBool,
+    /// True if other members have reported a removal that is not in this log.
+    pub(super) is_removed: AtomicBool,
+    /// Held by the leader during a change of the members.
+    pub(super) changing: AsyncMutex<()>,
+    /// Held while a snapshot is taken.
+    pub(super) snapshotting: AsyncMutex<()>,
+    pub(super) incoming: AsyncMutex<Option<Incoming>>,
+    pub(super) warnings: Mutex<BTreeMap<Topic, String>>,
+}
+
+/// A snapshot of which some parts have arrived.
+pub(super) struct Incoming {
+    pub(super) term: u64,
+    pub(super) transfer: u64,
+    pub(super) length: u64,
+    pub(super) writer: SnapshotWriter,
+}
+
+/// The subject of a warning.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Topic {
+    Group,
+    Voters,
+    Recovery,
+    Disk,
+    Snapshot,
+}
+
+impl Member {
+    pub(super) fn system(&self) -> &System {
+        self.scope.system()
+    }
+
+    pub(super) fn node(&self) -> &str {
+        self.peers.cluster().name()
+    }
+
+    /// Returns openraft if it runs for this group.
+    pub(super) fn raft_of(&self, group: u64) -> Option<&Raft> {
+        self.group
+            .get()
+            .filter(|it| it.id == group)
+            .and(self.raft.get())
+    }
+
+    pub(super) fn metrics(&self) -> RaftMetrics<Types> {
+        match self.raft.get() {
+            Some(raft) => raft.metrics().borrow_watched().clone(),
+            None => RaftMetrics::new_initial(self.store.id()),
+        }
+    }
+
+    pub(super) fn status(&self) -> Status {
+        let mut status = Status::of(&self.metrics());
+        if self.is_removed.load(Relaxed) {
+            (status.role, status.leader) = (Role::Outside, None);
+        }
+        status.node = self.node().to_owned();
+        status.disk_full = self.store.is_full();
+        status.warnings = self.warnings().values().cloned().collect();
+        status
+    }
+
+    /// Sets or clears the warning about a topic, and reports it if it is new.
+    pub(super) fn warn(&self, topic: Topic, text: Option<String>) {
+        let Some(text) = text else {
+            return drop(self.warnings().remove(&topic));
+        };
+        let before = self.warnings().insert(topic, text.clone());
+        if before.as_ref() != Some(&text) {
+            self.report(&text);
+        }
+    }
+
+    pub(super) fn report(&self, text: &str) {
+        let (name, node) = (&self.name, self.node());
+        self.system()
+            .report(format_args!("replica {name:?} on {node:?}: {text}"));
+    }
+
+    pub(super) fn stop(&self, reason: Result<(), ReplicaError>) {
+        self.stopper.try_send(reason).ok();
+    }
+
+    /// Returns the cause of a fatal error of openraft.
+    pub(super) fn cause(&self, error: impl fmt::Display) -> ReplicaError {
+        let failure = self.store.failure().map(ReplicaError::Storage);
+        failure.unwrap_or_else(|| ReplicaError::Internal(error.to_string()))
+    }
+
+    fn warnings(&self) -> MutexGuard<'_, BTreeMap<Topic, String>> {
+        self.warnings.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

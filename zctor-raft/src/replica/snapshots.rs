@@ -1,0 +1,174 @@
+//! Snapshots: taken by size and by age, and received in parts.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use openraft::AsyncRuntime;
+
+use super::ReplicaError;
+use super::member::{Incoming, Member, Topic};
+use super::state::snapshot_error;
+use super::status::index_of;
+use crate::network::wire::{Request, Response};
+use crate::runtime::{Runtime, sleep};
+use crate::storage::StoredSnapshot;
+use crate::types::Vote;
+
+impl Member {
+    /// Takes snapshots when they are due.
+    pub(super) async fn keep_snapshots(self: Arc<Self>) {
+        let (mut bytes_then, mut time_then) = (0, self.system().now());
+        let mut failures = 0;
+        loop {
+            sleep(self.config.heartbeat * (1 << failures)).await;
+            let (bytes, time) = (self.store.appended_bytes(), self.system().now());
+            if bytes - bytes_then < self.config.snapshot_bytes
+                && time - time_then < self.config.snapshot_age
+            {
+                continue;
+            }
+            if self.take_snapshot().await.is_ok() {
+                (bytes_then, time_then, failures) = (bytes, time, 0);
+            } else {
+                failures = (failures + 1).min(9);
+            }
+        }
+    }
+
+    /// Takes a snapshot unless the last one is up to date, and returns its index.
+    pub(super) async fn take_snapshot(&self) -> Result<u64, ReplicaError> {
+        let outside = || ReplicaError::NotMember(self.node().to_owned());
+        let raft = self.raft.get().ok_or_else(outside)?;
+        let _alone = self.snapshotting.lock().await;
+        let written = self.write_snapshot().await;
+        let warning = written
+            .as_ref()
+            .err()
+            .map(|it| format!("the log is not cut: {it}"));
+        self.warn(Topic::Snapshot, warning);
+        written?;
+        let last = self.store.snapshot().and_then(|(meta, _)| meta.last_log_id);
+        // openraft ignores a trigger while it handles the one before.
+        while self.metrics().snapshot < last {
+            raft.trigger()
+                .snapshot()
+                .await
+                .map_err(|_| ReplicaError::Stopped)?;
+            let wait = raft.wait(Some(self.config.heartbeat));
+            wait.metrics(|it| it.snapshot >= last, "snapshot")
+                .await
+                .ok();
+        }
+        Ok(index_of(last))
+    }
+
+    pub(super) async fn back_up(&self, path: PathBuf) -> Result<u64, ReplicaError> {
+        let caught_up = self
+            .system()
+            .timeout(self.config.election_timeout * 2, async {
+                while self.catch_up().await.is_none() {
+                    sleep(self.config.heartbeat).await;
+                }
+            });
+        if caught_up.await.is_err() {
+            self.report("the backup may lack commands: this replica lags, or has no leader");
+        }
+        self.take_snapshot().await?;
+        Ok(self.store.backup(path).await?)
+    }
+
+    /// Waits until all commands that are acknowledged by now are applied here.
+    async fn catch_up(&self) -> Option<()> {
+        let request = Request::ReadIndex {
+            group: self.group.get()?.id,
+        };
+        let Ok(Response::Index(index)) = self.peers.request(&self.status().leader?, &request).await
+        else {
+            return None;
+        };
+        let wait = self.raft.get()?.wait(None);
+        wait.applied_index_at_least(Some(index), "backup")
+            .await
+            .ok()
+            .map(drop)
+    }
+
+    async fn write_snapshot(&self) -> Result<(), ReplicaError> {
+        let mut applied = Arc::clone(&self.state.applied).lock_owned().await;
+        let meta = applied.meta.clone();
+        if meta.last_log_id <= self.store.snapshot().and_then(|(it, _)| it.last_log_id) {
+            return Ok(());
+        }
+        let mut writer = self.store.snapshot_writer();
+        let written = Runtime::spawn_blocking(move || {
+            let stopped = || io::Error::other(ReplicaError::Stopped);
+            let capture = applied.machine.as_mut().ok_or_else(stopped)?.capture()?;
+            drop(applied);
+            capture.write(&mut writer).map(|()| writer)
+        });
+        let writer = written
+            .await
+            .flatten()
+            .map_err(|it| snapshot_error("written", it))?;
+        let data = writer.finish().await?;
+        self.verify(data.clone()).await?;
+        Ok(self.store.set_snapshot(&meta, &data).await?)
+    }
+
+    /// Checks that the state can be read from a snapshot.
+    pub(super) async fn verify(&self, data: StoredSnapshot) -> Result<(), ReplicaError> {
+        let gate = self.gate.clone();
+        let verified = Runtime::spawn_blocking(move || gate.verify(&mut data.reader()));
+        verified
+            .await
+            .flatten()
+            .map_err(|it| snapshot_error("read back", it))
+    }
+
+    /// Stores a part of the leader's snapshot. After None the leader begins again.
+    pub(super) async fn receive_part(
+        &self,
+        vote: Vote,
+        transfer: u64,
+        offset: u64,
+        bytes: Bytes,
+    ) -> Option<()> {
+        let mut slot = self.incoming.lock().await;
+        let term = vote.leader_id.term;
+        if offset == 0 && term >= self.metrics().current_term {
+            let writer = self.store.snapshot_writer();
+            *slot = Some(Incoming {
+                term,
+                transfer,
+                length: 0,
+                writer,
+            });
+        }
+        let mut incoming = slot.take_if(|it| (it.transfer, it.length) == (transfer, offset))?;
+        incoming.length += bytes.len() as u64;
+        let stored = incoming.writer.append(bytes.into()).await;
+        let warning = |error| format!("the leader's snapshot cannot be stored: {error}");
+        self.warn(Topic::Snapshot, stored.as_ref().err().map(warning));
+        stored.ok().map(|()| *slot = Some(incoming))
+    }
+
+    /// Returns the snapshot whose parts have all arrived.
+    pub(super) async fn receive_end(&self, transfer: u64, checksum: u32) -> Option<StoredSnapshot> {
+        let incoming = self
+            .incoming
+            .lock()
+            .await
+            .take_if(|it| it.transfer == transfer)?;
+        let data = incoming.writer.finish().await.ok()?;
+        (data.checksum() == checksum).then_some(data)
+    }
+
+    /// Frees the parts that a leader before `term` has sent.
+    pub(super) fn drop_old_parts(&self, term: u64) {
+        if let Ok(mut slot) = self.incoming.try_lock() {
+            slot.take_if(|it| it.term < term);
+        }
+    }
+}

@@ -1,0 +1,163 @@
+//! openraft's state machine: the user's state, and the position in the log that it has reached.
+
+use std::io;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures_util::{Stream, TryStreamExt};
+use openraft::storage::{EntryResponder, RaftStateMachine};
+use openraft::type_config::alias::SnapshotOf;
+use openraft::{AsyncRuntime, EntryPayload, RaftSnapshotBuilder};
+use tokio::sync::{Mutex, mpsc};
+
+use super::ReplicaError;
+use crate::machine::Machine;
+use crate::runtime::{Runtime, yield_now};
+use crate::storage::{Store, StoredSnapshot};
+use crate::types::{Entry, LogId, SnapshotMeta, StoredMembership, Types};
+
+/// The number of entries after which other tasks have a turn.
+const TURN: u64 = 32;
+
+pub(super) type Snapshot = SnapshotOf<Types, StoredSnapshot>;
+/// Ends a replica. The first reason counts.
+pub(super) type Stopper = mpsc::Sender<Result<(), ReplicaError>>;
+
+pub(super) struct Applied {
+    /// None after a failure, which may have left half a change, and after the stop.
+    pub(super) machine: Option<Machine>,
+    pub(super) meta: SnapshotMeta,
+}
+
+#[derive(Clone)]
+pub(super) struct State {
+    /// Entries, queries and snapshots take turns by this mutex, which blocks no thread.
+    pub(super) applied: Arc<Mutex<Applied>>,
+    store: Store,
+    stopper: Stopper,
+}
+
+impl State {
+    pub(super) fn new(machine: Machine, store: Store, stopper: Stopper) -> State {
+        let applied = Applied {
+            machine: Some(machine),
+            meta: SnapshotMeta::default(),
+        };
+        State {
+            applied: Arc::new(Mutex::new(applied)),
+            store,
+            stopper,
+        }
+    }
+
+    /// Replaces the state with that of a snapshot.
+    pub(super) async fn load(
+        &self,
+        meta: SnapshotMeta,
+        data: &StoredSnapshot,
+    ) -> Result<(), ReplicaError> {
+        let mut applied = self.applied.lock().await;
+        let mut machine = applied.machine.take().ok_or(ReplicaError::Stopped)?;
+        let data = data.clone();
+        let work = move || machine.restore(&mut data.reader()).map(|()| machine);
+        let machine = Runtime::spawn_blocking(work).await.flatten();
+        let machine = machine.map_err(|error| snapshot_error("read", error))?;
+        *applied = Applied {
+            machine: Some(machine),
+            meta,
+        };
+        Ok(())
+    }
+
+    /// Stops the replica with a reason, of which openraft would keep only the text.
+    fn fail(&self, error: ReplicaError) -> io::Error {
+        self.stopper.try_send(Err(error.clone())).ok();
+        io::Error::other(error)
+    }
+}
+
+pub(super) fn snapshot_error(verb: &str, error: io::Error) -> ReplicaError {
+    match error.downcast() {
+        Ok(error) => ReplicaError::Storage(error),
+        Err(error) => ReplicaError::Snapshot(format!("cannot be {verb}: {error}")),
+    }
+}
+
+impl Applied {
+    fn apply(&mut self, entry: Entry) -> Result<Bytes, ReplicaError> {
+        let machine = self.machine.as_mut().ok_or(ReplicaError::Stopped)?;
+        let mut reply = Bytes::new();
+        match entry.payload {
+            EntryPayload::Blank => {}
+            EntryPayload::Normal(payload) => match machine.apply(entry.log_id.index, &payload.0) {
+                Ok(bytes) => reply = bytes.into(),
+                Err(halt) => {
+                    self.machine = None;
+                    return Err(ReplicaError::Halted(halt));
+                }
+            },
+            EntryPayload::Membership(members) => {
+                self.meta.last_membership = StoredMembership::new(Some(entry.log_id), members);
+            }
+        }
+        self.meta.last_log_id = Some(entry.log_id);
+        Ok(reply)
+    }
+}
+
+impl RaftStateMachine<Types> for State {
+    type SnapshotData = StoredSnapshot;
+    type SnapshotBuilder = State;
+
+    async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
+        let meta = &self.applied.lock().await.meta;
+        Ok((meta.last_log_id, meta.last_membership.clone()))
+    }
+
+    async fn apply<S>(&mut self, mut entries: S) -> io::Result<()>
+    where
+        S: Stream<Item = io::Result<EntryResponder<Types>>> + Unpin + Send,
+    {
+        while let Some((entry, responder)) = entries.try_next().await? {
+            let index = entry.log_id.index;
+            let reply = self.applied.lock().await.apply(entry);
+            let reply = reply.map_err(|error| self.fail(error))?;
+            if let Some(responder) = responder {
+                responder.send(reply);
+            }
+            if index.is_multiple_of(TURN) {
+                yield_now().await;
+            }
+        }
+        Ok(())
+    }
+
+    async fn get_snapshot_builder(&mut self) -> State {
+        self.clone()
+    }
+
+    async fn install_snapshot(
+        &mut self,
+        meta: &SnapshotMeta,
+        data: StoredSnapshot,
+    ) -> io::Result<()> {
+        let loaded = self.load(meta.clone(), &data).await;
+        loaded.map_err(|error| self.fail(error))?;
+        Ok(self.store.set_snapshot(meta, &data).await?)
+    }
+
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
+        let current = self.store.snapshot();
+        Ok(current.map(|(meta, snapshot)| Snapshot { meta, snapshot }))
+    }
+}
+
+/// An error here would be fatal. So `snapshots` writes the snapshot first, and this announces it.
+impl RaftSnapshotBuilder<Types> for State {
+    type SnapshotData = StoredSnapshot;
+
+    async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
+        let current = self.get_current_snapshot().await?;
+        current.ok_or_else(|| io::Error::other("the log was cut, and there is no snapshot"))
+    }
+}

@@ -1,0 +1,117 @@
+//! [`Status`]: a replica's view of its group.
+
+use std::collections::BTreeMap;
+
+use openraft::{RaftMetrics, ServerState};
+use serde::Serialize;
+
+use crate::types::{LogId, MemberId, Types};
+
+/// The part that a replica has in its group.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize)]
+#[non_exhaustive]
+pub enum Role {
+    /// It has won the election of its term. If it is cut off, another may lead a later term.
+    Leader,
+    /// A voter that does not lead.
+    Follower,
+    /// A voter that asks for votes.
+    Candidate,
+    /// A member that gets the log, and has no vote.
+    Learner,
+    /// No member: it waits for the other first voters or to be added, or it was removed.
+    Outside,
+    /// It runs no more. [`stopped`](crate::Replica::stopped) has the reason.
+    #[default]
+    Stopped,
+}
+
+/// A replica's view of its group, which may be out of date. An index is 0 if there is none.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Status {
+    /// The name of this node.
+    pub node: String,
+    /// The role of this replica.
+    pub role: Role,
+    /// The number of the last known election.
+    pub term: u64,
+    /// The node that leads this term, if it is known.
+    pub leader: Option<String>,
+    /// The nodes that vote, sorted. During a change, both the old and the new ones.
+    pub voters: Vec<String>,
+    /// The other members, sorted.
+    pub learners: Vec<String>,
+    /// The index of the last entry of the log. An entry can have many commands.
+    pub last_index: u64,
+    /// The last index of this log that is known to be committed.
+    pub committed: u64,
+    /// The last index that the state includes.
+    pub applied: u64,
+    /// The last index that the snapshot includes.
+    pub snapshot: u64,
+    /// The last index that was cut from the log.
+    pub purged: u64,
+    /// On the leader, the last index that each member is known to have stored.
+    pub matched: BTreeMap<String, u64>,
+    /// True while writes wait for space on this node's disk.
+    pub disk_full: bool,
+    /// Conditions that need an operator. Each was also written to stderr.
+    pub warnings: Vec<String>,
+}
+
+pub(super) fn index_of(id: Option<LogId>) -> u64 {
+    id.map_or(0, |id| id.index)
+}
+
+impl Status {
+    /// Returns the fields that openraft knows.
+    pub(super) fn of(metrics: &RaftMetrics<Types>) -> Status {
+        let members = metrics.membership_config.membership();
+        let name = |id: MemberId| members.get_node(&id).cloned();
+        let sorted = |mut names: Vec<String>| {
+            names.sort();
+            names
+        };
+        let matched = metrics.replication.iter().flatten();
+        Status {
+            role: match metrics.state {
+                ServerState::Shutdown => Role::Stopped,
+                ServerState::Leader => Role::Leader,
+                _ if name(metrics.id).is_none() => Role::Outside,
+                ServerState::Candidate => Role::Candidate,
+                _ if members.voter_ids().any(|id| id == metrics.id) => Role::Follower,
+                _ => Role::Learner,
+            },
+            term: metrics.current_term,
+            leader: metrics.current_leader.and_then(name),
+            voters: sorted(members.voter_ids().filter_map(name).collect()),
+            learners: sorted(members.learner_ids().filter_map(name).collect()),
+            last_index: metrics.last_log_index.unwrap_or(0),
+            committed: index_of(metrics.local_committed),
+            applied: index_of(metrics.last_applied),
+            snapshot: index_of(metrics.snapshot),
+            purged: index_of(metrics.purged),
+            matched: matched
+                .filter_map(|(id, last)| Some((name(*id)?, index_of(*last))))
+                .collect(),
+            ..Status::default()
+        }
+    }
+}
+
+/// Returns the warning about an even number of voters.
+pub(super) fn voters_warning(voters: usize) -> Option<String> {
+    match voters {
+        2 => Some(
+            "2 voters survive no failure: a majority is both, since one cannot tell a dead peer \
+             from a cut link. Add a third voter"
+                .to_owned(),
+        ),
+        4.. if voters.is_multiple_of(2) => Some(format!(
+            "{voters} voters survive no more failures than {}: use an odd number",
+            voters - 1
+        )),
+        _ => None,
+    }
+}

@@ -1,0 +1,88 @@
+//! tokio's channels and mutex, which need no tokio runtime, behind the traits of openraft.
+
+use openraft_rt::{
+    Mpsc, MpscReceiver, MpscSender, MpscWeakSender, Oneshot, OneshotSender, SendError, TryRecvError,
+};
+use tokio::sync::{mpsc, oneshot};
+
+pub(crate) struct Channels;
+
+/// One end of a channel.
+#[derive(Clone)]
+pub(crate) struct End<T>(T);
+
+impl Mpsc for Channels {
+    type Sender<T: Send> = End<mpsc::Sender<T>>;
+    type Receiver<T: Send> = End<mpsc::Receiver<T>>;
+    type WeakSender<T: Send> = End<mpsc::WeakSender<T>>;
+
+    fn channel<T: Send>(capacity: usize) -> (Self::Sender<T>, Self::Receiver<T>) {
+        let (sender, receiver) = mpsc::channel(capacity);
+        (End(sender), End(receiver))
+    }
+}
+
+impl<T: Send> MpscSender<Channels, T> for End<mpsc::Sender<T>> {
+    async fn send(&self, message: T) -> Result<(), SendError<T>> {
+        // On a thread of tokio, `send` may yield although there is room, and be overtaken.
+        let Err(refused) = self.0.try_send(message) else {
+            return Ok(());
+        };
+        let sent = self.0.send(refused.into_inner()).await;
+        sent.map_err(|error| SendError(error.0))
+    }
+
+    fn downgrade(&self) -> End<mpsc::WeakSender<T>> {
+        End(self.0.downgrade())
+    }
+}
+
+impl<T: Send> MpscReceiver<T> for End<mpsc::Receiver<T>> {
+    fn recv(&mut self) -> impl Future<Output = Option<T>> + Send {
+        self.0.recv()
+    }
+
+    fn try_recv(&mut self) -> Result<T, TryRecvError> {
+        self.0.try_recv().map_err(|error| match error {
+            mpsc::error::TryRecvError::Empty => TryRecvError::Empty,
+            mpsc::error::TryRecvError::Disconnected => TryRecvError::Disconnected,
+        })
+    }
+}
+
+impl<T: Send> MpscWeakSender<Channels, T> for End<mpsc::WeakSender<T>> {
+    fn upgrade(&self) -> Option<End<mpsc::Sender<T>>> {
+        self.0.upgrade().map(End)
+    }
+}
+
+impl Oneshot for Channels {
+    type Sender<T: Send> = End<oneshot::Sender<T>>;
+    type Receiver<T: Send> = oneshot::Receiver<T>;
+    type ReceiverError = oneshot::error::RecvError;
+
+    fn channel<T: Send>() -> (Self::Sender<T>, Self::Receiver<T>) {
+        let (sender, receiver) = oneshot::channel();
+        (End(sender), receiver)
+    }
+}
+
+impl<T: Send> OneshotSender<T> for End<oneshot::Sender<T>> {
+    fn send(self, value: T) -> Result<(), T> {
+        self.0.send(value)
+    }
+}
+
+pub(crate) struct Mutex<T>(tokio::sync::Mutex<T>);
+
+impl<T: Send + 'static> openraft_rt::Mutex<T> for Mutex<T> {
+    type Guard<'a> = tokio::sync::MutexGuard<'a, T>;
+
+    fn new(value: T) -> Self {
+        Mutex(tokio::sync::Mutex::new(value))
+    }
+
+    fn lock(&self) -> impl Future<Output = Self::Guard<'_>> + Send {
+        self.0.lock()
+    }
+}
