@@ -7,12 +7,13 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// The length at which a text is cut, in bytes.
 const MAX_TEXT: usize = 1_000;
 
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+/// Locks a mutex, also a poisoned one.
+pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Calls users' code, and returns its panic as a text.
-pub(crate) fn catch<T>(call: impl FnOnce() -> T) -> Result<T, String> {
+pub fn catch<T>(call: impl FnOnce() -> T) -> Result<T, String> {
     catch_unwind(AssertUnwindSafe(call)).map_err(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str);
         let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
@@ -24,12 +25,12 @@ pub(crate) fn catch<T>(call: impl FnOnce() -> T) -> Result<T, String> {
 }
 
 /// Drops a value of users. A panic has no consequence.
-pub(crate) fn dispose<T>(value: T) {
+pub fn dispose<T>(value: T) {
     let _ = catch(|| drop(value));
 }
 
 /// Returns the beginning of `text` with control characters escaped, for a log or a terminal.
-pub(crate) fn plain(text: &(impl Display + ?Sized)) -> String {
+pub fn plain(text: &(impl Display + ?Sized)) -> String {
     let mut line = Line(String::new());
     if write!(line, "{text}").is_err() {
         line.0.push('…');

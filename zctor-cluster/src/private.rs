@@ -1,4 +1,4 @@
-//! The names that generated code uses, as `zctor_cluster::__private`.
+//! The names that generated code and zctor-raft use, as `zctor_cluster::__private`.
 
 pub use core::default::Default;
 pub use core::primitive::u8;
@@ -8,6 +8,7 @@ pub use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 pub use crate::actors::handles::{deserialize_handle, serialize_handle};
 pub use crate::codec::{
-    CodecError, Compact, Evolvable, PortSink, PortSource, Reader, Remote, ReplyCodec, Schema, Tags,
-    Writer, fallible_reply, field, reply,
+    CodecError, Compact, Evolvable, Logged, PortSink, PortSource, Reader, Remote, ReplyCodec,
+    Schema, Tags, Writer, decode_stored, encode_value, fallible_reply, field, reply,
 };
+pub use crate::guard::{catch, dispose, lock, plain};

@@ -18,7 +18,7 @@ use crate::guard::{catch, plain};
 /// The largest buffer that a thread keeps for its next message.
 const KEPT: usize = 64 << 10;
 
-const OUTSIDE: &str = "a handle can be encoded only inside a message between nodes";
+const OUTSIDE: &str = "a handle can be encoded only inside a message between nodes; a replicated actor stores the name of the other actor instead";
 
 /// Exports a handle that serde has met.
 type Exporter = Box<dyn FnOnce(&Arc<Host>) -> Option<Lent>>;

@@ -263,6 +263,9 @@ enum ProblemForm {
         #[serde(deserialize_with = "text")]
         reason: String,
     },
+    Unavailable(#[serde(deserialize_with = "text")] String),
+    OutcomeUnknown(#[serde(deserialize_with = "text")] String),
+    Rejected(#[serde(deserialize_with = "text")] String),
 }
 
 mod optional_report {

@@ -136,7 +136,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Bounded<'_, D> {
         deserialize_i8() deserialize_i16() deserialize_i32() deserialize_i64() deserialize_i128()
         deserialize_u8() deserialize_u16() deserialize_u32() deserialize_u64() deserialize_u128()
         deserialize_str() deserialize_string() deserialize_option() deserialize_unit()
-        deserialize_identifier() deserialize_ignored_any()
+        deserialize_identifier()
         deserialize_unit_struct(name: &'static str)
         deserialize_newtype_struct(name: &'static str)
         deserialize_tuple(length: usize)
@@ -158,6 +158,19 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Bounded<'_, D> {
                 .inner
                 .deserialize_enum(name, variants, at.wrap(visitor)),
         })
+    }
+
+    fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
+        let at = self.at.enter(size_of::<V::Value>(), false)?;
+        if !at.budget.is_strict {
+            return at.restore_error(self.inner.deserialize_ignored_any(at.wrap(visitor)));
+        }
+        match de::Deserialize::deserialize(self.inner) {
+            Ok(()) => visitor.visit_unit(),
+            Err(_) => Err(CodecError::new(
+                "a struct has a field that this version does not know",
+            )),
+        }
     }
 
     fn is_human_readable(&self) -> bool {

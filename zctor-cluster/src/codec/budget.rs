@@ -17,6 +17,8 @@ pub struct Budget {
     left: Cell<usize>,
     /// Our error, while a placeholder passes through the format. Errors of postcard have no text.
     error: Cell<Option<CodecError>>,
+    /// True if an unknown field is an error, unless it is `None`.
+    pub(super) is_strict: bool,
 }
 
 impl Budget {
@@ -25,7 +27,20 @@ impl Budget {
         Budget {
             left: Cell::new(encoded.len().saturating_mul(FACTOR).saturating_add(BASE)),
             error: Cell::new(None),
+            is_strict: false,
         }
+    }
+
+    pub(super) fn unlimited() -> Self {
+        Budget {
+            left: Cell::new(usize::MAX),
+            ..Budget::of(&[])
+        }
+    }
+
+    #[inline]
+    pub(super) fn strict(self, is_strict: bool) -> Self {
+        Budget { is_strict, ..self }
     }
 
     #[inline]

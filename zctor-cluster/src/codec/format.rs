@@ -18,6 +18,9 @@ pub trait Format {
     /// True if fields have names, so that they can be added and removed.
     const EVOLVABLE: bool;
 
+    /// True if an unknown field of a message is an error, unless it is `None`.
+    const STRICT: bool = false;
+
     /// Appends `value`.
     fn write<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError>;
 
@@ -123,11 +126,34 @@ impl Format for Evolvable {
     }
 }
 
+/// The format of `#[actor(replicated)]`: like [`Evolvable`], but strict, since a replica that skips
+/// a field would diverge.
+pub enum Logged {}
+
+impl Format for Logged {
+    const EVOLVABLE: bool = true;
+    const STRICT: bool = true;
+
+    fn write<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError> {
+        Evolvable::write(value, out)
+    }
+
+    fn read<T: DeserializeOwned>(bytes: &mut &[u8], budget: &Budget) -> Result<T, CodecError> {
+        Evolvable::read(bytes, budget)
+    }
+
+    fn fingerprint<T: DeserializeOwned>() -> u64 {
+        0
+    }
+}
+
+/// Decodes the output of [`encode_value`] strictly. It was in a replica's memory, so any size fits.
+pub fn decode_stored<T: DeserializeOwned>(mut bytes: &[u8]) -> Result<T, CodecError> {
+    Evolvable::read(&mut bytes, &Budget::unlimited().strict(true))
+}
+
 /// Appends a value that no schema covers. It describes itself, so that a wrong type is an error.
-pub(crate) fn encode_value<T: Serialize + ?Sized>(
-    value: &T,
-    out: &mut Vec<u8>,
-) -> Result<(), CodecError> {
+pub fn encode_value<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError> {
     Evolvable::write(value, out)
 }
 

@@ -69,6 +69,8 @@ pub struct Reader<'a, F> {
     /// The fields that have not been passed yet.
     rest: &'a [u8],
     budget: Budget,
+    /// In a strict format, the fields that were looked for and may still be in `rest`.
+    known: Vec<&'a str>,
     format: PhantomData<F>,
 }
 
@@ -80,7 +82,8 @@ impl<'a, F: Format> Reader<'a, F> {
         Ok(Reader {
             tag,
             rest,
-            budget: Budget::of(bytes),
+            budget: Budget::of(bytes).strict(F::STRICT),
+            known: Vec::new(),
             format: PhantomData,
         })
     }
@@ -103,10 +106,11 @@ impl<'a, F: Format> Reader<'a, F> {
     #[inline]
     pub fn field<T>(
         &mut self,
-        name: &str,
+        name: &'a str,
         codec: Codec<T>,
         default: Option<fn() -> T>,
     ) -> Result<T, CodecError> {
+        let before = self.rest.len();
         let value = match F::EVOLVABLE {
             true => match (find(&mut self.rest, name)?, default) {
                 (Some(mut bytes), _) => (codec.read)(&mut bytes, &self.budget),
@@ -115,6 +119,9 @@ impl<'a, F: Format> Reader<'a, F> {
             },
             false => (codec.read)(&mut self.rest, &self.budget),
         };
+        if F::STRICT && self.rest.len() == before {
+            self.known.push(name);
+        }
         value.map_err(|error| in_field(self.tag, name, &error))
     }
 
@@ -122,13 +129,20 @@ impl<'a, F: Format> Reader<'a, F> {
     #[inline]
     pub fn end(&mut self) -> Result<(), CodecError> {
         while F::EVOLVABLE
-            && let Some((_, _, rest)) = split_named(self.rest)
+            && let Some((tag, value, rest)) = split_named(self.rest)
         {
+            if F::STRICT && value != NONE && !self.known.iter().any(|it| it.as_bytes() == tag) {
+                let error = CodecError::new("the receiver's version does not have it");
+                return Err(in_field(self.tag, &String::from_utf8_lossy(tag), &error));
+            }
             self.rest = rest;
         }
         CodecError::unless_empty(self.rest)
     }
 }
+
+/// `None` in MessagePack.
+const NONE: &[u8] = &[0xc0];
 
 const NOT_SENT: &str =
     "the sender's version does not have it; make it an `Option`, or mark it `#[default]`";

@@ -23,8 +23,8 @@ mod values;
 mod variant;
 
 pub use error::CodecError;
-pub use format::{Compact, Evolvable};
-pub(crate) use format::{decode_value, encode_value};
+pub(crate) use format::decode_value;
+pub use format::{Compact, Evolvable, Logged, decode_stored, encode_value};
 pub use message::{Reader, Writer};
 pub use remote::{PortSink, PortSource, Remote, Tags};
 pub use schema::Schema;

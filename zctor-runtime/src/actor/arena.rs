@@ -5,6 +5,7 @@
 //! context only by its lifetime, so `split_arena` can return both.
 
 use crate::actor::context::Context;
+use crate::actor::replicated::not_replicated;
 use crate::memory::arena::MessageArena;
 use crate::protocol::Protocol;
 
@@ -62,6 +63,7 @@ impl<P: Protocol> Context<P> {
     /// }
     /// ```
     pub fn arena(&self) -> MessageArena<'_> {
+        not_replicated!("arena", local);
         MessageArena::open(self.cell().arena_slot())
     }
 
@@ -99,6 +101,7 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().wait() }
     /// ```
     pub fn split_arena(&mut self) -> (MessageArena<'_>, &mut Context<P>) {
+        not_replicated!("split_arena", local);
         (MessageArena::open(self.cell().arena_slot()), self)
     }
 
@@ -137,6 +140,7 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().wait() }
     /// ```
     pub fn set_arena_limit(&mut self, bytes: usize) {
+        not_replicated!("set_arena_limit", local);
         self.cell().arena_slot().set_limit(bytes);
     }
 }

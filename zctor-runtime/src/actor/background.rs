@@ -9,9 +9,11 @@ use futures_core::Stream;
 
 use crate::actor::context::Context;
 use crate::actor::pipes::Pipes;
+use crate::actor::replicated::not_replicated;
 use crate::cell::Cell;
 use crate::lifecycle::signals::Tag;
 use crate::protocol::Protocol;
+use crate::system::System;
 use crate::system::blocking::BlockingError;
 
 /// Identifies a future or a stream that was given to an actor, for [`Context::abort`].
@@ -72,6 +74,7 @@ impl<P: Protocol> Context<P> {
     where
         F: Future + Send + 'static,
     {
+        not_replicated!("pipe", effect);
         self.add_pipe(|pipes, cell, tag| pipes.pipe(cell, tag, future, done))
     }
 
@@ -122,6 +125,7 @@ impl<P: Protocol> Context<P> {
     #[doc(alias = "JoinHandle")]
     #[doc(alias = "JoinSet")]
     pub fn spawn(&mut self, future: impl Future<Output = ()> + Send + 'static) -> PipeKey {
+        not_replicated!("spawn", effect);
         self.add_pipe(|pipes, cell, tag| pipes.spawn(cell, tag, future))
     }
 
@@ -167,6 +171,7 @@ impl<P: Protocol> Context<P> {
         work: impl FnOnce() -> T + Send + 'static,
         done: impl FnOnce(Result<T, BlockingError>) -> P + Send + 'static,
     ) -> PipeKey {
+        not_replicated!("spawn_blocking", effect);
         #[cfg(feature = "tracing")]
         let work = {
             let mut scope = crate::trace::scope::Scope::current();
@@ -175,7 +180,7 @@ impl<P: Protocol> Context<P> {
                 work()
             }
         };
-        let blocking = self.system().spawn_blocking(work);
+        let blocking = System::of(&self.cell().system).spawn_blocking(work);
         self.pipe(blocking, done)
     }
 
@@ -230,6 +235,7 @@ impl<P: Protocol> Context<P> {
     where
         S: Stream + Send + 'static,
     {
+        not_replicated!("attach", effect);
         self.add_pipe(|pipes, cell, tag| pipes.attach(cell, tag, stream, each, None))
     }
 
@@ -243,6 +249,7 @@ impl<P: Protocol> Context<P> {
     where
         S: Stream + Send + 'static,
     {
+        not_replicated!("attach_then", effect);
         self.add_pipe(|pipes, cell, tag| pipes.attach(cell, tag, stream, each, Some(end)))
     }
 
@@ -258,6 +265,7 @@ impl<P: Protocol> Context<P> {
     /// also if it was waiting already. Returns false if the pipe was over before.
     #[doc(alias = "AbortHandle")]
     pub fn abort(&mut self, pipe: PipeKey) -> bool {
+        not_replicated!("abort", effect);
         self.parts_if_any()
             .is_some_and(|(_, own)| own.pipes.abort(pipe.0))
     }

@@ -3,10 +3,11 @@
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Instant;
+use std::time::{Instant, SystemTime};
 
 use crate::actor::local_events::{AnyLocalEvents, LocalEvents};
 use crate::actor::own_messages::Ready;
+use crate::actor::replicated::{EntryValues, not_replicated};
 use crate::cell::Cell;
 use crate::failure::Failure;
 use crate::id::{ActorId, ActorLabel};
@@ -67,18 +68,21 @@ impl<P: Protocol> Context<P> {
     where
         P::Handle: From<Handle<P>>,
     {
+        not_replicated!("handle", local);
         P::Handle::from(Handle::new(&self.cell))
     }
 
     /// Returns the system of this actor. The value does not keep it running.
     #[must_use]
     pub fn system(&self) -> System {
+        not_replicated!("system", local);
         System::of(&self.cell.system)
     }
 
     /// Returns this actor's number.
     #[must_use]
     pub fn id(&self) -> ActorId {
+        not_replicated!("id", local);
         self.cell.id
     }
 
@@ -91,12 +95,14 @@ impl<P: Protocol> Context<P> {
     /// Returns this actor's protocol, number and name, as errors show them.
     #[must_use]
     pub fn label(&self) -> ActorLabel {
+        not_replicated!("label", local);
         self.cell.label()
     }
 
     /// Returns this actor's message counts and age. The current message counts as handled.
     #[must_use]
     pub fn stats(&self) -> Stats {
+        not_replicated!("stats", local);
         self.cell.any().stats()
     }
 
@@ -104,17 +110,37 @@ impl<P: Protocol> Context<P> {
     /// actor also runs in simulated time.
     #[must_use]
     pub fn now(&self) -> Instant {
+        not_replicated!("now", clock);
         self.cell.system.executor.now()
     }
 
-    /// Returns a random number from the system's source.
+    /// Returns the time of day: see [`System::time`]. In a command of a replicated actor it is the
+    /// leader's time from the log entry, which never goes back.
+    #[must_use]
+    pub fn time(&self) -> SystemTime {
+        if const { P::ZCTOR_REPLICATED }
+            && let Some(entry) = EntryValues::of(&self.cell)
+        {
+            return entry.time();
+        }
+        self.cell.system.executor.time()
+    }
+
+    /// Returns a random number from the system's source. In a command of a replicated actor it
+    /// derives from the log entry, so all replicas draw the same numbers.
     #[must_use]
     pub fn random(&self) -> u64 {
+        if const { P::ZCTOR_REPLICATED }
+            && let Some(entry) = EntryValues::of(&self.cell)
+        {
+            return entry.random();
+        }
         self.cell.system.executor.random()
     }
 
     /// Stops this actor: it handles the messages that are queued now, then `on_stop` runs.
     pub fn stop(&self) {
+        not_replicated!("stop", end);
         self.cell.any().stop();
     }
 
@@ -138,6 +164,7 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().wait() }
     /// ```
     pub fn shut_down(&mut self, reason: impl Into<Arc<str>>) {
+        not_replicated!("shut_down", end);
         let (_, own) = self.parts();
         own.shutdown_reason.get_or_insert_with(|| reason.into());
         self.cell.any().stop();
@@ -180,6 +207,7 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().wait() }
     /// ```
     pub fn fail(&mut self, error: impl Into<Failure>) {
+        not_replicated!("fail", end);
         let error = error.into();
         self.parts().1.failure.get_or_insert(error);
         self.cell.set_failed();
@@ -221,6 +249,7 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().wait() }
     /// ```
     pub fn send(&mut self, message: P) -> Result<(), TellError<P>> {
+        not_replicated!("send", effect);
         #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
         let mut envelope = message.seal();
         if self.cell.mailbox.is_closed() {
@@ -305,6 +334,6 @@ impl<P: Protocol> Drop for Context<P> {
 
 impl<P: Protocol> fmt::Debug for Context<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Context({})", self.label())
+        write!(f, "Context({})", self.cell.label())
     }
 }

@@ -4,8 +4,10 @@ use std::fmt;
 use std::time::Duration;
 
 use crate::actor::context::Context;
+use crate::actor::replicated::not_replicated;
 use crate::actor::timers::{TimerKey, TimerName};
 use crate::protocol::Protocol;
+use crate::system::System;
 use crate::system::clock::Timeout;
 
 impl<P: Protocol> Context<P> {
@@ -43,12 +45,14 @@ impl<P: Protocol> Context<P> {
     /// assert!(error.to_string().ends_with("the time limit of 5s was over"));
     /// ```
     pub fn timeout<F: IntoFuture>(&self, limit: Duration, future: F) -> Timeout<F::IntoFuture> {
-        self.system().timeout(limit, future)
+        not_replicated!("timeout", timer);
+        System::of(&self.cell().system).timeout(limit, future)
     }
 
     /// Sends `message` to this actor after `delay`. The message does not count against the
     /// mailbox's capacity, and the timer does not keep the actor alive.
     pub fn send_after(&mut self, delay: Duration, message: P) -> TimerKey {
+        not_replicated!("send_after", timer);
         let (cell, own) = self.parts();
         own.timers.after(cell, delay, message, None)
     }
@@ -92,6 +96,7 @@ impl<P: Protocol> Context<P> {
         period: Duration,
         make: impl FnMut() -> P + Send + 'static,
     ) -> TimerKey {
+        not_replicated!("send_every", timer);
         assert!(!period.is_zero(), "the period of `send_every` is zero");
         let (cell, own) = self.parts();
         own.timers.every(cell, period, Box::new(make), None)
@@ -134,6 +139,7 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().wait() }
     /// ```
     pub fn cancel(&mut self, timer: TimerKey) -> bool {
+        not_replicated!("cancel", timer);
         self.parts_if_any()
             .is_some_and(|(cell, own)| own.timers.cancel(cell, timer))
     }
@@ -171,6 +177,7 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().wait() }
     /// ```
     pub fn timer(&mut self, name: impl Into<TimerName>) -> NamedTimer<'_, P> {
+        not_replicated!("timer", timer);
         NamedTimer {
             name: name.into(),
             ctx: self,
@@ -215,6 +222,7 @@ impl<P: Protocol> Context<P> {
         limit: Duration,
         make: impl FnMut() -> P + Send + 'static,
     ) {
+        not_replicated!("set_receive_timeout", timer);
         assert!(
             !limit.is_zero(),
             "the limit of `set_receive_timeout` is zero"
@@ -226,6 +234,7 @@ impl<P: Protocol> Context<P> {
     /// Cancels the timeout of [`set_receive_timeout`](Context::set_receive_timeout). Returns
     /// false if there was none.
     pub fn clear_receive_timeout(&mut self) -> bool {
+        not_replicated!("clear_receive_timeout", timer);
         self.parts_if_any()
             .is_some_and(|(cell, own)| own.timers.clear_receive_timeout(cell))
     }

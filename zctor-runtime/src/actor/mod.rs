@@ -23,6 +23,7 @@ pub(crate) mod message_loop;
 pub(crate) mod monitors;
 pub(crate) mod own_messages;
 pub(crate) mod pipes;
+pub(crate) mod replicated;
 pub(crate) mod reserve;
 pub(crate) mod spawn;
 pub(crate) mod spawn_child;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::actor::context::Context;
 use crate::actor::local_events::Monitoring;
+use crate::actor::replicated::not_replicated;
 use crate::cell::links::{link, unlink};
 use crate::cell::watchers::{Monitor, Scope, Watcher};
 use crate::exit::Exit;
@@ -66,6 +67,7 @@ impl<P: Protocol> Context<P> {
         other: &Handle<Q>,
         gone: impl FnOnce(Exit) -> P + Send + 'static,
     ) -> MonitorKey {
+        not_replicated!("monitor", local);
         self.monitor_within(other, gone, Scope::Actor)
     }
 
@@ -77,6 +79,7 @@ impl<P: Protocol> Context<P> {
         other: &Handle<Q>,
         gone: impl FnOnce(Exit) -> P + Send + 'static,
     ) -> MonitorKey {
+        not_replicated!("monitor_incarnation", local);
         self.monitor_within(other, gone, Scope::Incarnation)
     }
 
@@ -106,6 +109,7 @@ impl<P: Protocol> Context<P> {
     /// Removes a monitor. No notice comes after this, also if it was waiting already. Returns
     /// false if it had come, or the monitor was removed before.
     pub fn demonitor(&mut self, monitor: MonitorKey) -> bool {
+        not_replicated!("demonitor", local);
         self.parts_if_any()
             .and_then(|(_, own)| own.monitors.remove(&monitor.0))
             .map(Monitoring::remove)
@@ -146,6 +150,7 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().wait() }
     /// ```
     pub fn link<Q: Protocol>(&mut self, other: &Handle<Q>) {
+        not_replicated!("link", local);
         // From now on a trapped exit can arrive.
         self.parts();
         let me: Arc<dyn AnyActor> = Arc::clone(self.cell()) as _;
@@ -157,6 +162,7 @@ impl<P: Protocol> Context<P> {
     /// actor after this; a message of it that was waiting does not come. Returns false if they
     /// were not linked.
     pub fn unlink<Q: Protocol>(&mut self, other: &Handle<Q>) -> bool {
+        not_replicated!("unlink", local);
         let (cell, own) = self.parts();
         let unlinked = unlink(cell, other.cell());
         let ended = other.label();
@@ -201,6 +207,7 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().wait() }
     /// ```
     pub fn trap_exits(&mut self, exited: impl FnMut(Exit) -> P + Send + 'static) {
+        not_replicated!("trap_exits", local);
         let (cell, own) = self.parts();
         let before = own.trap.replace(Box::new(exited));
         catch_panic::dispose(before);

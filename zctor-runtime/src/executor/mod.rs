@@ -27,7 +27,7 @@ pub(crate) mod tokio_context;
 
 use std::io;
 use std::sync::{Arc, LazyLock, Weak};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use crate::executor::coarse_clock::CoarseClock;
 use crate::executor::load::WorkerMetrics;
@@ -41,6 +41,9 @@ use crate::id::{ActorId, ActorLabel};
 pub(crate) trait Executor: Send + Sync {
     /// Returns the current time.
     fn now(&self) -> Instant;
+
+    /// Returns the time of day.
+    fn time(&self) -> SystemTime;
 
     /// Returns a random number.
     fn random(&self) -> u64;
@@ -134,6 +137,12 @@ pub(crate) trait Executor: Send + Sync {
         static NONE: LazyLock<TokioContext> = LazyLock::new(TokioContext::default);
         &NONE
     }
+}
+
+/// Returns the time of day on a virtual clock, which starts on 1 January 2000, 00:00 UTC.
+pub(crate) fn virtual_time(elapsed: Duration) -> SystemTime {
+    let start = SystemTime::UNIX_EPOCH + Duration::from_secs(946_684_800);
+    start.checked_add(elapsed).unwrap_or(start)
 }
 
 /// Blocking work.

@@ -41,6 +41,12 @@ pub enum Problem {
     Encoding(String),
     /// Earlier tells were lost.
     Lost { count: u64, reason: String },
+    /// A replicated actor has not applied the message, and never will.
+    Unavailable(String),
+    /// A replicated actor may have applied the command.
+    OutcomeUnknown(String),
+    /// The handler of a replicated actor has failed with an error that is not declared.
+    Rejected(String),
 }
 
 impl From<Problem> for Refused {
@@ -57,6 +63,9 @@ impl fmt::Display for Problem {
             }
             Problem::NodeLeft(node) => write!(f, "the node `{node}` has left"),
             Problem::Encoding(text) => f.write_str(text),
+            Problem::Unavailable(reason) => write!(f, "it was not applied: {reason}"),
+            Problem::OutcomeUnknown(reason) => write!(f, "it may be applied or not: {reason}"),
+            Problem::Rejected(reason) => write!(f, "its handler failed: {reason}"),
             Problem::Lost { count: 1, reason } => write!(f, "an earlier tell was lost: {reason}"),
             Problem::Lost { count, reason } => {
                 write!(f, "{count} earlier tells were lost: {reason}")

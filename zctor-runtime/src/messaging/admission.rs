@@ -159,6 +159,9 @@ impl<E> Guard<E> {
                 error @ (AskError::Failed(_)
                 | AskError::Crashed { .. }
                 | AskError::Timeout { .. }
+                | AskError::Unavailable { .. }
+                | AskError::OutcomeUnknown { .. }
+                | AskError::Rejected { .. }
                 | AskError::NoReply { .. }),
             ) if !ignored(error) => Outcome::Failure,
             Err(_) => Outcome::Ignored,

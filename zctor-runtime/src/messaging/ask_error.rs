@@ -193,6 +193,39 @@ pub enum AskError<E = Infallible> {
         /// The description of the failure.
         problem: Arc<str>,
     },
+    /// The actor is replicated, and has no leader that takes the message. It was not applied and
+    /// never will be, so it is safe to repeat it.
+    #[non_exhaustive]
+    Unavailable {
+        /// The actor that was asked.
+        actor: ActorLabel,
+        /// The name of the message's variant.
+        message: &'static str,
+        /// The description of the failure.
+        reason: Arc<str>,
+    },
+    /// The actor is replicated, and the command may be in its log. It is applied once or never, but
+    /// a repetition would be another command.
+    #[non_exhaustive]
+    OutcomeUnknown {
+        /// The actor that was asked.
+        actor: ActorLabel,
+        /// The name of the message's variant.
+        message: &'static str,
+        /// The description of the failure.
+        reason: Arc<str>,
+    },
+    /// The actor is replicated, and its handler returned an error that `#[reply]` does not declare,
+    /// or the handler of a query panicked. Unlike a local actor, it goes on with its state.
+    #[non_exhaustive]
+    Rejected {
+        /// The actor that was asked.
+        actor: ActorLabel,
+        /// The name of the message's variant.
+        message: &'static str,
+        /// The description of the failure.
+        reason: Arc<str>,
+    },
 }
 
 impl<E> AskError<E> {
@@ -240,6 +273,21 @@ impl<E> AskError<E> {
                     actor,
                     message,
                     node: node.into(),
+                },
+                Problem::Rejected(reason) => AskError::Rejected {
+                    actor,
+                    message,
+                    reason: reason.into(),
+                },
+                Problem::OutcomeUnknown(reason) => AskError::OutcomeUnknown {
+                    actor,
+                    message,
+                    reason: reason.into(),
+                },
+                Problem::Unavailable(reason) => AskError::Unavailable {
+                    actor,
+                    message,
+                    reason: reason.into(),
                 },
                 other => AskError::Encoding {
                     actor,
@@ -360,6 +408,9 @@ impl<E> AskError<E> {
             AskError::Unreachable { message, .. } => ("Unreachable", message),
             AskError::NodeLeft { message, .. } => ("NodeLeft", message),
             AskError::Encoding { message, .. } => ("Encoding", message),
+            AskError::Unavailable { message, .. } => ("Unavailable", message),
+            AskError::OutcomeUnknown { message, .. } => ("OutcomeUnknown", message),
+            AskError::Rejected { message, .. } => ("Rejected", message),
         };
         (name, Some(message))
     }
@@ -399,6 +450,17 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
                 "the node `{node}` of {actor} has left, and may have handled it or not"
             ),
             AskError::Encoding { actor, problem, .. } => write!(f, "{actor}: {problem}"),
+            AskError::Unavailable { actor, reason, .. } => write!(
+                f,
+                "{actor} is unavailable, and has not applied it: {reason}"
+            ),
+            AskError::OutcomeUnknown { actor, reason, .. } => write!(
+                f,
+                "{actor} may apply it or not, so check before repeating it: {reason}"
+            ),
+            AskError::Rejected { actor, reason, .. } => {
+                write!(f, "the handler of {actor} failed: {reason}")
+            }
         }
     }
 }

@@ -203,8 +203,11 @@ impl From<&Refused> for Undelivered {
             }
             Refused::WaitInHandler(_) => Undelivered::WaitInHandler,
             Refused::Remote(problem) => match **problem {
-                Problem::Unreachable(_) | Problem::NodeLeft(_) => Undelivered::Unreachable,
-                Problem::Lost { .. } => Undelivered::Lost,
+                Problem::Unreachable(_)
+                | Problem::NodeLeft(_)
+                | Problem::Unavailable(_)
+                | Problem::OutcomeUnknown(_) => Undelivered::Unreachable,
+                Problem::Lost { .. } | Problem::Rejected(_) => Undelivered::Lost,
                 Problem::Encoding(_) => Undelivered::Encoding,
             },
         }

@@ -63,6 +63,9 @@ pub trait Protocol: Sized + Send + 'static {
     const MAILBOX: Mailbox;
     /// The threads that `#[actor(…)]` asks for.
     const THREAD: Thread = Thread::Shared;
+    /// True for `#[actor(replicated)]`.
+    #[doc(hidden)]
+    const ZCTOR_REPLICATED: bool = false;
     /// Messages that the actor sends to itself by the clock.
     #[doc(hidden)]
     const EVERY: &'static [Every<Self>] = &[];

@@ -79,6 +79,12 @@ pub const fn replies_itself<P: Table>(
     }
 }
 
+/// Returns true if the handler is that of a query. `place` is its index in its impl.
+#[doc(hidden)]
+pub const fn is_query<P: Table>(place: usize, method: &str) -> bool {
+    matches!(variant_of(P::ROWS, place, method), Some(variant) if variant.is_query())
+}
+
 /// Returns the variant with that method. Most handlers are in the order of their variants, so the search
 /// begins at the handler's own index.
 const fn variant_of(

@@ -94,6 +94,8 @@ pub trait Table {
     const ROWS: &'static [Variant];
     /// True for a supervisor.
     const SUPERVISES: bool;
+    /// True for `#[actor(replicated)]`.
+    const REPLICATED: bool = false;
 }
 
 /// Returns the rows of an enum's table.

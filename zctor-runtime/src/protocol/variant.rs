@@ -35,6 +35,8 @@ pub struct Variant {
     batch: Option<BatchPlan>,
     latest: bool,
     idempotent: bool,
+    query: bool,
+    stale: bool,
     error_text: Option<ErrorText>,
 }
 
@@ -72,6 +74,8 @@ impl Variant {
             batch: None,
             latest: false,
             idempotent: false,
+            query: false,
+            stale: false,
             error_text: None,
         }
     }
@@ -109,6 +113,12 @@ impl Variant {
 
     pub const fn idempotent(mut self) -> Variant {
         self.idempotent = true;
+        self
+    }
+
+    pub const fn query(mut self, stale: bool) -> Variant {
+        self.query = true;
+        self.stale = stale;
         self
     }
 
@@ -252,6 +262,18 @@ impl Variant {
     #[must_use]
     pub const fn is_idempotent(&self) -> bool {
         self.idempotent
+    }
+
+    /// Returns true for `#[query]` and `#[query(stale)]`: the message only reads a replicated state.
+    #[must_use]
+    pub const fn is_query(&self) -> bool {
+        self.query
+    }
+
+    /// Returns true for `#[query(stale)]`: any replica may answer.
+    #[must_use]
+    pub const fn is_stale_query(&self) -> bool {
+        self.stale
     }
 
     /// Returns the size and age of the batches that `#[batch]` declares.

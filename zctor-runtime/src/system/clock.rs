@@ -5,7 +5,7 @@ use std::fmt;
 use std::future::{Future, IntoFuture};
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use pin_project_lite::pin_project;
 
@@ -50,6 +50,13 @@ impl System {
     #[must_use]
     pub fn now(&self) -> Instant {
         self.inner().executor.now()
+    }
+
+    /// Returns the time of day. Unlike [`now`](System::now) it can be stored and sent, and it can
+    /// jump. In a simulation and on a test clock it starts on 1 January 2000, 00:00 UTC.
+    #[must_use]
+    pub fn time(&self) -> SystemTime {
+        self.inner().executor.time()
     }
 
     /// Waits for `duration`, by the clock of this system: in a simulation that

@@ -206,7 +206,12 @@ impl<P: Protocol> ProbeBehavior<P> {
             ctx.cell().discard(envelope, Fault::Stopped);
             return None;
         }
-        let at = ctx.now().saturating_duration_since(began);
+        let at = ctx
+            .cell()
+            .system
+            .executor
+            .now()
+            .saturating_duration_since(began);
         if let Some((to, None)) = forward {
             self.0.change(|log| log.add(kind, None, at));
             return Some(Delivery::new(&to, envelope));
@@ -229,7 +234,7 @@ impl<P: Protocol> ProbeBehavior<P> {
             kind,
             port,
             at,
-            by: ctx.label(),
+            by: ctx.cell().label(),
             passed_on: delivery.is_some(),
         };
         self.0.change(|log| log.add(kind, Some(got), at));

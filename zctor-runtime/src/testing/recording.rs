@@ -279,8 +279,12 @@ impl<P: Protocol + Clone, S> Recorder<P, S> {
         let incarnation = ctx.cell().incarnation();
         // An ask whose caller has gone is skipped by the actor.
         if !port.0.as_ref().is_some_and(|port| port.is_withdrawn()) {
-            self.recording
-                .push(message.clone(), kind, ctx.now(), incarnation);
+            self.recording.push(
+                message.clone(),
+                kind,
+                ctx.cell().system.executor.now(),
+                incarnation,
+            );
         }
         envelope = message.seal_with(&mut port);
         #[cfg(feature = "tracing")]
@@ -301,7 +305,9 @@ where
     }
 
     async fn on_start(&mut self, ctx: &mut Context<P>) -> Result<(), Failure> {
-        lock(&self.recording.0).began.get_or_insert(ctx.now());
+        lock(&self.recording.0)
+            .began
+            .get_or_insert(ctx.cell().system.executor.now());
         scoped_hook!(ctx, P::on_start(&mut self.state, ctx)).await
     }
 

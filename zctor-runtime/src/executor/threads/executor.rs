@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher, RandomState};
 use std::io;
 use std::sync::{Arc, Weak};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use crossbeam_utils::sync::Parker;
 
@@ -98,6 +98,12 @@ impl Executor for ThreadExecutor {
         self.clock
             .as_ref()
             .map_or_else(Instant::now, SystemClock::now)
+    }
+
+    fn time(&self) -> SystemTime {
+        self.clock
+            .as_ref()
+            .map_or_else(SystemTime::now, SystemClock::time)
     }
 
     fn random(&self) -> u64 {

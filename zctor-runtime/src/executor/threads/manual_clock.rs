@@ -5,10 +5,11 @@ use std::fmt;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::{Acquire, Release};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use crate::executor::threads::quiescence::{Activity, Quiescence};
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerQueue};
+use crate::executor::virtual_time;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
@@ -164,6 +165,10 @@ pub(crate) struct SystemClock {
 impl SystemClock {
     pub(crate) fn now(&self) -> Instant {
         self.clock.now()
+    }
+
+    pub(crate) fn time(&self) -> SystemTime {
+        virtual_time(self.clock.elapsed())
     }
 
     /// Sets a timer. If it is due already, or the system has left, the action is returned for the

@@ -8,13 +8,14 @@
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, Weak};
 use std::thread::{self, ThreadId};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use crate::executor::background::spawn_background;
 use crate::executor::block_on::as_worker;
 use crate::executor::message_hooks::MessageHooks;
 use crate::executor::task::Runnable;
 use crate::executor::timer_queue::{TimerAction, TimerId};
+use crate::executor::virtual_time;
 use crate::executor::{Executor, Job};
 use crate::system::System;
 use crate::system::events::Events;
@@ -312,6 +313,10 @@ impl Executor for SimExecutor {
 
     fn hooks(&self) -> &dyn MessageHooks {
         self
+    }
+
+    fn time(&self) -> SystemTime {
+        virtual_time(self.state().elapsed)
     }
 
     fn random(&self) -> u64 {

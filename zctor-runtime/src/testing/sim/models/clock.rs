@@ -2,10 +2,10 @@
 
 use std::time::{Duration, SystemTime};
 
+use crate::executor::virtual_time;
+
 /// The rate of a clock without drift.
 const EXACT: u128 = 1_000_000_000;
-/// The time of day at the start of a simulation: 1 January 2000, 00:00 UTC.
-const START: Duration = Duration::from_secs(946_684_800);
 
 pub(crate) struct Clock {
     /// The time of the simulation at the last change. The next two fields are of that moment.
@@ -21,7 +21,7 @@ impl Clock {
         Clock {
             changed: Duration::ZERO,
             monotonic: offset,
-            wall: SystemTime::UNIX_EPOCH + START,
+            wall: virtual_time(Duration::ZERO),
             rate: EXACT,
         }
     }

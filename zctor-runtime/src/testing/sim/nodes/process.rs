@@ -2,7 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Instant, SystemTime};
 
 use crate::executor::background::spawn_background;
 use crate::executor::message_hooks::MessageHooks;
@@ -53,6 +53,11 @@ impl Executor for Process {
     /// The numbers of actors are unique in a simulation, so its hooks serve all nodes.
     fn hooks(&self) -> &dyn MessageHooks {
         &*self.sim
+    }
+
+    fn time(&self) -> SystemTime {
+        let state = self.sim.state();
+        state.machines[self.id.node].clock.wall(state.elapsed)
     }
 
     fn random(&self) -> u64 {
