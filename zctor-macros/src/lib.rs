@@ -84,6 +84,7 @@ use proc_macro::TokenStream;
 /// | `double`, `double = Name` | also generates a test double with scripted answers, `CounterDouble`: see [below](#doubles) |
 /// | `remote` | other nodes can reach the actor, through the crate `zctor-cluster`. Fields and replies are serde types. `remote(crate = path)` gives the path to that crate, if it is re-exported |
 /// | `remote, evolvable` | fields are sent with their names, so that old and new nodes understand each other. A field that was not sent is `None`, or the value of its `#[default]` or `#[default(value)]` |
+/// | `replicated` | the state is replicated on several nodes, through the crate `zctor-raft`: see [below](#replication). `replicated(crate = path)` gives the path to that crate, if it is re-exported |
 ///
 /// # Attributes of variants
 ///
@@ -102,6 +103,8 @@ use proc_macro::TokenStream;
 /// | `#[every("1s")]` | a message without fields that the actor sends to itself with this period. The handle has its method as well, unless it is internal |
 /// | `#[internal]` | a message that the actor sends to itself: the handle has no method for it (`handle.tell(Enum::Variant)` still sends it) |
 /// | `#[method(name)]` | another name for its methods |
+/// | `#[query]` | with `replicated`: an ask that reads the latest state, and is not written to the log. Its handler takes `&self` |
+/// | `#[query(stale)]` | a query that the local replica answers, also without a quorum. Its state may be behind |
 /// | `#[tag("Name")]` | with `remote`: its name for other nodes, to keep it after a rename. Also for fields, and for the enum |
 ///
 /// Messages of high priority have a queue of their own. They are handled before all ordinary
@@ -109,6 +112,18 @@ use proc_macro::TokenStream;
 /// at once, also under `overflow = wait`. Ordinary messages wait until none of high priority is
 /// queued, so reserve the attribute for rare messages. It is not needed for a stop or a kill:
 /// signals never wait behind messages.
+///
+/// # Replication
+///
+/// With `replicated`, each variant without `#[query]` is a command of a Raft log, and each replica
+/// runs its handler. The enum gets the functions `replicate`, `replicate_checked` and `connect`.
+/// Fields and replies are serde types, with `#[tag]` and `#[default]` as for `remote, evolvable`.
+/// `mailbox = 1024` bounds the unanswered messages of a handle and its clones.
+///
+/// Replicas must compute the same, so these do not compile: async handlers, hooks, `deferred`,
+/// `#[batch]`, `#[latest]`, `#[priority]`, `#[every]`, `#[internal]`, `thread = dedicated`, the
+/// policies that drop messages, and all methods of the context but `time`, `random` and `name`.
+/// The manual is `docs/replication.md`.
 ///
 /// # Circuit breakers
 ///

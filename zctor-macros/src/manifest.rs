@@ -14,9 +14,9 @@ pub(crate) fn root() -> TokenStream {
     path_to("zctor", read().as_deref())
 }
 
-/// Returns the default path to zctor-cluster, or `None` if the manifest does not mention it.
-pub(crate) fn cluster() -> Option<TokenStream> {
-    let (package, manifest) = ("zctor-cluster", read());
+/// Returns the default path to a package, or `None` if the manifest does not mention it.
+pub(crate) fn dependency(package: &str) -> Option<TokenStream> {
+    let manifest = read();
     let mentions = |text: &String| text.replace('_', "-").contains(package);
     manifest
         .as_ref()

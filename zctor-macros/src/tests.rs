@@ -61,7 +61,7 @@ fn invalid_option_gives_one_error() {
     for (options, word) in [
         (quote!(mailbx = 4), "did you mean `mailbox`"),
         (quote!(capacity = 4), "mailbox = 1024"),
-        (quote!(replicated), "not supported by this version"),
+        (quote!(replicted), "did you mean `replicated`"),
         (quote!(double = "Fake"), "write `double = Fake`"),
         (quote!(double = true), "takes no truth value"),
         (quote!(double =), "write `double`, or `double = Name`"),

@@ -105,6 +105,10 @@ pub(crate) const ACTOR: &[Word] = &[
         "evolvable",
         "With `remote`: fields are sent with their names, so that old and new nodes understand each other.",
     ),
+    word(
+        "replicated",
+        "The state is replicated by Raft, through zctor-raft. Variants are commands, unless they have `#[query]`.",
+    ),
 ];
 
 /// The options of `#[supervisor(…)]`.
@@ -187,6 +191,9 @@ pub(crate) const MARKS: &[Word] = &[
     word("method", "Another name for its methods: `#[method(name)]`."),
     word("idempotent", "An ask that may be handled twice: its method returns an `IdempotentAsk`, which has `.retry(…)`."),
     word("internal", "A message that the actor sends to itself: the handle has no method for it."),
+    word("query", "An ask of a replicated actor that reads the latest state, and is not written to the log.").options(&[
+        word("stale", "The local replica answers, also without a quorum. Its state may be behind."),
+    ]),
     word("tag", "The name of a remote actor's variant for other nodes, to keep it after a rename: `#[tag(\"Add\")]`."),
     word("child", "A child of the supervisor: its first field is the enum of an actor or of another supervisor.").options(&[
         word("restart", "The condition for a restart.").values(&[

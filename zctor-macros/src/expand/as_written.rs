@@ -42,9 +42,10 @@ pub(super) fn method(actor: &Actor, variant: &Variant) -> TokenStream {
             quote!(#fields #deferred)
         }
     };
+    let mutable = variant.query.is_none().then(|| quote!(mut));
     quote! {
         #cfg #docs #doc #deprecated
-        fn #method(&mut self, #parameters #context: &mut #root::Context<#protocol>) #output;
+        fn #method(&#mutable self, #parameters #context: &mut #root::Context<#protocol>) #output;
     }
 }
 

@@ -21,6 +21,7 @@ mod locals;
 mod probes;
 mod protocol;
 mod remote;
+mod replicated;
 mod seal;
 mod supervisor;
 mod vouch;

@@ -11,7 +11,7 @@ use super::locals::{duration, local, message, slots};
 use super::seal::seal;
 use super::vouch::Vouching;
 use crate::model::actor::{Actor, Style, Variant};
-use crate::model::declared::{Overflow, Thread};
+use crate::model::declared::{Overflow, Query, Thread};
 use crate::model::names::call_site_at;
 use crate::tokens;
 use crate::wording::options as say;
@@ -103,6 +103,9 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     let constants = super::flow::constants(actor);
     let hidden = super::hidden_fields::accessors(actor);
     let content = super::content::content(actor);
+    let raft = actor.remote.as_ref().and_then(|it| it.raft.as_ref());
+    let replicated_table = raft.map(|_| quote!(const REPLICATED: #zp::bool = true;));
+    let replicated = raft.map(|_| quote!(const ZCTOR_REPLICATED: #zp::bool = true;));
     quote! {
         #room
         #constants
@@ -110,12 +113,14 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
         impl #parameters #zp::Table for #protocol #plain {
             const ROWS: &'static [#zp::Variant] = &[#(#table),*];
             const SUPERVISES: #zp::bool = #is_supervisor;
+            #replicated_table
         }
         impl #parameters #zp::Protocol for #protocol #clause {
             const NAME: &'static #zp::str = #text;
             const VARIANTS: &'static [#zp::Variant] = #zp::rows::<Self>();
             const MAILBOX: #zp::Mailbox = #mailbox;
             #thread
+            #replicated
             #ticks
             #supervises
             type Envelope = #envelope #arguments;
@@ -256,6 +261,10 @@ fn row(zp: &TokenStream, number: usize, variant: &Variant) -> TokenStream {
     let row = match variant.idempotent {
         true => quote!(#zp::Variant::idempotent(#row)),
         false => row,
+    };
+    let row = match variant.query.map(|query| query == Query::Stale) {
+        Some(stale) => quote!(#zp::Variant::query(#row, #stale)),
+        None => row,
     };
     let row = super::flow::row(zp, number, variant, row);
     quote!(#cfg #row)

@@ -7,6 +7,7 @@ use proc_macro2::{Literal, Span, TokenStream, TokenTree};
 use quote::{quote, quote_spanned};
 
 use super::locals::{local, phantom_arm, slots};
+use super::replicated::replicated;
 use super::vouch::{Vouching, and};
 use crate::model::actor::{Actor, Ask, Field, Remote, Variant};
 use crate::tokens;
@@ -18,6 +19,7 @@ pub(super) fn remote(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStre
     let at = at.as_ref().map_or_else(Span::call_site, TokenTree::span);
     let private = quote_spanned!(at=> #cluster::__private);
     let format = match remote.evolvable {
+        _ if remote.raft.is_some() => quote!(Logged),
         true => quote!(Evolvable),
         false => quote!(Compact),
     };
@@ -44,6 +46,10 @@ pub(super) fn remote(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStre
         Some(quote!(#cfg (#text, #tag),))
     });
     let handle = handle(actor, &clause);
+    let replicated = remote
+        .raft
+        .as_ref()
+        .map(|raft| replicated(actor, raft, &clause));
     Some(quote! {
         #errors
         use #private as __zctor_cluster;
@@ -53,6 +59,7 @@ pub(super) fn remote(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStre
             #methods
         }
         #handle
+        #replicated
     })
 }
 

@@ -31,7 +31,12 @@ pub(crate) fn expand(handlers: &Handlers) -> TokenStream {
         Item::Broken(broken) => stub(handlers, broken),
         Item::Other(item) => item.to_token_stream(),
     });
-    let constant = constant(handlers);
+    let mut replicated = super::replicated::check(handlers);
+    if let Some(check) = replicated.take_if(|_| handlers.concrete) {
+        let cfg = conditions(&handlers.head.attrs);
+        checks.extend(quote!(#cfg const _: () = #check;));
+    }
+    let constant = constant(handlers, replicated);
     let head = handlers.head.head();
     let mut body = Group::new(Delimiter::Brace, quote!(#items #constant));
     body.set_span(handlers.head.brace_token.span.join());
@@ -50,8 +55,8 @@ fn inherent_impl(handlers: &Handlers) -> Option<TokenStream> {
 
 /// Sets the trait's constant to "never holds messages" if there is no hook `ready`, so that the
 /// actor need not call it. A macro call among the items may expand to one. The constant also has
-/// the function of `inspect`.
-fn constant(handlers: &Handlers) -> Option<TokenStream> {
+/// the function of `inspect`, and the `check` of a generic impl.
+fn constant(handlers: &Handlers, check: Option<TokenStream>) -> Option<TokenStream> {
     let mut items = handlers.items.iter();
     let may_hold = items.any(|item| match item {
         Item::Ready(_) => true,
@@ -64,11 +69,15 @@ fn constant(handlers: &Handlers) -> Option<TokenStream> {
         .as_ref()
         .map(|how| inspect::expand(how, zp));
     let base = match (may_hold, &inspect) {
-        (true, None) => return None,
-        (true, Some(_)) => quote!(MAYBE),
+        (true, None) if check.is_none() => return None,
+        (true, _) => quote!(MAYBE),
         (false, _) => quote!(NEVER),
     };
-    Some(quote!(const #holds: #zp::Holds<Self> = #zp::Holds::<Self>::#base #inspect;))
+    let mut value = quote!(#zp::Holds::<Self>::#base #inspect);
+    if let Some(check) = check {
+        value = quote!({ #check; #value });
+    }
+    Some(quote!(const #holds: #zp::Holds<Self> = #value;))
 }
 
 fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> TokenStream {

@@ -6,7 +6,7 @@ use proc_macro2::{Ident, Span, TokenStream};
 use syn::{Path, Type, Visibility};
 
 use super::attributes::Attributes;
-use super::declared::{Mailbox, Overflow, Thread, Value};
+use super::declared::{Mailbox, Overflow, Query, Thread, Value};
 use super::generics::Generics;
 use super::supervisor::Supervisor;
 
@@ -46,6 +46,8 @@ pub(crate) struct Actor {
 pub(crate) struct Remote {
     /// `::zctor_cluster`.
     pub(crate) cluster: TokenStream,
+    /// `::zctor_raft`, for a replicated actor.
+    pub(crate) raft: Option<TokenStream>,
     pub(crate) evolvable: bool,
     /// The name of the enum for other nodes.
     pub(crate) tag: String,
@@ -98,6 +100,8 @@ pub(crate) struct Variant {
     pub(crate) every: Option<Duration>,
     /// True for `#[idempotent]`: the ask may be retried.
     pub(crate) idempotent: bool,
+    /// Set if the message only reads a replicated state.
+    pub(crate) query: Option<Query>,
     /// True if the handle has a method for it.
     pub(crate) on_handle: bool,
     pub(crate) cfg: Attributes,

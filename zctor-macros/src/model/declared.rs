@@ -39,6 +39,8 @@ pub(crate) struct Options {
     /// Set for a remote actor, with the path to zctor-cluster if one is given.
     pub(crate) remote: Option<Given<Path>>,
     pub(crate) evolvable: Option<Given<()>>,
+    /// Set for a replicated actor, with the path to zctor-raft if one is given.
+    pub(crate) replicated: Option<Given<Path>>,
     /// The `#[tag]` of the enum.
     pub(crate) tag: Option<Given<LitStr>>,
     /// Options that only `#[supervisor(…)]` has.
@@ -111,6 +113,7 @@ pub(crate) struct Marks {
     pub(crate) method: Option<Given<Ident>>,
     pub(crate) internal: Option<Given<()>>,
     pub(crate) idempotent: Option<Given<()>>,
+    pub(crate) query: Option<Given<Query>>,
     /// True for `high`.
     pub(crate) priority: Option<Given<bool>>,
     /// The period of the ticks.
@@ -125,6 +128,13 @@ pub(crate) struct Marks {
     pub(crate) fields: Vec<FieldMarks>,
     /// True if an attribute could not be parsed. Checks for missing attributes are then skipped.
     pub(crate) uncertain: bool,
+}
+
+/// The consistency of a `#[query]`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Query {
+    Linearizable,
+    Stale,
 }
 
 /// Our attributes of one field.

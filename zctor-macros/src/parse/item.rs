@@ -95,7 +95,9 @@ pub(crate) fn declaration(
         .retain(|attr| !misplaced_on_enum(attr, attribute, report));
     let mut all = Vec::new();
     for variant in &mut item.variants {
+        let query = super::query::query(&mut variant.attrs, &options, report);
         let mut marks = marks(&mut variant.attrs, report);
+        marks.query = query;
         variant
             .attrs
             .retain(|attr| match mark_in_cfg_attr(attr, report) {

@@ -12,6 +12,7 @@ mod item;
 pub(crate) mod list;
 mod marks;
 mod options;
+mod query;
 mod remote;
 mod settings;
 mod supervisor;

@@ -5,10 +5,10 @@ use syn::{Lit, Path};
 
 use super::list::{Entry, Form, entries, report_duplicate, split_missing_comma};
 use super::value;
-use crate::diag::Report;
+use crate::diag::{Message, Report};
 use crate::model::declared::{Given, Options};
 use crate::tokens;
-use crate::wording::{options as say, remote};
+use crate::wording::{options as say, remote, replicated};
 
 /// Reads all options. Invalid ones are reported, and have no value.
 pub(crate) fn options(tokens: TokenStream, report: &mut Report) -> Options {
@@ -46,8 +46,22 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
         return;
     };
     if key == "remote" {
-        let read = |whole: &_, report: &mut _| cluster_path(entry.form, whole, report);
+        let read = |whole: &_, report: &mut _| {
+            crate_path(entry.form, whole, remote::remote_with_value, report)
+        };
         return set(&mut options.remote, &key, Some(entry.tokens), report, read);
+    }
+    if key == "replicated" {
+        let read = |whole: &_, report: &mut _| {
+            crate_path(entry.form, whole, replicated::with_value, report)
+        };
+        return set(
+            &mut options.replicated,
+            &key,
+            Some(entry.tokens),
+            report,
+            read,
+        );
     }
     if key == "evolvable" {
         if !matches!(entry.form, Form::Word) {
@@ -66,8 +80,13 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
     shared_option(key, entry.form, entry.tokens, options, report);
 }
 
-/// Reads the path of `remote(crate = path)`. Returns `None` for any other form.
-fn cluster_path(form: Form, whole: &TokenStream, report: &mut Report) -> Option<Path> {
+/// Reads the path of an option such as `remote(crate = path)`. Returns `None` for any other form.
+fn crate_path(
+    form: Form,
+    whole: &TokenStream,
+    malformed: fn() -> Message,
+    report: &mut Report,
+) -> Option<Path> {
     let inner = match form {
         Form::Word => return None,
         Form::List(inner) => entries(inner),
@@ -84,7 +103,7 @@ fn cluster_path(form: Form, whole: &TokenStream, report: &mut Report) -> Option<
     {
         return value::path(path, report);
     }
-    report.on(whole, remote::remote_with_value());
+    report.on(whole, malformed());
     None
 }
 

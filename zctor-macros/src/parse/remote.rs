@@ -22,7 +22,8 @@ pub(super) fn attributes(
     report: &mut Report,
 ) {
     // An unknown option may be a misspelled `remote`.
-    let is_remote = options.remote.is_some() || options.evolvable.is_some();
+    let is_remote =
+        options.remote.is_some() || options.evolvable.is_some() || options.replicated.is_some();
     if !is_remote && !options.uncertain {
         return;
     }
@@ -58,7 +59,7 @@ fn refuse_serde(attrs: &mut Vec<Attribute>, report: &mut Report) {
     }
 }
 
-fn take<T>(
+pub(super) fn take<T>(
     attrs: &mut Vec<Attribute>,
     name: &str,
     read: fn(&Attribute, &mut Report) -> Option<T>,

@@ -33,6 +33,10 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
         report.at(key.span(), say::double());
         return;
     }
+    if name == "replicated" {
+        report.at(key.span(), crate::wording::replicated::supervisor());
+        return;
+    }
     if name == "remote" {
         report.at(key.span(), crate::wording::remote::supervisor());
         return;

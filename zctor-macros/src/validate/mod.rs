@@ -11,6 +11,7 @@ mod given_names;
 mod mail;
 mod methods;
 mod remote;
+mod replicated;
 mod variants;
 
 pub(crate) use generics::borrows_answer;
@@ -148,6 +149,7 @@ fn messages(declaration: Declaration, report: &mut Report) -> Actor {
             None => left_out.push((variant.ident.clone(), attributes::cfg(&variant.attrs))),
         }
     }
+    replicated::check(&item, &options, &marks, report);
     let remote = remote::remote(&item, &options, &marks, &variants, &names, report);
     let deprecated = attributes::any_deprecated(&item);
     generics.remove_lifetimes(&mut item);

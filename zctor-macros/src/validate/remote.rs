@@ -3,16 +3,16 @@
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote};
 use syn::visit_mut::{self, VisitMut};
-use syn::{LitStr, Type};
+use syn::{LitStr, Path, Type};
 
 use super::attributes;
-use crate::diag::Report;
+use crate::diag::{Message, Report};
 use crate::model::actor::{Names, Remote, Variant};
 use crate::model::attributes::Attributes;
 use crate::model::declared::{Given, Marks, Options};
 use crate::model::names::{diagnostic_span, unraw};
 use crate::syntax::ItemEnum;
-use crate::wording::remote as say;
+use crate::wording::{remote as say, replicated};
 use crate::{manifest, tokens};
 
 /// Returns the tag of an enum, a variant or a field: the given one, or else its name.
@@ -30,7 +30,8 @@ pub(super) fn remote(
     names: &Names,
     report: &mut Report,
 ) -> Option<Remote> {
-    let at = match (&options.remote, &options.evolvable) {
+    let given = options.replicated.as_ref().or(options.remote.as_ref());
+    let at = match (given, &options.evolvable) {
         (Some(remote), _) => remote.at,
         (None, Some(evolvable)) if !options.uncertain => {
             report.at(evolvable.at, say::evolvable_alone());
@@ -62,8 +63,18 @@ pub(super) fn remote(
             }
         }
     }
+    let (cluster, raft) = if options.replicated.is_some() {
+        let raft = path_to("zctor-raft", given, at, replicated::no_dependency, report)?;
+        (quote!(#raft::__cluster), Some(raft))
+    } else {
+        (
+            path_to("zctor-cluster", given, at, say::no_dependency, report)?,
+            None,
+        )
+    };
     Some(Remote {
-        cluster: cluster(options, at, report)?,
+        cluster,
+        raft,
         evolvable: options.evolvable.is_some(),
         tag: tag(options.tag.as_ref(), &names.text),
         bounded: parameters.found,
@@ -72,18 +83,20 @@ pub(super) fn remote(
     })
 }
 
-/// Returns the path to zctor-cluster. It has the span of `remote`, for a dependency that is off.
-fn cluster(options: &Options, at: Span, report: &mut Report) -> Option<TokenStream> {
-    if let Some(path) = options
-        .remote
-        .as_ref()
-        .and_then(|given| given.value.as_ref())
-    {
+/// Returns the path to a package. It has the span of the option, for a dependency that is off.
+fn path_to(
+    package: &str,
+    given: Option<&Given<Path>>,
+    at: Span,
+    missing: fn() -> Message,
+    report: &mut Report,
+) -> Option<TokenStream> {
+    if let Some(path) = given.and_then(|given| given.value.as_ref()) {
         return Some(path.to_token_stream());
     }
-    let path = manifest::cluster();
+    let path = manifest::dependency(package);
     if path.is_none() {
-        report.at(at, say::no_dependency());
+        report.at(at, missing());
     }
     Some(tokens::located_at(path?, diagnostic_span(at)))
 }
@@ -100,7 +113,10 @@ fn useless_marks(item: &ItemEnum, options: &Options, marks: &[Marks], report: &m
         for default in marks.fields.iter().flat_map(|field| &field.default) {
             if marks.internal.is_some() {
                 report.at(default.at, say::on_internal("default", &name));
-            } else if options.evolvable.is_none() && !options.uncertain {
+            } else if options.evolvable.is_none()
+                && options.replicated.is_none()
+                && !options.uncertain
+            {
                 report.at(default.at, say::default_without_evolvable());
             }
         }

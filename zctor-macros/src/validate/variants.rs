@@ -55,6 +55,7 @@ pub(super) fn variant(
         batch: flow::batch(variant, marks, generics, batch),
         latest: flow::latest(variant, marks),
         idempotent: marks.idempotent.is_some() && marks.reply.is_some(),
+        query: marks.query.as_ref().and_then(|given| given.value),
         every: flow::period(variant, marks),
         on_handle: method.on_handle,
         cfg: attributes::cfg(&variant.attrs),

@@ -31,7 +31,6 @@ const FOREIGN: &[(&[&str], &str, Option<&str>)] = &[
             "respond",
             "answer",
             "rpc",
-            "query",
         ],
         "a message that is answered is marked with the type of its answer: `#[reply(T)]`",
         Some("reply"),
@@ -46,6 +45,11 @@ const FOREIGN: &[(&[&str], &str, Option<&str>)] = &[
             "fire_and_forget",
         ],
         "a message without an answer needs no attribute",
+        None,
+    ),
+    (
+        &["query"],
+        "`#[query]` needs `#[actor(replicated)]`; in other actors `#[reply(T)]` is enough",
         None,
     ),
     (

@@ -11,6 +11,7 @@ pub(crate) mod marks;
 mod near;
 pub(crate) mod options;
 pub(crate) mod remote;
+pub(crate) mod replicated;
 pub(crate) mod shared;
 pub(crate) mod supervisor;
 pub(crate) mod traits;

@@ -8,7 +8,6 @@ pub(crate) const OPTIONS: &[&str] = &[
 ];
 const POLICIES: &[&str] = &["wait", "reject", "drop_newest", "drop_oldest"];
 const THREADS: &[&str] = &["shared", "dedicated"];
-const LATER: &[&str] = &["replicated"];
 
 /// Names of options in other libraries, with a fix.
 const FOREIGN: &[(&[&str], &str)] = &[
@@ -140,11 +139,6 @@ pub(crate) fn names() -> Vec<&'static str> {
 
 pub(crate) fn unknown(name: &str) -> Message {
     let message = Message::new(format!("unknown option `{name}` of `#[actor]`"));
-    if LATER.contains(&name) {
-        return message
-            .help(format!("`{name}` is not supported by this version"))
-            .help(all());
-    }
     let lower = name.to_lowercase();
     let foreign = FOREIGN
         .iter()

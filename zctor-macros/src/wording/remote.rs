@@ -3,7 +3,7 @@
 use crate::diag::Message;
 
 /// The options of `#[actor]` for remote actors.
-pub(crate) const OPTIONS: &[&str] = &["remote", "evolvable"];
+pub(crate) const OPTIONS: &[&str] = &["remote", "evolvable", "replicated"];
 
 pub(crate) fn remote_with_value() -> Message {
     Message::new("`remote` takes no value")
