@@ -1,0 +1,18 @@
+//! The client behind a typed handle.
+//!
+//! The handle is a stand-in. Its route (`route.rs`) encodes a message on the sender's thread, and
+//! puts it into `queue.rs`. One task (`task.rs`) sorts the messages into three lanes: commands,
+//! queries and stale queries. A lane (`lane.rs`) is a pure state machine that batches and repeats
+//! the messages of its `window.rs`, and sends them to the node that `target.rs` chooses. Begin with
+//! `lane.rs`. The folder uses `machine` and `network`.
+
+mod lane;
+mod queue;
+mod route;
+mod target;
+mod task;
+#[cfg(test)]
+mod tests;
+mod window;
+
+pub(crate) use route::handle;

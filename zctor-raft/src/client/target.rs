@@ -1,0 +1,96 @@
+//! The choice of the node that a lane sends to, and of its pauses and time limits.
+
+use std::time::{Duration, Instant};
+
+/// The bounds of the time that a node may be silent before another is tried.
+const MIN_SILENCE: Duration = Duration::from_millis(250);
+const MAX_SILENCE: Duration = Duration::from_secs(2);
+
+/// The period in which stale queries try their own node again.
+const HOME_PERIOD: Duration = Duration::from_secs(1);
+
+pub(super) struct Target {
+    home: String,
+    node: String,
+    /// True if `node` has failed without naming a leader.
+    must_move: bool,
+    /// The node that the search has tried last.
+    searched: String,
+    /// The number of failures since the last answer.
+    failures: u32,
+    failed_at: Instant,
+    silence: Duration,
+}
+
+impl Target {
+    pub(super) fn new(home: &str, now: Instant) -> Target {
+        Target {
+            home: home.to_owned(),
+            node: home.to_owned(),
+            must_move: false,
+            searched: home.to_owned(),
+            failures: 0,
+            failed_at: now,
+            silence: MIN_SILENCE,
+        }
+    }
+
+    /// Returns the node for the next request. The search goes through all nodes by name.
+    pub(super) fn choose(&mut self, nodes: &dyn Fn() -> Vec<String>) -> &str {
+        if std::mem::take(&mut self.must_move) {
+            let others = nodes().into_iter().filter(|it| *it != self.node);
+            if let Some((_, next)) = others.map(|it| (it <= self.searched, it)).min() {
+                self.searched.clone_from(&next);
+                self.node = next;
+            }
+        }
+        &self.node
+    }
+
+    pub(super) fn node(&self) -> &str {
+        &self.node
+    }
+
+    pub(super) fn prefer_home(&mut self, now: Instant) {
+        if self.node != self.home && now >= self.failed_at + HOME_PERIOD {
+            self.node.clone_from(&self.home);
+        }
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.failures > 0
+    }
+
+    pub(super) fn silence(&self) -> Duration {
+        self.silence
+    }
+
+    /// Returns the end of the pause: none for a redirect, short in an election, long in an outage.
+    pub(super) fn ready_at(&self) -> Instant {
+        self.failed_at
+            + Duration::from_millis(match self.failures {
+                0..4 => 0,
+                4..100 => 15,
+                _ => 200,
+            })
+    }
+
+    pub(super) fn answered(&mut self, latency: Duration) {
+        self.failures = 0;
+        self.silence = latency.saturating_mul(3).clamp(MIN_SILENCE, MAX_SILENCE);
+    }
+
+    pub(super) fn failed(&mut self, leader: Option<String>, now: Instant) {
+        (self.failures, self.failed_at) = (self.failures.saturating_add(1), now);
+        // Outdated replicas may name one another, so the search goes on now and then.
+        match leader.filter(|_| !self.failures.is_multiple_of(7)) {
+            Some(leader) => self.node = leader,
+            None => self.must_move = true,
+        }
+    }
+
+    pub(super) fn timed_out(&mut self, now: Instant) {
+        self.silence = (self.silence * 5 / 4).min(MAX_SILENCE);
+        self.failed(None, now);
+    }
+}

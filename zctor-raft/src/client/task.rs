@@ -1,0 +1,226 @@
+//! The task of a client: it connects the lanes with the queue, the network and the clock.
+
+use std::collections::BTreeMap;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use zctor::__private::remote::{Actor, Ending, Problem, Unanswered};
+use zctor::{Sleep, System};
+use zctor_cluster::__private::plain;
+use zctor_cluster::Cluster;
+
+use super::lane::{Access, Lane};
+use super::queue::{Letter, Phase, Queue};
+use crate::machine::format::Outcome;
+use crate::network::{CallError, Peers};
+
+/// The time for the one attempt to close a session. Otherwise it expires.
+const CLOSE_LIMIT: Duration = Duration::from_secs(1);
+
+struct OpenCall {
+    lane: usize,
+    request: u64,
+    result: BoxFuture<'static, Result<Bytes, CallError>>,
+}
+
+struct Client {
+    system: System,
+    peers: Peers,
+    queue: Arc<Queue>,
+    actor: Actor,
+    /// In the order of [`Access`].
+    lanes: [Lane; 3],
+    letters: BTreeMap<u64, Letter>,
+    last_id: u64,
+    calls: Vec<OpenCall>,
+    timer: Option<(Instant, Sleep)>,
+    ending: Ending,
+}
+
+pub(super) fn start(
+    cluster: &Cluster,
+    peers: Peers,
+    protocol: &str,
+    max_bytes: usize,
+    queue: Arc<Queue>,
+    actor: Actor,
+) {
+    let system = cluster.system().unowned();
+    let lane = |access| Lane::new(access, protocol, cluster.name(), max_bytes, system.now());
+    let mut client = Client {
+        lanes: [Access::Command, Access::Query, Access::Stale].map(lane),
+        system: system.clone(),
+        peers,
+        queue,
+        actor,
+        letters: BTreeMap::new(),
+        last_id: 0,
+        calls: Vec::new(),
+        timer: None,
+        ending: Ending::Shutdown,
+    };
+    cluster.system().spawn(async move {
+        client.ending = poll_fn(|cx| client.poll(cx)).await;
+        let close = client.lanes[Access::Command as usize].close();
+        let closed = close.map(|(node, call)| client.peers.call(node, call));
+        drop(client);
+        if let Some(closed) = closed {
+            let _ = system.timeout(CLOSE_LIMIT, closed).await;
+        }
+    });
+}
+
+impl Client {
+    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Ending> {
+        let now = self.system.now();
+        let phase = self.take_news(cx.waker(), now);
+        if phase == Phase::Killed {
+            return Poll::Ready(Ending::Killed);
+        }
+        self.receive(0, cx, now);
+        for lane in &mut self.lanes {
+            lane.tick(now);
+        }
+        self.calls
+            .retain(|it| self.lanes[it.lane].is_open(it.request));
+        let polled = self.calls.len();
+        self.send(now);
+        let has_result = self.receive(polled, cx, now);
+        self.answer();
+        if phase == Phase::Stopping && self.letters.is_empty() {
+            return Poll::Ready(Ending::Normal);
+        }
+        if has_result || self.poll_timer(cx, now) {
+            cx.waker().wake_by_ref();
+        }
+        Poll::Pending
+    }
+
+    fn take_news(&mut self, waker: &Waker, now: Instant) -> Phase {
+        let (news, phase) = self.queue.take(waker);
+        for (id, letter) in news.letters {
+            self.lanes[letter.access as usize]
+                .window
+                .push(id, letter.bytes.clone(), now);
+            self.letters.insert(id, letter);
+            self.last_id = id;
+        }
+        for id in news.cancelled {
+            if let Some(letter) = self.letters.remove(&id) {
+                self.lanes[letter.access as usize].window.withdraw(id);
+                self.release(1, letter.bytes.len());
+            }
+        }
+        phase
+    }
+
+    fn release(&self, messages: usize, bytes: usize) {
+        let oldest = self.letters.keys().next().copied();
+        self.queue
+            .release(messages, bytes, oldest.unwrap_or(self.last_id + 1));
+    }
+
+    /// Polls the calls from `place` on. Returns true if one has ended.
+    fn receive(&mut self, mut place: usize, cx: &mut Context<'_>, now: Instant) -> bool {
+        let before = self.calls.len();
+        while let Some(call) = self.calls.get_mut(place) {
+            if let Poll::Ready(result) = call.result.as_mut().poll(cx) {
+                self.lanes[call.lane].receive(call.request, result, now);
+                self.calls.remove(place);
+            } else {
+                place += 1;
+            }
+        }
+        self.calls.len() < before
+    }
+
+    fn send(&mut self, now: Instant) {
+        // A query waits for the commands that were sent before it.
+        let command = self.lanes[Access::Command as usize].window.oldest();
+        let limits = [u64::MAX, command.map_or(u64::MAX, |(id, _)| id), u64::MAX];
+        let nodes = || self.peers.nodes();
+        for (lane, before) in limits.into_iter().enumerate() {
+            while let Some((request, node, call)) = self.lanes[lane].next(before, now, &nodes) {
+                let result = self.peers.call(node, call);
+                self.calls.push(OpenCall {
+                    lane,
+                    request,
+                    result,
+                });
+            }
+        }
+    }
+
+    fn answer(&mut self) {
+        let settled = self
+            .lanes
+            .iter_mut()
+            .flat_map(|it| it.window.settled.drain(..));
+        let answers: Vec<_> = settled
+            .filter_map(|(id, result)| Some((self.letters.remove(&id)?, result)))
+            .collect();
+        if answers.is_empty() {
+            return;
+        }
+        // First, so that a caller with its reply finds a place for its next message.
+        self.release(
+            answers.len(),
+            answers.iter().map(|(it, _)| it.bytes.len()).sum(),
+        );
+        for (letter, result) in answers {
+            deliver(&self.actor, letter, result);
+        }
+    }
+
+    /// Returns true if the timer has fired. One that is too early is kept, which spares a new timer
+    /// for each request.
+    fn poll_timer(&mut self, cx: &mut Context<'_>, now: Instant) -> bool {
+        if let Some(at) = self.lanes.iter().filter_map(|it| it.wake_at(now)).min()
+            && self.timer.as_ref().is_none_or(|(set, _)| at < *set)
+        {
+            self.timer = Some((at, self.system.sleep(at.saturating_duration_since(now))));
+        }
+        self.timer
+            .take_if(|(_, sleep)| Pin::new(sleep).poll(cx).is_ready())
+            .is_some()
+    }
+}
+
+impl Drop for Client {
+    fn drop(&mut self) {
+        self.queue.close(Phase::Killed);
+        self.take_news(Waker::noop(), self.system.now());
+        for lane in &mut self.lanes {
+            lane.window.fail_all(
+                Problem::Unavailable,
+                "the handle was killed, or its system has ended",
+            );
+        }
+        self.answer();
+        self.actor.exited(0, self.ending.clone().into(), true);
+    }
+}
+
+/// Gives the result to the caller of an ask. The failure of a tell is reported to the next one.
+pub(super) fn deliver(actor: &Actor, letter: Letter, result: Result<Outcome, Problem>) {
+    let reply = result.and_then(|outcome| match outcome {
+        Outcome::Done => Ok(None),
+        Outcome::Reply(bytes) => Ok(Some(bytes)),
+        Outcome::Rejected(text) => Err(Problem::Rejected(plain(&text))),
+        Outcome::Encoding(text) => Err(Problem::Encoding(plain(&text))),
+        Outcome::Forgotten => Err(Problem::OutcomeUnknown(
+            "the replicas had no room to keep its reply".to_owned(),
+        )),
+    });
+    match (letter.answer, reply) {
+        (Some(answer), Ok(reply)) => answer(reply.as_deref().ok_or(Unanswered::NoReply)),
+        (Some(answer), Err(problem)) => answer(Err(Unanswered::Problem(problem))),
+        (None, Ok(_)) => {}
+        (None, Err(problem)) => actor.record_lost(letter.name, 1, Some(&problem.to_string())),
+    }
+}

@@ -1,0 +1,170 @@
+//! The unanswered messages of a lane, and their numbers.
+//!
+//! A message has an *id* in its client, and gets a *number* in the session when it is first sent.
+//! If it is given up after that, a placeholder is sent under its number. So an old copy of it is
+//! applied before all later commands, or never.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
+use std::time::Instant;
+
+use bytes::Bytes;
+use zctor::__private::remote::Problem;
+
+use crate::machine::format::{Message, Outcome};
+
+const BATCH_MESSAGES: usize = 1024;
+const BATCH_BYTES: usize = 256 << 10;
+
+/// The most numbers that are in use at a time.
+const MAX_NUMBERED: usize = 4 * BATCH_MESSAGES;
+
+/// The id of a message, and its result.
+pub(super) type Settled = (u64, Result<Outcome, Problem>);
+
+struct Item {
+    message: Bytes,
+    since: Instant,
+    /// The number of requests with it that may have reached the log.
+    doubts: u32,
+}
+
+#[derive(Default)]
+pub(super) struct Window {
+    items: BTreeMap<u64, Item>,
+    /// The ids of the numbers from `first` on.
+    numbered: VecDeque<u64>,
+    first: u64,
+    /// The number to send next.
+    cursor: u64,
+    pub(super) settled: Vec<Settled>,
+}
+
+impl Window {
+    /// Adds a message. Ids must grow.
+    pub(super) fn push(&mut self, id: u64, message: Bytes, since: Instant) {
+        self.items.insert(
+            id,
+            Item {
+                message,
+                since,
+                doubts: 0,
+            },
+        );
+    }
+
+    pub(super) fn withdraw(&mut self, id: u64) {
+        self.items.remove(&id);
+    }
+
+    /// Returns the id and the arrival of the oldest message.
+    pub(super) fn oldest(&self) -> Option<(u64, Instant)> {
+        self.items.first_key_value().map(|(id, it)| (*id, it.since))
+    }
+
+    /// Returns the lowest number in use.
+    pub(super) fn first(&self) -> u64 {
+        self.first
+    }
+
+    pub(super) fn rewind(&mut self) {
+        self.cursor = self.first;
+    }
+
+    fn id_of(&self, number: u64) -> Option<u64> {
+        let place = usize::try_from(number.checked_sub(self.first)?).ok()?;
+        self.numbered.get(place).copied()
+    }
+
+    /// Gives the next number to the next message, if its id is below `before`.
+    fn number_next(&mut self, before: u64) -> Option<u64> {
+        let from = self.numbered.back().map_or(0, |last| last + 1);
+        let (&id, _) = self.items.range(from..).next()?;
+        (id < before && self.numbered.len() < MAX_NUMBERED).then(|| {
+            self.numbered.push_back(id);
+            id
+        })
+    }
+
+    /// Returns the next messages to send with their numbers. Only ids below `before` are sent.
+    pub(super) fn batch(&mut self, before: u64, max_bytes: usize) -> (Range<u64>, Vec<Message>) {
+        let (start, mut messages, mut bytes) = (self.cursor, Vec::new(), 0);
+        while messages.len() < BATCH_MESSAGES
+            && let Some(id) = self.id_of(self.cursor).or_else(|| self.number_next(before))
+        {
+            let message = self.items.get(&id).map(|it| it.message.clone());
+            // The variant and the length take four bytes at most.
+            bytes += 4 + message.as_ref().map_or(0, Bytes::len);
+            if bytes > max_bytes.min(BATCH_BYTES) && !messages.is_empty() {
+                break;
+            }
+            messages.push(message.map_or(Message::Withdrawn, Message::Encoded));
+            self.cursor += 1;
+        }
+        (start..self.cursor, messages)
+    }
+
+    /// Counts a request that may apply these commands, or with -1 one that turned out not to.
+    pub(super) fn doubt(&mut self, numbers: Range<u64>, change: i32) {
+        for number in numbers {
+            if let Some(item) = self.id_of(number).and_then(|id| self.items.get_mut(&id)) {
+                item.doubts = item.doubts.saturating_add_signed(change);
+            }
+        }
+    }
+
+    /// Settles the messages from the number `start` on, and returns the number after them.
+    pub(super) fn answer(&mut self, start: u64, outcomes: Vec<Outcome>) -> u64 {
+        let end = start + outcomes.len() as u64;
+        for (number, outcome) in (start..end).zip(outcomes) {
+            if let Some(id) = self.id_of(number)
+                && self.items.remove(&id).is_some()
+            {
+                self.settled.push((id, Ok(outcome)));
+            }
+        }
+        end
+    }
+
+    /// Frees the numbers of settled messages, as far as they are below `applied`.
+    pub(super) fn advance(&mut self, applied: u64) {
+        while self.first < applied
+            && self
+                .numbered
+                .pop_front_if(|id| !self.items.contains_key(id))
+                .is_some()
+        {
+            self.first += 1;
+        }
+        self.cursor = self.cursor.max(self.first);
+    }
+
+    /// Gives the oldest message up. Its error is `certain`, unless it may have been applied.
+    pub(super) fn fail_oldest(&mut self, certain: fn(String) -> Problem, reason: &str) {
+        if let Some((id, item)) = self.items.pop_first() {
+            let problem = if item.doubts == 0 {
+                certain
+            } else {
+                Problem::OutcomeUnknown
+            };
+            self.settled.push((id, Err(problem(reason.to_owned()))));
+        }
+    }
+
+    pub(super) fn fail_all(&mut self, certain: fn(String) -> Problem, reason: &str) {
+        while !self.items.is_empty() {
+            self.fail_oldest(certain, reason);
+        }
+    }
+
+    /// Starts the numbers of a new session. Commands that the old one may have applied are given up.
+    pub(super) fn renumber(&mut self) {
+        for (id, _) in self.items.extract_if(.., |_, it| it.doubts > 0) {
+            let reason = "its session expired before the reply arrived".to_owned();
+            self.settled
+                .push((id, Err(Problem::OutcomeUnknown(reason))));
+        }
+        self.numbered.clear();
+        (self.first, self.cursor) = (0, 0);
+    }
+}

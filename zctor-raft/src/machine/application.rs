@@ -1,0 +1,41 @@
+//! The user's protocol and state without their types. No function here panics.
+
+use std::io::{self, Read, Write};
+use std::time::SystemTime;
+
+use super::format::Outcome;
+use super::halt::HaltKind;
+
+/// The values of the context for one message.
+#[derive(Clone, Copy)]
+pub(crate) struct Stamp {
+    pub(crate) time: SystemTime,
+    pub(crate) seed: u64,
+}
+
+/// A function that writes a state as it was at an earlier time.
+pub(crate) type Saver = Box<dyn FnOnce(&mut dyn Write) -> io::Result<()> + Send>;
+
+/// A state with its handlers.
+pub(crate) trait Application: Send {
+    /// Applies a command. After an error the state must not be used.
+    fn command(&mut self, message: &[u8], stamp: Stamp) -> Result<Outcome, (HaltKind, String)>;
+
+    fn query(&mut self, message: &[u8], stamp: Stamp) -> Outcome;
+
+    fn save(&self) -> io::Result<Saver>;
+
+    /// Replaces the state. After an error it is unchanged.
+    fn load(&mut self, input: &mut dyn Read) -> io::Result<()>;
+}
+
+/// The part of an application that needs no state.
+#[derive(Clone)]
+pub(crate) struct Decoders {
+    /// The tag of the enum.
+    pub(crate) protocol: String,
+    /// Decodes a message, and drops it.
+    pub(crate) message: fn(&[u8]) -> Result<(), String>,
+    /// Decodes a state, and drops it.
+    pub(crate) state: fn(&mut dyn Read) -> io::Result<()>,
+}

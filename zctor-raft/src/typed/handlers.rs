@@ -1,0 +1,212 @@
+//! Decodes messages, calls their handlers, and encodes the replies.
+
+use std::io::{self, Read, Write};
+use std::task::{Context, Poll, Waker};
+
+use zctor::__private::TypedPort;
+use zctor::__private::remote::{Actor, Applier, PendingReply, no_caller};
+use zctor::{HandledBy, Kind, System};
+use zctor_cluster::__private::{PortSource, ReplyCodec, catch, dispose, plain};
+use zctor_cluster::Remote;
+
+use super::snapshot::Snapshot;
+use crate::machine::application::{Application, Decoders, Saver, Stamp};
+use crate::machine::format::{MAX_REPLY, Outcome};
+use crate::machine::{HaltKind, Machine};
+
+type Equal<S> = fn(&S, &S) -> bool;
+type Failed = (HaltKind, String);
+
+/// Returns the machine of a state. With `equal`, each command is applied to a copy too.
+pub(super) fn machine<P, S>(
+    system: &System,
+    name: &str,
+    state: S,
+    equal: Option<Equal<S>>,
+) -> Machine
+where
+    P: Remote + HandledBy<S>,
+    S: Snapshot,
+{
+    let decoders = Decoders {
+        protocol: P::schema().name().to_owned(),
+        message: |bytes| decode::<P>(bytes, None).map(dispose),
+        state: |input| load::<S>(input).map(dispose),
+    };
+    let applier = Applier::<P>::new(system, name);
+    Machine::new(
+        Box::new(Handlers {
+            applier,
+            state,
+            equal,
+        }),
+        decoders,
+    )
+}
+
+struct Handlers<P: Remote, S> {
+    applier: Applier<P>,
+    state: S,
+    equal: Option<Equal<S>>,
+}
+
+impl<P: Remote + HandledBy<S>, S: Snapshot> Handlers<P, S> {
+    fn decode(&self, message: &[u8]) -> Result<Decoded<P>, Failed> {
+        decode(message, Some(self.applier.actor())).map_err(|error| (HaltKind::Undecodable, error))
+    }
+
+    /// Copies the state through a snapshot, as another replica would get it. A clone would keep
+    /// the order of a `HashMap`, and fields that are not saved.
+    fn copy(&self, equal: Equal<S>) -> Result<S, Failed> {
+        let problem = match to_bytes(&self.state).and_then(|bytes| load(&mut &bytes[..])) {
+            Ok(copy) if catch(|| equal(&self.state, &copy)) == Ok(true) => return Ok(copy),
+            Ok(_) => "the state differs after it is saved and loaded".to_owned(),
+            Err(error) => format!("the state cannot be saved and loaded: {}", plain(&error)),
+        };
+        Err((HaltKind::Nondeterministic, problem))
+    }
+}
+
+impl<P: Remote + HandledBy<S>, S: Snapshot> Application for Handlers<P, S> {
+    fn command(&mut self, message: &[u8], stamp: Stamp) -> Result<Outcome, Failed> {
+        let command = self.decode(message)?;
+        let Some(equal) = self.equal else {
+            return command.handle(&mut self.applier, &mut self.state, stamp);
+        };
+        let (name, mut copy) = (P::kind(&command.envelope).name(), self.copy(equal)?);
+        let outcome = command.handle(&mut self.applier, &mut self.state, stamp)?;
+        self.decode(message)?
+            .handle(&mut self.applier, &mut copy, stamp)?;
+        let state = &self.state;
+        if catch(move || equal(state, &copy)) == Ok(true) {
+            return Ok(outcome);
+        }
+        let problem = format!("`{name}` has made two equal states differ");
+        Err((HaltKind::Nondeterministic, problem))
+    }
+
+    fn query(&mut self, message: &[u8], stamp: Stamp) -> Outcome {
+        let query = match self.decode(message) {
+            Ok(query) => query,
+            Err((_, error)) => {
+                return Outcome::Encoding(format!("the replica cannot decode the query: {error}"));
+            }
+        };
+        let kind = P::kind(&query.envelope);
+        if !P::VARIANTS[kind.index()].is_query() {
+            dispose(query);
+            return Outcome::Encoding(format!(
+                "`{}` is a command in the replica's version",
+                kind.name()
+            ));
+        }
+        // A query has only read the state, so the replica survives its panic.
+        let handled = query.handle(&mut self.applier, &mut self.state, stamp);
+        handled.unwrap_or_else(|(_, problem)| Outcome::Rejected(problem))
+    }
+
+    fn save(&self) -> io::Result<Saver> {
+        if let Some(fork) = guarded("forking", || Ok(self.state.fork()))? {
+            return Ok(Box::new(|out: &mut dyn Write| {
+                guarded("saving", move || fork.save(out))
+            }));
+        }
+        let bytes = to_bytes(&self.state)?;
+        Ok(Box::new(move |out: &mut dyn Write| out.write_all(&bytes)))
+    }
+
+    fn load(&mut self, input: &mut dyn Read) -> io::Result<()> {
+        dispose(std::mem::replace(&mut self.state, load(input)?));
+        Ok(())
+    }
+}
+
+fn guarded<T>(action: &str, call: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+    catch(call).map_err(|panic| io::Error::other(format!("{action} the state {panic}")))?
+}
+
+fn to_bytes(state: &impl Snapshot) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    guarded("saving", || state.save(&mut bytes))?;
+    Ok(bytes)
+}
+
+fn load<S: Snapshot>(input: &mut dyn Read) -> io::Result<S> {
+    guarded("loading", || S::load(input))
+}
+
+/// A function that takes the reply out of its channel, and encodes it.
+type TakeReply = Box<dyn FnOnce() -> Result<Vec<u8>, String>>;
+
+struct Decoded<P: Remote> {
+    envelope: P::Envelope,
+    reply: Option<TakeReply>,
+}
+
+/// Decodes a message. Without an actor, its reply is discarded.
+fn decode<P: Remote>(message: &[u8], actor: Option<Actor>) -> Result<Decoded<P>, String> {
+    let mut ports = Ports { actor, reply: None };
+    let envelope = catch(|| P::decode(message, &mut ports))?.map_err(|error| error.to_string())?;
+    Ok(Decoded {
+        envelope,
+        reply: ports.reply,
+    })
+}
+
+impl<P: Remote> Decoded<P> {
+    fn handle<S>(
+        self,
+        applier: &mut Applier<P>,
+        state: &mut S,
+        stamp: Stamp,
+    ) -> Result<Outcome, Failed>
+    where
+        P: HandledBy<S>,
+    {
+        let Decoded { envelope, reply } = self;
+        let name = P::kind(&envelope).name();
+        let call = || applier.call(state, envelope, stamp.time, stamp.seed);
+        match catch(|| call().map_err(|failure| plain(&failure))) {
+            Ok(Poll::Ready(Ok(()))) => Ok(reply.map_or(Outcome::Done, encode_reply)),
+            Ok(Poll::Ready(Err(failure))) => Ok(Outcome::Rejected(failure)),
+            Ok(Poll::Pending) => Err((
+                HaltKind::Nondeterministic,
+                format!("`{name}` awaits a future"),
+            )),
+            Err(panic) => Err((HaltKind::Panicked, format!("`{name}` {panic}"))),
+        }
+    }
+}
+
+fn encode_reply(take: TakeReply) -> Outcome {
+    let problem = match catch(take).flatten() {
+        Ok(bytes) if bytes.len() <= MAX_REPLY => return Outcome::Reply(bytes.into()),
+        Ok(bytes) => format!("has {} bytes, and the limit is {MAX_REPLY}", bytes.len()),
+        Err(error) => format!("cannot be encoded: {error}"),
+    };
+    Outcome::Encoding(format!("the message was handled, but its reply {problem}"))
+}
+
+struct Ports {
+    actor: Option<Actor>,
+    reply: Option<TakeReply>,
+}
+
+impl PortSource for Ports {
+    fn make<T: TypedPort>(&mut self, codec: ReplyCodec<T::Reply, T::Error>) -> T {
+        let Some(actor) = self.actor.take() else {
+            return no_caller();
+        };
+        let (port, mut pending) = PendingReply::open(actor);
+        self.reply = Some(Box::new(move || {
+            let Poll::Ready(Ok(reply)) = pending.poll(&mut Context::from_waker(Waker::noop()))
+            else {
+                return Err("the handler gave none".to_owned());
+            };
+            let mut bytes = Vec::new();
+            (codec.encode)(reply.as_ref(), &mut bytes).map_err(|error| error.to_string())?;
+            Ok(bytes)
+        }));
+        T::new(port)
+    }
+}

@@ -1,0 +1,90 @@
+//! [`Snapshot`]: a state as bytes.
+
+use std::io::{self, Read, Write};
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use zctor_cluster::__private::{decode_stored, encode_value};
+
+/// A state that can be saved and loaded. All types that are `Serialize + DeserializeOwned` have it.
+///
+/// A serde state is encoded in memory while commands wait. For a large state, implement this trait
+/// in place of serde's, with a cheap [`fork`](Snapshot::fork): it is then streamed to the disk while
+/// commands go on.
+///
+/// ```
+/// use std::io::{self, Read, Write};
+/// use std::sync::Arc;
+/// use zctor_raft::Snapshot;
+///
+/// /// Handlers change a page with `Arc::make_mut`.
+/// #[derive(Clone, Debug, PartialEq)]
+/// struct Pages(Vec<Arc<[u8; 4096]>>);
+///
+/// impl Snapshot for Pages {
+///     fn save(&self, out: &mut dyn Write) -> io::Result<()> {
+///         out.write_all(&(self.0.len() as u64).to_le_bytes())?;
+///         self.0.iter().try_for_each(|page| out.write_all(&**page))
+///     }
+///
+///     fn load(input: &mut dyn Read) -> io::Result<Pages> {
+///         let (mut count, mut page, mut pages) = ([0; 8], [0; 4096], Vec::new());
+///         input.read_exact(&mut count)?;
+///         for _ in 0..u64::from_le_bytes(count) {
+///             input.read_exact(&mut page)?;
+///             pages.push(Arc::new(page));
+///         }
+///         Ok(Pages(pages))
+///     }
+///
+///     fn fork(&self) -> Option<Pages> {
+///         Some(self.clone())
+///     }
+/// }
+///
+/// let (pages, mut bytes) = (Pages(vec![Arc::new([7; 4096])]), Vec::new());
+/// pages.save(&mut bytes)?;
+/// assert_eq!(Pages::load(&mut &bytes[..])?, pages);
+/// # Ok::<(), io::Error>(())
+/// ```
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be the state of a replicated actor",
+    label = "replicas must be able to save and load this state",
+    note = "add `#[derive(serde::Serialize, serde::Deserialize)]` to `{Self}`",
+    note = "for a large state, implement `zctor_raft::Snapshot` instead"
+)]
+pub trait Snapshot: Sized + Send + 'static {
+    /// Writes the whole state. Later versions of the program must be able to load it.
+    ///
+    /// # Errors
+    /// After an error or a panic there is no new snapshot, and the log is kept.
+    fn save(&self, out: &mut dyn Write) -> io::Result<()>;
+
+    /// Reads a saved state. It is also called to check each new snapshot, so it must have no other
+    /// effect.
+    ///
+    /// # Errors
+    /// An error or a panic discards a new snapshot, and stops a replica that needs the state.
+    fn load(input: &mut dyn Read) -> io::Result<Self>;
+
+    /// Returns a copy that later commands do not change, to be saved on another thread. By default
+    /// there is none, and the state is saved to memory first.
+    fn fork(&self) -> Option<Self> {
+        None
+    }
+}
+
+#[diagnostic::do_not_recommend]
+impl<S: Serialize + DeserializeOwned + Send + 'static> Snapshot for S {
+    fn save(&self, out: &mut dyn Write) -> io::Result<()> {
+        let mut bytes = Vec::new();
+        encode_value(self, &mut bytes).map_err(io::Error::other)?;
+        out.write_all(&bytes)
+    }
+
+    fn load(input: &mut dyn Read) -> io::Result<S> {
+        let mut bytes = Vec::new();
+        input.read_to_end(&mut bytes)?;
+        decode_stored(&bytes).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
+    }
+}
