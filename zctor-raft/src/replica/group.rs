@@ -227,8 +227,8 @@ impl Member {
             .values()
             .filter(|it| it.group.as_ref() == Some(group))
             .peekable();
-        // First voters that were replaced long ago may serve another group by now.
-        if fellows.peek().is_none() && voters.is_subset(&first_voters) {
+        // The voters in foreign data may have names that this cluster does not know.
+        if fellows.peek().is_none()  {
             check_majority(group.id, &first_voters, &others)?;
         }
         if let Some(latest) = fellows.max_by_key(|it| it.members_index)
