@@ -1,6 +1,6 @@
 //! Real threads, sockets and files.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use zctor::System;
@@ -11,6 +11,19 @@ use zctor_raft::{Config, Replica, Role, Storage};
 use super::world::{ABC, Journal, Lines, assert_fails};
 
 const LIMIT: Duration = Duration::from_secs(120);
+
+struct Folder(PathBuf);
+
+impl Folder {
+fn new(test: &str) -> Folder {
+let name = format!("replica-{test}-{}", std::process::id());
+Folder(Path::new(env!("CARGO_TARGET_TMPDIR")).join(name))
+}
+}
+
+impl Drop for Folder {
+fn drop(&mut self) { std::fs::remove_dir_all(&self.0).ok(); }
+}
 
 fn join(system: &System) -> Vec<Cluster> {
     let mut clusters = Vec::new();
@@ -52,8 +65,8 @@ fn stop(replicas: &[Replica<Journal>]) {
 
 #[test]
 fn backup_begins_a_new_group_only_on_empty_storage() -> zctor::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let [old, new, file] = ["old", "new", "backup"].map(|it| folder.path().join(it));
+    let folder = Folder::new("backup");
+    let [old, new, file] = ["old", "new", "backup"].map(|it| folder.0.join(it));
     let system = System::new()?;
     let clusters = join(&system);
     let replicas = start(&clusters, &old, None)?;
@@ -77,11 +90,11 @@ fn backup_begins_a_new_group_only_on_empty_storage() -> zctor::Result<()> {
 
 #[test]
 fn end_of_the_system_frees_the_directories() -> zctor::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let folder = Folder::new("end");
     let mut kept = Vec::new();
     for count in [1, 2] {
         let system = System::new()?;
-        let replicas = start(&join(&system), folder.path(), None)?;
+        let replicas = start(&join(&system), &folder.0, None)?;
         assert_eq!(write(&replicas[0]), count);
         system.shutdown().wait()?;
         replicas[0].stopped().wait()?;
