@@ -129,6 +129,7 @@ impl<P: Remote> Route for GroupRoute<P> {
             Command::Link(_)
             | Command::Unlink(_)
             | Command::LinkEnded(_)
+            | Command::Credit(_)
             | Command::Flush(_)
             | Command::Configure(..) => {}
         }

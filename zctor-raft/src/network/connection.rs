@@ -75,9 +75,9 @@ impl Connection {
 
     fn append(&self, request: AppendEntriesRequest<Types>) -> Answer {
         // openraft 0.10.0-alpha.37 can pair the vote of an old stream with a later term's commit.
-let term = request.vote.leader_id.term;
-let committed = request.leader_commit.filter(|it| it.leader_id.term <= term);
-let can_conflict = request.prev_log_id.is_some();
+        let term = request.vote.leader_id.term;
+        let committed = request.leader_commit.filter(|it| it.leader_id.term <= term);
+        let can_conflict = request.prev_log_id.is_some();
         let response = self.send((self.append_as)(Append {
             vote: request.vote.into(),
             previous: request.prev_log_id.map(Into::into),

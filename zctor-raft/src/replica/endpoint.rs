@@ -16,7 +16,7 @@ use zctor::{Reply, handlers};
 use super::member::{Member, Raft};
 use super::state::Snapshot;
 use crate::network::wire::{
-    Append, Call, CallError, RaftEndpointActor, Request, Response, Rpc, encode,
+    Append, Call, CallError, RaftEndpoint, RaftEndpointActor, Request, Response, Rpc, encode,
 };
 use crate::types::{Payload, Vote};
 

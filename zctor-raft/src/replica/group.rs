@@ -228,7 +228,7 @@ impl Member {
             .filter(|it| it.group.as_ref() == Some(group))
             .peekable();
         // The voters in foreign data may have names that this cluster does not know.
-        if fellows.peek().is_none()  {
+        if fellows.peek().is_none() {
             check_majority(group.id, &first_voters, &others)?;
         }
         if let Some(latest) = fellows.max_by_key(|it| it.members_index)

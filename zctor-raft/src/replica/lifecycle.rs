@@ -4,7 +4,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
-use openraft_rt::{WatchReceiver, WatchSender};
+use openraft_rt::{Instant, WatchReceiver, WatchSender};
 use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, mpsc, oneshot};
 use zctor::Spawn;
 use zctor_cluster::{Cluster, ClusterError};
@@ -255,8 +255,10 @@ impl Member {
             let metrics = self.metrics();
             self.drop_old_parts(metrics.current_term);
             self.complete_change(raft).await;
-            let limit = self.config.election_timeout.as_millis() as u64;
-            let has_majority = metrics.millis_since_quorum_ack.is_some_and(|it| it < limit);
+            let limit = self.config.election_timeout;
+            let has_majority = metrics
+                .last_quorum_acked
+                .is_some_and(|it| it.elapsed() < limit);
             if !self.has_heard.swap(false, Relaxed) && !has_majority {
                 self.check_group().await?;
             }

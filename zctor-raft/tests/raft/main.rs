@@ -1,1 +1,3 @@
 //! Replicated actors, as their users see them.
+
+mod replica;

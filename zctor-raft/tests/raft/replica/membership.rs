@@ -161,17 +161,16 @@ fn impossible_changes_fail_with_their_reasons() {
 
 #[test]
 fn heir_that_dies_during_a_handover_leaves_a_leader() {
-simulate(|world| {
-let leader = world.found();
-let [heir, _] = others(&leader);
-world.write();
-let route = world.machine(&leader).route_to(&world.machine(heir));
-route.set_delay(SECOND / 5..=SECOND / 5);
-let handover = world.at(&leader).transfer_leadership(heir);
-assert_fails(handover.timeout(SECOND * 3 / 10).wait(), "under way");
-world.crash(heir);
-assert_eq!(world.write(), 2);
-Ok(())
-});
+    simulate(|world| {
+        let leader = world.found();
+        let [heir, _] = others(&leader);
+        world.write();
+        let route = world.machine(&leader).route_to(&world.machine(heir));
+        route.set_delay(SECOND / 5..=SECOND / 5);
+        let handover = world.at(&leader).transfer_leadership(heir);
+        assert_fails(handover.timeout(SECOND * 3 / 10).wait(), "under way");
+        world.crash(heir);
+        assert_eq!(world.write(), 2);
+        Ok(())
+    });
 }
-

@@ -15,14 +15,16 @@ const LIMIT: Duration = Duration::from_secs(120);
 struct Folder(PathBuf);
 
 impl Folder {
-fn new(test: &str) -> Folder {
-let name = format!("replica-{test}-{}", std::process::id());
-Folder(Path::new(env!("CARGO_TARGET_TMPDIR")).join(name))
-}
+    fn new(test: &str) -> Folder {
+        let name = format!("replica-{test}-{}", std::process::id());
+        Folder(Path::new(env!("CARGO_TARGET_TMPDIR")).join(name))
+    }
 }
 
 impl Drop for Folder {
-fn drop(&mut self) { std::fs::remove_dir_all(&self.0).ok(); }
+    fn drop(&mut self) {
+        std::fs::remove_dir_all(&self.0).ok();
+    }
 }
 
 fn join(system: &System) -> Vec<Cluster> {
