@@ -1,3 +1,4 @@
 //! Replicated actors, as their users see them.
 
+mod actor;
 mod replica;

@@ -1,0 +1,167 @@
+//! Snapshots of states, and the check of determinism.
+
+use std::collections::HashSet;
+use std::io::{self, Read, Write};
+
+use zctor_raft::{HaltKind, Snapshot};
+
+use super::*;
+
+#[actor(replicated)]
+enum Stepper {
+    #[reply(u8)]
+    Step,
+}
+
+#[derive(PartialEq, Serialize, Deserialize)]
+struct Unordered(HashSet<u8>, Vec<u8>);
+
+#[handlers]
+impl StepperActor for Unordered {
+    fn step(&mut self) -> u8 {
+        self.1.extend(&self.0);
+        0
+    }
+}
+
+#[test]
+fn checked_replica_finds_dependence_on_hash_order() {
+    let world = World::new();
+    let state = Unordered((0..200).collect(), Vec::new());
+    let replica = world
+        .start(ALONE, Stepper::replicate_checked, state)
+        .unwrap();
+    let _ask = replica.handle().step().send();
+    let halt = world.halt_of(&replica);
+    assert_eq!(halt.kind(), HaltKind::Nondeterministic);
+    assert_says(&halt, "`Step` has made two equal states differ");
+}
+
+#[derive(PartialEq, Serialize, Deserialize)]
+struct Forgetful {
+    #[serde(skip)]
+    steps: u8,
+}
+
+#[handlers]
+impl StepperActor for Forgetful {
+    fn step(&mut self) -> u8 {
+        self.steps += 1;
+        self.steps
+    }
+}
+
+#[test]
+fn checked_replica_finds_a_field_that_is_not_saved() {
+    let world = World::new();
+    let replica = world
+        .start(ALONE, Stepper::replicate_checked, Forgetful { steps: 0 })
+        .unwrap();
+    let _asks = [(); 2].map(|()| replica.handle().step().send());
+    assert_says(&world.halt_of(&replica), "saved and loaded");
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct Nested(Vec<Nested>);
+
+#[handlers]
+impl StepperActor for Nested {
+    fn step(&mut self) -> u8 {
+        for _ in 0..70 {
+            *self = Nested(vec![std::mem::take(self)]);
+        }
+        0
+    }
+}
+
+#[test]
+fn unreadable_snapshot_does_not_cut_the_log() {
+    let world = World::new();
+    let replica = world
+        .start(ALONE, Stepper::replicate, Nested::default())
+        .unwrap();
+    world.run(replica.handle().step()).unwrap();
+    assert_says(
+        &world.run(replica.snapshot()).unwrap_err(),
+        "nested more than",
+    );
+    world.run(replica.handle().step()).unwrap();
+    assert_eq!((replica.status().snapshot, replica.status().purged), (0, 0));
+}
+
+/// A state without serde. Only its forks can be saved.
+struct Forked {
+    steps: u8,
+    is_fork: bool,
+}
+
+impl Snapshot for Forked {
+    fn save(&self, out: &mut dyn Write) -> io::Result<()> {
+        assert!(self.is_fork);
+        out.write_all(&[self.steps])
+    }
+
+    fn load(input: &mut dyn Read) -> io::Result<Forked> {
+        let mut steps = [0];
+        input.read_exact(&mut steps)?;
+        Ok(Forked {
+            steps: steps[0],
+            is_fork: false,
+        })
+    }
+
+    fn fork(&self) -> Option<Forked> {
+        Some(Forked {
+            is_fork: true,
+            ..*self
+        })
+    }
+}
+
+#[handlers]
+impl StepperActor for Forked {
+    fn step(&mut self) -> u8 {
+        self.steps += 1;
+        self.steps
+    }
+}
+
+#[test]
+fn own_snapshot_replaces_the_first_state_after_a_restart() {
+    let world = World::new();
+    let start = |steps| {
+        world
+            .start(
+                ALONE,
+                Stepper::replicate,
+                Forked {
+                    steps,
+                    is_fork: false,
+                },
+            )
+            .unwrap()
+    };
+    let replica = start(0);
+    world.run(replica.handle().step()).unwrap();
+    world.run(replica.snapshot()).unwrap();
+    world.run(replica.stop()).unwrap();
+    start(100);
+    assert_eq!(world.run(replica.handle().step()).unwrap(), 2);
+}
+
+#[derive(Serialize, Deserialize)]
+struct Waiting;
+
+impl StepperActor for Waiting {
+    fn step(&mut self, _: &mut Context<Stepper>) -> impl Future<Output: zctor::Output<u8>> + Send {
+        std::future::pending::<u8>()
+    }
+}
+
+#[test]
+fn handwritten_handler_that_awaits_stops_the_replica() {
+    let world = World::new();
+    let replica = world.start(ALONE, Stepper::replicate, Waiting).unwrap();
+    let _ask = replica.handle().step().send();
+    assert_says(&world.halt_of(&replica), "`Step` awaits");
+}

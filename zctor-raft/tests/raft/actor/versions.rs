@@ -1,0 +1,130 @@
+//! Two versions of one actor.
+
+use zctor_raft::HaltKind;
+
+use super::*;
+
+#[actor(replicated)]
+#[tag("Till")]
+enum Old {
+    #[reply(u32)]
+    Sell { item: OldItem },
+}
+
+#[derive(Serialize, Deserialize)]
+struct OldItem {
+    price: u32,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct OldTill {
+    sum: u32,
+}
+
+#[handlers]
+impl OldActor for OldTill {
+    fn sell(&mut self, item: OldItem) -> u32 {
+        self.sum += item.price;
+        self.sum
+    }
+}
+
+#[actor(replicated)]
+#[tag("Till")]
+enum New {
+    #[reply(u32)]
+    Sell { tip: Option<u32>, item: NewItem },
+    #[reply(())]
+    Empty,
+}
+
+#[derive(Serialize, Deserialize)]
+struct NewItem {
+    price: u32,
+    tax: Option<u32>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct NewTill {
+    sum: u32,
+    emptied: Option<u32>,
+}
+
+#[handlers]
+impl NewActor for NewTill {
+    fn sell(&mut self, tip: Option<u32>, item: NewItem) -> u32 {
+        self.sum += item.price + item.tax.unwrap_or(0) + tip.unwrap_or(0);
+        self.sum
+    }
+
+    fn empty(&mut self) {
+        self.emptied = Some(std::mem::take(&mut self.sum));
+    }
+}
+
+fn item(tax: Option<u32>) -> NewItem {
+    NewItem { price: 10, tax }
+}
+
+#[test]
+fn old_leader_refuses_new_variants_and_fields_unless_they_are_none() {
+    let world = World::new();
+    world
+        .start(ALONE, Old::replicate, OldTill::default())
+        .unwrap();
+    let till = New::connect(&world.clusters[1], "main");
+    assert_says(&world.run(till.empty()).unwrap_err(), "variant `Empty`");
+    assert_says(
+        &world.run(till.sell(Some(1), item(None))).unwrap_err(),
+        "field `tip`",
+    );
+    assert_says(
+        &world.run(till.sell(None, item(Some(1)))).unwrap_err(),
+        "field `item`",
+    );
+    assert_eq!(world.run(till.sell(None, item(None))).unwrap(), 10);
+}
+
+#[test]
+fn old_follower_stops_at_unknown_command_and_goes_on_after_upgrade() {
+    let world = World::new();
+    let start = |node| {
+        world
+            .start((node, 3), New::replicate, NewTill::default())
+            .unwrap()
+    };
+    let [leader, _] = [0, 1].map(start);
+    let old = world
+        .start((2, 3), Old::replicate, OldTill::default())
+        .unwrap();
+    world.lead(&leader);
+    world.run(old.handle().sell(OldItem { price: 5 })).unwrap();
+    world
+        .run(leader.handle().sell(Some(1), item(None)))
+        .unwrap();
+    let halt = world.halt_of(&old);
+    assert_eq!(
+        (halt.index(), halt.kind()),
+        (leader.status().last_index, HaltKind::Undecodable)
+    );
+    world.lead(&start(2));
+    assert_eq!(
+        world.run(old.handle().sell(OldItem { price: 5 })).unwrap(),
+        21
+    );
+}
+
+#[test]
+fn old_version_refuses_a_snapshot_with_a_new_field() {
+    let world = World::new();
+    let new = world
+        .start(ALONE, New::replicate, NewTill::default())
+        .unwrap();
+    world.run(new.handle().empty()).unwrap();
+    world.run(new.snapshot()).unwrap();
+    world.run(new.stop()).unwrap();
+    let error = world
+        .start(ALONE, Old::replicate, OldTill::default())
+        .unwrap_err();
+    assert_says(&error, "a field that this version does not know");
+}
