@@ -51,7 +51,7 @@ impl Application for Echo {
 
 /// A group of one machine, without a log.
 pub(crate) struct Group {
-    machine: Machine,
+    pub(crate) machine: Machine,
     applied: Applied,
     index: u64,
     pub(crate) time: SystemTime,

@@ -16,6 +16,8 @@ mod pending;
 mod snapshots;
 mod state;
 mod status;
+#[cfg(test)]
+mod storage_suite;
 
 pub use config::Config;
 pub use error::ReplicaError;

@@ -130,3 +130,40 @@ impl fmt::Debug for Backlog {
         f.write_str("Backlog")
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reads_on_a_full_disk_see_the_waiting_operations() {
+        for seed in 0..20 {
+            let sim = zctor::sim::Sim::new(seed);
+            let below = |limit: usize| sim.system().random() as usize % limit;
+            let disk = sim.system().node("a").disk();
+            disk.set_capacity(50);
+            let backlog = Backlog::new(Box::new(disk.open("file").unwrap()));
+            let mut model = Vec::new();
+            for byte in 1..30 {
+                let (at, len) = (below(80), below(20));
+                if len < 4 {
+                    backlog.set_len(at as u64).unwrap();
+                    model.resize(at, 0);
+                } else {
+                    backlog.write(at as u64, &vec![byte; len]).unwrap();
+                    model.resize(model.len().max(at + len), 0);
+                    model[at..at + len].fill(byte);
+                }
+                assert_eq!(backlog.len().unwrap(), model.len() as u64);
+                let start = below(model.len() + 1);
+                let mut read = vec![99; below(model.len() - start + 1)];
+                backlog.read(start as u64, &mut read).unwrap();
+                assert!(model[start..].starts_with(&read));
+            }
+            assert!(is_full(&backlog.drain().unwrap_err()));
+            disk.set_capacity(100);
+            backlog.drain().unwrap();
+            assert_eq!(backlog.file.head(100).unwrap(), model);
+        }
+    }
+}

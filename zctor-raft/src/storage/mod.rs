@@ -21,6 +21,8 @@ mod raft_log;
 pub(crate) mod records;
 mod snapshot;
 mod store;
+#[cfg(test)]
+pub(crate) mod tests;
 mod volume;
 mod writer;
 
