@@ -23,3 +23,8 @@ pub use machine::{Changes, Halt, HaltKind};
 pub use typed::{Replicated, Snapshot, connect, replicate, replicate_checked};
 #[doc(hidden)]
 pub use zctor_cluster as __cluster;
+
+/// The programs in the manual for operators, as doc tests.
+#[cfg(doctest)]
+#[doc = include_str!("../../docs/replication-operations.md")]
+struct OperationsManual;

@@ -232,7 +232,7 @@ impl Member {
             check_majority(group.id, &first_voters, &others)?;
         }
         if let Some(latest) = fellows.max_by_key(|it| it.members_index)
-            && latest.members_index > index_of(*self.metrics().membership_config.log_id())
+            && latest.members_index >= index_of(*self.metrics().membership_config.log_id())
         {
             self.is_removed
                 .store(!latest.members.contains(&self.store.id()), Relaxed);

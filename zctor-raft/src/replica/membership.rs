@@ -53,6 +53,10 @@ impl Member {
         };
         NO_LEADER.clone_into(reason);
         let limit = self.config.election_timeout * (ATTEMPT + 1);
+        // Only the absence of a former member shows that an earlier attempt has succeeded.
+        let members = self.metrics().membership_config;
+        let was_member = matches!(&change, Change::Remove(old) | Change::Replace { old, .. }
+            if members.nodes().any(|(_, node)| node == old));
         let mut is_repeated = false;
         loop {
             // A member that was just removed hears of no further leader.
@@ -60,7 +64,7 @@ impl Member {
                 let request = Request::Change {
                     group,
                     change: change.clone(),
-                    is_repeated,
+                    is_repeated: is_repeated && was_member,
                 };
                 match self
                     .system()
@@ -191,6 +195,10 @@ impl<'a> Attempt<'a> {
     }
 
     async fn step(&mut self, change: ChangeMembers<MemberId, String>) -> Result<(), Unchanged> {
+        // A leader that has removed itself leads a moment longer, and must change nothing more.
+        if self.members.get_node(self.raft.node_id()).is_none() {
+            return Err(NotYet("the leader is stepping down".to_owned()));
+        }
         let unchanged = Precondition::LastMembershipLogId {
             last_membership_log_id: *self.members.log_id(),
         };

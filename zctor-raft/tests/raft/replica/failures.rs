@@ -90,8 +90,8 @@ fn full_disks_stop_writes_and_not_reads() {
         world.sim.advance(SECOND * 2);
         assert_eq!(world.at("a").handle().count().wait()?, count);
         limit(u64::MAX);
-        assert!(world.write() > count);
         world.until(&leader, |it| !it.disk_full && it.warnings.is_empty());
+        assert!(world.write() > count);
         Ok(())
     });
 }

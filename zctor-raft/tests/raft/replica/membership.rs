@@ -174,3 +174,65 @@ fn heir_that_dies_during_a_handover_leaves_a_leader() {
         Ok(())
     });
 }
+
+#[test]
+fn replacements_survive_partitions_and_crashes() {
+    simulate(|world| {
+        fn short_log(config: Config) -> Config {
+            config
+                .snapshot_after_bytes(500)
+                .keep_entries(1)
+                .snapshot_part(1024)
+        }
+        world.found_with(|_| short_log(Config::new(ABC, Storage::memory())));
+        world.start("d", short_log(Config::join(Storage::memory())))?;
+        // The last one is no member.
+        let mut nodes = ["a", "b", "c", "d"];
+        let count = world.under_load(|world| {
+            for _ in 0..3 {
+                let [old, victim, delay, kind] =
+                    [3, 4, 12, 2].map(|below| (world.sim.system().random() % below) as usize);
+                let caller = world.at(nodes[(victim + 1) % 3]);
+                let mut change = caller.replace(nodes[old], nodes[3]);
+                let early = world
+                    .sim
+                    .system()
+                    .timeout(SECOND / 1000 * delay as u32, &mut change);
+                let early = world.sim.block_on(early)?;
+                if kind == 0 {
+                    world
+                        .sim
+                        .system()
+                        .partition([&world.machine(nodes[victim])]);
+                    world.sim.advance(SECOND * 2);
+                    world.sim.system().heal();
+                } else {
+                    world.crash(nodes[victim]);
+                    world.restart(nodes[victim])?;
+                }
+                early.unwrap_or_else(|_| change.wait())?;
+                nodes.swap(old, 3);
+                nodes[..3].sort_unstable();
+                for node in &nodes[..3] {
+                    world.until(node, |it| it.voters == nodes[..3]);
+                }
+            }
+            Ok(())
+        });
+        for node in &nodes[..3] {
+            assert_eq!(world.count_on(node), count);
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn removed_leader_leaves_the_next_change_to_its_heir() {
+    simulate(|world| {
+        let leader = world.found();
+        world.at(&leader).remove(&leader).wait()?;
+        world.at(&leader).add_learner(&leader).wait()?;
+        world.until(&leader, |it| it.role == Role::Learner);
+        Ok(())
+    });
+}

@@ -2,6 +2,7 @@
 
 mod bad_input;
 mod failures;
+mod latency;
 mod membership;
 mod snapshots;
 mod threads;

@@ -191,7 +191,7 @@ impl World {
             while !over.load(SeqCst) {
                 count += 1;
                 assert_eq!(client.write("line".into()).await.unwrap(), count);
-                system.sleep(SECOND / 200).await;
+                system.sleep(SECOND / 50).await;
             }
             done.send(count).unwrap();
         });
