@@ -222,7 +222,7 @@ async fn append(raft: &Raft, request: Append) -> Option<Response> {
 }
 
 /// Answers as soon as the leader's vote is accepted. openraft would wait until all earlier entries
-/// are synced, so that a slow or full disk would hold up reads.
+/// are synced, so that a slow or full disk would delay reads.
 async fn heartbeat(raft: &Raft, request: Append) -> Option<Response> {
     let vote = Vote::from(request.vote);
     let is_accepted = raft.with_raft_state(move |state| *state.vote_ref() == vote);

@@ -5,8 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::pin::pin;
 use std::sync::Arc;
 
+use futures_util::future::{Either, select};
 use openraft::{ChangeMembers, Precondition, RaftMetrics, ReadPolicy};
 
 use super::ReplicaError;
@@ -59,18 +61,23 @@ impl Member {
             if members.nodes().any(|(_, node)| node == old));
         let mut is_repeated = false;
         loop {
+            let status = self.status();
+            let mut elected = pin!(self.other_leader(status.leader.clone()));
             // A member that was just removed hears of no further leader.
-            for node in self.status().leader.into_iter().chain(self.peers.nodes()) {
+            for node in status.leader.into_iter().chain(self.peers.nodes()) {
                 let request = Request::Change {
                     group,
                     change: change.clone(),
                     is_repeated: is_repeated && was_member,
                 };
-                match self
+                let response = self
                     .system()
-                    .timeout(limit, self.peers.request(&node, &request))
-                    .await
-                {
+                    .timeout(limit, self.peers.request(&node, &request));
+                let Either::Left((response, _)) = select(pin!(response), &mut elected).await else {
+                    is_repeated = true;
+                    break;
+                };
+                match response {
                     Ok(Ok(Response::Done)) => return Ok(()),
                     Ok(Ok(Response::Refused) | Err(CallError::NotSent)) => {}
                     Ok(Ok(Response::Unchanged(NotMember(node)))) => {
@@ -87,6 +94,13 @@ impl Member {
                 }
             }
             sleep(self.config.heartbeat / 2).await;
+        }
+    }
+
+    /// Waits until another leader is known, after which a silent node is not worth waiting for.
+    async fn other_leader(&self, known: Option<String>) {
+        while self.status().leader.is_none_or(|it| Some(it) == known) {
+            sleep(self.config.heartbeat).await;
         }
     }
 

@@ -42,7 +42,11 @@ fn dead_leader_is_replaced_under_load() {
         world.start("d", Config::join(Storage::memory()))?;
         let count = world.under_load(|world| {
             world.crash(&leader);
-            Ok(world.at(one).replace(&leader, "d").wait()?)
+            Ok(world
+                .at(one)
+                .replace(&leader, "d")
+                .timeout(SECOND * 4)
+                .wait()?)
         });
         world.until("d", |it| {
             it.voters == [one, two, "d"] && it.learners.is_empty()

@@ -87,6 +87,13 @@ fn backup_begins_a_new_group_only_on_empty_storage() -> zctor::Result<()> {
         assert_eq!(write(&replicas[2]), count);
         stop(&replicas);
     }
+
+    // A later member gets the restored state, which is in no entry of the log.
+    let replicas = start(&clusters[..2], &new, None)?;
+    let wiped = start(&clusters[2..], &folder.0.join("wiped"), None)?;
+    replicas[0].replace("c", "c").wait()?;
+    wiped[0].transfer_leadership("c").wait()?;
+    assert_eq!(write(&wiped[0]), 6);
     system.shutdown().wait()
 }
 

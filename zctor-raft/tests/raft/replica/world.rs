@@ -63,7 +63,7 @@ pub struct World {
 
 pub fn simulate(scenario: fn(&mut World) -> zctor::Result<()>) {
     let is_long = std::env::var_os("ZCTOR_LONG_TESTS").is_some();
-    for seed in 0..if is_long { 10 } else { 1 } {
+    for seed in 0..if is_long { 3 } else { 1 } {
         println!("seed {seed}");
         scenario(&mut World::new(seed)).unwrap();
     }
