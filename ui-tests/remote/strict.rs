@@ -48,3 +48,18 @@ pub enum Clock {
     #[internal]
     Tick(&'static str),
 }
+
+/// A replicated actor.
+#[zctor::actor(replicated(crate = ::zctor_raft), mailbox = 8)]
+pub enum Register<T> {
+    /// Writes.
+    Write(T, #[default] u8),
+    /// Reads.
+    #[query]
+    #[reply(T)]
+    Read,
+    /// Reads the local value.
+    #[query(stale)]
+    #[reply(T)]
+    Peek,
+}

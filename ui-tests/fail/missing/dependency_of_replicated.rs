@@ -1,6 +1,6 @@
 use zctor::prelude::*;
 
-#[actor(replicated = true)]
+#[actor(replicated)]
 enum Counter {
     Add(i64),
     #[reply(i64)]
