@@ -7,6 +7,7 @@
 extern crate self as zctor_raft;
 
 mod client;
+pub mod coordination;
 mod machine;
 mod network;
 mod replica;

@@ -1,4 +1,5 @@
 //! Replicated actors, as their users see them.
 
 mod actor;
+mod coordination;
 mod replica;

@@ -1,0 +1,71 @@
+//! [`LeaseError`].
+
+use std::fmt;
+use std::time::Duration;
+
+use zctor::WaitInHandler;
+use zctor_cluster::ClusterError;
+
+use super::table::MAX_LEASES;
+
+/// The failure of a call on a lease, a unique name or a singleton.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum LeaseError {
+    /// The name has a holder.
+    Held {
+        /// The name of the lease.
+        name: String,
+        /// The node of the holder.
+        node: String,
+    },
+    /// No actor has this name.
+    NotFound(String),
+    /// The name has this number of bytes, and not 1 to 255.
+    InvalidName(usize),
+    /// The duration is not between a second and an hour.
+    InvalidDuration(Duration),
+    /// The group has 10,000 leases.
+    TooMany,
+    /// The group has not answered in time, for this reason. The call can be repeated.
+    Unavailable(String),
+    /// The actor cannot be registered or reached.
+    Cluster(ClusterError),
+    /// The limit of [`Pending::timeout`](super::Pending::timeout) has passed.
+    Timeout(Duration),
+    /// The system of this node has shut down.
+    Closed,
+    /// `wait` was called in a handler on a shared worker thread.
+    WaitInHandler(WaitInHandler),
+}
+
+impl fmt::Display for LeaseError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Held { name, node } => write!(
+                f,
+                "{name:?} is held on the node {node:?}; wait until it is free"
+            ),
+            Self::NotFound(name) => write!(
+                f,
+                "no actor has the name {name:?}; `wait_for` waits for one"
+            ),
+            Self::InvalidName(bytes) => write!(f, "a name must have 1 to 255 bytes, not {bytes}"),
+            Self::InvalidDuration(it) => write!(
+                f,
+                "a lease must last between a second and an hour, not {it:?}"
+            ),
+            Self::TooMany => write!(
+                f,
+                "the group has {MAX_LEASES} leases; release some, or start another group"
+            ),
+            Self::Unavailable(reason) => write!(f, "the coordinator is unavailable: {reason}"),
+            Self::Cluster(error) => error.fmt(f),
+            Self::Timeout(limit) => write!(f, "the call was still waiting after {limit:?}"),
+            Self::Closed => f.write_str("the system of this node has shut down"),
+            Self::WaitInHandler(error) => error.fmt(f),
+        }
+    }
+}
+
+impl std::error::Error for LeaseError {}

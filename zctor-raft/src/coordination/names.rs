@@ -1,0 +1,93 @@
+//! Unique names. The table leads from a name to a lease, and the holder's node from there to an actor.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::{Either, select};
+use zctor::Handle;
+use zctor_cluster::{ClusterError, Remote};
+
+use super::{Coordinator, Lease, LeaseError, Pending};
+
+/// The name of a lease's actor in the cluster's own directory. All versions must agree on it.
+pub(super) fn alias(token: u64, claim: u64) -> String {
+    format!("zctor-lease/{token}/{claim:x}")
+}
+
+impl Coordinator {
+    /// Gives an actor of this node a name that no other has, also during a partition.
+    ///
+    /// The name keeps the actor alive. It is free again when the lease or the actor ends. An actor
+    /// that has lost its name runs on, and handles that were looked up stay valid.
+    ///
+    /// # Errors
+    /// As [`try_acquire`](Coordinator::try_acquire), and [`LeaseError::Cluster`] if the actor is not
+    /// on this node.
+    pub fn register<P: Remote>(
+        &self,
+        name: &str,
+        duration: Duration,
+        actor: &Handle<P>,
+    ) -> Pending<Lease> {
+        let actor = actor.clone();
+        self.call(name, |this, name| async move {
+            let lease = this.try_acquire(&name, duration).await?;
+            let alias = alias(lease.token(), lease.claim.id);
+            this.cluster
+                .register(&alias, &actor)
+                .map_err(LeaseError::Cluster)?;
+            let (claim, lost, stopped) = (Arc::clone(&lease.claim), lease.lost(), actor.stopped());
+            this.system().spawn(async move {
+                let has_stopped = matches!(select(lost, pin!(stopped)).await, Either::Right(_));
+                claim.coordinator.cluster.unregister(&alias);
+                if has_stopped {
+                    let _ = claim.release().await;
+                }
+            });
+            Ok(lease)
+        })
+    }
+
+    /// Finds the actor of a unique name, or the present instance of a singleton.
+    ///
+    /// # Errors
+    /// [`LeaseError::NotFound`], [`LeaseError::Unavailable`], and [`LeaseError::Cluster`] if the
+    /// holder cannot be reached or is no `P`.
+    pub fn lookup<P: Remote>(&self, name: &str) -> Pending<P::Handle> {
+        self.call(name, |this, name| async move {
+            let Some(it) = this.find(&name).await? else {
+                return Err(LeaseError::NotFound(name));
+            };
+            let lookup = this
+                .cluster
+                .lookup_on::<P>(&it.node, &alias(it.token, it.claim));
+            // A silent holder may soon have a successor.
+            match lookup.timeout(Duration::from_millis(it.millis) / 3).await {
+                Err(ClusterError::NotFound { .. }) => Err(LeaseError::NotFound(name)),
+                result => result.map_err(LeaseError::Cluster),
+            }
+        })
+    }
+
+    /// Like [`lookup`](Coordinator::lookup), but waits until an actor has the name and is reached.
+    ///
+    /// # Errors
+    /// [`LeaseError::Cluster`] if the actor is no `P`.
+    pub fn wait_for<P: Remote>(&self, name: &str) -> Pending<P::Handle> {
+        self.call(name, |this, name| async move {
+            loop {
+                match this.lookup::<P>(&name).await {
+                    Err(LeaseError::NotFound(_) | LeaseError::Unavailable(_)) => {}
+                    Err(LeaseError::Cluster(
+                        ClusterError::Unreachable { .. }
+                        | ClusterError::NodeLeft { .. }
+                        | ClusterError::Timeout { .. },
+                    )) => {}
+                    result => return result,
+                }
+                this.pause().await;
+            }
+        })
+    }
+}

@@ -1,0 +1,184 @@
+//! [`Singleton`]: an actor that runs while its node holds a lease.
+
+use std::fmt;
+use std::marker::PhantomData;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::{Either, select};
+use tokio::sync::Semaphore;
+use zctor::{ExitReason, Handle, System};
+use zctor_cluster::__private::{catch, dispose};
+use zctor_cluster::Remote;
+
+use super::coordinator::check_name;
+use super::lease::check_duration;
+use super::names::alias;
+use super::{Coordinator, Lease, LeaseError, Pending};
+
+/// The pause of a node whose instance has ended. It lets the other candidates come first.
+const RESTART_DELAY: Duration = Duration::from_secs(1);
+
+/// This node's candidacy to run the one instance of an actor, from [`Coordinator::singleton`].
+///
+/// It lasts until [`stop`](Singleton::stop) or the end of the system, also if this is dropped.
+pub struct Singleton<P> {
+    candidate: Arc<Candidate>,
+    protocol: PhantomData<fn() -> P>,
+}
+
+struct Candidate {
+    coordinator: Coordinator,
+    name: String,
+    duration: Duration,
+    /// These two have no permits: closing one wakes all present and later waiters.
+    stopping: Semaphore,
+    stopped: Semaphore,
+}
+
+/// Ends the waiting for a candidate, also if the system drops its task.
+struct Running(Arc<Candidate>);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        self.0.stopped.close();
+    }
+}
+
+impl Coordinator {
+    /// Makes this node a candidate to run the one instance of an actor.
+    ///
+    /// Each time that the node gets the lease, `spawn` is called with the fencing token. It must
+    /// not block, and must return a new actor of this node that no supervisor restarts. Its panic
+    /// is reported on stderr, and counts as the end of an instance.
+    ///
+    /// If renewals fail, the actor is stopped when a fifth of `duration` remains, and killed at a
+    /// tenth. When it has ended for any reason, some candidate starts another.
+    ///
+    /// # Errors
+    /// [`LeaseError::InvalidDuration`].
+    pub fn singleton<P: Remote>(
+        &self,
+        name: &str,
+        duration: Duration,
+        mut spawn: impl FnMut(&System, u64) -> P::Handle + Send + 'static,
+    ) -> Result<Singleton<P>, LeaseError> {
+        check_name(name)?;
+        check_duration(duration)?;
+        if self.system().has_ended() {
+            return Err(LeaseError::Closed);
+        }
+        let candidate = Arc::new(Candidate {
+            coordinator: self.clone(),
+            name: name.to_owned(),
+            duration,
+            stopping: Semaphore::new(0),
+            stopped: Semaphore::new(0),
+        });
+        let running = Running(Arc::clone(&candidate));
+        self.system().spawn(async move {
+            running.0.run::<P>(&mut spawn).await;
+            dispose(spawn);
+            drop(running);
+        });
+        Ok(Singleton {
+            candidate,
+            protocol: PhantomData,
+        })
+    }
+}
+
+impl<P: Remote> Singleton<P> {
+    /// Waits for the present instance, on any node. The handle ends with that instance.
+    ///
+    /// # Errors
+    /// As [`Coordinator::wait_for`], which does this on a node that is no candidate.
+    pub fn instance(&self) -> Pending<P::Handle> {
+        self.candidate
+            .coordinator
+            .wait_for::<P>(&self.candidate.name)
+    }
+
+    /// Ends the candidacy. An instance on this node handles its queued messages and stops, and its
+    /// lease is released, so that another node need not wait for it to expire.
+    pub fn stop(&self) -> Pending<()> {
+        let candidate = Arc::clone(&self.candidate);
+        Pending::new(self.candidate.coordinator.system(), async move {
+            candidate.stopping.close();
+            let _ = candidate.stopped.acquire().await;
+            Ok(())
+        })
+    }
+}
+
+impl Candidate {
+    async fn run<P: Remote>(&self, spawn: &mut (impl FnMut(&System, u64) -> P::Handle + Send)) {
+        let system = self.coordinator.system();
+        loop {
+            let acquire = self.coordinator.acquire(&self.name, self.duration);
+            match unless(self.stopping.acquire(), acquire).await {
+                None | Some(Err(LeaseError::Closed)) => return,
+                Some(Err(error)) => self.report(&error),
+                Some(Ok(lease)) => {
+                    match catch(|| Handle::<P>::clone(&spawn(system, lease.token()))) {
+                        Ok(actor) => self.host(lease, actor).await,
+                        Err(panic) => {
+                            self.report(&panic);
+                            // It may have spawned an actor before its panic.
+                            lease.abandon();
+                        }
+                    }
+                }
+            }
+            unless(self.stopping.acquire(), system.sleep(RESTART_DELAY)).await;
+        }
+    }
+
+    /// Publishes an instance, and ends it before its lease.
+    async fn host<P: Remote>(&self, lease: Lease, actor: Handle<P>) {
+        let (cluster, claim) = (&self.coordinator.cluster, &lease.claim);
+        let alias = alias(lease.token(), claim.id);
+        match cluster.register(&alias, &actor) {
+            Ok(()) => {
+                let life = unless(claim.ends_within(self.duration / 5), actor.stopped());
+                unless(self.stopping.acquire(), life).await;
+                cluster.unregister(&alias);
+            }
+            Err(error) => self.report(&error),
+        }
+        actor.stop();
+        match unless(claim.ends_within(self.duration / 10), actor.stopped()).await {
+            // A killed actor may still be in a handler that blocks, so it keeps the rest of its time.
+            None | Some(ExitReason::Killed) => {
+                actor.kill();
+                lease.abandon();
+                actor.stopped().await;
+            }
+            Some(_) => drop(lease.release().timeout(self.duration).await),
+        }
+    }
+
+    fn report(&self, problem: &dyn fmt::Display) {
+        let (name, system) = (&self.name, self.coordinator.system());
+        system.report(format_args!(
+            "the singleton {name:?} has not started: {problem}"
+        ));
+    }
+}
+
+/// Returns the output of `work`, or None if `event` is ready first.
+async fn unless<T>(event: impl Future, work: impl Future<Output = T>) -> Option<T> {
+    match select(pin!(event), pin!(work)).await {
+        Either::Left(_) => None,
+        Either::Right((output, _)) => Some(output),
+    }
+}
+
+impl<P> fmt::Debug for Singleton<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Singleton")
+            .field(&self.candidate.name)
+            .finish()
+    }
+}

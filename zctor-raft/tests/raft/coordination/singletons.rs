@@ -1,0 +1,52 @@
+//! Singletons. The world checks after each step that at most one instance exists.
+
+use super::*;
+
+#[test]
+fn cut_off_instance_is_stopped_or_else_killed() -> zctor::Result<()> {
+    for hangs in [false, true] {
+        let world = World::new(0);
+        let first = world.candidate("x").instance().wait()?;
+        let token = first.token().wait()?;
+        world.candidate("y");
+        if hangs {
+            first.hang()?;
+        }
+        world.cut_off("x");
+        world.sim.advance(DURATION * 19 / 20);
+        assert!(world.history.lock().unwrap().running.is_empty());
+        assert_eq!(world.history.lock().unwrap().stopped.is_empty(), hangs);
+        let second = world.at["a"].wait_for::<Worker>("worker").wait()?;
+        assert!(second.token().wait()? > token);
+    }
+    Ok(())
+}
+
+#[test]
+fn stopped_candidate_hands_over_without_expiry() -> zctor::Result<()> {
+    let world = World::new(1);
+    let first = world.candidate("x");
+    let (token, _) = world.instance_after(0);
+    world.candidate("a").stop().wait()?;
+    world.candidate("y");
+    first.stop().wait()?;
+    assert_eq!(world.history.lock().unwrap().stopped, [token]);
+    let second = first.instance().timeout(SECOND).wait()?;
+    assert_eq!(world.instance_after(token), (second.token().wait()?, "y"));
+    Ok(())
+}
+
+#[test]
+fn failed_spawn_and_crashed_instance_are_repeated() -> zctor::Result<()> {
+    let (world, mut calls) = (World::new(2), 0);
+    let singleton = world.at["x"].singleton::<Worker>("worker", SECOND, move |system, _| {
+        calls += 1;
+        assert!(calls > 1, "on purpose");
+        Worker::spawn(system, Instance(calls, Arc::default()))
+    })?;
+    let first = singleton.instance().wait()?;
+    first.fail()?;
+    first.stopped().wait()?;
+    assert_eq!(singleton.instance().wait()?.token().wait()?, 3);
+    Ok(())
+}
