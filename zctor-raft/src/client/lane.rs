@@ -61,6 +61,8 @@ pub(super) struct Lane {
     repeated: BTreeMap<u64, Flight>,
     requests: u64,
     answered_at: Instant,
+    /// The last answer to the commands that its messages have waited for.
+    held_until: Instant,
     /// True once a node has turned out to have a replica.
     has_found: bool,
 }
@@ -85,6 +87,7 @@ impl Lane {
             repeated: BTreeMap::new(),
             requests: 0,
             answered_at: now,
+            held_until: now,
             has_found: false,
         }
     }
@@ -108,7 +111,18 @@ impl Lane {
     }
 
     fn give_up_at(&self) -> Option<Instant> {
-        Some(self.window.oldest()?.1.max(self.answered_at) + PATIENCE)
+        let (_, since) = self.window.oldest()?;
+        Some(since.max(self.answered_at).max(self.held_until) + PATIENCE)
+    }
+
+    /// Keeps queries from being given up while the commands before them make progress.
+    pub(super) fn wait_behind(&mut self, commands: &Lane) {
+        if let (Some((command, _)), Some((query, _))) =
+            (commands.window.oldest(), self.window.oldest())
+            && command < query
+        {
+            self.held_until = commands.answered_at;
+        }
     }
 
     /// Returns the time at which the lane must be run again.

@@ -83,6 +83,8 @@ impl Client {
             return Poll::Ready(Ending::Killed);
         }
         self.receive(0, cx, now);
+        let [commands, queries, _] = &mut self.lanes;
+        queries.wait_behind(commands);
         for lane in &mut self.lanes {
             lane.tick(now);
         }

@@ -193,3 +193,21 @@ fn replies_beyond_one_response_are_fetched_again() {
         (4, 3)
     );
 }
+
+#[test]
+fn query_behind_slow_commands_is_given_up_only_when_they_stall() {
+    let mut bench = Bench::new();
+    let mut queries = Lane::new(Access::Query, "Echo", "a", 30, bench.now);
+    (1..3).for_each(|id| bench.push(id));
+    queries.window.push(3, "get".into(), bench.now);
+    bench.pass(PATIENCE / 2);
+    bench.end(0, true, None);
+    queries.wait_behind(&bench.lane);
+    queries.tick(bench.now + PATIENCE / 2);
+    assert_eq!(queries.window.settled, []);
+    queries.tick(bench.now + PATIENCE);
+    assert!(matches!(
+        queries.window.settled[..],
+        [(3, Err(Problem::Unavailable(_)))]
+    ));
+}
