@@ -88,6 +88,14 @@ impl<'a, F: Format> Reader<'a, F> {
         })
     }
 
+    /// Lifts the limit of memory for a committed message. The limit depends on the sizes of types
+    /// in this build, and the leader has applied its own.
+    pub fn set_committed(&mut self, is_committed: bool) {
+        if is_committed {
+            self.budget = Budget::unlimited().strict(F::STRICT);
+        }
+    }
+
     /// Returns the tag of the variant.
     #[inline]
     pub fn tag(&self) -> &'a [u8] {

@@ -51,6 +51,11 @@ pub trait PortSink {
 
 /// Maker of the ports of asks that arrive at this node.
 pub trait PortSource {
+    /// Returns true if the message comes from the log of a replica.
+    fn is_committed(&self) -> bool {
+        false
+    }
+
     /// Returns a port whose reply goes back through `codec`.
     fn make<T: TypedPort>(&mut self, codec: ReplyCodec<T::Reply, T::Error>) -> T;
 }

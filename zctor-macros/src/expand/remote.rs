@@ -175,6 +175,9 @@ fn decode(actor: &Actor) -> Method {
     );
     let (bytes, ports, reader) = (local("bytes"), local("ports"), local("reader"));
     let arms = tokens::each(&actor.variants, |variant| decode_variant(actor, variant));
+    let raft = actor.remote.as_ref().and_then(|it| it.raft.as_ref());
+    let committed =
+        raft.map(|_| quote!(#reader.set_committed(__ZctorPorts::is_committed(#ports));));
     Method {
         signature: quote! {
             fn decode<__ZctorPorts: __zctor_cluster::PortSource>(
@@ -184,6 +187,7 @@ fn decode(actor: &Actor) -> Method {
         },
         body: quote! {
             let #reader = &mut __zctor_cluster::Reader::<'_, __ZctorFormat>::begin(#bytes)?;
+            #committed
             match #reader.tag() {
                 #arms
                 _ => #zp::Err(#reader.unknown(#text)),

@@ -1,8 +1,8 @@
 //! [`Lane`]: the requests for one kind of message, as a pure state machine.
 //!
 //! After any failure a lane sends again from its oldest unanswered message, which the session makes
-//! safe. Earlier requests stay open, as their answers are as good as new ones. So a time limit that
-//! is too short costs a repetition, and never progress.
+//! safe. Earlier requests stay open, as their answers are as good as new ones. A node that has a
+//! request open gets no copy of it, so a time limit that is too short costs only a redirect.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -19,7 +19,7 @@ use crate::machine::format::{Commands, Operation, Request, Response, SessionId, 
 use crate::network::{Call, CallError};
 
 /// The time without any answer after which a message is given up.
-pub(super) const PATIENCE: Duration = Duration::from_secs(30);
+pub(super) const GIVE_UP_AFTER: Duration = Duration::from_secs(30);
 
 /// The number of requests that are pipelined. Further messages gather into a batch.
 const PIPELINE: usize = 2;
@@ -38,27 +38,31 @@ pub(super) enum Access {
 enum Session {
     None,
     Open(SessionId),
-    /// It has expired. The pipelined requests have yet to tell that they applied nothing.
+    /// The session has expired. The pipelined requests have yet to tell that they applied nothing.
     Expired,
 }
 
 /// An open request.
-struct Flight {
+struct OpenRequest {
     numbers: Range<u64>,
     sent: Instant,
+    /// The start of the present wait for the answer.
+    awaited: Instant,
+    node: String,
 }
 
 pub(super) struct Lane {
     access: Access,
     protocol: String,
     max_bytes: usize,
+    message_limit: usize,
     pub(super) window: Window,
     target: Target,
     session: Session,
     /// The replicas have passed all numbers below this one.
     applied: u64,
-    current: BTreeMap<u64, Flight>,
-    repeated: BTreeMap<u64, Flight>,
+    current: BTreeMap<u64, OpenRequest>,
+    repeated: BTreeMap<u64, OpenRequest>,
     requests: u64,
     answered_at: Instant,
     /// The last answer to the commands that its messages have waited for.
@@ -73,12 +77,14 @@ impl Lane {
         protocol: &str,
         home: &str,
         max_bytes: usize,
+        message_limit: usize,
         now: Instant,
     ) -> Lane {
         Lane {
             access,
             protocol: protocol.to_owned(),
             max_bytes,
+            message_limit,
             window: Window::default(),
             target: Target::new(home, now),
             session: Session::None,
@@ -94,6 +100,7 @@ impl Lane {
 
     fn request(&self, body: impl Serialize) -> Bytes {
         encode(&Request {
+            limit: self.message_limit as u64,
             protocol: self.protocol.clone(),
             body,
         })
@@ -107,12 +114,19 @@ impl Lane {
 
     fn silent_at(&self) -> Option<Instant> {
         let (_, oldest) = self.current.first_key_value()?;
-        Some(oldest.sent.max(self.answered_at) + self.target.silence())
+        // A watcher needs the state of the local replica. Another one may be behind it.
+        let stays = self.access == Access::Stale && self.target.is_home(&oldest.node);
+        let silence = if stays {
+            GIVE_UP_AFTER
+        } else {
+            self.target.silence()
+        };
+        Some(oldest.awaited.max(self.answered_at) + silence)
     }
 
     fn give_up_at(&self) -> Option<Instant> {
         let (_, since) = self.window.oldest()?;
-        Some(since.max(self.answered_at).max(self.held_until) + PATIENCE)
+        Some(since.max(self.answered_at).max(self.held_until) + GIVE_UP_AFTER)
     }
 
     /// Keeps queries from being given up while the commands before them make progress.
@@ -146,10 +160,10 @@ impl Lane {
         while self.give_up_at().is_some_and(|at| at <= now) {
             let reason = match self.has_found {
                 true => format!(
-                    "no answer for {PATIENCE:?}; check that a majority of the voters can reach one another"
+                    "no answer for {GIVE_UP_AFTER:?}; check that a majority of the voters can reach one another"
                 ),
                 false => format!(
-                    "no replica was reached for {PATIENCE:?}; check the name of the group, and its quorum"
+                    "no replica was reached for {GIVE_UP_AFTER:?}; check the name of the group, and its quorum"
                 ),
             };
             self.window.fail_oldest(Problem::Unavailable, &reason);
@@ -188,14 +202,41 @@ impl Lane {
         if self.current.len() >= depth || now < self.target.ready_at() {
             return None;
         }
-        let (numbers, call) = self.next_call(before)?;
         if self.access == Access::Stale {
-            self.target.prefer_home(now);
+            self.target.prefer_home();
         }
+        self.target.choose(nodes);
+        self.window.advance(self.applied);
+        if self.await_again(now) {
+            return self.next(before, now, nodes);
+        }
+        let (numbers, call) = self.next_call(before)?;
+        let node = self.target.node();
+        let open = OpenRequest {
+            numbers,
+            sent: now,
+            awaited: now,
+            node: node.to_owned(),
+        };
         self.requests += 1;
-        self.current
-            .insert(self.requests, Flight { numbers, sent: now });
-        Some((self.requests, self.target.choose(nodes), call))
+        self.current.insert(self.requests, open);
+        Some((self.requests, node, call))
+    }
+
+    /// Returns true if the target still works on the next message, and waits for that request.
+    /// A very old one is repeated all the same, in case its answer never comes.
+    fn await_again(&mut self, now: Instant) -> bool {
+        let is_next = |_: &u64, it: &mut OpenRequest| {
+            it.node == self.target.node()
+                && now < it.sent + GIVE_UP_AFTER / 2
+                && self.window.skip(&it.numbers)
+        };
+        let Some((request, mut open)) = self.repeated.extract_if(.., is_next).next() else {
+            return false;
+        };
+        open.awaited = now;
+        self.current.insert(request, open);
+        true
     }
 
     fn next_call(&mut self, before: u64) -> Option<(Range<u64>, Call)> {
@@ -203,7 +244,6 @@ impl Lane {
             let may_open = self.session == Session::None && self.current.is_empty();
             return may_open.then(|| (0..0, Call::Propose(self.request(Operation::Open))));
         }
-        self.window.advance(self.applied);
         let (numbers, messages) = self.window.batch(before, self.max_bytes);
         let call = match self.session {
             _ if messages.is_empty() => return None,
@@ -238,17 +278,17 @@ impl Lane {
     pub(super) fn receive(&mut self, request: u64, result: Result<Bytes, CallError>, now: Instant) {
         let current = self.current.remove(&request);
         let is_current = current.is_some();
-        let Some(flight) = current.or_else(|| self.repeated.remove(&request)) else {
+        let Some(open) = current.or_else(|| self.repeated.remove(&request)) else {
             return;
         };
         self.has_found |= !matches!(result, Err(CallError::NotSent));
         let step = match result {
-            Ok(bytes) | Err(CallError::Refused(bytes)) => self.respond(&flight, &bytes, now),
+            Ok(bytes) | Err(CallError::Refused(bytes)) => self.respond(&open, &bytes, now),
             Err(CallError::Unknown) => Step::Move(None),
-            Err(CallError::NotSent) => self.refused(&flight, None),
-            Err(CallError::NotLeader(leader)) => self.refused(&flight, leader),
+            Err(CallError::NotSent) => self.refused(&open, None),
+            Err(CallError::NotLeader(leader)) => self.refused(&open, leader),
             Err(CallError::DiskFull) => {
-                let step = self.refused(&flight, Some(self.target.node().to_owned()));
+                let step = self.refused(&open, Some(self.target.node().to_owned()));
                 // Commands fail early, since queries wait for them. But a pipelined request gets
                 // one more round trip to be refused too, or its outcome would be unknown.
                 if is_current && self.current.is_empty() {
@@ -269,44 +309,44 @@ impl Lane {
     }
 
     /// Notes that a request has applied nothing.
-    fn refused(&mut self, flight: &Flight, leader: Option<String>) -> Step {
-        self.window.doubt(flight.numbers.clone(), -1);
+    fn refused(&mut self, open: &OpenRequest, leader: Option<String>) -> Step {
+        self.window.doubt(open.numbers.clone(), -1);
         Step::Move(leader)
     }
 
-    fn answered(&mut self, flight: &Flight, now: Instant) {
+    fn answered(&mut self, open: &OpenRequest, now: Instant) {
         self.answered_at = now;
         self.target
-            .answered(now.saturating_duration_since(flight.sent));
+            .answered(now.saturating_duration_since(open.sent));
     }
 
-    fn respond(&mut self, flight: &Flight, bytes: &[u8], now: Instant) -> Step {
+    fn respond(&mut self, open: &OpenRequest, bytes: &[u8], now: Instant) -> Step {
         match decode(bytes) {
             Ok(Response::Opened(id)) => {
                 if self.session == Session::None {
                     self.session = Session::Open(id);
-                    self.answered(flight, now);
+                    self.answered(open, now);
                 }
                 Step::Continue
             }
             Ok(Response::Outcomes(outcomes)) => {
-                self.answered(flight, now);
-                let end = self.window.answer(flight.numbers.start, outcomes);
+                self.answered(open, now);
+                let end = self.window.answer(open.numbers.start, outcomes);
                 self.applied = self.applied.max(end);
-                if end < flight.numbers.end {
+                if end < open.numbers.end {
                     Step::Repeat
                 } else {
                     Step::Continue
                 }
             }
-            Ok(Response::Gap) => self.refused(flight, Some(self.target.node().to_owned())),
+            Ok(Response::Gap) => self.refused(open, Some(self.target.node().to_owned())),
             Ok(Response::Expired) => {
-                self.refused(flight, None);
+                self.refused(open, None);
                 self.session = Session::Expired;
                 Step::Continue
             }
             Ok(Response::Invalid(reason)) => {
-                let step = self.refused(flight, None);
+                let step = self.refused(open, None);
                 self.window.fail_all(Problem::Encoding, &plain(&reason));
                 step
             }

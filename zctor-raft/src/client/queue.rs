@@ -19,7 +19,7 @@ const MAX_BYTES: usize = 64 << 20;
 /// A function that decodes a reply and gives it to the caller.
 pub(super) type Answer = Box<dyn FnOnce(Result<&[u8], Unanswered>) + Send>;
 
-pub(super) struct Letter {
+pub(super) struct Queued {
     pub(super) access: Access,
     /// The name of the variant.
     pub(super) name: &'static str,
@@ -32,21 +32,21 @@ pub(super) struct Letter {
 pub(super) enum Phase {
     #[default]
     Open,
-    /// It takes no new message, and ends when all are answered.
+    /// The client takes no new message, and ends when all are answered.
     Stopping,
     Killed,
 }
 
 /// The changes since the task looked last.
 #[derive(Default)]
-pub(super) struct News {
-    pub(super) letters: Vec<(u64, Letter)>,
+pub(super) struct Updates {
+    pub(super) messages: Vec<(u64, Queued)>,
     pub(super) cancelled: Vec<u64>,
 }
 
 #[derive(Default)]
 struct State {
-    news: News,
+    updates: Updates,
     phase: Phase,
     last_id: u64,
     /// No message below this id is unanswered.
@@ -88,16 +88,16 @@ impl Queue {
     }
 
     /// Returns the id of the message, or gives it back if the queue is closed.
-    pub(super) fn push(&self, letter: Letter) -> Result<u64, Letter> {
+    pub(super) fn push(&self, message: Queued) -> Result<u64, Queued> {
         let mut state = lock(&self.state);
         if state.phase != Phase::Open {
-            return Err(letter);
+            return Err(message);
         }
         state.last_id += 1;
         state.messages += 1;
-        state.bytes += letter.bytes.len();
+        state.bytes += message.bytes.len();
         let id = state.last_id;
-        state.news.letters.push((id, letter));
+        state.updates.messages.push((id, message));
         drop(state);
         self.task.wake();
         Ok(id)
@@ -107,7 +107,7 @@ impl Queue {
     pub(super) fn cancel(&self, id: u64) {
         let mut state = lock(&self.state);
         if id >= state.answered_below && state.phase != Phase::Killed {
-            state.news.cancelled.push(id);
+            state.updates.cancelled.push(id);
             drop(state);
             self.task.wake();
         }
@@ -118,10 +118,10 @@ impl Queue {
         self.task.wake();
     }
 
-    pub(super) fn take(&self, task: &Waker) -> (News, Phase) {
+    pub(super) fn take(&self, task: &Waker) -> (Updates, Phase) {
         self.task.register(task);
         let mut state = lock(&self.state);
-        (std::mem::take(&mut state.news), state.phase)
+        (std::mem::take(&mut state.updates), state.phase)
     }
 
     /// Frees the places of answered messages.

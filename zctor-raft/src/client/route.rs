@@ -14,7 +14,7 @@ use zctor_cluster::__private::{PortSink, ReplyCodec, catch};
 use zctor_cluster::{Cluster, Remote};
 
 use super::lane::Access;
-use super::queue::{Answer, Letter, Phase, Queue};
+use super::queue::{Answer, Phase, Queue, Queued};
 use super::task::{self, deliver};
 use crate::machine::format::MAX_MESSAGE;
 use crate::network::Peers;
@@ -100,15 +100,15 @@ impl<P: Remote> Route for GroupRoute<P> {
         let mut port = TakenPort(None);
         // A panic in the drop of a field has no consequence.
         let _ = catch(|| slot.take().map(|it| P::into_port(it, &mut port)));
-        let letter = Letter {
+        let message = Queued {
             access: access(variant),
             name: variant.name(),
             bytes,
             answer: port.0,
         };
-        let queued = self.queue.push(letter).map_err(|letter| {
+        let queued = self.queue.push(message).map_err(|message| {
             if let Some(actor) = self.actor.upgrade() {
-                deliver(&actor, letter, Err(stopped()));
+                deliver(&actor, message, Err(stopped()));
             }
         });
         Ok(queued.ok())

@@ -6,12 +6,11 @@ use std::time::{Duration, Instant};
 const MIN_SILENCE: Duration = Duration::from_millis(250);
 const MAX_SILENCE: Duration = Duration::from_secs(2);
 
-/// The period in which stale queries try their own node again.
-const HOME_PERIOD: Duration = Duration::from_secs(1);
-
 pub(super) struct Target {
     home: String,
     node: String,
+    /// The node to go back to if `home` refuses a stale query.
+    fallback: Option<String>,
     /// True if `node` has failed without naming a leader.
     must_move: bool,
     /// The node that the search has tried last.
@@ -27,6 +26,7 @@ impl Target {
         Target {
             home: home.to_owned(),
             node: home.to_owned(),
+            fallback: None,
             must_move: false,
             searched: home.to_owned(),
             failures: 0,
@@ -35,8 +35,8 @@ impl Target {
         }
     }
 
-    /// Returns the node for the next request. The search goes through all nodes by name.
-    pub(super) fn choose(&mut self, nodes: &dyn Fn() -> Vec<String>) -> &str {
+    /// Chooses the node for the next request. The search goes through all nodes by name.
+    pub(super) fn choose(&mut self, nodes: &dyn Fn() -> Vec<String>) {
         if std::mem::take(&mut self.must_move) {
             let others = nodes().into_iter().filter(|it| *it != self.node);
             if let Some((_, next)) = others.map(|it| (it <= self.searched, it)).min() {
@@ -44,16 +44,21 @@ impl Target {
                 self.node = next;
             }
         }
-        &self.node
     }
 
     pub(super) fn node(&self) -> &str {
         &self.node
     }
 
-    pub(super) fn prefer_home(&mut self, now: Instant) {
-        if self.node != self.home && now >= self.failed_at + HOME_PERIOD {
-            self.node.clone_from(&self.home);
+    pub(super) fn is_home(&self, node: &str) -> bool {
+        self.home == node
+    }
+
+    /// Tries the own node first, unless a search is under way.
+    pub(super) fn prefer_home(&mut self) {
+        if self.node != self.home && !self.has_failed() {
+            self.must_move = false;
+            self.fallback = Some(std::mem::replace(&mut self.node, self.home.clone()));
         }
     }
 
@@ -82,6 +87,7 @@ impl Target {
 
     pub(super) fn failed(&mut self, leader: Option<String>, now: Instant) {
         (self.failures, self.failed_at) = (self.failures.saturating_add(1), now);
+        let leader = self.fallback.take().or(leader);
         // Outdated replicas may name one another, so the search goes on now and then.
         match leader.filter(|_| !self.failures.is_multiple_of(7)) {
             Some(leader) => self.node = leader,

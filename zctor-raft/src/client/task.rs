@@ -15,7 +15,7 @@ use zctor_cluster::__private::plain;
 use zctor_cluster::Cluster;
 
 use super::lane::{Access, Lane};
-use super::queue::{Letter, Phase, Queue};
+use super::queue::{Phase, Queue, Queued};
 use crate::machine::format::Outcome;
 use crate::network::{CallError, Peers};
 
@@ -35,8 +35,10 @@ struct Client {
     actor: Actor,
     /// In the order of [`Access`].
     lanes: [Lane; 3],
-    letters: BTreeMap<u64, Letter>,
+    messages: BTreeMap<u64, Queued>,
     last_id: u64,
+    /// The number of tells whose handlers have failed.
+    rejected: u64,
     calls: Vec<OpenCall>,
     timer: Option<(Instant, Sleep)>,
     ending: Ending,
@@ -51,15 +53,17 @@ pub(super) fn start(
     actor: Actor,
 ) {
     let system = cluster.system().unowned();
-    let lane = |access| Lane::new(access, protocol, cluster.name(), max_bytes, system.now());
+    let (home, limit) = (cluster.name(), cluster.message_limit());
+    let lane = |access| Lane::new(access, protocol, home, max_bytes, limit, system.now());
     let mut client = Client {
         lanes: [Access::Command, Access::Query, Access::Stale].map(lane),
         system: system.clone(),
         peers,
         queue,
         actor,
-        letters: BTreeMap::new(),
+        messages: BTreeMap::new(),
         last_id: 0,
+        rejected: 0,
         calls: Vec::new(),
         timer: None,
         ending: Ending::Shutdown,
@@ -78,7 +82,7 @@ pub(super) fn start(
 impl Client {
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Ending> {
         let now = self.system.now();
-        let phase = self.take_news(cx.waker(), now);
+        let phase = self.take_updates(cx.waker(), now);
         if phase == Phase::Killed {
             return Poll::Ready(Ending::Killed);
         }
@@ -94,7 +98,7 @@ impl Client {
         self.send(now);
         let has_result = self.receive(polled, cx, now);
         self.answer();
-        if phase == Phase::Stopping && self.letters.is_empty() {
+        if phase == Phase::Stopping && self.messages.is_empty() {
             return Poll::Ready(Ending::Normal);
         }
         if has_result || self.poll_timer(cx, now) {
@@ -103,26 +107,28 @@ impl Client {
         Poll::Pending
     }
 
-    fn take_news(&mut self, waker: &Waker, now: Instant) -> Phase {
-        let (news, phase) = self.queue.take(waker);
-        for (id, letter) in news.letters {
-            self.lanes[letter.access as usize]
+    fn take_updates(&mut self, waker: &Waker, now: Instant) -> Phase {
+        let (updates, phase) = self.queue.take(waker);
+        for (id, message) in updates.messages {
+            let is_stored = message.access == Access::Command && message.answer.is_some();
+            let ask = is_stored.then_some(message.name);
+            self.lanes[message.access as usize]
                 .window
-                .push(id, letter.bytes.clone(), now);
-            self.letters.insert(id, letter);
+                .push(id, message.bytes.clone(), ask, now);
+            self.messages.insert(id, message);
             self.last_id = id;
         }
-        for id in news.cancelled {
-            if let Some(letter) = self.letters.remove(&id) {
-                self.lanes[letter.access as usize].window.withdraw(id);
-                self.release(1, letter.bytes.len());
+        for id in updates.cancelled {
+            if let Some(message) = self.messages.remove(&id) {
+                self.lanes[message.access as usize].window.withdraw(id);
+                self.release(1, message.bytes.len());
             }
         }
         phase
     }
 
     fn release(&self, messages: usize, bytes: usize) {
-        let oldest = self.letters.keys().next().copied();
+        let oldest = self.messages.keys().next().copied();
         self.queue
             .release(messages, bytes, oldest.unwrap_or(self.last_id + 1));
     }
@@ -164,7 +170,7 @@ impl Client {
             .iter_mut()
             .flat_map(|it| it.window.settled.drain(..));
         let answers: Vec<_> = settled
-            .filter_map(|(id, result)| Some((self.letters.remove(&id)?, result)))
+            .filter_map(|(id, result)| Some((self.messages.remove(&id)?, result)))
             .collect();
         if answers.is_empty() {
             return;
@@ -174,8 +180,24 @@ impl Client {
             answers.len(),
             answers.iter().map(|(it, _)| it.bytes.len()).sum(),
         );
-        for (letter, result) in answers {
-            deliver(&self.actor, letter, result);
+        for (message, result) in answers {
+            match (&message.answer, result) {
+                // These tells have passed the log, so they are not lost.
+                (None, Ok(Outcome::Rejected(error))) => self.report_rejected(message.name, &error),
+                (None, Ok(Outcome::Forgotten)) => {}
+                (_, result) => deliver(&self.actor, message, result),
+            }
+        }
+    }
+
+    /// Writes the error of a tell's handler to stderr, ever more rarely.
+    fn report_rejected(&mut self, name: &str, error: &str) {
+        self.rejected += 1;
+        let (count, actor) = (self.rejected, self.actor.label());
+        if count <= 8 || count.is_power_of_two() {
+            self.system.report(format_args!(
+                "the tell `{name}` failed in {actor} ({count} so far): {error}"
+            ));
         }
     }
 
@@ -196,7 +218,7 @@ impl Client {
 impl Drop for Client {
     fn drop(&mut self) {
         self.queue.close(Phase::Killed);
-        self.take_news(Waker::noop(), self.system.now());
+        self.take_updates(Waker::noop(), self.system.now());
         for lane in &mut self.lanes {
             lane.window.fail_all(
                 Problem::Unavailable,
@@ -209,7 +231,7 @@ impl Drop for Client {
 }
 
 /// Gives the result to the caller of an ask. The failure of a tell is reported to the next one.
-pub(super) fn deliver(actor: &Actor, letter: Letter, result: Result<Outcome, Problem>) {
+pub(super) fn deliver(actor: &Actor, message: Queued, result: Result<Outcome, Problem>) {
     let reply = result.and_then(|outcome| match outcome {
         Outcome::Done => Ok(None),
         Outcome::Reply(bytes) => Ok(Some(bytes)),
@@ -219,10 +241,10 @@ pub(super) fn deliver(actor: &Actor, letter: Letter, result: Result<Outcome, Pro
             "the replicas had no room to keep its reply".to_owned(),
         )),
     });
-    match (letter.answer, reply) {
+    match (message.answer, reply) {
         (Some(answer), Ok(reply)) => answer(reply.as_deref().ok_or(Unanswered::NoReply)),
         (Some(answer), Err(problem)) => answer(Err(Unanswered::Problem(problem))),
         (None, Ok(_)) => {}
-        (None, Err(problem)) => actor.record_lost(letter.name, 1, Some(&problem.to_string())),
+        (None, Err(problem)) => actor.record_lost(message.name, 1, Some(&problem.to_string())),
     }
 }

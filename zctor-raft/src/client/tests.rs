@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use zctor::__private::remote::Problem;
 
-use super::lane::{Access, Lane, PATIENCE};
-use crate::machine::format::Outcome;
+use super::lane::{Access, GIVE_UP_AFTER, Lane};
+use crate::machine::format::{Outcome, Response, encode};
 use crate::machine::tests::Group;
 use crate::network::{Call, CallError};
 
@@ -23,7 +23,7 @@ impl Bench {
     /// Returns a lane with an open session.
     fn new() -> Bench {
         let now = Instant::now();
-        let lane = Lane::new(Access::Command, "Echo", "a", 30, now);
+        let lane = Lane::new(Access::Command, "Echo", "a", 30, 16 << 20, now);
         let mut bench = Bench {
             lane,
             group: Group::new(),
@@ -37,7 +37,9 @@ impl Bench {
     }
 
     fn push(&mut self, id: u64) {
-        self.lane.window.push(id, id.to_string().into(), self.now);
+        self.lane
+            .window
+            .push(id, id.to_string().into(), Some("Echo"), self.now);
         self.pass(Duration::ZERO);
     }
 
@@ -104,7 +106,7 @@ fn random_faults_keep_order_and_never_apply_twice() {
                     bench.push(last);
                 }
                 30..40 => bench.pass(Duration::from_millis(draw(600) as u64)),
-                40 => bench.pass(PATIENCE),
+                40 => bench.pass(GIVE_UP_AFTER),
                 41 => bench.expire_session(),
                 42..45 => {
                     bench.lane.window.withdraw(last);
@@ -149,13 +151,15 @@ fn idle_session_expires_without_an_error() {
 }
 
 #[test]
-fn silent_node_is_left_and_its_late_answer_counts() {
+fn slow_leader_gets_no_copy_and_its_late_answer_counts() {
     let mut bench = Bench::new();
     bench.push(1);
     bench.pass(Duration::from_secs(1));
     assert_eq!(bench.sent[1].1, "b");
     bench.end(1, false, Some(CallError::NotLeader(Some("a".into()))));
-    assert_eq!(bench.sent[1].1, "a");
+    assert_eq!(bench.sent.len(), 1);
+    bench.pass(Duration::from_secs(1));
+    assert_eq!(bench.sent[1].1, "c");
     bench.end(0, true, None);
     assert_eq!(
         bench.lane.window.settled,
@@ -184,7 +188,7 @@ fn full_disk_refuses_pipelined_commands_as_not_applied() {
 fn replies_beyond_one_response_are_fetched_again() {
     let mut bench = Bench::new();
     for id in 1..4 {
-        bench.lane.window.push(id, "large".into(), bench.now);
+        bench.lane.window.push(id, "large".into(), None, bench.now);
     }
     bench.pass(Duration::ZERO);
     bench.deliver_all();
@@ -197,17 +201,55 @@ fn replies_beyond_one_response_are_fetched_again() {
 #[test]
 fn query_behind_slow_commands_is_given_up_only_when_they_stall() {
     let mut bench = Bench::new();
-    let mut queries = Lane::new(Access::Query, "Echo", "a", 30, bench.now);
+    let mut queries = Lane::new(Access::Query, "Echo", "a", 30, 16 << 20, bench.now);
     (1..3).for_each(|id| bench.push(id));
-    queries.window.push(3, "get".into(), bench.now);
-    bench.pass(PATIENCE / 2);
+    queries.window.push(3, "get".into(), None, bench.now);
+    bench.pass(GIVE_UP_AFTER / 2);
     bench.end(0, true, None);
     queries.wait_behind(&bench.lane);
-    queries.tick(bench.now + PATIENCE / 2);
+    queries.tick(bench.now + GIVE_UP_AFTER / 2);
     assert_eq!(queries.window.settled, []);
-    queries.tick(bench.now + PATIENCE);
+    queries.tick(bench.now + GIVE_UP_AFTER);
     assert!(matches!(
         queries.window.settled[..],
         [(3, Err(Problem::Unavailable(_)))]
     ));
+}
+
+#[test]
+fn pipelined_asks_with_large_replies_lose_none() {
+    let mut bench = Bench::new();
+    bench.lane = Lane::new(Access::Command, "Echo", "a", 1 << 20, 16 << 20, bench.now);
+    for id in 0..80 {
+        bench
+            .lane
+            .window
+            .push(id, "large".into(), Some("Pop"), bench.now);
+    }
+    bench.pass(Duration::ZERO);
+    bench.deliver_all();
+    let results = bench.lane.window.settled.iter();
+    assert_eq!(
+        results
+            .filter(|(_, it)| matches!(it, Ok(Outcome::Reply(_))))
+            .count(),
+        80
+    );
+}
+
+#[test]
+fn stale_query_leaves_the_local_replica_only_if_that_refuses() {
+    let (now, nodes) = (Instant::now(), || vec!["a".to_owned(), "b".to_owned()]);
+    let mut lane = Lane::new(Access::Stale, "Echo", "a", 30, 16 << 20, now);
+    lane.window.push(1, "get".into(), None, now);
+    assert!(matches!(lane.next(9, now, &nodes), Some((1, "a", _))));
+    let now = now + Duration::from_secs(10);
+    lane.tick(now);
+    assert!(lane.next(9, now, &nodes).is_none());
+    lane.receive(1, Err(CallError::NotSent), now);
+    assert!(matches!(lane.next(9, now, &nodes), Some((2, "b", _))));
+    let response = encode(&Response::Outcomes(vec![Outcome::Done]));
+    lane.receive(2, Ok(response.into()), now);
+    lane.window.push(2, "get".into(), None, now);
+    assert!(matches!(lane.next(9, now, &nodes), Some((3, "a", _))));
 }

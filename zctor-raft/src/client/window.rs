@@ -11,7 +11,7 @@ use std::time::Instant;
 use bytes::Bytes;
 use zctor::__private::remote::Problem;
 
-use crate::machine::format::{Message, Outcome};
+use crate::machine::format::{MAX_REPLY, Message, Outcome};
 
 const BATCH_MESSAGES: usize = 1024;
 const BATCH_BYTES: usize = 256 << 10;
@@ -19,10 +19,16 @@ const BATCH_BYTES: usize = 256 << 10;
 /// The most numbers that are in use at a time.
 const MAX_NUMBERED: usize = 4 * BATCH_MESSAGES;
 
+/// The expected size of replies at which no further message is numbered. The replicas keep each
+/// reply until the client confirms it, and have limited room.
+const MAX_EXPECTED: usize = 16 << 20;
+
 /// The id of a message, and its result.
 pub(super) type Settled = (u64, Result<Outcome, Problem>);
 
 struct Item {
+    /// The variant, if the replicas store a reply to it.
+    ask: Option<&'static str>,
     message: Bytes,
     since: Instant,
     /// The number of requests with it that may have reached the log.
@@ -32,8 +38,12 @@ struct Item {
 #[derive(Default)]
 pub(super) struct Window {
     items: BTreeMap<u64, Item>,
-    /// The ids of the numbers from `first` on.
-    numbered: VecDeque<u64>,
+    /// The ids of the numbers from `first` on, with the expected sizes of their replies.
+    numbered: VecDeque<(u64, usize)>,
+    /// The sum of those sizes.
+    expected: usize,
+    /// The largest recent reply of each variant.
+    reply_sizes: BTreeMap<&'static str, usize>,
     first: u64,
     /// The number to send next.
     cursor: u64,
@@ -42,12 +52,19 @@ pub(super) struct Window {
 
 impl Window {
     /// Adds a message. Ids must grow.
-    pub(super) fn push(&mut self, id: u64, message: Bytes, since: Instant) {
+    pub(super) fn push(
+        &mut self,
+        id: u64,
+        message: Bytes,
+        ask: Option<&'static str>,
+        since: Instant,
+    ) {
         self.items.insert(
             id,
             Item {
                 message,
                 since,
+                ask,
                 doubts: 0,
             },
         );
@@ -71,19 +88,33 @@ impl Window {
         self.cursor = self.first;
     }
 
+    /// Goes on behind `numbers` if the next message to send is among them, and returns true.
+    pub(super) fn skip(&mut self, numbers: &Range<u64>) -> bool {
+        let is_next = numbers.contains(&self.cursor);
+        if is_next {
+            self.cursor = numbers.end;
+        }
+        is_next
+    }
+
     fn id_of(&self, number: u64) -> Option<u64> {
         let place = usize::try_from(number.checked_sub(self.first)?).ok()?;
-        self.numbered.get(place).copied()
+        self.numbered.get(place).map(|(id, _)| *id)
     }
 
     /// Gives the next number to the next message, if its id is below `before`.
     fn number_next(&mut self, before: u64) -> Option<u64> {
-        let from = self.numbered.back().map_or(0, |last| last + 1);
-        let (&id, _) = self.items.range(from..).next()?;
-        (id < before && self.numbered.len() < MAX_NUMBERED).then(|| {
-            self.numbered.push_back(id);
-            id
-        })
+        let from = self.numbered.back().map_or(0, |(last, _)| last + 1);
+        let (&id, item) = self.items.range(from..).next()?;
+        let size_of = |ask| self.reply_sizes.get(ask).copied().unwrap_or(MAX_REPLY);
+        let size = item.ask.map_or(0, size_of);
+        (id < before && self.numbered.len() < MAX_NUMBERED && self.expected < MAX_EXPECTED).then(
+            || {
+                self.numbered.push_back((id, size));
+                self.expected += size;
+                id
+            },
+        )
     }
 
     /// Returns the next messages to send with their numbers. Only ids below `before` are sent.
@@ -118,8 +149,12 @@ impl Window {
         let end = start + outcomes.len() as u64;
         for (number, outcome) in (start..end).zip(outcomes) {
             if let Some(id) = self.id_of(number)
-                && self.items.remove(&id).is_some()
+                && let Some(item) = self.items.remove(&id)
             {
+                if let Some(ask) = item.ask {
+                    let size = self.reply_sizes.entry(ask).or_default();
+                    *size = outcome.size().max(*size - *size / 64);
+                }
                 self.settled.push((id, Ok(outcome)));
             }
         }
@@ -129,11 +164,11 @@ impl Window {
     /// Frees the numbers of settled messages, as far as they are below `applied`.
     pub(super) fn advance(&mut self, applied: u64) {
         while self.first < applied
-            && self
+            && let Some((_, size)) = self
                 .numbered
-                .pop_front_if(|id| !self.items.contains_key(id))
-                .is_some()
+                .pop_front_if(|(id, _)| !self.items.contains_key(id))
         {
+            self.expected -= size;
             self.first += 1;
         }
         self.cursor = self.cursor.max(self.first);
@@ -165,6 +200,6 @@ impl Window {
                 .push((id, Err(Problem::OutcomeUnknown(reason))));
         }
         self.numbered.clear();
-        (self.first, self.cursor) = (0, 0);
+        (self.first, self.cursor, self.expected) = (0, 0, 0);
     }
 }

@@ -28,6 +28,8 @@ pub(crate) struct SessionId(pub(crate) u64, pub(crate) u64);
 /// A client's request: an [`Operation`], or a list of queries.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Request<T> {
+    /// The message limit of the client's node. [`fit`] expects this field first.
+    pub(crate) limit: u64,
     /// The tag of the client's enum.
     pub(crate) protocol: String,
     pub(crate) body: T,
@@ -54,9 +56,9 @@ pub(crate) struct Commands {
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Message {
     Encoded(Bytes),
-    /// The client has given it up.
+    /// The client has given the message up.
     Withdrawn,
-    /// The leader cannot decode it, for this reason.
+    /// The leader cannot decode the message, for this reason.
     Undecodable(String),
 }
 
@@ -84,7 +86,7 @@ pub(crate) enum Outcome {
 }
 
 impl Outcome {
-    /// Returns the memory that it takes.
+    /// Returns the memory that the outcome takes.
     pub(crate) fn size(&self) -> usize {
         size_of::<Outcome>()
             + match self {
@@ -124,6 +126,32 @@ impl Response {
         }
         Response::Outcomes(taken)
     }
+}
+
+/// The most bytes that the network, the response and an outcome add to a reply.
+const FRAMING: usize = 64;
+
+/// Cuts the response to `request`, so that it is within the message limits of both nodes.
+pub(crate) fn fit(response: Bytes, request: &[u8], own_limit: usize) -> Bytes {
+    let theirs = postcard::from_bytes::<(u8, usize)>(request).map_or(own_limit, |(_, it)| it);
+    let limit = theirs.min(own_limit).saturating_sub(FRAMING);
+    if response.len() <= limit {
+        return response;
+    }
+    let Ok(Response::Outcomes(mut outcomes)) = decode(&response) else {
+        return response;
+    };
+    let mut size = 0;
+    outcomes.retain(|outcome| {
+        size += outcome.size();
+        size <= limit
+    });
+    if outcomes.is_empty() {
+        outcomes.push(Outcome::Encoding(format!(
+            "the message was handled, but its reply does not fit into {limit} bytes; raise `message_limit` on both nodes"
+        )));
+    }
+    encode(&Response::Outcomes(outcomes)).into()
 }
 
 pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {

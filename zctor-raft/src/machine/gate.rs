@@ -54,7 +54,7 @@ impl Gate {
     pub(super) fn open<T: DeserializeOwned>(&self, request: &[u8]) -> Result<T, Response> {
         let ours = &self.0.protocol;
         Err(Response::Invalid(match decode(request) {
-            Ok(Request { protocol, body }) if protocol == *ours => return Ok(body),
+            Ok(Request { protocol, body, .. }) if protocol == *ours => return Ok(body),
             Ok(other) => format!(
                 "the group is a `{ours}`, not a `{}`",
                 plain(&other.protocol)

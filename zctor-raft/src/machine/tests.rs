@@ -112,6 +112,7 @@ impl Group {
 
 fn request(body: Operation) -> Vec<u8> {
     encode(&Request {
+        limit: u64::MAX,
         protocol: "Echo".to_owned(),
         body,
     })

@@ -15,6 +15,7 @@ use zctor::{Reply, handlers};
 
 use super::member::{Member, Raft};
 use super::state::Snapshot;
+use crate::machine::format::fit;
 use crate::network::wire::{
     Append, Call, CallError, RaftEndpoint, RaftEndpointActor, Request, Response, Rpc, encode,
 };
@@ -109,7 +110,11 @@ impl Member {
         let payload = self.gate.stamp(request, system.time(), system.random());
         let payload = payload.map_err(|answer| CallError::Refused(answer.into()))?;
         match raft.client_write(Payload(payload.into())).await {
-            Ok(response) => Ok(response.data),
+            Ok(response) => Ok(fit(
+                response.data,
+                request,
+                self.peers.cluster().message_limit(),
+            )),
             Err(RaftError::APIError(ClientWriteError::ForwardToLeader(to))) => {
                 Err(CallError::NotLeader(to.leader_node))
             }
@@ -131,9 +136,9 @@ impl Member {
         }
         let machine = applied.machine.as_mut().ok_or(CallError::NotLeader(None))?;
         let system = self.system();
-        Ok(machine
-            .query(request, system.time(), system.random())
-            .into())
+        let response = machine.query(request, system.time(), system.random());
+        let limit = self.peers.cluster().message_limit();
+        Ok(fit(response.into(), request, limit))
     }
 
     async fn answer_member(&self, raft: &Raft, rpc: Rpc) -> Option<Response> {

@@ -57,6 +57,8 @@ pub(crate) fn start<P: Replicated>(
 
 impl<P: Replicated> Replica<P> {
     /// Returns the handle of the actor. It follows the leader, and outlives this replica.
+    ///
+    /// Each call returns a clone of one handle, so `stop` on any of them ends them all.
     #[must_use]
     pub fn handle(&self) -> P::Handle {
         self.handle.clone()

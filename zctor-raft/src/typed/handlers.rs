@@ -30,7 +30,7 @@ where
 {
     let decoders = Decoders {
         protocol: P::schema().name().to_owned(),
-        message: |bytes| decode::<P>(bytes, None).map(dispose),
+        message: |bytes| decode::<P>(bytes, None, false).map(dispose),
         state: |input| load::<S>(input).map(dispose),
     };
     let applier = Applier::<P>::new(system, name);
@@ -51,8 +51,10 @@ struct Handlers<P: Remote, S> {
 }
 
 impl<P: Remote + HandledBy<S>, S: Snapshot> Handlers<P, S> {
+    /// Decodes a committed command.
     fn decode(&self, message: &[u8]) -> Result<Decoded<P>, Failed> {
-        decode(message, Some(self.applier.actor())).map_err(|error| (HaltKind::Undecodable, error))
+        decode(message, Some(self.applier.actor()), true)
+            .map_err(|error| (HaltKind::Undecodable, error))
     }
 
     /// Copies the state through a snapshot, as another replica would get it. A clone would keep
@@ -86,9 +88,9 @@ impl<P: Remote + HandledBy<S>, S: Snapshot> Application for Handlers<P, S> {
     }
 
     fn query(&mut self, message: &[u8], stamp: Stamp) -> Outcome {
-        let query = match self.decode(message) {
+        let query = match decode::<P>(message, Some(self.applier.actor()), false) {
             Ok(query) => query,
-            Err((_, error)) => {
+            Err(error) => {
                 return Outcome::Encoding(format!("the replica cannot decode the query: {error}"));
             }
         };
@@ -100,8 +102,20 @@ impl<P: Remote + HandledBy<S>, S: Snapshot> Application for Handlers<P, S> {
                 kind.name()
             ));
         }
+        // The next command reports a state that cannot be copied.
+        let check = self
+            .equal
+            .and_then(|equal| Some((equal, self.copy(equal).ok()?)));
         // A query has only read the state, so the replica survives its panic.
         let handled = query.handle(&mut self.applier, &mut self.state, stamp);
+        if let Some((equal, before)) = check {
+            if catch(|| equal(&self.state, &before)) != Ok(true) {
+                dispose(std::mem::replace(&mut self.state, before));
+                let name = kind.name();
+                return Outcome::Rejected(format!("the query `{name}` has changed the state"));
+            }
+            dispose(before);
+        }
         handled.unwrap_or_else(|(_, problem)| Outcome::Rejected(problem))
     }
 
@@ -144,8 +158,16 @@ struct Decoded<P: Remote> {
 }
 
 /// Decodes a message. Without an actor, its reply is discarded.
-fn decode<P: Remote>(message: &[u8], actor: Option<Actor>) -> Result<Decoded<P>, String> {
-    let mut ports = Ports { actor, reply: None };
+fn decode<P: Remote>(
+    message: &[u8],
+    actor: Option<Actor>,
+    is_committed: bool,
+) -> Result<Decoded<P>, String> {
+    let mut ports = Ports {
+        actor,
+        is_committed,
+        reply: None,
+    };
     let envelope = catch(|| P::decode(message, &mut ports))?.map_err(|error| error.to_string())?;
     Ok(Decoded {
         envelope,
@@ -188,11 +210,16 @@ fn encode_reply(take: TakeReply) -> Outcome {
 }
 
 struct Ports {
+    is_committed: bool,
     actor: Option<Actor>,
     reply: Option<TakeReply>,
 }
 
 impl PortSource for Ports {
+    fn is_committed(&self) -> bool {
+        self.is_committed
+    }
+
     fn make<T: TypedPort>(&mut self, codec: ReplyCodec<T::Reply, T::Error>) -> T {
         let Some(actor) = self.actor.take() else {
             return no_caller();

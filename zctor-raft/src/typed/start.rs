@@ -71,6 +71,8 @@ where
 /// If the two differ before or after, the replica stops with a [`Halt`](crate::Halt). So each
 /// command takes time in proportion to the whole state: use this in tests.
 ///
+/// A query that changes the state is undone, and fails.
+///
 /// # Errors
 /// As [`replicate`].
 pub fn replicate_checked<P, S>(

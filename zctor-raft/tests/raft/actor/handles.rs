@@ -176,3 +176,34 @@ fn handle_of_another_enum_is_refused() {
         "a `Stack`, not a `Journal`",
     );
 }
+
+#[test]
+fn replies_beyond_either_message_limit_leave_the_handle_usable() {
+    for limits in [
+        [64 << 10, 16 << 20, 16 << 20],
+        [16 << 20, 64 << 10, 16 << 20],
+    ] {
+        let world = World::with_limits(limits);
+        world
+            .start(ALONE, Journal::replicate, Pages::default())
+            .unwrap();
+        let journal = Journal::connect(&world.clusters[1], "main");
+        assert_says(
+            &world.run(journal.pad(100 << 10)).unwrap_err(),
+            "raise `message_limit`",
+        );
+        for ask in [10 << 10; 30].map(|size| journal.pad(size).send()) {
+            assert_eq!(world.run(ask).unwrap().len(), 10 << 10);
+        }
+    }
+}
+
+#[test]
+fn tell_whose_handler_fails_is_not_lost() {
+    let world = World::new();
+    let journal = world.journals()[1].handle();
+    assert!(journal.tell(Journal::Parse("x".into())).is_ok());
+    world.settle();
+    journal.note(1).unwrap();
+    assert_eq!(world.run(journal.notes()).unwrap(), [1]);
+}

@@ -104,6 +104,12 @@ struct World {
 
 impl World {
     fn new() -> World {
+        World::with_limits([16 << 20; 3])
+    }
+
+    /// Returns nodes with these message limits.
+    fn with_limits(limits: [usize; 3]) -> World {
+        let mut limits = limits.into_iter();
         let sim = Sim::builder(1)
             .quiet()
             .time_limit(Duration::from_secs(300))
@@ -111,6 +117,7 @@ impl World {
         let nodes = NAMES.map(|name| sim.system().node(name));
         let clusters = nodes.each_ref().map(|node| {
             let config = zctor_cluster::Config::new(node.name(), Simulated::new(node));
+            let config = config.message_limit(limits.next().unwrap());
             let config = if node.name() == "a" {
                 config
             } else {

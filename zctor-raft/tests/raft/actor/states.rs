@@ -1,5 +1,6 @@
 //! Snapshots of states, and the check of determinism.
 
+use std::cell::Cell;
 use std::collections::HashSet;
 use std::io::{self, Read, Write};
 
@@ -164,4 +165,30 @@ fn handwritten_handler_that_awaits_stops_the_replica() {
     let replica = world.start(ALONE, Stepper::replicate, Waiting).unwrap();
     let _ask = replica.handle().step().send();
     assert_says(&world.halt_of(&replica), "`Step` awaits");
+}
+
+#[actor(replicated)]
+enum Swapper {
+    #[query]
+    #[reply(u8)]
+    Swap(u8),
+}
+
+#[handlers]
+impl SwapperActor for Cell<u8> {
+    fn swap(&self, value: u8) -> u8 {
+        self.replace(value)
+    }
+}
+
+#[test]
+fn checked_replica_undoes_a_query_that_writes() {
+    let world = World::new();
+    let replica = world.start(ALONE, Swapper::replicate_checked, Cell::new(0));
+    let swapper = replica.unwrap().handle();
+    assert_says(
+        &world.run(swapper.swap(1)).unwrap_err(),
+        "changed the state",
+    );
+    assert_eq!(world.run(swapper.swap(0)).unwrap(), 0);
 }

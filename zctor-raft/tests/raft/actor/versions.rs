@@ -128,3 +128,34 @@ fn old_version_refuses_a_snapshot_with_a_new_field() {
         .unwrap_err();
     assert_says(&error, "a field that this version does not know");
 }
+
+#[actor(replicated)]
+enum Tally<T> {
+    #[reply(usize)]
+    Count(Vec<Option<T>>),
+}
+
+#[handlers]
+impl<T: Send + 'static> TallyActor<T> for usize {
+    fn count(&mut self, value: Vec<Option<T>>) -> usize {
+        *self += value.len();
+        *self
+    }
+}
+
+#[test]
+fn type_that_has_grown_is_limited_in_new_commands_but_not_in_the_log() {
+    let world = World::new();
+    let old = world.start(ALONE, Tally::<u8>::replicate, 0).unwrap();
+    let tally = old.handle();
+    world.run(tally.count(vec![None; 8000])).unwrap();
+    world.run(old.stop()).unwrap();
+    world
+        .start(ALONE, Tally::<[u64; 32]>::replicate, 0)
+        .unwrap();
+    assert_says(
+        &world.run(tally.count(vec![None; 8000])).unwrap_err(),
+        "in pieces",
+    );
+    assert_eq!(world.run(tally.count(vec![None])).unwrap(), 8001);
+}
