@@ -205,6 +205,9 @@ impl Member {
                     snapshot,
                 };
                 let installed = Box::pin(raft.install_full_snapshot(vote.into(), snapshot)).await;
+                // openraft answers at once if this log has committed the snapshot's entries. They
+                // may not be synced yet, and the leader counts them as stored.
+                self.store.flush().await.ok()?;
                 Some(Response::Vote(installed.ok()?.vote.into()))
             }
         }

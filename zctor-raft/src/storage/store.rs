@@ -120,6 +120,11 @@ impl Store {
         self.0.read_limit.store(bytes as u64, Ordering::Relaxed);
     }
 
+    /// Waits until all changes so far are durable.
+    pub(crate) async fn flush(&self) -> Result<()> {
+        self.durably(|_| ()).await
+    }
+
     /// Commits the pending changes, unless the disk is full, and frees the files.
     pub(crate) async fn close(&self) {
         self.0.shared.begin_close();
