@@ -1,6 +1,6 @@
 //! The files of snapshots: blocks of opaque data, each with a checksum.
 //!
-//! They are outside of the database, so that writing one does not hold up the log.
+//! They are outside of the database, so that writing one does not delay the log.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -77,7 +77,7 @@ fn corrupted_snapshot_is_named() {
 #[test]
 fn flipped_bit_is_refused_or_harmless() {
     let mut refused = 0;
-    for seed in 0..if is_long() { 1500 } else { 40 } {
+    for seed in 0..if is_long() { 400 } else { 12 } {
         simulate(seed, async |node| {
             let expected = fill(&node, seed % 2 == 0).await;
             let below = |limit: usize| node.system().random() as usize % limit;

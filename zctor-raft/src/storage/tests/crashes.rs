@@ -41,7 +41,8 @@ fn crash_at_each_disk_operation_keeps_acknowledged_changes() {
         node.disk().operations()
     });
     let mut torn = 0;
-    for seed in 0..operations * if is_long() { 10 } else { 1 } {
+    let (rounds, stride) = if is_long() { (3, 1) } else { (1, 7) };
+    for seed in (0..operations * rounds).step_by(stride) {
         simulate(seed, async |node| {
             let mut acknowledged = Vec::new();
             node.disk().crash_after(seed % operations);

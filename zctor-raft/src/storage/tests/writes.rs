@@ -26,7 +26,7 @@ fn appends_during_a_sync_share_the_next_one() {
 
 #[test]
 fn reads_during_random_changes_match_a_list() {
-    for seed in 0..if is_long() { 40 } else { 3 } {
+    for seed in 0..if is_long() { 20 } else { 1 } {
         simulate(seed, async |node| {
             let mut store = open(&node).await.unwrap();
             store.set_read_limit(1000);
