@@ -2,4 +2,6 @@
 
 mod actor;
 mod coordination;
+mod explore;
 mod replica;
+mod stored;
