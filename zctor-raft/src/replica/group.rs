@@ -232,6 +232,8 @@ impl Member {
             check_majority(group.id, &first_voters, &others)?;
         }
         if let Some(latest) = fellows.max_by_key(|it| it.members_index)
+            // Before the first commit a member knows no committed members.
+            && !latest.members.is_empty()
             && latest.members_index >= index_of(*self.metrics().membership_config.log_id())
         {
             self.is_removed
