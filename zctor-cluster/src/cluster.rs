@@ -81,7 +81,7 @@ impl Cluster {
             queue: config.queue_limit,
         };
         let directory = Directory::new(system, &config.name, limits);
-        Pending::new(system, call, async move {
+        Pending::named(system, call, async move {
             let system = directory.host.system.clone();
             let sessions = Arc::new(Sessions(Arc::clone(&directory)));
             let driver = Driver::start(&system, config, sessions).await;
@@ -360,7 +360,7 @@ impl Cluster {
     where
         F: Future<Output = Result<T, ClusterError>> + Send + 'static,
     {
-        Pending::new(self.system(), call, future(self.clone()))
+        Pending::named(self.system(), call, future(self.clone()))
     }
 }
 

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use zctor::System;
+use zctor::{System, WaitInHandler};
 
 use crate::error::ClusterError;
 
@@ -16,19 +16,46 @@ use crate::error::ClusterError;
 /// If it is dropped, a request that was sent is still carried out, and the handles in its answer
 /// are dropped.
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
-pub struct Pending<T> {
-    future: Pin<Box<dyn Future<Output = Result<T, ClusterError>> + Send>>,
+pub struct Pending<T, E = ClusterError> {
+    future: Pin<Box<dyn Future<Output = Result<T, E>> + Send>>,
     system: System,
     /// The description of the call, for errors.
     call: String,
 }
 
-impl<T: 'static> Pending<T> {
-    pub(crate) fn new(
+/// The error type of a [`Pending`].
+pub trait CallError: 'static {
+    /// Returns the error of a call that took longer than `limit`.
+    fn timeout(call: String, limit: Duration) -> Self;
+    /// Returns the error of a call that would block a worker.
+    fn wait_in_handler(refusal: WaitInHandler) -> Self;
+}
+
+impl CallError for ClusterError {
+    fn timeout(call: String, limit: Duration) -> Self {
+        ClusterError::Timeout { call, limit }
+    }
+
+    fn wait_in_handler(refusal: WaitInHandler) -> Self {
+        ClusterError::WaitInHandler(refusal)
+    }
+}
+
+impl<T: 'static, E: CallError> Pending<T, E> {
+    /// Wraps a call of zctor-raft.
+    #[doc(hidden)]
+    pub fn new(
+        system: &System,
+        future: impl Future<Output = Result<T, E>> + Send + 'static,
+    ) -> Self {
+        Pending::named(system, "the call".to_owned(), future)
+    }
+
+    pub(crate) fn named(
         system: &System,
         call: String,
-        future: impl Future<Output = Result<T, ClusterError>> + Send + 'static,
-    ) -> Pending<T> {
+        future: impl Future<Output = Result<T, E>> + Send + 'static,
+    ) -> Self {
         Pending {
             future: Box::pin(future),
             system: system.unowned(),
@@ -36,16 +63,16 @@ impl<T: 'static> Pending<T> {
         }
     }
 
-    /// Limits the time from the first poll, after which the result is [`ClusterError::Timeout`].
-    pub fn timeout(self, limit: Duration) -> Pending<T> {
+    /// Limits the time from the first poll, after which the result is the error `Timeout`.
+    pub fn timeout(self, limit: Duration) -> Self {
         let Pending {
             future,
             system,
             call,
         } = self;
-        Pending::new(&system.clone(), call.clone(), async move {
+        Pending::named(&system.clone(), call.clone(), async move {
             let result = system.timeout(limit, future).await;
-            result.unwrap_or(Err(ClusterError::Timeout { call, limit }))
+            result.unwrap_or_else(|_| Err(E::timeout(call, limit)))
         })
     }
 
@@ -53,20 +80,20 @@ impl<T: 'static> Pending<T> {
     ///
     /// # Errors
     /// As the call itself; and at once if this is called in a handler on a shared worker thread.
-    pub fn wait(self) -> Result<T, ClusterError> {
-        zctor::wait(self).map_err(ClusterError::WaitInHandler)?
+    pub fn wait(self) -> Result<T, E> {
+        zctor::wait(self).map_err(E::wait_in_handler)?
     }
 }
 
-impl<T> Future for Pending<T> {
-    type Output = Result<T, ClusterError>;
+impl<T, E> Future for Pending<T, E> {
+    type Output = Result<T, E>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         self.future.as_mut().poll(cx)
     }
 }
 
-impl<T> fmt::Debug for Pending<T> {
+impl<T, E> fmt::Debug for Pending<T, E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Pending({})", self.call)
     }

@@ -12,3 +12,4 @@ pub use crate::codec::{
     Schema, Tags, Writer, decode_stored, encode_value, fallible_reply, field, reply,
 };
 pub use crate::guard::{catch, dispose, lock, plain};
+pub use crate::pending::CallError;
