@@ -130,6 +130,7 @@ impl<P: Remote> Route for GroupRoute<P> {
             | Command::Unlink(_)
             | Command::LinkEnded(_)
             | Command::Credit(_)
+            | Command::Status(_)
             | Command::Flush(_)
             | Command::Configure(..) => {}
         }
