@@ -1,4 +1,46 @@
 //! Replicated actors: `#[actor(replicated)]` on the nodes of a cluster.
+//!
+//! The actor's messages become commands of a Raft log. Each replica applies them in the same order,
+//! exactly once, so the state survives the loss of a minority of the nodes.
+//!
+//! ```
+//! use zctor::prelude::*;
+//! use zctor_cluster::Cluster;
+//! use zctor_raft::{Config, Storage};
+//!
+//! #[actor(replicated)]
+//! enum Tickets {
+//!     #[reply(u64)]
+//!     Draw,
+//! }
+//!
+//! #[derive(serde::Serialize, serde::Deserialize)]
+//! struct Roll(u64);
+//!
+//! #[handlers]
+//! impl TicketsActor for Roll {
+//!     fn draw(&mut self) -> u64 {
+//!         self.0 += 1;
+//!         self.0
+//!     }
+//! }
+//!
+//! // On each of the nodes a, b and c:
+//! async fn run(cluster: &Cluster) -> zctor::Result<u64> {
+//!     let config = Config::new(["a", "b", "c"], Storage::directory("data/tickets"));
+//!     let replica = Tickets::replicate(cluster, "tickets", config, Roll(0)).await?;
+//!     Ok(replica.handle().draw().await?)
+//! }
+//! ```
+//!
+//! | task | items | manual, in zctor's `docs/` |
+//! |---|---|---|
+//! | write and call an actor | [`replicate`], [`connect`], [`Snapshot`] | `replication.md` |
+//! | change members, back up | [`Config`], [`Replica`], [`Status`] | `replication-operations.md` |
+//! | choose the place of the data | [`Storage`] | `replication-storage.md` |
+//! | leases, singletons, unique names | [`coordination`] | `coordination.md` |
+//!
+//! The feature `test` adds storage on the disks of `zctor::sim`.
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]

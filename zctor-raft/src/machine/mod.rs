@@ -20,3 +20,4 @@ pub(crate) use apply::Machine;
 pub use changes::Changes;
 pub(crate) use gate::Gate;
 pub use halt::{Halt, HaltKind};
+pub(crate) use image::Capture;

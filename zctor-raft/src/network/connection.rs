@@ -1,8 +1,12 @@
 //! openraft's network: the requests of one member to another.
 
 use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures_util::future::{BoxFuture, Either, select};
 use futures_util::stream::{BoxStream, Stream, StreamExt};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
@@ -32,6 +36,10 @@ pub(crate) struct Network {
     pub(crate) backoff: Duration,
     /// The time without an answer after which a stream of appends is given up.
     pub(crate) stall_limit: Duration,
+    /// Has one weak reference for each snapshot that a member is receiving or loading.
+    pub(crate) transfers: Arc<()>,
+    /// Called with a node that lacks entries which it has acknowledged.
+    pub(crate) on_loss: Arc<dyn Fn(&str) + Send + Sync>,
 }
 
 pub(crate) struct Connection {
@@ -39,17 +47,30 @@ pub(crate) struct Connection {
     member: MemberId,
     node: String,
     append_as: fn(Append) -> Rpc,
+    progress: Arc<Progress>,
+}
+
+/// The acknowledgements of a member in one term.
+struct Progress {
+    /// The index after the last acknowledged entry.
+    next: AtomicU64,
+    on_loss: Box<dyn Fn() + Send + Sync>,
 }
 
 impl RaftNetworkFactory<Types> for Network {
     type Network = Connection;
 
     async fn new_client(&mut self, member: MemberId, node: &String) -> Connection {
+        let (on_loss, name) = (Arc::clone(&self.on_loss), node.clone());
         Connection {
             network: self.clone(),
             member,
             node: node.clone(),
             append_as: Rpc::Append,
+            progress: Arc::new(Progress {
+                next: AtomicU64::new(0),
+                on_loss: Box::new(move || on_loss(&name)),
+            }),
         }
     }
 
@@ -78,6 +99,15 @@ impl Connection {
         let term = request.vote.leader_id.term;
         let committed = request.leader_commit.filter(|it| it.leader_id.term <= term);
         let can_conflict = request.prev_log_id.is_some();
+        let progress = Arc::clone(&self.progress);
+        let was_acknowledged = request
+            .prev_log_id
+            .is_some_and(|it| it.index < progress.next.load(Relaxed));
+        let last = request
+            .entries
+            .last()
+            .map(|it| it.log_id)
+            .or(request.prev_log_id);
         let response = self.send((self.append_as)(Append {
             vote: request.vote.into(),
             previous: request.prev_log_id.map(Into::into),
@@ -86,8 +116,18 @@ impl Connection {
         }));
         Box::pin(async move {
             match response.await {
-                Response::Done => Ok(AppendEntriesResponse::Success),
-                Response::Conflict if can_conflict => Ok(AppendEntriesResponse::Conflict),
+                Response::Done => {
+                    progress
+                        .next
+                        .fetch_max(last.map_or(0, |it| it.index + 1), Relaxed);
+                    Ok(AppendEntriesResponse::Success)
+                }
+                Response::Conflict if can_conflict => {
+                    if was_acknowledged {
+                        (progress.on_loss)();
+                    }
+                    Ok(AppendEntriesResponse::Conflict)
+                }
                 Response::Vote(vote) => Ok(AppendEntriesResponse::HigherVote(vote.into())),
                 _ => Err(unanswered().into()),
             }
@@ -128,6 +168,21 @@ impl Connection {
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         let transfer = self.network.peers.cluster().system().random();
         let (meta, data) = (snapshot.meta, snapshot.snapshot);
+        let send_part = |offset, bytes| async move {
+            let part = Rpc::SnapshotPart {
+                vote: vote.into(),
+                transfer,
+                offset,
+                bytes,
+            };
+            match self.send(part).await {
+                Response::Done => Ok(()),
+                _ => Err(unanswered()),
+            }
+        };
+        // Nothing is read for a member that is away.
+        send_part(0, Bytes::new()).await?;
+        let _counted = Arc::downgrade(&self.network.transfers);
         let mut offset = 0;
         while offset < data.len() {
             let bytes = data.read_at(offset, self.network.snapshot_part).await;
@@ -135,15 +190,7 @@ impl Connection {
                 .map_err(std::io::Error::from)
                 .sto_res(|| (ErrorSubject::<Types>::Snapshot(None), ErrorVerb::Read))?;
             let length = bytes.len() as u64;
-            let part = Rpc::SnapshotPart {
-                vote: vote.into(),
-                transfer,
-                offset,
-                bytes: bytes.into(),
-            };
-            let Response::Done = self.send(part).await else {
-                return Err(unanswered().into());
-            };
+            send_part(offset, bytes.into()).await?;
             offset += length;
         }
         let end = Rpc::SnapshotEnd {

@@ -1,7 +1,7 @@
 //! [`Peers`]: the endpoints of one group, by the names of their nodes.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, Either};
@@ -17,6 +17,8 @@ pub(crate) struct Peers(Arc<Shared>);
 struct Shared {
     cluster: Cluster,
     name: String,
+    /// The group whose leader has answered the first call.
+    group: OnceLock<u64>,
     routes: Mutex<BTreeMap<String, Route>>,
 }
 
@@ -31,6 +33,7 @@ impl Peers {
         Peers(Arc::new(Shared {
             cluster: cluster.clone(),
             name: name.to_owned(),
+            group: OnceLock::new(),
             routes: Mutex::default(),
         }))
     }
@@ -62,10 +65,20 @@ impl Peers {
         node: &str,
         call: Call,
     ) -> BoxFuture<'static, Result<Bytes, CallError>> {
-        let response = self.request(node, &Request::Client(call));
-        Box::pin(async {
+        let needs_leader = !matches!(call, Call::StaleQuery(_));
+        let (shared, group) = (Arc::clone(&self.0), self.0.group.get().copied());
+        let response = self.request(node, &Request::Client { group, call });
+        Box::pin(async move {
             match response.await? {
-                Response::Client(result) => result,
+                Response::Client { group, result } => {
+                    if needs_leader
+                        && result.is_ok()
+                        && *shared.group.get_or_init(|| group) != group
+                    {
+                        return Err(CallError::Unknown);
+                    }
+                    result
+                }
                 Response::Refused => Err(CallError::NotLeader(None)),
                 _ => Err(CallError::Unknown),
             }

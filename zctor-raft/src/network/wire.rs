@@ -26,7 +26,11 @@ pub(crate) fn encode(value: &impl Serialize) -> Bytes {
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Request {
-    Client(Call),
+    /// `group`: the only one that may answer, once the client knows it.
+    Client {
+        group: Option<u64>,
+        call: Call,
+    },
     Raft {
         group: u64,
         member: MemberId,
@@ -52,7 +56,10 @@ pub(crate) enum Response {
     /// The replica is not the addressee, or cannot serve the request now.
     Refused,
     Done,
-    Client(Result<Bytes, CallError>),
+    Client {
+        group: u64,
+        result: Result<Bytes, CallError>,
+    },
     Conflict,
     /// The replica's vote: a higher one than that of an append, or its vote after a snapshot.
     Vote(VoteRecord),
@@ -129,7 +136,7 @@ pub(crate) struct Append {
 pub(crate) struct Group {
     pub(crate) id: u64,
     pub(crate) founders: BTreeMap<MemberId, String>,
-    /// The checksum of the backup from which the group began.
+    /// The checksum of the data and last index of the backup from which the group began.
     pub(crate) backup: Option<u32>,
 }
 
@@ -140,8 +147,10 @@ pub(crate) struct Identity {
     /// The first voters and the backup of the replica's configuration.
     pub(crate) first_voters: BTreeSet<String>,
     pub(crate) backup: Option<u32>,
+    /// The digest of the initial state, on a first voter that has started without a group.
+    pub(crate) initial: Option<u64>,
     /// The committed members, and the index of their entry.
-    pub(crate) members: BTreeSet<MemberId>,
+    pub(crate) members: BTreeMap<MemberId, String>,
     pub(crate) members_index: u64,
 }
 

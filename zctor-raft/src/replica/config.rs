@@ -52,6 +52,7 @@ impl Config {
 
     /// Returns the settings for a later member. With empty storage it waits for
     /// [`add_learner`](crate::Replica::add_learner) or [`replace`](crate::Replica::replace).
+    /// The leader's state replaces its initial one.
     pub fn join(storage: Storage) -> Config {
         Config {
             voters: None,
@@ -68,7 +69,7 @@ impl Config {
     }
 
     /// Begins a new group from a [backup](crate::Replica::backup). Each first voter needs a copy of
-    /// the file, and empty storage. Later starts may keep this setting, and lose nothing by it.
+    /// the file, and empty storage. Later starts ignore this setting, with a warning.
     pub fn restore(mut self, backup: impl Into<PathBuf>) -> Self {
         self.backup = Some(backup.into());
         self
@@ -87,7 +88,8 @@ impl Config {
         self
     }
 
-    /// Sets the time for which a change of the members or the leader is tried: 60 s by default.
+    /// Sets the time for which a change of the members or the leader is tried, and for which a
+    /// backup waits for a leader: 60 s by default.
     pub fn change_timeout(mut self, limit: Duration) -> Self {
         self.change_timeout = limit;
         self
@@ -112,7 +114,7 @@ impl Config {
         self
     }
 
-    /// Sets the number of entries that stay in the log behind a snapshot, for followers that lag:
+    /// Sets the number of entries that stay in the log before a snapshot, for followers that lag:
     /// 1000 by default.
     pub fn keep_entries(mut self, entries: u64) -> Self {
         self.keep_entries = entries;

@@ -1,8 +1,8 @@
 //! The answers of a replica to clients and to other members.
 
 use std::pin::pin;
-use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, PoisonError};
 
 use bytes::Bytes;
 use futures_util::future::{Either, select};
@@ -20,6 +20,9 @@ use crate::network::wire::{
     Append, Call, CallError, RaftEndpoint, RaftEndpointActor, Request, Response, Rpc, encode,
 };
 use crate::types::{Payload, Vote};
+
+/// An estimate of the memory of a waiting request, without its bytes.
+const TASK_BYTES: usize = 4096;
 
 pub(super) struct Endpoint(pub(super) Arc<Member>);
 
@@ -45,10 +48,25 @@ impl Member {
     /// Rare requests are boxed, to keep the future of the others small.
     async fn answer(&self, bytes: Bytes) -> Option<Response> {
         let request = postcard::from_bytes(&bytes).ok()?;
+        let cost = u32::try_from(bytes.len() + TASK_BYTES).ok()?;
         drop(bytes);
+        let _permit = match &request {
+            Request::Identify
+            | Request::Client {
+                call: Call::StaleQuery(_),
+                ..
+            } => None,
+            Request::Client { .. } => Some(self.client_budget.try_acquire_many(cost).ok()?),
+            _ => Some(self.member_budget.try_acquire_many(cost).ok()?),
+        };
         match request {
-            Request::Client(call) => {
-                Some(Response::Client(self.serve(self.raft.get()?, call).await))
+            Request::Client { group, call } => {
+                let group = group.unwrap_or(self.group.get()?.id);
+                let raft = self
+                    .raft_of(group)
+                    .filter(|_| self.is_checked.load(Relaxed))?;
+                let result = self.serve(raft, call).await;
+                Some(Response::Client { group, result })
             }
             Request::Raft { group, member, rpc } => {
                 let raft = self.raft_of(group).filter(|it| *it.node_id() == member)?;
@@ -102,6 +120,10 @@ impl Member {
         if self.store.is_full() {
             return Err(CallError::DiskFull);
         }
+        // Followers commit without this disk, so its entries would gather in memory.
+        if self.store.is_backlogged() {
+            return Err(CallError::NotLeader(Some(self.node().to_owned())));
+        }
         // From a node with a higher limit. An entry that fits into no append would block the log.
         if request.len() > self.peers.max_bytes() {
             return Err(CallError::NotSent);
@@ -141,13 +163,22 @@ impl Member {
         Ok(fit(response.into(), request, limit))
     }
 
+    fn admits_heartbeat(&self) -> bool {
+        let (sync, now) = (self.store.syncing(), self.system().now());
+        let mut throttle = self
+            .heartbeats
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        throttle.admits(sync, now, self.config.election_timeout / 2)
+    }
+
     async fn answer_member(&self, raft: &Raft, rpc: Rpc) -> Option<Response> {
         match rpc {
             // Entries would gather in memory.
             Rpc::Append(_) if self.store.is_full() => None,
             Rpc::Append(request) => append(raft, request).await,
             Rpc::Heartbeat(request) => {
-                let response = heartbeat(raft, request).await;
+                let response = heartbeat(raft, request, self.admits_heartbeat()).await;
                 if let Some(Response::Done) = response {
                     self.has_heard.store(true, Relaxed);
                     self.is_removed.store(false, Relaxed);
@@ -204,6 +235,22 @@ impl Member {
                     meta: meta.into(),
                     snapshot,
                 };
+                let last = snapshot.meta.last_log_id?;
+                if last.leader_id.term > Vote::from(vote).leader_id.term {
+                    return None;
+                }
+                // openraft 0.10.0-alpha.37 moves its I/O progress back if a snapshot ends inside
+                // the log. After this commit it ignores such a snapshot.
+                let commit = Append {
+                    vote,
+                    previous: None,
+                    committed: Some(last.into()),
+                    entries: Vec::new(),
+                };
+                match Box::pin(append(raft, commit)).await? {
+                    Response::Done => {}
+                    refusal => return Some(refusal),
+                }
                 let installed = Box::pin(raft.install_full_snapshot(vote.into(), snapshot)).await;
                 // openraft answers at once if this log has committed the snapshot's entries. They
                 // may not be synced yet, and the leader counts them as stored.
@@ -231,10 +278,13 @@ async fn append(raft: &Raft, request: Append) -> Option<Response> {
 
 /// Answers as soon as the leader's vote is accepted. openraft would wait until all earlier entries
 /// are synced, so that a slow or full disk would delay reads.
-async fn heartbeat(raft: &Raft, request: Append) -> Option<Response> {
+async fn heartbeat(raft: &Raft, request: Append, is_admitted: bool) -> Option<Response> {
     let vote = Vote::from(request.vote);
-    let is_accepted = raft.with_raft_state(move |state| *state.vote_ref() == vote);
-    match select(pin!(append(raft, request)), pin!(is_accepted)).await {
+    let is_accepted = || raft.with_raft_state(move |state| *state.vote_ref() == vote);
+    if !is_admitted && is_accepted().await.ok()? {
+        return Some(Response::Done);
+    }
+    match select(pin!(append(raft, request)), pin!(is_accepted())).await {
         Either::Left((response, _)) => response,
         Either::Right((Ok(true), _)) => Some(Response::Done),
         Either::Right((_, response)) => response.await,

@@ -69,7 +69,7 @@ impl fmt::Display for ReplicaError {
                 f,
                 "the storage has the data of another cluster: its group is {stored:016x}, and that \
                  of {nodes:?} is {found:016x}. Use this node's own directory, or start with an \
-                 empty one and call `replace` on a member"
+                 empty one and `Config::join`, and call `replace` on a member"
             ),
             Self::Halted(halt) => halt.fmt(f),
             Self::Snapshot(problem) => write!(f, "the snapshot {problem}"),

@@ -2,30 +2,22 @@
 //!
 //! The first voters exchange the random ids of their storage, and each derives the same group from
 //! them. A node whose disk was wiped has another id, so it neither votes a second time nor founds a
-//! second group while another first voter has its data.
+//! second group while it is connected to a member.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering::Relaxed;
 
 use futures_util::future::join_all;
-use openraft::EntryPayload;
-use openraft::storage::{RaftLogStorage, RaftLogStorageExt};
-use openraft::vote::leader_id_std::CommittedLeaderId;
 
 use super::ReplicaError;
 use super::member::{Member, Topic};
 use super::status::index_of;
 use crate::network::wire::{Group, Identity, Request, Response, encode};
 use crate::runtime::sleep;
-use crate::storage::{Store, StoredSnapshot};
-use crate::types::{Entry, LogId, Membership, SnapshotMeta, StoredMembership};
+use crate::storage::Store;
 
 const FORMAT: u8 = 1;
-/// The indexes that a restored group skips. Sessions are named by indexes, and the old group has
-/// used more of them after its backup.
-const RESTORE_GAP: u64 = 1 << 40;
 
-pub(super) type Backup = (SnapshotMeta, StoredSnapshot);
 type Identities = BTreeMap<String, Identity>;
 
 pub(super) fn stored(store: &Store) -> Result<Option<Group>, ReplicaError> {
@@ -44,10 +36,22 @@ fn derive(node: &str, own: &Identity, others: &Identities) -> Result<Group, Stri
     if let Some(group) = groups().find(|it| it.founders.contains_key(&own.member)) {
         return Ok(group.clone());
     }
-    if let Some((other, _)) = others.iter().find(|(_, it)| it.group.is_some()) {
+    for (name, other) in others {
+        let Some(group) = &other.group else { continue };
+        let remedy = if other.members.values().any(|it| it == node) {
+            format!("replace({node:?}, {node:?})")
+        } else if group
+            .founders
+            .values()
+            .chain([name])
+            .any(|it| own.first_voters.contains(it))
+        {
+            format!("add_learner({node:?})")
+        } else {
+            continue;
+        };
         return Err(format!(
-            "the storage is empty, and {other:?} has a group already: call \
-             `replace({node:?}, {node:?})` on a member"
+            "the storage is empty, and {name:?} has a group already: call `{remedy}` on a member"
         ));
     }
     let mut founders = BTreeMap::from([(own.member, node.to_owned())]);
@@ -68,6 +72,11 @@ fn derive(node: &str, own: &Identity, others: &Identities) -> Result<Group, Stri
                 "{voter:?} does not restore the same backup as this node"
             ));
         }
+        if other.initial != own.initial {
+            return Err(format!(
+                "{voter:?} has another initial state: give all first voters the same"
+            ));
+        }
         founders.insert(other.member, voter.clone());
     }
     let id = founders.keys().fold(0, |all, id| all ^ id);
@@ -79,7 +88,7 @@ fn derive(node: &str, own: &Identity, others: &Identities) -> Result<Group, Stri
 }
 
 /// Fails if a majority of `voters` agree on another group.
-fn check_majority(
+fn check_not_foreign(
     stored: u64,
     voters: &BTreeSet<String>,
     others: &Identities,
@@ -111,7 +120,11 @@ impl Member {
             group: self.group.get().cloned(),
             first_voters: self.config.first_voters(),
             backup: self.backup,
-            members: members.nodes().map(|(id, _)| *id).collect(),
+            initial: self.initial.get().copied(),
+            members: members
+                .nodes()
+                .map(|(id, node)| (*id, node.clone()))
+                .collect(),
             members_index: index_of(*members.log_id()),
         }
     }
@@ -131,6 +144,24 @@ impl Member {
             }
         });
         join_all(answers).await.into_iter().flatten().collect()
+    }
+
+    /// Returns the identities of the connected nodes that are not in `asked`.
+    async fn identify_rest(&self, asked: &BTreeSet<String>) -> Identities {
+        let nodes = self.peers.nodes().into_iter();
+        self.identify(nodes.filter(|it| !asked.contains(it)).collect())
+            .await
+    }
+
+    /// Returns true if this replica could have a majority even with foreign data.
+    pub(super) fn may_lead_foreign_group(&self) -> bool {
+        let voters = self.status().voters;
+        voters.len() == 1
+            || self
+                .config
+                .first_voters()
+                .iter()
+                .any(|it| !voters.contains(it))
     }
 
     /// Stores the group, unless the replica has one.
@@ -154,10 +185,23 @@ impl Member {
                 return Ok(group);
             }
             if own.first_voters.is_empty() {
-                self.adopted.notified().await;
+                let limit = self.config.election_timeout * 2;
+                if self
+                    .system()
+                    .timeout(limit, self.adopted.notified())
+                    .await
+                    .is_err()
+                {
+                    let text = "this node was not added: call `add_learner` or `replace`";
+                    self.warn(Topic::Group, Some(format!("{text} on a member")));
+                }
                 continue;
             }
-            let others = self.identify(own.first_voters.clone()).await;
+            let mut others = self.identify(own.first_voters.clone()).await;
+            // The group may have grown beyond its first voters.
+            if derive(self.node(), &own, &others).is_ok() {
+                others.extend(self.identify_rest(&own.first_voters).await);
+            }
             match derive(self.node(), &own, &others) {
                 Ok(group) => self.adopt(group).await?,
                 Err(reason) => {
@@ -171,49 +215,6 @@ impl Member {
         }
     }
 
-    /// Gives a first voter the beginning of its log, which is the same on all: the membership, or
-    /// the backup. Unlike `Raft::initialize`, this does not make all of them candidates at once.
-    pub(super) async fn seed(
-        &self,
-        group: &Group,
-        backup: Option<Backup>,
-    ) -> Result<(), ReplicaError> {
-        let mut store = self.store.clone();
-        let log = store.get_log_state().await.map_err(|it| self.cause(it))?;
-        let is_empty = log.last_log_id.is_none() && store.snapshot().is_none();
-        let is_due = is_empty && group.founders.contains_key(&store.id());
-        if (is_due || self.backup.is_some()) && self.backup != group.backup {
-            return Err(ReplicaError::Config(
-                "`restore` differs from the first start of this group: a backup needs empty \
-                 storage on all voters"
-                    .to_owned(),
-            ));
-        }
-        if !is_due {
-            return Ok(());
-        }
-        let voters = vec![group.founders.keys().copied().collect()];
-        let members =
-            Membership::new(voters, group.founders.clone()).map_err(|it| self.cause(it))?;
-        let at = |index| LogId::new(CommittedLeaderId::new(0), index);
-        let Some((old, data)) = backup else {
-            let first = Entry {
-                log_id: at(0),
-                payload: EntryPayload::Membership(members),
-            };
-            return store
-                .blocking_append([first])
-                .await
-                .map_err(|it| self.cause(it));
-        };
-        let last_log_id = Some(at(index_of(old.last_log_id).saturating_add(RESTORE_GAP)));
-        let meta = SnapshotMeta {
-            last_log_id,
-            last_membership: StoredMembership::new(last_log_id, members),
-        };
-        Ok(store.set_snapshot(&meta, &data).await?)
-    }
-
     /// Asks the other voters whether this replica has foreign data, or was removed.
     pub(super) async fn check_group(&self) -> Result<(), ReplicaError> {
         let Some(group) = self.group.get() else {
@@ -221,23 +222,34 @@ impl Member {
         };
         let voters: BTreeSet<String> = self.status().voters.into_iter().collect();
         let first_voters = self.config.first_voters();
-        let others = self.identify(&voters | &first_voters).await;
-        check_majority(group.id, &voters, &others)?;
-        let mut fellows = others
+        let asked = &voters | &first_voters;
+        let mut others = self.identify(asked.clone()).await;
+        // A sole first voter with a wiped disk founds a second group while it is cut off.
+        if voters.iter().eq([self.node()]) {
+            others.extend(self.identify_rest(&asked).await);
+            for other in others.values() {
+                let mut members: BTreeSet<String> = other.members.values().cloned().collect();
+                if members.remove(self.node()) {
+                    check_not_foreign(group.id, &members, &others)?;
+                }
+            }
+        }
+        check_not_foreign(group.id, &voters, &others)?;
+        let mut same_group = others
             .values()
             .filter(|it| it.group.as_ref() == Some(group))
             .peekable();
         // The voters in foreign data may have names that this cluster does not know.
-        if fellows.peek().is_none() {
-            check_majority(group.id, &first_voters, &others)?;
+        if same_group.peek().is_none() {
+            check_not_foreign(group.id, &first_voters, &others)?;
         }
-        if let Some(latest) = fellows.max_by_key(|it| it.members_index)
+        if let Some(latest) = same_group.max_by_key(|it| it.members_index)
             // Before the first commit a member knows no committed members.
             && !latest.members.is_empty()
             && latest.members_index >= index_of(*self.metrics().membership_config.log_id())
         {
             self.is_removed
-                .store(!latest.members.contains(&self.store.id()), Relaxed);
+                .store(!latest.members.contains_key(&self.store.id()), Relaxed);
         }
         Ok(())
     }

@@ -127,27 +127,36 @@ impl<P: Replicated> Replica<P> {
             .change(Change::TransferLeadership(node.to_owned()))
     }
 
-    /// Takes a snapshot of this replica, behind which its log is cut. Returns the index of the last
+    /// Takes a snapshot of this replica, up to which its log is cut. Returns the index of the last
     /// entry in it.
     ///
     /// # Errors
     ///
     /// [`ReplicaError::Snapshot`] and [`ReplicaError::Storage`]. The log is then kept.
     pub fn snapshot(&self) -> Pending<u64> {
-        self.control.snapshot(None)
+        self.control.snapshot()
     }
 
     /// Takes a snapshot and writes it to a file, for [`Config::restore`]. Returns its index.
     ///
-    /// It has all commands that were acknowledged before the call, if a leader confirms that within
-    /// two election timeouts. Otherwise it has those that this replica has applied, and stderr gets
-    /// a warning.
+    /// It has all commands that were acknowledged before the call.
     ///
     /// # Errors
     ///
-    /// Those of [`snapshot`](Replica::snapshot). An earlier file at `path` is then kept.
+    /// [`ReplicaError::Timeout`] if no leader confirms that within [`Config::change_timeout`], and
+    /// those of [`snapshot`](Replica::snapshot). An earlier file at `path` is then kept.
     pub fn backup(&self, path: impl Into<PathBuf>) -> Pending<u64> {
-        self.control.snapshot(Some(path.into()))
+        self.control.backup(path.into(), true)
+    }
+
+    /// Writes a backup without asking a leader, for a group that has lost its majority. It has the
+    /// commands that this replica has applied, and **can lack acknowledged ones**.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`snapshot`](Replica::snapshot).
+    pub fn backup_unconfirmed(&self, path: impl Into<PathBuf>) -> Pending<u64> {
+        self.control.backup(path.into(), false)
     }
 
     /// Stops this replica, and waits until its tasks, state and files are freed. A leader first
@@ -200,12 +209,16 @@ impl Control {
         self.call(|member| async move { member.change(change).await })
     }
 
-    fn snapshot(&self, backup: Option<PathBuf>) -> Pending<u64> {
-        self.call(|member| async move {
-            match backup {
-                Some(path) => member.back_up(path).await,
-                None => member.take_snapshot().await,
+    fn snapshot(&self) -> Pending<u64> {
+        self.call(|member| async move { member.take_snapshot().await })
+    }
+
+    fn backup(&self, path: PathBuf, must_confirm: bool) -> Pending<u64> {
+        self.call(move |member| async move {
+            if must_confirm {
+                member.confirm().await?;
             }
+            member.back_up(path).await
         })
     }
 
@@ -214,7 +227,7 @@ impl Control {
         Pending::new(self.cluster.system(), async move {
             if let Some(member) = member.upgrade() {
                 member.scope.clone().spawn(async move {
-                    member.abdicate().await;
+                    member.transfer_to_best().await;
                     member.stop(Ok(()));
                 });
             }

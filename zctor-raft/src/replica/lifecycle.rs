@@ -5,13 +5,14 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 use openraft_rt::{Instant, WatchReceiver, WatchSender};
-use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, mpsc, oneshot};
+use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore, mpsc, oneshot};
 use zctor::Spawn;
 use zctor_cluster::{Cluster, ClusterError};
 
 use super::endpoint::Endpoint;
-use super::group::{self, Backup};
+use super::group;
 use super::member::{Member, Raft, Topic};
+use super::seed::{self, Backup};
 use super::state::{State, Stopper};
 use super::status::voters_warning;
 use super::{Config, ReplicaError, Role, Status};
@@ -23,6 +24,8 @@ use crate::storage::Store;
 
 /// The size of the entries of one append, unless one alone is larger.
 const APPEND_BYTES: usize = 256 << 10;
+/// The size of the requests that may wait for openraft, which a vote on a stuck disk blocks.
+const WAITING_BYTES: usize = 64 << 20;
 
 /// A replica that has started. It holds nothing that a stop has to free.
 #[derive(Clone)]
@@ -111,11 +114,15 @@ impl Launch {
         let cluster = peers.cluster();
         let store = Store::open(&config.storage, scope.system(), &name, cluster.name()).await?;
         store.set_read_limit(APPEND_BYTES.min(cluster.message_limit() / 4));
-        let backup = match config.backup.clone() {
+        let group = group::stored(&store);
+        // By now the file may be gone, or a later backup.
+        let is_restored =
+            matches!(&group, Ok(Some(it)) if it.backup.is_some()) && store.snapshot().is_some();
+        let backup = match config.backup.clone().filter(|_| !is_restored) {
             Some(path) => store.read_backup(path).await.map(Some),
             None => Ok(None),
         };
-        let (group, backup) = match group::stored(&store).and_then(|group| Ok((group, backup?))) {
+        let (group, backup) = match group.and_then(|group| Ok((group, backup?))) {
             Ok(both) => both,
             Err(error) => {
                 store.close().await;
@@ -131,7 +138,13 @@ impl Launch {
             state: State::new(machine, store.clone(), stopper.clone()),
             store,
             stopper,
-            backup: backup.as_ref().map(|(_, data)| data.checksum()),
+            backup: backup.as_ref().map(seed::checksum),
+            initial: OnceLock::new(),
+            is_checked: AtomicBool::new(false),
+            client_budget: Semaphore::new(WAITING_BYTES),
+            member_budget: Semaphore::new(WAITING_BYTES),
+            heartbeats: Mutex::default(),
+            transfers: Arc::default(),
             group: OnceCell::new_with(group),
             adopted: Notify::new(),
             raft: OnceLock::new(),
@@ -156,6 +169,11 @@ impl Member {
         self.warn(Topic::Recovery, self.store.recovery());
         if let Some((_, data)) = &backup {
             self.verify(data.clone()).await?;
+        } else if self.config.backup.is_some() {
+            let text = "`restore` is ignored, as this storage was restored before";
+            self.warn(Topic::Restore, Some(format!("{text}: remove the setting")));
+        } else if !self.group.initialized() && !self.config.first_voters().is_empty() {
+            self.initial.set(self.digest().await?).ok();
         }
         match self
             .peers
@@ -184,6 +202,7 @@ impl Member {
                 }
             });
         }
+        self.is_checked.store(true, Relaxed);
         let member = Arc::clone(self);
         self.scope
             .spawn(async move { member.stop(member.maintain().await) });
@@ -193,10 +212,22 @@ impl Member {
     async fn start_raft(self: &Arc<Self>, backup: Option<Backup>) -> Result<(), ReplicaError> {
         let group = self.find_group().await?;
         self.seed(group, backup).await?;
-        if let Some((meta, data)) = self.store.snapshot() {
+        let applied = self.state.applied.lock().await.meta.last_log_id;
+        if let Some((meta, data)) = self.store.snapshot()
+            && applied < meta.last_log_id
+        {
             self.state.load(meta, &data).await?;
         }
+        let member = Arc::downgrade(self);
+        let on_loss = move |node: &str| {
+            let text = format!("{node:?} had lost acknowledged entries: check its disk");
+            if let Some(member) = member.upgrade() {
+                member.warn(Topic::Loss, Some(text));
+            }
+        };
         let network = Network {
+            transfers: Arc::clone(&self.transfers),
+            on_loss: Arc::new(on_loss),
             peers: self.peers.clone(),
             group: group.id,
             snapshot_part: self.config.snapshot_part.min(self.peers.max_bytes()),
@@ -255,11 +286,14 @@ impl Member {
             let metrics = self.metrics();
             self.drop_old_parts(metrics.current_term);
             self.complete_change(raft).await;
+            self.transfer_if_backlogged().await;
             let limit = self.config.election_timeout;
             let has_majority = metrics
                 .last_quorum_acked
                 .is_some_and(|it| it.elapsed() < limit);
-            if !self.has_heard.swap(false, Relaxed) && !has_majority {
+            if !self.has_heard.swap(false, Relaxed)
+                && (!has_majority || self.may_lead_foreign_group())
+            {
                 self.check_group().await?;
             }
         }

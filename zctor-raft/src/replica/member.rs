@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use openraft::RaftMetrics;
 use openraft_rt::WatchReceiver;
-use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell};
+use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore};
 use zctor::System;
 
+use super::heartbeats::Throttle;
 use super::state::{State, Stopper};
 use super::{Config, ReplicaError, Role, Status};
 use crate::machine::Gate;
@@ -33,6 +34,16 @@ pub(super) struct Member {
     pub(super) stopper: Stopper,
     /// The checksum of the backup in `config`.
     pub(super) backup: Option<u32>,
+    /// The digest of the initial state, if this replica may found a group with it.
+    pub(super) initial: OnceLock<u64>,
+    /// Set after the first check for foreign data. Clients are refused until then.
+    pub(super) is_checked: AtomicBool,
+    /// The bytes left for requests that wait for openraft: of clients, and of members.
+    pub(super) client_budget: Semaphore,
+    pub(super) member_budget: Semaphore,
+    pub(super) heartbeats: Mutex<Throttle>,
+    /// Shared with `Network::transfers`.
+    pub(super) transfers: Arc<()>,
     /// Set when the group is on the disk.
     pub(super) group: OnceCell<Group>,
     /// Signals that `group` is set.
@@ -65,6 +76,8 @@ pub(super) enum Topic {
     Group,
     Voters,
     Recovery,
+    Restore,
+    Loss,
     Disk,
     Snapshot,
 }

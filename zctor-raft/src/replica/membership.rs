@@ -148,23 +148,40 @@ impl Member {
         }
     }
 
-    /// Tries to make another voter the leader, before this replica stops.
-    pub(super) async fn abdicate(&self) -> Option<()> {
+    /// Hands over if this leader's disk holds up proposals that the other voters could commit.
+    pub(super) async fn transfer_if_backlogged(&self) {
+        let status = self.status();
+        let lags = status
+            .matched
+            .get(self.node())
+            .is_some_and(|it| *it < status.committed);
+        if lags && self.store.is_backlogged() {
+            self.report("the disk is too slow for a leader: handing over");
+            let limit = self.config.election_timeout * 2;
+            self.system()
+                .timeout(limit, self.transfer_to_best())
+                .await
+                .ok();
+        }
+    }
+
+    /// Tries to make the other voter with the longest log the leader.
+    pub(super) async fn transfer_to_best(&self) -> Option<()> {
         let raft = self.raft.get().filter(|it| it.is_leader())?;
         let metrics = self.metrics();
         let heard = metrics.heartbeat?;
         let others = raft.voter_ids().filter(|id| *id != metrics.id);
         let matched = metrics.replication?;
-        let heir = others.max_by_key(|id| (matched.get(id), heard.get(id)))?;
-        let node = metrics.membership_config.get_node(&heir)?;
+        let target = others.max_by_key(|id| (matched.get(id), heard.get(id)))?;
+        let node = metrics.membership_config.get_node(&target)?;
         self.identify([node.clone()].into()).await.get(node)?;
-        self.hand_over(raft, heir).await
+        self.hand_over(raft, target).await
     }
 
-    async fn hand_over(&self, raft: &Raft, heir: MemberId) -> Option<()> {
-        raft.trigger().transfer_leader(heir).await.ok()?;
+    async fn hand_over(&self, raft: &Raft, target: MemberId) -> Option<()> {
+        raft.trigger().transfer_leader(target).await.ok()?;
         let wait = raft.wait(Some(self.config.election_timeout));
-        wait.current_leader(heir, "handover").await.ok().map(drop)
+        wait.current_leader(target, "handover").await.ok().map(drop)
     }
 }
 
@@ -317,7 +334,7 @@ impl<'a> Attempt<'a> {
         let mut voters = &before - old;
         voters.extend(new);
         if voters != before {
-            self.check_majority(&voters).await?;
+            self.check_quorum_reachable(&voters).await?;
             self.step(ChangeMembers::ReplaceAllVoters(voters)).await?;
         }
         if !old.is_subset(&before) {
@@ -326,8 +343,8 @@ impl<'a> Attempt<'a> {
         Ok(())
     }
 
-    /// Refuses voters that could commit nothing, not even the way back.
-    async fn check_majority(&self, voters: &Ids) -> Result<(), Unchanged> {
+    /// Refuses voters without a reachable majority.
+    async fn check_quorum_reachable(&self, voters: &Ids) -> Result<(), Unchanged> {
         if voters.is_empty() {
             return Err(Invalid("the last voter cannot be removed".to_owned()));
         }
@@ -355,8 +372,8 @@ impl<'a> Attempt<'a> {
         if node == self.member.node() {
             return Ok(());
         }
-        let heir = self.add(node, false).await?;
-        let elected = self.member.hand_over(self.raft, heir).await;
+        let target = self.add(node, false).await?;
+        let elected = self.member.hand_over(self.raft, target).await;
         elected.ok_or_else(|| NotYet(format!("{node:?} has not won the election")))
     }
 }

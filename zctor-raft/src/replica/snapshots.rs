@@ -1,6 +1,5 @@
 //! Snapshots: taken by size and by age, and received in parts.
 
-use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -16,14 +15,25 @@ use crate::runtime::{Runtime, sleep};
 use crate::storage::StoredSnapshot;
 use crate::types::Vote;
 
+/// The growth of the log that a transfer may cause, in multiples of the usual log and snapshot.
+const TRANSFER_GROWTH: u64 = 4;
+
 impl Member {
     /// Takes snapshots when they are due.
     pub(super) async fn keep_snapshots(self: Arc<Self>) {
         let (mut bytes_then, mut time_then) = (0, self.system().now());
         let mut failures = 0;
+        let mut held_until = time_then;
         loop {
             sleep(self.config.heartbeat * (1 << failures)).await;
             let (bytes, time) = (self.store.appended_bytes(), self.system().now());
+            // The receiver of a snapshot needs the entries after it, and time to ask for them.
+            if Arc::weak_count(&self.transfers) > 0 {
+                held_until = time + self.config.election_timeout;
+            }
+            if time < held_until && bytes - bytes_then < self.transfer_allowance() {
+                continue;
+            }
             if bytes - bytes_then < self.config.snapshot_bytes
                 && time - time_then < self.config.snapshot_age
             {
@@ -35,6 +45,13 @@ impl Member {
                 failures = (failures + 1).min(9);
             }
         }
+    }
+
+    fn transfer_allowance(&self) -> u64 {
+        let snapshot = self.store.snapshot().map_or(0, |(_, data)| data.len());
+        snapshot
+            .saturating_add(self.config.snapshot_bytes)
+            .saturating_mul(TRANSFER_GROWTH)
     }
 
     /// Takes a snapshot unless the last one is up to date, and returns its index.
@@ -64,17 +81,22 @@ impl Member {
         Ok(index_of(last))
     }
 
+    /// Repeats `catch_up` until it succeeds.
+    pub(super) async fn confirm(&self) -> Result<(), ReplicaError> {
+        let limit = self.config.change_timeout;
+        let confirmed = self.system().timeout(limit, async {
+            while self.catch_up().await.is_none() {
+                sleep(self.config.heartbeat).await;
+            }
+        });
+        let reason = "this replica lags or has no leader: use another, or `backup_unconfirmed`";
+        confirmed.await.map_err(|_| ReplicaError::Timeout {
+            limit,
+            reason: reason.to_owned(),
+        })
+    }
+
     pub(super) async fn back_up(&self, path: PathBuf) -> Result<u64, ReplicaError> {
-        let caught_up = self
-            .system()
-            .timeout(self.config.election_timeout * 2, async {
-                while self.catch_up().await.is_none() {
-                    sleep(self.config.heartbeat).await;
-                }
-            });
-        if caught_up.await.is_err() {
-            self.report("the backup may lack commands: this replica lags, or has no leader");
-        }
         self.take_snapshot().await?;
         Ok(self.store.backup(path).await?)
     }
@@ -84,8 +106,9 @@ impl Member {
         let request = Request::ReadIndex {
             group: self.group.get()?.id,
         };
-        let Ok(Response::Index(index)) = self.peers.request(&self.status().leader?, &request).await
-        else {
+        let response = self.peers.request(&self.status().leader?, &request);
+        let limit = self.config.election_timeout * 2;
+        let Ok(Ok(Response::Index(index))) = self.system().timeout(limit, response).await else {
             return None;
         };
         let wait = self.raft.get()?.wait(None);
@@ -95,16 +118,15 @@ impl Member {
             .map(drop)
     }
 
-    async fn write_snapshot(&self) -> Result<(), ReplicaError> {
-        let mut applied = Arc::clone(&self.state.applied).lock_owned().await;
+    pub(super) async fn write_snapshot(&self) -> Result<(), ReplicaError> {
+        let applied = Arc::clone(&self.state.applied).lock_owned().await;
         let meta = applied.meta.clone();
         if meta.last_log_id <= self.store.snapshot().and_then(|(it, _)| it.last_log_id) {
             return Ok(());
         }
         let mut writer = self.store.snapshot_writer();
         let written = Runtime::spawn_blocking(move || {
-            let stopped = || io::Error::other(ReplicaError::Stopped);
-            let capture = applied.machine.as_mut().ok_or_else(stopped)?.capture()?;
+            let capture = applied.capture()?;
             drop(applied);
             capture.write(&mut writer).map(|()| writer)
         });

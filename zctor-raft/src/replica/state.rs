@@ -11,7 +11,7 @@ use openraft::{AsyncRuntime, EntryPayload, RaftSnapshotBuilder};
 use tokio::sync::{Mutex, mpsc};
 
 use super::ReplicaError;
-use crate::machine::Machine;
+use crate::machine::{Capture, Machine};
 use crate::runtime::{Runtime, yield_now};
 use crate::storage::{Store, StoredSnapshot};
 use crate::types::{Entry, LogId, SnapshotMeta, StoredMembership, Types};
@@ -84,6 +84,11 @@ pub(super) fn snapshot_error(verb: &str, error: io::Error) -> ReplicaError {
 }
 
 impl Applied {
+    pub(super) fn capture(&self) -> io::Result<Capture> {
+        let stopped = || io::Error::other(ReplicaError::Stopped);
+        self.machine.as_ref().ok_or_else(stopped)?.capture()
+    }
+
     fn apply(&mut self, entry: Entry) -> Result<Bytes, ReplicaError> {
         let machine = self.machine.as_mut().ok_or(ReplicaError::Stopped)?;
         let mut reply = Bytes::new();

@@ -41,7 +41,7 @@ pub(super) struct Opened {
     pub(super) database: Database,
     pub(super) claim: Claim,
     pub(super) state: State,
-    /// The size of the entries behind the snapshot.
+    /// The size of the entries after the snapshot.
     pub(super) bytes: u64,
     pub(super) recovery: Option<String>,
 }

@@ -11,6 +11,9 @@ pub(super) struct Log {
     pub(super) state: State,
     /// The size of the entries found at the start and appended since.
     pub(super) appended: u64,
+    /// The value of `appended` that the last durable commit covers, and the one that has begun.
+    synced: u64,
+    begun: u64,
     /// The number of truncations and purges, each of which outdates a read from the disk.
     pub(super) cuts: u64,
     /// The entries from `cached_from` on, each with its commit. The disk has the earlier ones.
@@ -26,6 +29,8 @@ impl Log {
             cached_from: after(state.last),
             state,
             appended,
+            synced: appended,
+            begun: appended,
             cuts: 0,
             cache: BTreeMap::new(),
             cached_bytes: 0,
@@ -72,11 +77,17 @@ impl Log {
     /// Takes the changes that have gathered, for one commit.
     pub(super) fn begin_commit(&mut self) -> (Vec<Change>, State) {
         self.state.commit += 1;
+        self.begun = self.appended;
         (std::mem::take(&mut self.changes), self.state.clone())
+    }
+
+    pub(super) fn unsynced_bytes(&self) -> u64 {
+        self.appended - self.synced
     }
 
     /// Drops entries from the cache, once the commit that has begun is durable.
     pub(super) fn evict(&mut self, keep_bytes: u64) {
+        self.synced = self.begun;
         while let Some(oldest) = self.cache.first_entry()
             && oldest.get().0 <= self.state.commit
             && (self.cached_bytes > keep_bytes || *oldest.key() < after(self.state.purged))

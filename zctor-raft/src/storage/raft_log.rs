@@ -90,7 +90,7 @@ impl RaftLogStorage<Types> for Store {
         })?)
     }
 
-    /// Returns before the sync. openraft purges only behind a snapshot that is stored.
+    /// Returns before the sync. openraft purges only up to a snapshot that is stored.
     async fn purge(&mut self, last: LogId) -> io::Result<()> {
         Ok(self.0.shared.submit(|pending| {
             pending.log.purge(last.into());

@@ -105,12 +105,24 @@ impl Store {
         self.0.shared.full.load(Ordering::Relaxed)
     }
 
+    /// Returns true while the entries that wait for a sync exceed the cache, and 1 MiB.
+    pub(crate) fn is_backlogged(&self) -> bool {
+        let limit = self.0.shared.io.volume.cache_bytes().max(1 << 20);
+        self.0.shared.pending().log.unsynced_bytes() > limit
+    }
+
+    /// Returns the number of the latest commit, while changes wait for a sync.
+    pub(crate) fn syncing(&self) -> Option<u64> {
+        let pending = self.0.shared.pending();
+        (!pending.waiting.is_empty()).then_some(pending.log.state.commit)
+    }
+
     /// Returns the first error of a read or write of the log.
     pub(crate) fn failure(&self) -> Option<StorageError> {
         self.0.shared.pending().failure.clone()
     }
 
-    /// Returns the size of the entries behind the snapshot at the start, and of all later ones.
+    /// Returns the size of the entries after the snapshot at the start, and of all later ones.
     pub(crate) fn appended_bytes(&self) -> u64 {
         self.0.shared.pending().log.appended
     }

@@ -36,7 +36,7 @@ pub(super) struct Pending {
     pub(super) snapshot: Option<StoredSnapshot>,
     pub(super) failure: Option<StorageError>,
     /// One callback for each change that is not durable, the oldest first.
-    waiting: Vec<Done>,
+    pub(super) waiting: Vec<Done>,
     closing: bool,
 }
 
@@ -136,7 +136,7 @@ impl Shared {
     }
 }
 
-/// The task's share. Its drop frees the files, also when the system drops the task.
+/// Guard of the writer task. Its drop frees the files, also when the system drops the task.
 struct Writer(Arc<Shared>);
 
 impl Writer {

@@ -93,7 +93,9 @@ fn old_follower_stops_at_unknown_command_and_goes_on_after_upgrade() {
             .start((node, 3), New::replicate, NewTill::default())
             .unwrap()
     };
-    let [leader, _] = [0, 1].map(start);
+    let [leader, _, third] = [0, 1, 2].map(start);
+    world.lead(&third);
+    world.run(third.stop()).unwrap();
     let old = world
         .start((2, 3), Old::replicate, OldTill::default())
         .unwrap();

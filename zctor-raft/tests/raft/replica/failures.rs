@@ -148,3 +148,40 @@ fn same_seed_gives_the_same_run() {
     };
     assert_eq!(run(), run());
 }
+
+#[test]
+fn leader_with_a_hung_disk_hands_over() {
+    simulate(|world| {
+        let leader = world.found_with(|machine| Config::new(ABC, Storage::simulated(machine)));
+        world.write();
+        world
+            .machine(&leader)
+            .disk()
+            .set_sync_delay(SECOND * 200..=SECOND * 200);
+        for count in 2..45 {
+            assert_eq!(world.client.write("x".repeat(30_000)).wait()?, count);
+        }
+        assert_ne!(world.leader(), leader);
+        Ok(())
+    });
+}
+
+#[test]
+fn reads_go_on_while_heartbeats_to_hung_disks_are_limited() {
+    simulate(|world| {
+        let leader = world.found_with(|machine| Config::new(ABC, Storage::simulated(machine)));
+        world.write();
+        for node in others(&leader) {
+            world
+                .machine(node)
+                .disk()
+                .set_sync_delay(SECOND * 200..=SECOND * 200);
+        }
+        let _held = world.client.write("line".into()).send();
+        for _ in 0..400 {
+            assert_eq!(world.at(&leader).handle().count().wait()?, 1);
+            world.sim.advance(SECOND / 50);
+        }
+        Ok(())
+    });
+}

@@ -1,7 +1,9 @@
 //! Replicas as operators see them: starts, stops, members, snapshots and backups.
 
+mod backups;
 mod bad_input;
 mod failures;
+mod founding;
 mod latency;
 mod membership;
 mod snapshots;

@@ -77,3 +77,40 @@ fn small_log_is_cut_by_age() {
         Ok(())
     });
 }
+
+#[test]
+fn transfer_slower_than_the_snapshots_catches_up_under_load() {
+    simulate(|world| {
+        let leader = world.found_with(|it| short_log(it).snapshot_after_bytes(2000));
+        while world.write() < 20 {}
+        world.until(&leader, |it| it.purged > 15);
+        world.start("d", Config::join(Storage::memory()))?;
+        let route = world.machine(&leader).route_to(&world.machine("d"));
+        route.set_delay(SECOND / 10..=SECOND / 10);
+        let count = world.under_load(|world| Ok(world.at(&leader).add_learner("d").wait()?));
+        assert_eq!(world.count_on("d"), count);
+        Ok(())
+    });
+}
+
+#[test]
+fn follower_whose_answers_were_lost_catches_up_after_a_cut() {
+    simulate(|world| {
+        let leader = world.found_with(|it| short_log(it).keep_entries(0));
+        let [follower, _] = others(&leader);
+        world.write();
+        world.count_on(follower);
+        // The follower gets entries, and its answers are lost.
+        let answers = world.machine(follower).route_to(&world.machine(&leader));
+        answers.silence();
+        world.write();
+        let index = world.at(&leader).snapshot().wait()?;
+        world.write();
+        world.until(follower, |it| it.last_index > index);
+        world.until(&leader, |it| it.purged == index);
+        answers.heal();
+        world.until(&leader, |it| it.matched[follower] == it.last_index);
+        assert_eq!(world.count_on(follower), 3);
+        Ok(())
+    });
+}

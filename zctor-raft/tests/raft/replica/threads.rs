@@ -12,10 +12,10 @@ use super::world::{ABC, Journal, Lines, assert_fails};
 
 const LIMIT: Duration = Duration::from_secs(120);
 
-struct Folder(PathBuf);
+pub struct Folder(pub PathBuf);
 
 impl Folder {
-    fn new(test: &str) -> Folder {
+    pub fn new(test: &str) -> Folder {
         let name = format!("replica-{test}-{}", std::process::id());
         Folder(Path::new(env!("CARGO_TARGET_TMPDIR")).join(name))
     }

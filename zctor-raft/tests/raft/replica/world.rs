@@ -98,11 +98,24 @@ impl World {
     }
 
     pub fn start(&mut self, node: &str, config: Config) -> Result<(), ReplicaError> {
+        self.start_with(node, config, &[])
+    }
+
+    pub fn start_with(
+        &mut self,
+        node: &str,
+        config: Config,
+        lines: &[&str],
+    ) -> Result<(), ReplicaError> {
+        let lines = lines.iter().map(|it| (*it).to_owned()).collect();
         let replica = Journal::replicate(
             &self.cluster(node),
             "journal",
             config.clone(),
-            Lines::default(),
+            Lines {
+                lines,
+                ..Lines::default()
+            },
         );
         self.replicas.insert(node.to_owned(), replica.wait()?);
         self.configs.insert(node.to_owned(), config);
