@@ -46,8 +46,8 @@ pub trait Replicated: Remote {}
 /// Starts this node's replica of the group `name`. It needs no quorum to return.
 /// `Ledger::replicate` calls this function.
 ///
-/// `state` is the state before the first command, and must be equal on all nodes and at each start.
-/// A stored snapshot replaces it, and the stored log is applied to it.
+/// `state` is the state before the first command, and must be equal on all first voters.
+/// It becomes the first snapshot, so later members and later starts ignore theirs.
 ///
 /// # Errors
 /// If the configuration is invalid, or the storage cannot be used.
