@@ -18,7 +18,7 @@ pub(super) fn replicated(actor: &Actor, raft: &TokenStream, clause: &TokenStream
         impl #parameters #raft::Replicated for #protocol #clause {}
         impl #parameters #protocol #clause {
             /// Starts this node's replica of the group `name`. `state` is the state before the
-            /// first command, and must be equal on all nodes. See `zctor_raft::replicate`.
+            /// first command, and must be equal on all first voters. See `zctor_raft::replicate`.
             #vis fn replicate(#inputs) -> #replica {
                 #raft::replicate::<Self, _>(cluster, name, config, state)
             }
