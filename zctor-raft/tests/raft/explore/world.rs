@@ -120,8 +120,8 @@ pub struct World {
     running: Arc<Mutex<Running>>,
     history: History,
     is_working: Arc<AtomicBool>,
-    /// A token of which each unfinished client has a clone.
-    clients: Arc<Arc<()>>,
+    /// A token to which each process has a weak reference until its clients are done.
+    clients: Arc<()>,
 }
 
 impl World {
@@ -156,7 +156,7 @@ impl World {
     }
 
     fn boot(&self, node: &SimNode) {
-        let (world, node, token) = (self.clone(), node.clone(), Arc::clone(&*self.clients));
+        let (world, node, token) = (self.clone(), node.clone(), Arc::downgrade(&self.clients));
         node.clone().spawn(async move {
             let mut settings = fastrand::Rng::with_seed(world.settings);
             let config = zctor_cluster::Config::new(node.name(), Simulated::new(&node))
@@ -279,6 +279,6 @@ impl World {
                 it.applied == end && it.voters == names && it.role != Role::Outside
             })
         };
-        (Arc::strong_count(&*self.clients) == 1 && voters.iter().all(has_settled)).then_some(end)
+        (Arc::weak_count(&self.clients) == 0 && voters.iter().all(has_settled)).then_some(end)
     }
 }
