@@ -18,6 +18,7 @@ pub enum Fault {
     /// A new leader is cut off as it wins, and its voters lose power.
     CrashAfterElection,
     Freeze,
+    /// The leader is cut off from all other nodes.
     Isolate,
     Partition,
     OneWay,
@@ -56,10 +57,11 @@ impl Fault {
     pub async fn inject(self, world: &World, mut random: fastrand::Rng) {
         let system = &world.system;
         system.sleep(ELECTION.mul_f64(8.0 * random.f64())).await;
+        let aims_at_leader = matches!(self, Isolate) || random.u8(..3) > 0;
         let any = random.choice(&world.servers).unwrap().clone();
         let node = world
             .leader()
-            .filter(|_| random.u8(..3) > 0)
+            .filter(|_| aims_at_leader)
             .map_or(any, |(_, node)| node);
         let others = world.others(&node);
         let other = random.choice(&others).unwrap();

@@ -117,6 +117,12 @@ fn broken_links_keep_histories_linearizable() {
 }
 
 #[test]
+fn isolated_leader_serves_no_old_value() {
+    let faults = &[Fault::Isolate, Fault::Clock];
+    explore(6, Plan { faults, ..THREE });
+}
+
+#[test]
 fn same_seed_gives_same_run() {
     let run = |seed| {
         let sim = Sim::builder(seed).quiet().build();
