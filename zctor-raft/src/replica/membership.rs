@@ -148,7 +148,7 @@ impl Member {
         }
     }
 
-    /// Hands over if this leader's disk holds up proposals that the other voters could commit.
+    /// Hands over if this leader's disk delays proposals that the other voters could commit.
     pub(super) async fn transfer_if_backlogged(&self) {
         let status = self.status();
         let lags = status
