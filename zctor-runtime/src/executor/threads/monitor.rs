@@ -25,6 +25,9 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(2);
 /// After so many checks with all workers asleep the monitor thread rests until it is woken, so that
 /// an idle system uses no processor time at all.
 const IDLE_CHECKS: u32 = 50;
+/// The number of those checks in which the coarse clock goes on. Workers that keep up with a fast
+/// sender often sleep for a moment, and with a stopped clock each message is timed.
+const IDLE_TICKS: u32 = 4;
 /// The most time that a check counts for, however late it comes: if the process was stopped for a
 /// while, its actors did not block their threads.
 const MAX_INTERVAL: Duration = Duration::from_millis(50);
@@ -108,10 +111,10 @@ impl Monitor {
             let passed = now.saturating_duration_since(last_check).min(MAX_INTERVAL);
             last_check = now;
             let busy = self.check_threads(passed);
-            if let Some(clock) = &self.queue.coarse_clock {
-                clock.tick(Instant::now(), busy);
-            }
             idle_checks = if busy { 0 } else { idle_checks + 1 };
+            if let Some(clock) = &self.queue.coarse_clock {
+                clock.tick(Instant::now(), idle_checks <= IDLE_TICKS);
+            }
             self.sleep(parker, idle_checks > IDLE_CHECKS);
         }
         // Futures that wait for a time see that the clock has stopped.
