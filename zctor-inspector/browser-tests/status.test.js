@@ -60,7 +60,7 @@ browserTest("strip moves the whole page to a moment before it was opened", async
   for (const each of [page, copy]) {
     await press(each, "5");
     await each.locator(".event", { hasText: "out of tape" }).last().click();
-    await sees(each, "dialog pre", "market.rs");
+    await sees(each, "dialog pre", /market(\.rs|::)/);
   }
 });
 

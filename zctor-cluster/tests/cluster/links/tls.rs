@@ -232,10 +232,16 @@ fn silent_connections_are_limited_and_keep_no_peer_out() {
         let authority = Authority::new();
         let (a, b) = (listen(&authority, "a").await, listen(&authority, "b").await);
         let mut silent = Vec::new();
-        for _ in 0..140 {
-            let mut stream = TcpStream::connect(b.address()).unwrap();
-            stream.write_all(&[0x16]).unwrap();
-            silent.push(stream);
+        let (address, limit) = (
+            b.address().parse().unwrap(),
+            std::time::Duration::from_millis(100),
+        );
+        while silent.len() < 140 {
+            // Only this thread accepts, so it must not wait for room in the listener's backlog.
+            if let Ok(mut stream) = TcpStream::connect_timeout(&address, limit) {
+                stream.write_all(&[0x16]).unwrap();
+                silent.push(stream);
+            }
             assert!(accept(&*b).now_or_never().is_none());
         }
         assert_reaches(&*a, &*b).await;
