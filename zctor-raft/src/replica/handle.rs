@@ -111,7 +111,7 @@ impl<P: Replicated> Replica<P> {
     ///
     /// # Errors
     ///
-    /// Those of [`add_learner`](Replica::add_learner) and [`remove`](Replica::remove).
+    /// As [`add_learner`](Replica::add_learner) and [`remove`](Replica::remove).
     pub fn replace(&self, old: &str, new: &str) -> Pending<()> {
         let (old, new) = (old.to_owned(), new.to_owned());
         self.control.change(Change::Replace { old, new })
@@ -154,7 +154,7 @@ impl<P: Replicated> Replica<P> {
     ///
     /// # Errors
     ///
-    /// Those of [`snapshot`](Replica::snapshot).
+    /// As [`snapshot`](Replica::snapshot).
     pub fn backup_unconfirmed(&self, path: impl Into<PathBuf>) -> Pending<u64> {
         self.control.backup(path.into(), false)
     }
