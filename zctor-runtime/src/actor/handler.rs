@@ -79,7 +79,8 @@ pub trait HandledBy<S>: Protocol {
         _batch: Self::Batch,
         _ctx: &'a mut Context<Self>,
     ) -> impl Future<Output = Result<(), Failure>> + Send + 'a {
-        ready(Ok(()))
+        // It has nothing to drop, which each message would check for.
+        hook(ready(()))
     }
 
     #[doc(hidden)]

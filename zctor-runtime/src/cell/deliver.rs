@@ -14,7 +14,7 @@ use crate::executor::message_hooks;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
-use crate::metrics::actor::ActorMeter;
+use crate::metrics::sent::Run;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Overflow, Protocol, is_high};
 use crate::util::catch_panic;
@@ -44,6 +44,14 @@ impl Retries {
     }
 }
 
+/// The way in which the metrics count a message.
+pub(super) enum Counting<'a> {
+    /// Inline, in the run of its sender. None in a system without metrics.
+    Inline(Option<Run<'a>>),
+    /// By a call of the meter, which may time it.
+    ByMeter,
+}
+
 /// Returns the lane of the mailbox that a message takes.
 #[inline]
 fn lane_of<P: Protocol>(envelope: &P::Envelope) -> Lane {
@@ -61,17 +69,21 @@ impl<P: Protocol> Cell<P> {
     pub(crate) fn deliver(&self, mut envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
         #[cfg(feature = "tracing")]
         let kind = self.add_trace(&mut envelope);
-        let meter = self.meter.as_deref();
-        // Only a system with metrics can be a simulation.
-        if meter.is_none() || !message_hooks::is_on() {
-            let Err((_, refused)) = self.push(envelope, meter) else {
-                #[cfg(feature = "tracing")]
-                self.count_flow(Sender::current, kind);
-                return Ok(());
-            };
-            envelope = refused;
-        }
-        let mut delivered = self.deliver_slowly(envelope);
+        let run = self
+            .meter
+            .as_ref()
+            .map(|it| it.run(P::kind(&envelope).index()));
+        let mut delivered = match run {
+            Some(None) => self.deliver_measured(envelope),
+            run => match self.push(envelope, Counting::Inline(run.flatten())) {
+                Ok(()) => {
+                    #[cfg(feature = "tracing")]
+                    self.count_flow(Sender::current, kind);
+                    return Ok(());
+                }
+                Err(refusal) => self.apply_policy(refusal),
+            },
+        };
         #[cfg(feature = "tracing")]
         match &mut delivered {
             Ok(()) => self.count_flow(Sender::current, kind),
@@ -89,17 +101,17 @@ impl<P: Protocol> Cell<P> {
         P::kind(envelope).index()
     }
 
-    /// The rest of [`deliver`](Cell::deliver), for a full or closed mailbox and for a simulation.
+    /// Delivers a message that the metrics may time, as they do each one in a simulation.
     #[cold]
     #[inline(never)]
-    fn deliver_slowly(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        // Each message to a stand-in passes here. A simulation neither loses nor delays it.
-        if self.mailbox.is_closed() {
-            return Err((Refused::Closed, envelope));
+    fn deliver_measured(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
+        if !message_hooks::is_on() {
+            return self.deliver_unobserved(envelope);
         }
-        match message_hooks::is_on() {
-            true => self.deliver_observed(envelope),
-            false => self.deliver_unobserved(envelope),
+        // Each message to a stand-in passes here. A simulation neither loses nor delays it.
+        match self.mailbox.is_closed() {
+            true => Err((Refused::Closed, envelope)),
+            false => self.deliver_observed(envelope),
         }
     }
 
@@ -108,14 +120,14 @@ impl<P: Protocol> Cell<P> {
     fn push(
         &self,
         envelope: P::Envelope,
-        meter: Option<&ActorMeter>,
+        counting: Counting<'_>,
     ) -> Result<(), (Refused, P::Envelope)> {
         let was_idle = if const { used_options(P::VARIANTS).latest }
             && let Some(key) = P::latest(&envelope)
         {
             self.push_latest(key, envelope)?
         } else {
-            self.enqueue(envelope, meter)?
+            self.enqueue(envelope, counting)?
         };
         if was_idle {
             self.wake();
@@ -128,15 +140,17 @@ impl<P: Protocol> Cell<P> {
     pub(super) fn enqueue(
         &self,
         envelope: P::Envelope,
-        meter: Option<&ActorMeter>,
+        counting: Counting<'_>,
     ) -> Result<bool, (Refused, P::Envelope)> {
         let (mailbox, lane) = (&self.mailbox, lane_of::<P>(&envelope));
         let was_idle = match mailbox.state.enter(lane, mailbox.capacity()) {
             Ok(was_idle) => was_idle,
             Err(refused) => return Err((refused, envelope)),
         };
-        if let Some(meter) = meter {
-            meter.queued(P::kind(&envelope).index());
+        match counting {
+            Counting::Inline(None) => {}
+            Counting::Inline(Some(run)) => run.add(),
+            Counting::ByMeter => self.measure(|meter| meter.queued(P::kind(&envelope).index())),
         }
         if const { used_options(P::VARIANTS).high } && lane == Lane::High {
             mailbox.high().push(envelope);
@@ -147,16 +161,17 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Like [`deliver`](Cell::deliver), but without the hooks of simulations.
-    #[cold]
     pub(crate) fn deliver_unobserved(
         &self,
         envelope: P::Envelope,
     ) -> Result<(), (Refused, P::Envelope)> {
-        let pushed = self.push(envelope, self.meter.as_deref());
+        let pushed = self.push(envelope, Counting::ByMeter);
         pushed.or_else(|refusal| self.apply_policy(refusal))
     }
 
     /// Applies the overflow policy to a message that a full mailbox has refused.
+    #[cold]
+    #[inline(never)]
     fn apply_policy(
         &self,
         mut refusal: (Refused, P::Envelope),
@@ -169,7 +184,7 @@ impl<P: Protocol> Cell<P> {
                 self.discard(refusal.1, Fault::Full);
                 return Ok(());
             }
-            refusal = match self.push(refusal.1, self.meter.as_deref()) {
+            refusal = match self.push(refusal.1, Counting::ByMeter) {
                 Ok(()) => return Ok(()),
                 Err(refusal) => refusal,
             };

@@ -8,6 +8,7 @@ use std::convert::Infallible;
 use std::hash::Hash;
 
 use crate::cell::Cell;
+use crate::cell::deliver::Counting;
 use crate::cell::sim_hooks::hash;
 use crate::executor::message_hooks;
 use crate::lifecycle::event::{DropReason, EventKind};
@@ -39,7 +40,7 @@ impl<P: Protocol> Cell<P> {
         }
         let kind = P::kind(&envelope);
         let observed = observed(&key);
-        let push = |envelope| self.enqueue(envelope, self.meter.as_deref());
+        let push = |envelope| self.enqueue(envelope, Counting::ByMeter);
         let mut oldest = None;
         // Room is made under the lock of the keys: of two senders with the same key, the second only
         // replaces the message of the first, and needs no room.

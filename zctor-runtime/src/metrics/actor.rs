@@ -6,7 +6,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::executor::coarse_clock::{CoarseClock, STOPPED};
+use crate::metrics::handled::HandledCounts;
 use crate::metrics::protocol::{Countdown, ProtocolMeter};
+use crate::metrics::sent::Run;
 use crate::metrics::stamps::Stamps;
 use crate::metrics::watched::{WatchLog, Watched};
 use crate::metrics::{SAMPLE, is_sample, spread};
@@ -69,7 +71,7 @@ fn add(counter: &AtomicU64, more: u64) -> u64 {
 }
 
 /// The fields keep their order: senders read the first four for each message, and the actor writes
-/// those between the gaps, a cache line further.
+/// the last six, a cache line further.
 #[repr(C)]
 pub(crate) struct ActorMeter {
     protocol: Arc<ProtocolMeter>,
@@ -81,7 +83,8 @@ pub(crate) struct ActorMeter {
     watch: Mutex<Option<Box<WatchLog>>>,
     lost: AtomicU64,
     handling_max: AtomicU64,
-    _gap: [u64; 3],
+    /// The protocol's counters, kept here to save a load.
+    by_workers: HandledCounts,
     handling_total: AtomicU64,
     handling_count: AtomicU64,
     /// The start of the task's wait for a thread.
@@ -100,13 +103,13 @@ impl ActorMeter {
         ActorMeter {
             stamps: Stamps::new(protocol.variants.len(), spread(number), evicts),
             coarse: Arc::clone(&protocol.clock.coarse),
+            by_workers: protocol.by_workers.clone(),
             protocol,
             is_watched: AtomicBool::new(false),
             is_alive: AtomicBool::new(false),
             watch: Mutex::default(),
             lost: AtomicU64::new(0),
             handling_max: AtomicU64::new(0),
-            _gap: [0; 3],
             handling_total: AtomicU64::new(0),
             handling_count: AtomicU64::new(0),
             scheduled: AtomicU64::new(NONE),
@@ -127,17 +130,18 @@ impl ActorMeter {
         coarse == STOPPED || countdown.is_running() || self.is_watched.load(Relaxed)
     }
 
-    /// Called by a sender after its message was counted into the mailbox, and before it is pushed.
+    /// Returns the counter for a message that needs nothing else of [`queued`](Self::queued).
     #[inline]
-    pub(crate) fn queued(&self, variant: usize) {
-        let is_timed = self.coarse.read() == STOPPED || self.is_watched.load(Relaxed);
-        if is_timed || !self.stamps.sent.add_to_run(variant) {
-            self.queued_outside_of_run(variant);
-        }
+    pub(crate) fn run(&self, variant: usize) -> Option<Run<'_>> {
+        let run = self.stamps.sent.run(variant)?;
+        (!self.is_watched.load(Relaxed)).then_some(run)
     }
 
-    #[inline(never)]
-    fn queued_outside_of_run(&self, variant: usize) {
+    /// Called by a sender after its message was counted into the mailbox, and before it is pushed.
+    pub(crate) fn queued(&self, variant: usize) {
+        if let Some(run) = self.run(variant) {
+            return run.add();
+        }
         let clock = &self.protocol.clock;
         let countdown = &self.protocol.variants[variant].waits_to_time;
         match self.times_each(self.coarse.read(), countdown) {
@@ -177,7 +181,27 @@ impl ActorMeter {
     }
 
     /// Called before a handler gets one message, which `leaves_mailbox` now or has not been there.
+    #[inline]
     pub(crate) fn begin(&self, variant: usize, leaves_mailbox: bool) {
+        let coarse = self.coarse.read();
+        if leaves_mailbox
+            && coarse != STOPPED
+            && !self.is_watched.load(Relaxed)
+            && let Some(handled) = self.by_workers.own(variant)
+            && handled.is_next_untimed()
+            && self.stamps.take_unstamped(variant)
+        {
+            handled.add(1);
+            self.variant.store(variant, Relaxed);
+            self.began.store(coarse, Relaxed);
+        } else {
+            self.begin_slowly(variant, leaves_mailbox);
+        }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn begin_slowly(&self, variant: usize, leaves_mailbox: bool) {
         let stamped = match leaves_mailbox {
             true => self.stamps.take(variant),
             false => None,
@@ -190,15 +214,13 @@ impl ActorMeter {
         if messages > skipped {
             self.start_handler(variant, messages, None);
         } else {
-            self.protocol.variants[variant].count_handled(messages);
+            self.protocol.count_handled(variant, messages);
         }
     }
 
-    #[inline(always)]
     fn start_handler(&self, variant: usize, messages: u64, stamped: Option<u32>) {
-        let protocol = &*self.protocol;
-        let meter = &protocol.variants[variant];
-        let (count, countdown) = (meter.count_handled(messages), &meter.handlers_to_time);
+        let count = self.protocol.count_handled(variant, messages);
+        let countdown = &self.protocol.variants[variant].handlers_to_time;
         let coarse = self.coarse.read();
         self.variant.store(variant, Relaxed);
         let start = if self.times_each(coarse, countdown) {
@@ -245,8 +267,7 @@ impl ActorMeter {
         let took = self.now().saturating_sub(began);
         let variant = &self.protocol.variants[self.variant.load(Relaxed)];
         let weight = if took >= SLOW {
-            variant.handlers_to_time.restart();
-            variant.waits_to_time.restart();
+            self.protocol.restart_countdowns(self.variant.load(Relaxed));
             1
         } else if start & TIMED != 0 {
             weight_of(start)

@@ -17,6 +17,7 @@
 
 pub(crate) mod actor;
 pub(crate) mod clock;
+mod handled;
 pub(crate) mod protocol;
 pub(crate) mod sent;
 pub(crate) mod stamps;
@@ -51,20 +52,45 @@ fn spread(number: u64) -> u32 {
     (number.wrapping_mul(GOLDEN_RATIO) >> (u64::BITS - SAMPLE.ilog2())) as u32
 }
 
+/// Returns the one sample among the 64 numbers that have the same quotient as `number`.
+#[inline]
+fn sample_near(number: u64) -> u64 {
+    let block = number / u64::from(SAMPLE);
+    block * u64::from(SAMPLE) + u64::from(spread(block))
+}
+
 /// Returns true for one number in 64.
 #[inline]
 fn is_sample(number: u64) -> bool {
-    spread(number) == 0
+    sample_near(number) == number
+}
+
+/// Returns the first sample after `number`.
+fn next_sample(number: u64) -> u64 {
+    match sample_near(number) {
+        sample if sample > number => sample,
+        _ => sample_near(number + u64::from(SAMPLE)),
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::*;
+
+    #[test]
+    fn next_sample_skips_no_sample() {
+        for number in 0..1000 {
+            let next = (number + 1..).find(|later| is_sample(*later));
+            assert_eq!(Some(next_sample(number)), next);
+        }
+    }
+
     #[test]
     fn actors_that_take_turns_are_sampled_alike() {
         for actors in [1, 2, 3, 64, 100] {
             for actor in 0..actors {
                 let turns = (0..6_400).map(|turn| turn * actors + actor);
-                let samples = turns.filter(|&number| super::is_sample(number)).count();
+                let samples = turns.filter(|&number| is_sample(number)).count();
                 assert!((85..=115).contains(&samples), "{samples} of {actors}");
             }
         }

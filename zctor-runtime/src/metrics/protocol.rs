@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicU32, AtomicU64};
 
 use crossbeam_utils::CachePadded;
 
-use crate::executor::load::worker_index;
 use crate::metrics::SAMPLE;
 use crate::metrics::clock::MeterClock;
+use crate::metrics::handled::HandledCounts;
 use crate::metrics::times::{SharedTimes, Times};
 
 /// The totals of all actors of a protocol, living or ended.
@@ -60,6 +60,7 @@ pub(crate) struct ProtocolMeter {
     pub(super) clock: MeterClock,
     pub(super) ready_wait: Arc<SharedTimes>,
     pub(super) variants: Vec<VariantMeter>,
+    pub(super) by_workers: HandledCounts,
     pub(super) actors: AtomicU64,
     pub(super) spawned: AtomicU64,
     pub(super) restarts: AtomicU64,
@@ -69,8 +70,7 @@ pub(crate) struct ProtocolMeter {
 
 pub(super) struct VariantMeter {
     pub(super) name: &'static str,
-    /// Handled messages: a counter for each worker, which that worker alone writes.
-    by_workers: Vec<CachePadded<AtomicU64>>,
+    /// The messages that threads without a row in `by_workers` have handled.
     by_other_threads: Box<CachePadded<AtomicU64>>,
     pub(super) handlers_to_time: Countdown,
     pub(super) waits_to_time: Countdown,
@@ -79,19 +79,6 @@ pub(super) struct VariantMeter {
     pub(super) replaced: AtomicU64,
     pub(super) handling: SharedTimes,
     pub(super) waiting: SharedTimes,
-}
-
-impl VariantMeter {
-    /// Counts handled messages. Returns the value of this thread's counter.
-    #[inline]
-    pub(super) fn count_handled(&self, messages: u64) -> u64 {
-        let Some(own) = self.by_workers.get(worker_index()) else {
-            return self.by_other_threads.fetch_add(messages, Relaxed) + messages;
-        };
-        let count = own.load(Relaxed) + messages;
-        own.store(count, Relaxed);
-        count
-    }
 }
 
 /// The number of messages that are timed one by one before sampling begins.
@@ -110,7 +97,7 @@ impl Countdown {
         }
     }
 
-    pub(super) fn restart(&self) {
+    fn restart(&self) {
         self.0.store(SAMPLE, Relaxed);
     }
 }
@@ -127,7 +114,6 @@ impl ProtocolMeter {
         for name in messages {
             variants.push(VariantMeter {
                 name,
-                by_workers: (0..workers).map(|_| CachePadded::default()).collect(),
                 by_other_threads: Box::default(),
                 handlers_to_time: Countdown(AtomicU32::new(SAMPLE)),
                 waits_to_time: Countdown(AtomicU32::new(SAMPLE)),
@@ -142,6 +128,7 @@ impl ProtocolMeter {
             name,
             clock,
             ready_wait,
+            by_workers: HandledCounts::new(workers, variants.len()),
             variants,
             actors: AtomicU64::new(0),
             spawned: AtomicU64::new(0),
@@ -151,13 +138,29 @@ impl ProtocolMeter {
         }
     }
 
+    /// Counts handled messages. Returns the value of this thread's counter.
+    pub(super) fn count_handled(&self, variant: usize, messages: u64) -> u64 {
+        let meter = &self.variants[variant];
+        let Some(own) = self.by_workers.own(variant) else {
+            return meter.by_other_threads.fetch_add(messages, Relaxed) + messages;
+        };
+        let count = own.add(messages);
+        if !meter.handlers_to_time.is_running() {
+            own.skip_to_sample();
+        }
+        count
+    }
+
+    /// Times the next 64 messages of a variant one by one.
+    pub(super) fn restart_countdowns(&self, variant: usize) {
+        self.variants[variant].handlers_to_time.restart();
+        self.variants[variant].waits_to_time.restart();
+        self.by_workers.stop_skipping(variant);
+    }
+
     pub(super) fn read(&self) -> ProtocolMetrics {
         let mut messages = Vec::with_capacity(self.variants.len());
-        for variant in &self.variants {
-            let counts = variant
-                .by_workers
-                .iter()
-                .chain([&*variant.by_other_threads]);
+        for (index, variant) in self.variants.iter().enumerate() {
             messages.push(MessageMetrics {
                 name: variant.name,
                 failed: variant.failed.load(Relaxed),
@@ -165,7 +168,7 @@ impl ProtocolMeter {
                 replaced: variant.replaced.load(Relaxed),
                 handling: variant.handling.read(),
                 waiting: variant.waiting.read(),
-                handled: counts.map(|count| count.load(Relaxed)).sum(),
+                handled: self.by_workers.total(index) + variant.by_other_threads.load(Relaxed),
             });
         }
         let dropped: u64 = messages.iter().map(|message| message.dropped).sum();

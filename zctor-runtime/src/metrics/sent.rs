@@ -68,6 +68,17 @@ struct Shared {
     fast_samples: AtomicU32,
 }
 
+/// The counter of a thread whose next message is no sample.
+pub(crate) struct Run<'a>(&'a AtomicU32);
+
+impl Run<'_> {
+    /// Counts the message.
+    #[inline]
+    pub(crate) fn add(self) {
+        self.0.store(self.0.load(Relaxed).wrapping_add(1), Relaxed);
+    }
+}
+
 impl SentCounts {
     pub(super) fn new(variants: usize, first: u32) -> SentCounts {
         let shared = (0..variants + GAP / 2).map(|_| Shared {
@@ -88,18 +99,11 @@ impl SentCounts {
         rows.get(ROW.get() * self.row_len + GAP + variant)
     }
 
-    /// Counts a message if this thread is in a run, and else returns false.
+    /// Returns the run that this thread is in.
     #[inline]
-    pub(super) fn add_to_run(&self, variant: usize) -> bool {
-        let Some(own) = self.own(variant) else {
-            return false;
-        };
-        let count = own.load(Relaxed);
-        let in_run = !count.is_multiple_of(SAMPLE);
-        if in_run {
-            own.store(count.wrapping_add(1), Relaxed);
-        }
-        in_run
+    pub(super) fn run(&self, variant: usize) -> Option<Run<'_>> {
+        let own = self.own(variant)?;
+        (!own.load(Relaxed).is_multiple_of(SAMPLE)).then_some(Run(own))
     }
 
     /// Counts a message outside of a run, and begins one at a high rate. Returns the weight of the
@@ -156,7 +160,7 @@ mod tests {
 
     /// Sends messages `interval` nanoseconds apart. Returns the weights of the samples.
     fn send(sent: &SentCounts, messages: u32, interval: u64) -> Vec<u32> {
-        let outside_of_runs = (0..messages).filter(|_| !sent.add_to_run(1));
+        let outside_of_runs = (0..messages).filter(|_| sent.run(1).map(Run::add).is_none());
         let samples = outside_of_runs.filter_map(|_| sent.add_sampled(1));
         samples
             .inspect(|_| sent.set_interval(1, interval))

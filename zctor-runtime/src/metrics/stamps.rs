@@ -53,6 +53,7 @@ struct Queue {
     last_sample: u64,
 }
 
+#[inline]
 fn is_before(number: u32, other: u32) -> bool {
     number.wrapping_sub(other).cast_signed() < 0
 }
@@ -154,6 +155,20 @@ impl Stamps {
             number
         };
         (!is_before(number, stamped.load(Relaxed))).then_some(number)
+    }
+
+    /// Numbers a message that leaves the mailbox if it has no stamp, and else returns false.
+    #[inline]
+    pub(super) fn take_unstamped(&self, variant: usize) -> bool {
+        let Some(Numbers { next, stamped }) = self.taken.get(GAP + variant) else {
+            return false;
+        };
+        let number = next.load(Relaxed);
+        let takes = !self.evicts && is_before(number, stamped.load(Relaxed));
+        if takes {
+            next.store(number.wrapping_add(1), Release);
+        }
+        takes
     }
 
     /// Removes the stamps up to a message, and returns the one that its sender has made.
