@@ -109,6 +109,12 @@ impl Cluster {
         })
     }
 
+    /// Waits until this node has left, or its system has ended. zctor-raft ends its clients then.
+    #[doc(hidden)]
+    pub fn left(&self) -> impl Future<Output = ()> + Send + use<> {
+        self.driver.left()
+    }
+
     /// Returns the name of this node.
     #[must_use]
     pub fn name(&self) -> &str {

@@ -18,7 +18,7 @@ use super::window::Window;
 use crate::machine::format::{Commands, Operation, Request, Response, SessionId, decode, encode};
 use crate::network::{Call, CallError};
 
-/// The time without any answer after which a message is given up.
+/// The time without any answer after which a message without a later deadline is given up.
 pub(super) const GIVE_UP_AFTER: Duration = Duration::from_secs(30);
 
 /// The number of requests that are pipelined. Further messages gather into a batch.
@@ -125,7 +125,7 @@ impl Lane {
     }
 
     fn give_up_at(&self) -> Option<Instant> {
-        let (_, since) = self.window.oldest()?;
+        let (_, since) = self.window.next_due()?;
         Some(since.max(self.answered_at).max(self.held_until) + GIVE_UP_AFTER)
     }
 
@@ -166,7 +166,7 @@ impl Lane {
                     "no replica was reached for {GIVE_UP_AFTER:?}; check the name of the group, and its quorum"
                 ),
             };
-            self.window.fail_oldest(Problem::Unavailable, &reason);
+            self.window.give_up_next(&reason);
         }
         if self.session == Session::Expired && self.current.is_empty() {
             (self.session, self.applied) = (Session::None, 0);

@@ -2,6 +2,7 @@
 
 use std::sync::Mutex;
 use std::task::Waker;
+use std::time::Instant;
 
 use bytes::Bytes;
 use futures_util::task::AtomicWaker;
@@ -24,6 +25,8 @@ pub(super) struct Queued {
     /// The name of the variant.
     pub(super) name: &'static str,
     pub(super) bytes: Bytes,
+    /// The time at which an ask withdraws itself, if its caller polls it.
+    pub(super) deadline: Option<Instant>,
     /// None for a tell.
     pub(super) answer: Option<Answer>,
 }

@@ -89,7 +89,7 @@ impl<P: Remote> Route for GroupRoute<P> {
         }
     }
 
-    fn send(&self, slot: &mut dyn Any, _: Caller) -> Result<Option<u64>, Problem> {
+    fn send(&self, slot: &mut dyn Any, caller: Caller) -> Result<Option<u64>, Problem> {
         let slot = slot.downcast_mut::<Option<P::Envelope>>();
         let slot = slot.expect("a stand-in and its route have one protocol");
         let Some(envelope) = slot else {
@@ -104,6 +104,10 @@ impl<P: Remote> Route for GroupRoute<P> {
             access: access(variant),
             name: variant.name(),
             bytes,
+            deadline: match caller {
+                Caller::Asks(deadline) => deadline,
+                Caller::Tells | Caller::Relays(_) => None,
+            },
             answer: port.0,
         };
         let queued = self.queue.push(message).map_err(|message| {

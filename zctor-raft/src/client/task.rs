@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
@@ -14,13 +14,15 @@ use zctor::{Sleep, System};
 use zctor_cluster::__private::plain;
 use zctor_cluster::Cluster;
 
-use super::lane::{Access, Lane};
+use super::lane::{Access, GIVE_UP_AFTER, Lane};
 use super::queue::{Phase, Queue, Queued};
 use crate::machine::format::Outcome;
 use crate::network::{CallError, Peers};
 
 /// The time for the one attempt to close a session. Otherwise it expires.
 const CLOSE_LIMIT: Duration = Duration::from_secs(1);
+
+const LEFT: &str = "this node has left the cluster";
 
 struct OpenCall {
     lane: usize,
@@ -69,7 +71,15 @@ pub(super) fn start(
         ending: Ending::Shutdown,
     };
     cluster.system().spawn(async move {
-        client.ending = poll_fn(|cx| client.poll(cx)).await;
+        let mut left = pin!(client.peers.cluster().left());
+        client.ending = poll_fn(|cx| match client.poll(cx) {
+            Poll::Pending => left.as_mut().poll(cx).map(|()| Ending::NodeLeft {
+                node: client.peers.cluster().name().to_owned(),
+                reason: LEFT.to_owned(),
+            }),
+            ready => ready,
+        })
+        .await;
         let close = client.lanes[Access::Command as usize].close();
         let closed = close.map(|(node, call)| client.peers.call(node, call));
         drop(client);
@@ -112,9 +122,11 @@ impl Client {
         for (id, message) in updates.messages {
             let is_stored = message.access == Access::Command && message.answer.is_some();
             let ask = is_stored.then_some(message.name);
-            self.lanes[message.access as usize]
-                .window
-                .push(id, message.bytes.clone(), ask, now);
+            let window = &mut self.lanes[message.access as usize].window;
+            window.push(id, message.bytes.clone(), ask, now);
+            if message.deadline > Some(now + GIVE_UP_AFTER) {
+                window.exempt(id);
+            }
             self.messages.insert(id, message);
             self.last_id = id;
         }
@@ -219,11 +231,12 @@ impl Drop for Client {
     fn drop(&mut self) {
         self.queue.close(Phase::Killed);
         self.take_updates(Waker::noop(), self.system.now());
+        let reason = match self.ending {
+            Ending::NodeLeft { .. } => LEFT,
+            _ => "the handle was killed, or its system has ended",
+        };
         for lane in &mut self.lanes {
-            lane.window.fail_all(
-                Problem::Unavailable,
-                "the handle was killed, or its system has ended",
-            );
+            lane.window.fail_all(Problem::Unavailable, reason);
         }
         self.answer();
         self.actor.exited(0, self.ending.clone().into(), true);

@@ -104,6 +104,9 @@ fn random_faults_keep_order_and_never_apply_twice() {
                 0..30 => {
                     last += 1;
                     bench.push(last);
+                    if last % 5 == 0 {
+                        bench.lane.window.exempt(last);
+                    }
                 }
                 30..40 => bench.pass(Duration::from_millis(draw(600) as u64)),
                 40 => bench.pass(GIVE_UP_AFTER),

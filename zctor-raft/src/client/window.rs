@@ -31,6 +31,7 @@ struct Item {
     ask: Option<&'static str>,
     message: Bytes,
     since: Instant,
+    is_exempt: bool,
     /// The number of requests with it that may have reached the log.
     doubts: u32,
 }
@@ -47,6 +48,8 @@ pub(super) struct Window {
     first: u64,
     /// The number to send next.
     cursor: u64,
+    /// The messages below this id have outlasted the lane's time limit, as they have their own.
+    exempt_below: u64,
     pub(super) settled: Vec<Settled>,
 }
 
@@ -65,9 +68,17 @@ impl Window {
                 message,
                 since,
                 ask,
+                is_exempt: false,
                 doubts: 0,
             },
         );
+    }
+
+    /// Exempts a message with a deadline of its own from [`give_up_next`](Window::give_up_next).
+    pub(super) fn exempt(&mut self, id: u64) {
+        if let Some(item) = self.items.get_mut(&id) {
+            item.is_exempt = true;
+        }
     }
 
     pub(super) fn withdraw(&mut self, id: u64) {
@@ -174,9 +185,24 @@ impl Window {
         self.cursor = self.cursor.max(self.first);
     }
 
-    /// Gives the oldest message up. Its error is `certain`, unless it may have been applied.
-    pub(super) fn fail_oldest(&mut self, certain: fn(String) -> Problem, reason: &str) {
-        if let Some((id, item)) = self.items.pop_first() {
+    /// Returns the id and the arrival of the next message to reach the lane's time limit.
+    pub(super) fn next_due(&self) -> Option<(u64, Instant)> {
+        let (id, item) = self.items.range(self.exempt_below..).next()?;
+        Some((*id, item.since))
+    }
+
+    /// Gives the message of [`next_due`](Window::next_due) up, or passes over an exempt one.
+    pub(super) fn give_up_next(&mut self, reason: &str) {
+        match self.items.range(self.exempt_below..).next() {
+            Some((id, item)) if item.is_exempt => self.exempt_below = id + 1,
+            Some((&id, _)) => self.fail(id, Problem::Unavailable, reason),
+            None => {}
+        }
+    }
+
+    /// Gives a message up. Its error is `certain`, unless it may have been applied.
+    fn fail(&mut self, id: u64, certain: fn(String) -> Problem, reason: &str) {
+        if let Some(item) = self.items.remove(&id) {
             let problem = if item.doubts == 0 {
                 certain
             } else {
@@ -187,8 +213,8 @@ impl Window {
     }
 
     pub(super) fn fail_all(&mut self, certain: fn(String) -> Problem, reason: &str) {
-        while !self.items.is_empty() {
-            self.fail_oldest(certain, reason);
+        while let Some((id, _)) = self.oldest() {
+            self.fail(id, certain, reason);
         }
     }
 

@@ -207,3 +207,40 @@ fn tell_whose_handler_fails_is_not_lost() {
     journal.note(1).unwrap();
     assert_eq!(world.run(journal.notes()).unwrap(), [1]);
 }
+
+#[test]
+fn long_timeout_outlasts_an_outage_that_fails_other_asks() {
+    let world = World::new();
+    let journal = world.journals()[0].handle();
+    world.run(journal.unique(1)).unwrap();
+    world.sim.system().partition(&world.nodes[..1]);
+    let ask = |value, seconds| {
+        journal
+            .unique(value)
+            .timeout(Duration::from_secs(seconds))
+            .send()
+    };
+    let (long, plain, short) = (ask(2, 200), journal.unique(3).send(), ask(4, 40));
+    let query = journal.at(1).timeout(Duration::from_secs(200)).send();
+    let unbounded = ask(5, u64::MAX);
+    assert_says(&world.run(plain).unwrap_err(), "no answer for 30s");
+    assert_says(&world.run(unbounded).unwrap_err(), "no answer for 30s");
+    assert!(world.run(short).unwrap_err().is_timeout());
+    world.sim.system().heal();
+    assert_eq!(world.run(long).unwrap(), 2);
+    assert_eq!(world.run(query).unwrap(), 2);
+}
+
+#[test]
+fn leaving_the_cluster_ends_handle_and_open_asks() {
+    let world = World::new();
+    let journal = Journal::connect(&world.clusters[1], "main");
+    let ask = journal.unique(1).send();
+    world.run(world.clusters[1].leave()).unwrap();
+    assert_says(&world.run(ask).unwrap_err(), "has left the cluster");
+    assert!(matches!(
+        world.run(journal.stopped()),
+        ExitReason::NodeLeft(_)
+    ));
+    assert_says(&world.run(journal.notes()).unwrap_err(), "left");
+}
