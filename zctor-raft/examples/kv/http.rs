@@ -11,6 +11,9 @@
 //!
 //! The header `version` has the key's version. After 503 a write was not applied. After 504 it may
 //! have been, or may still be: only a write with `?if` is then safe to repeat.
+//!
+//! A key is not percent-decoded. The server trusts its local clients: it limits the sizes of keys
+//! and values, but not the number of keys or connections, nor the time that a request may take to arrive.
 
 use std::convert::Infallible;
 use std::fmt::{Debug, Display};

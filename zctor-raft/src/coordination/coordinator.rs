@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use zctor::{AskError, System};
 use zctor_cluster::Cluster;
 
@@ -12,8 +13,8 @@ use crate::{Config, Replica};
 
 /// A node's access to the leases, unique names and singletons of a group. A clone is cheap.
 ///
-/// The three share their names, which have 1 to 255 bytes. Any call can fail with
-/// [`LeaseError::InvalidName`] and [`LeaseError::Closed`].
+/// The three share one namespace, and a name has 1 to 255 bytes. Any call can fail with
+/// [`LeaseError::InvalidName`], [`LeaseError::WrongGroup`] and [`LeaseError::Closed`].
 ///
 /// ```
 /// use std::time::Duration;
@@ -61,9 +62,12 @@ impl Coordinator {
     ) -> crate::Pending<Replica<Leases>> {
         let start = Leases::replicate(cluster, group, config, Table::default());
         let system = cluster.system().unowned();
+        let (node, group) = (cluster.clone(), group.to_owned());
         crate::Pending::new(cluster.system(), async move {
             let replica = start.await?;
-            system.spawn(expiry::run(system.unowned(), replica.clone()));
+            // Not `replica.handle()`, which the caller can stop.
+            let table = Leases::connect(&node, &group);
+            system.spawn(expiry::run(system.unowned(), replica.clone(), table));
             Ok(replica)
         })
     }
@@ -111,12 +115,17 @@ impl Coordinator {
     }
 
     pub(super) fn reply<T>(&self, result: Result<T, AskError>) -> Result<T, LeaseError> {
-        result.map_err(
-            |error| match self.table.is_alive() && !self.system().has_ended() {
-                true => LeaseError::Unavailable(error.to_string()),
-                false => LeaseError::Closed,
-            },
-        )
+        result.map_err(|error| match error {
+            _ if self.is_closed() => LeaseError::Closed,
+            AskError::Encoding { .. } => LeaseError::WrongGroup(error.to_string()),
+            _ => LeaseError::Unavailable(error.to_string()),
+        })
+    }
+
+    pub(super) fn is_closed(&self) -> bool {
+        // The client fails its open asks before its handle ends.
+        let has_left = self.cluster.left().now_or_never().is_some();
+        has_left || !self.table.is_alive() || self.system().has_ended()
     }
 
     /// Waits between two attempts. The time is random, so that no node always comes first.

@@ -29,14 +29,25 @@ pub enum LeaseError {
     TooMany,
     /// The group has not answered in time, for this reason. The call can be repeated.
     Unavailable(String),
+    /// The group is another replicated actor, and has refused the call with this text.
+    WrongGroup(String),
     /// The actor cannot be registered or reached.
     Cluster(ClusterError),
     /// The limit of [`Pending::timeout`](super::Pending::timeout) has passed.
     Timeout(Duration),
-    /// The system of this node has shut down.
+    /// This node has left the cluster, or its system has shut down.
     Closed,
     /// `wait` was called in a handler on a shared worker thread.
     WaitInHandler(WaitInHandler),
+}
+
+impl LeaseError {
+    pub(super) fn from_cluster(error: ClusterError) -> LeaseError {
+        match error {
+            ClusterError::Closed { .. } => LeaseError::Closed,
+            other => LeaseError::Cluster(other),
+        }
+    }
 }
 
 impl fmt::Display for LeaseError {
@@ -60,9 +71,15 @@ impl fmt::Display for LeaseError {
                 "the group has {MAX_LEASES} leases; release some, or start another group"
             ),
             Self::Unavailable(reason) => write!(f, "the coordinator is unavailable: {reason}"),
+            Self::WrongGroup(reason) => write!(
+                f,
+                "{reason}; connect to a group that `Coordinator::replicate` has started"
+            ),
             Self::Cluster(error) => error.fmt(f),
             Self::Timeout(limit) => write!(f, "the call was still waiting after {limit:?}"),
-            Self::Closed => f.write_str("the system of this node has shut down"),
+            Self::Closed => {
+                f.write_str("this node has left the cluster, or its system has shut down")
+            }
             Self::WaitInHandler(error) => error.fmt(f),
         }
     }

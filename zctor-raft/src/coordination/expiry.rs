@@ -38,8 +38,8 @@ impl Sightings {
     }
 }
 
-pub(super) async fn run(system: System, replica: Replica<Leases>) {
-    let (table, mut sightings) = (replica.handle(), Sightings::default());
+pub(super) async fn run(system: System, replica: Replica<Leases>, table: LeasesHandle) {
+    let mut sightings = Sightings::default();
     while !system.has_ended() {
         system.sleep(PERIOD).await;
         match replica.status().role {

@@ -12,6 +12,9 @@ use zctor_cluster::__private::lock;
 use super::table::Grant;
 use super::{Coordinator, LeaseError, Pending};
 
+/// The time that a release is tried beyond the expiry, whose count restarts with each new leader.
+const RELEASE_MARGIN: Duration = Duration::from_secs(30);
+
 /// The exclusive hold of a name. It is renewed until it is dropped, released or lost.
 ///
 /// No two leases of a name are [held](Lease::is_held) at once, if no node's monotonic clock runs
@@ -168,13 +171,13 @@ impl Lease {
     /// Ends the lease, and waits until the name is free. A drop does so without waiting.
     ///
     /// # Errors
-    /// [`LeaseError::Unavailable`]. The name is then free when the lease has expired.
+    /// [`LeaseError::Unavailable`]. The release then goes on in the background, as after a drop.
     pub fn release(self) -> Pending<()> {
         self.claim.end();
         Pending::new(&self.claim.coordinator.system().unowned(), async move {
-            let result = self.claim.release().await;
+            self.claim.release().await?;
             self.abandon();
-            result
+            Ok(())
         })
     }
 
@@ -248,14 +251,26 @@ impl Claim {
             let sent = self.now();
             match self.renew(token).await {
                 Ok(true) => self.extend(sent),
-                Ok(false) | Err(LeaseError::Closed) => return,
+                Ok(false) => return,
+                // The remaining time is still the holder's: a singleton needs it for `on_stop`.
+                Err(LeaseError::Closed) => return self.ends_within(Duration::ZERO).await,
                 Err(_) => self.coordinator.pause().await,
             }
         }
     }
 
-    pub(super) async fn release(&self) -> Result<(), LeaseError> {
+    /// Ends the lease, and frees the name even if the group answers only after an outage.
+    pub(super) fn release_in_background(&self) {
         self.end();
+        let ask = self.coordinator.table.release(self.name.clone(), self.id);
+        // Sent here, so that it precedes the caller's next command.
+        let sent = ask.timeout(self.duration * 5 / 4 + RELEASE_MARGIN).send();
+        self.coordinator
+            .system()
+            .spawn(async move { drop(sent.await) });
+    }
+
+    async fn release(&self) -> Result<(), LeaseError> {
         let ask = self.coordinator.table.release(self.name.clone(), self.id);
         self.coordinator.reply(ask.await).map(drop)
     }
@@ -265,15 +280,7 @@ impl Drop for Lease {
     fn drop(&mut self) {
         self.claim.end();
         if self.releases_on_drop {
-            let Claim {
-                coordinator,
-                name,
-                id,
-                ..
-            } = &*self.claim;
-            // Sent here, so that it precedes the caller's next command. If it fails, the lease expires.
-            let sent = coordinator.table.release(name.clone(), *id).send();
-            coordinator.system().spawn(async move { drop(sent.await) });
+            self.claim.release_in_background();
         }
     }
 }

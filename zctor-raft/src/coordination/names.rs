@@ -36,13 +36,13 @@ impl Coordinator {
             let alias = alias(lease.token(), lease.claim.id);
             this.cluster
                 .register(&alias, &actor)
-                .map_err(LeaseError::Cluster)?;
+                .map_err(LeaseError::from_cluster)?;
             let (claim, lost, stopped) = (Arc::clone(&lease.claim), lease.lost(), actor.stopped());
             this.system().spawn(async move {
                 let has_stopped = matches!(select(lost, pin!(stopped)).await, Either::Right(_));
                 claim.coordinator.cluster.unregister(&alias);
                 if has_stopped {
-                    let _ = claim.release().await;
+                    claim.release_in_background();
                 }
             });
             Ok(lease)
@@ -65,7 +65,7 @@ impl Coordinator {
             // A silent holder may soon have a successor.
             match lookup.timeout(Duration::from_millis(it.millis) / 3).await {
                 Err(ClusterError::NotFound { .. }) => Err(LeaseError::NotFound(name)),
-                result => result.map_err(LeaseError::Cluster),
+                result => result.map_err(LeaseError::from_cluster),
             }
         })
     }

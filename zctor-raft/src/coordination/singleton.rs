@@ -22,7 +22,7 @@ const RESTART_DELAY: Duration = Duration::from_secs(1);
 
 /// This node's candidacy to run the one instance of an actor, from [`Coordinator::singleton`].
 ///
-/// It lasts until [`stop`](Singleton::stop) or the end of the system, also if this is dropped.
+/// It lasts until [`stop`](Singleton::stop) or the end of its node, also if this is dropped.
 pub struct Singleton<P> {
     candidate: Arc<Candidate>,
     protocol: PhantomData<fn() -> P>,
@@ -66,7 +66,7 @@ impl Coordinator {
     ) -> Result<Singleton<P>, LeaseError> {
         check_name(name)?;
         check_duration(duration)?;
-        if self.system().has_ended() {
+        if self.is_closed() {
             return Err(LeaseError::Closed);
         }
         let candidate = Arc::new(Candidate {
@@ -102,6 +102,8 @@ impl<P: Remote> Singleton<P> {
 
     /// Ends the candidacy. An instance on this node handles its queued messages and stops, and its
     /// lease is released, so that another node need not wait for it to expire.
+    ///
+    /// The lease is renewed until the instance has ended, however long its handlers take.
     pub fn stop(&self) -> Pending<()> {
         let candidate = Arc::clone(&self.candidate);
         Pending::new(self.candidate.coordinator.system(), async move {
@@ -119,6 +121,7 @@ impl Candidate {
             let acquire = self.coordinator.acquire(&self.name, self.duration);
             match unless(self.stopping.acquire(), acquire).await {
                 None | Some(Err(LeaseError::Closed)) => return,
+                Some(Err(error @ LeaseError::WrongGroup(_))) => return self.report(&error),
                 Some(Err(error)) => self.report(&error),
                 Some(Ok(lease)) => {
                     match catch(|| Handle::<P>::clone(&spawn(system, lease.token()))) {
@@ -147,10 +150,14 @@ impl Candidate {
             }
             Err(error) => self.report(&error),
         }
-        actor.stop();
+        // After a freeze, another thread could begin `on_stop` between the stop and the kill.
+        if lease.is_held() {
+            actor.stop();
+        }
         match unless(claim.ends_within(self.duration / 10), actor.stopped()).await {
             // A killed actor may still be in a handler that blocks, so it keeps the rest of its time.
-            None | Some(ExitReason::Killed) => {
+            // A link ends an actor by a kill too.
+            None | Some(ExitReason::Killed | ExitReason::Linked(_)) => {
                 actor.kill();
                 lease.abandon();
                 actor.stopped().await;

@@ -160,3 +160,90 @@ fn delay_of_replies_counts_against_lease() -> zctor::Result<()> {
     }
     Ok(())
 }
+
+#[test]
+fn leaving_the_cluster_ends_open_and_later_calls() -> zctor::Result<()> {
+    for node in ["x", "a"] {
+        let world = World::new(8);
+        let _lease = world.at["y"].acquire("job", DURATION).wait()?;
+        let locks = &world.at[node];
+        let (acquired, found, left) = zctor::wait(futures_util::future::join3(
+            locks.acquire("job", DURATION).timeout(DURATION),
+            locks.wait_for::<Worker>("worker").timeout(DURATION),
+            async {
+                world.node(node).system().sleep(SECOND).await;
+                world.clusters[node].leave().await
+            },
+        ))?;
+        left?;
+        let later = Coordinator::connect(&world.clusters[node], "locks");
+        let singleton = later.singleton::<Worker>("worker", DURATION, |_, _| unreachable!());
+        let holder = later.holder("job").timeout(SECOND).wait();
+        for error in [acquired.err(), found.err(), singleton.err(), holder.err()] {
+            assert!(matches!(error, Some(LeaseError::Closed)), "{error:?}");
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn release_in_long_outage_frees_name_after_it() -> zctor::Result<()> {
+    let world = World::new(9);
+    let take = |node, name| {
+        world.at[node]
+            .acquire(name, SECOND * 3600)
+            .timeout(SECOND * 30)
+            .wait()
+    };
+    let (dropped, released) = (take("x", "dropped")?, take("x", "released")?);
+    world.cut_off("x");
+    drop(dropped);
+    assert!(matches!(
+        released.release().wait(),
+        Err(LeaseError::Unavailable(_))
+    ));
+    world.sim.advance(SECOND);
+    world.sim.system().heal();
+    assert!(take("y", "dropped")?.is_held() && take("y", "released")?.is_held());
+    Ok(())
+}
+
+#[test]
+fn leases_expire_after_handles_of_replicas_are_stopped() -> zctor::Result<()> {
+    let mut world = World::new(10);
+    world.replicas.values().for_each(|it| it.handle().stop());
+    let _lease = world.at["x"].acquire("job", SECOND).wait()?;
+    world.crash("x");
+    world.sim.advance(SECOND * 3);
+    assert_eq!(world.at["y"].holder("job").wait()?, None);
+    Ok(())
+}
+
+#[actor(replicated)]
+enum Counter {
+    Count,
+}
+
+#[handlers]
+impl CounterActor for u64 {
+    fn count(&mut self) {
+        *self += 1;
+    }
+}
+
+#[test]
+fn group_of_another_actor_ends_the_waiting() -> zctor::Result<()> {
+    let world = World::new(11);
+    let config = Config::new(["x"], Storage::memory());
+    Counter::replicate(&world.clusters["x"], "counter", config, 0_u64).wait()?;
+    let locks = Coordinator::connect(&world.clusters["y"], "counter");
+    let acquired = locks.acquire("job", SECOND).timeout(SECOND * 10).wait();
+    let found = locks.wait_for::<Worker>("job").timeout(SECOND * 10).wait();
+    for error in [acquired.err(), found.err()] {
+        assert!(
+            matches!(error, Some(LeaseError::WrongGroup(_))),
+            "{error:?}"
+        );
+    }
+    Ok(())
+}

@@ -26,6 +26,7 @@ enum Worker {
     Token,
     Hang,
     Fail,
+    Follow(WorkerHandle),
 }
 
 #[derive(Debug, Default)]
@@ -54,6 +55,10 @@ impl WorkerActor for Instance {
         ctx.fail(Failure::msg("on purpose"));
     }
 
+    fn follow(&mut self, other: WorkerHandle, ctx: &mut Context<Worker>) {
+        ctx.link(&other);
+    }
+
     fn on_stop(&mut self) {
         self.1.lock().unwrap().stopped.push(self.0);
     }
@@ -67,6 +72,7 @@ impl Drop for Instance {
 
 struct World {
     at: BTreeMap<&'static str, Coordinator>,
+    clusters: BTreeMap<&'static str, Cluster>,
     replicas: BTreeMap<&'static str, Replica<Leases>>,
     storages: BTreeMap<&'static str, Storage>,
     history: Arc<Mutex<History>>,
@@ -77,6 +83,7 @@ impl World {
     fn new(seed: u64) -> World {
         let mut world = World {
             at: BTreeMap::new(),
+            clusters: BTreeMap::new(),
             replicas: BTreeMap::new(),
             storages: VOTERS.map(|it| (it, Storage::memory())).into(),
             history: Arc::default(),
@@ -116,6 +123,7 @@ impl World {
         }
         self.at
             .insert(node, Coordinator::connect(&cluster, "locks"));
+        self.clusters.insert(node, cluster);
     }
 
     fn crash(&mut self, node: &str) {

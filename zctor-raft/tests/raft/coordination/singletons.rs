@@ -50,3 +50,31 @@ fn failed_spawn_and_crashed_instance_are_repeated() -> zctor::Result<()> {
     assert_eq!(singleton.instance().wait()?.token().wait()?, 3);
     Ok(())
 }
+
+#[test]
+fn leaving_node_stops_its_instance_and_ends_its_candidacy() -> zctor::Result<()> {
+    let world = World::new(3);
+    let owners = Arc::strong_count(&world.history);
+    world.candidate("x");
+    let (token, _) = world.instance_after(0);
+    world.clusters["x"].leave().wait()?;
+    world.until(|| (Arc::strong_count(&world.history) == owners).then_some(()));
+    assert_eq!(world.history.lock().unwrap().stopped, [token]);
+    Ok(())
+}
+
+#[test]
+fn instance_killed_by_link_keeps_name_until_expiry() -> zctor::Result<()> {
+    let world = World::new(4);
+    let first = world.candidate("x").instance().wait()?;
+    let other = Worker::spawn(&world.node("x").system(), Instance(0, Arc::default()));
+    first.follow(other.clone())?;
+    let token = first.token().wait()?;
+    other.kill();
+    first.stopped().wait()?;
+    world.sim.advance(DURATION / 2);
+    let holder = world.at["y"].holder("worker").wait()?;
+    assert_eq!(holder.map(|it| it.token), Some(token));
+    world.instance_after(token);
+    Ok(())
+}
