@@ -9,9 +9,10 @@ use std::sync::{Arc, Mutex};
 use std::{fmt, io};
 
 use redb::{BackendError, StorageBackend};
+use zctor_cluster::__private::lock;
 
 use super::error::is_full;
-use super::volume::{File, lock};
+use super::volume::File;
 
 #[derive(Clone)]
 pub(super) struct Backlog {
@@ -40,19 +41,15 @@ impl Backlog {
             match operation {
                 Operation::Write(offset, bytes) => self.file.write(*offset, bytes)?,
                 Operation::SetLen(len) => self.file.set_len(*len)?,
-                Operation::Sync => self.sync()?,
+                Operation::Sync => self.file.sync_or_fail()?,
             }
             waiting.pop_front();
         }
         Ok(())
     }
 
-    /// Syncs, and never fails with `StorageFull`: the kernel drops the pages of a failed sync, so
-    /// a second one would succeed without them.
-    fn sync(&self) -> io::Result<()> {
-        self.file
-            .sync()
-            .map_err(|error| io::Error::other(format!("a sync failed: {error}")))
+    pub(super) fn is_empty(&self) -> bool {
+        lock(&self.waiting).is_empty()
     }
 
     fn change(
@@ -61,7 +58,7 @@ impl Backlog {
         later: impl FnOnce() -> Operation,
     ) -> Result<(), BackendError> {
         // Not locked during `now`, so that reads do not wait for a sync.
-        if lock(&self.waiting).is_empty() {
+        if self.is_empty() {
             match now() {
                 Err(error) if is_full(&error) => {}
                 done => return Ok(done?),
@@ -114,7 +111,7 @@ impl StorageBackend for Backlog {
     }
 
     fn sync_data(&self) -> Result<(), BackendError> {
-        self.change(|| self.sync(), || Operation::Sync)
+        self.change(|| self.file.sync_or_fail(), || Operation::Sync)
     }
 
     fn write(&self, offset: u64, bytes: &[u8]) -> Result<(), BackendError> {

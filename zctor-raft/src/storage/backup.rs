@@ -66,7 +66,7 @@ pub(super) fn read(
         .take(MAX_HEADER as u64)
         .read_to_end(&mut head)
         .at(path)?;
-    let (header, start) = parse_header::<Header>(KIND, &head, path)?;
+    let (header, _, start) = parse_header::<Header>(KIND, &head, path)?;
     let mut data = head[start..].chain(file).take(header.len);
     let len = io::copy(&mut data, &mut writer).at(path)?;
     if len < header.len {

@@ -1,37 +1,36 @@
-//! The log and the state in redb: creation, recovery, commits and reads. All calls block.
+//! The log and the state in redb and its journal: creation, recovery, commits and reads. All calls
+//! block.
 
 use std::ops::Range;
-use std::path::PathBuf;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 
 use redb::{ReadableDatabase, ReadableTable, TableDefinition};
+use zctor_cluster::__private::lock;
 
 use super::backlog::Backlog;
 use super::error::{At, Result, StorageError};
 use super::identity::{IDENTITY, Identity};
+use super::journal::{JOURNAL, Journal};
 use super::mark::{MARK, Mark};
-use super::records::{EntryRecord, State, after, seal, unseal};
+use super::records::{Change, EntryRecord, State, after, seal, unseal};
 use super::volume::{Claim, Volume};
 
 pub(super) const LOG: &str = "log.redb";
 const ENTRIES: TableDefinition<u64, &[u8]> = TableDefinition::new("entries");
 const STATE: TableDefinition<u64, &[u8]> = TableDefinition::new("state");
 const PAGE_CACHE: usize = 16 << 20;
-/// The number of purged entries that a commit deletes beyond those it adds. A long purge in one
-/// commit would delay the appends.
+/// The number of purged entries that a checkpoint deletes beyond those it adds. A long purge at
+/// once would delay the appends.
 const PURGE_STEP: u64 = 256;
 /// The progress that redb reports only when it rolls back its last commit.
 const ROLLBACK_PROGRESS: f64 = 0.3;
 
-pub(super) enum Change {
-    Append(EntryRecord),
-    RemoveFrom(u64),
-}
-
 pub(super) struct Database {
     redb: redb::Database,
     backlog: Backlog,
+    journal: Mutex<Journal>,
     mark: Mark,
     path: PathBuf,
     rolled_back: bool,
@@ -57,9 +56,20 @@ pub(super) fn open(volume: &dyn Volume, identity: &Identity) -> Result<Opened> {
     let has = |name: &str| names.iter().any(|known| known == name);
     let missing = |name| StorageError::corrupt(&path.join(name), "the file is missing");
     let (database, member) = if has(IDENTITY) {
-        let member = identity.stored_member(volume)?;
+        let (member, format) = identity.stored(volume)?;
         if !has(LOG) {
             return Err(missing(LOG));
+        }
+        if format == 1 {
+            // It lacks only the journal.
+            Journal::create(volume)?;
+            Identity {
+                member,
+                ..identity.clone()
+            }
+            .write(volume)?;
+        } else if !has(JOURNAL) {
+            return Err(missing(JOURNAL));
         }
         (Database::open(volume)?, member)
     } else {
@@ -70,18 +80,11 @@ pub(super) fn open(volume: &dyn Volume, identity: &Identity) -> Result<Opened> {
         (Database::create(volume, identity)?, identity.member)
     };
     volume.sync().at(path)?;
-    let (state, bytes) = database.load().at(&database.path)?;
-    if state.member != member {
-        return Err(StorageError::corrupt(
-            &database.path,
-            "it is the log of another member",
-        ));
-    }
-    let torn = database.mark.check(&state, &database.path)? || database.rolled_back;
+    let (state, torn) = database.recover(member, path)?;
+    let bytes = database.bytes_after_snapshot(&state).at(&database.path)?;
     let recovery = torn.then(|| {
         format!(
-            "{:?} had a torn tail: an unfinished write was dropped, and the log ends before index {}",
-            database.path,
+            "{path:?} had a torn tail: an unfinished write was dropped, and the log ends before index {}",
             after(state.last),
         )
     });
@@ -106,6 +109,7 @@ impl Database {
             });
             empty.at(&volume.path().join(name))?;
         }
+        Journal::create(volume)?;
         let database = Self::open(volume)?;
         let state = State {
             member: identity.member,
@@ -138,32 +142,71 @@ impl Database {
         Ok(Self {
             redb,
             backlog,
+            journal: Mutex::new(Journal::open(volume)?),
             mark,
             path,
             rolled_back,
         })
     }
 
-    fn load(&self) -> Result<(State, u64), redb::Error> {
-        let transaction = self.redb.begin_read()?;
-        let states = transaction.open_table(STATE)?;
-        let state: State = states
+    /// Moves the commits of the journal into redb. Returns the last state, and true if an
+    /// unfinished commit was dropped.
+    fn recover(&self, member: u64, volume: &Path) -> Result<(State, bool)> {
+        let is_own = |state: &State, path: &Path| match state.member == member {
+            true => Ok(()),
+            false => Err(StorageError::corrupt(
+                path,
+                "it is the log of another member",
+            )),
+        };
+        let mut state = self.state().at(&self.path)?;
+        is_own(&state, &self.path)?;
+        let mut journal = lock(&self.journal);
+        let unfinished = journal.replay(&mut state)?;
+        is_own(&state, &volume.join(JOURNAL))?;
+        let torn = self.mark.check(&state, volume)? || self.rolled_back || !unfinished.is_empty();
+        journal.erase(&unfinished)?;
+        if !journal.is_empty() {
+            self.transact(&journal.take_changes(), &state)
+                .at(&self.path)?;
+        }
+        Ok((state, torn))
+    }
+
+    fn state(&self) -> Result<State, redb::Error> {
+        let states = self.redb.begin_read()?.open_table(STATE)?;
+        states
             .get(0)?
             .and_then(|bytes| Some(unseal(bytes.value())?.0))
-            .ok_or_else(|| redb::Error::Corrupted("the record with the vote is damaged".into()))?;
+            .ok_or_else(|| redb::Error::Corrupted("the record with the vote is damaged".into()))
+    }
+
+    fn bytes_after_snapshot(&self, state: &State) -> Result<u64, redb::Error> {
+        let transaction = self.redb.begin_read()?;
         let start = after(state.snapshot.as_ref().and_then(|(meta, _)| meta.last));
         let mut bytes = 0;
         for row in transaction.open_table(ENTRIES)?.range(start..)? {
             bytes += row?.1.value().len() as u64;
         }
-        Ok((state, bytes))
+        Ok(bytes)
     }
 
     /// Commits with one sync. After `Full`, `finish` must succeed before the next commit.
     pub(super) fn commit(&self, changes: &[Change], state: &State) -> Result<()> {
         self.mark.write(state, false)?;
-        self.transact(changes, state).at(&self.path)?;
+        let mut journal = lock(&self.journal);
+        // After a start on a full disk, the journal may have the only durable copy of its commits.
+        if !self.backlog.is_empty() || !journal.append(changes, state)? {
+            let mut all = journal.take_changes();
+            all.extend_from_slice(changes);
+            self.transact(&all, state).at(&self.path)?;
+        }
         self.finish(state)
+    }
+
+    /// Returns true if [`read`](Self::read) sees all commits, as it does after a checkpoint.
+    pub(super) fn has_all_entries(&self) -> bool {
+        lock(&self.journal).is_empty()
     }
 
     /// Writes the part of the last commit for which the disk had no room.

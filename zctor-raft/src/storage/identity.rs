@@ -10,7 +10,7 @@ pub(super) const IDENTITY: &str = "identity";
 const UNFINISHED: &str = "identity.new";
 const KIND: &str = "zctor-raft replica";
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Identity {
     pub(super) member: u64,
     pub(super) group: String,
@@ -31,8 +31,8 @@ impl Identity {
         write().at(&volume.path().join(IDENTITY))
     }
 
-    /// Returns the stored member id, if the stored names are those of `self`.
-    pub(super) fn stored_member(&self, volume: &dyn Volume) -> Result<u64> {
+    /// Returns the stored member id and format, if the stored names are those of `self`.
+    pub(super) fn stored(&self, volume: &dyn Volume) -> Result<(u64, u32)> {
         let path = volume.path().join(IDENTITY);
         let bytes = volume
             .open(IDENTITY)
@@ -44,12 +44,13 @@ impl Identity {
                 group,
                 node,
             },
+            format,
             _,
         ) = parse_header(KIND, &bytes, &path)?;
         if group != self.group || node != self.node {
             let path = volume.path().into();
             return Err(StorageError::OtherReplica { path, group, node });
         }
-        Ok(member)
+        Ok((member, format))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::location::Storage;
 use super::records::seal;
-use super::volume::lock;
+use zctor_cluster::__private::lock;
 
 impl Storage {
     /// Returns the index, term and bytes of each entry, if the storage is open and readable.

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::database::Change;
-use super::records::{EntryRecord, LogIdRecord, State, after};
+use super::records::{Change, EntryRecord, LogIdRecord, State, after};
 
 pub(super) struct Log {
     /// The state with all changes. Its `commit` is the last one that has begun.
@@ -16,7 +15,7 @@ pub(super) struct Log {
     begun: u64,
     /// The number of truncations and purges, each of which outdates a read from the disk.
     pub(super) cuts: u64,
-    /// The entries from `cached_from` on, each with its commit. The disk has the earlier ones.
+    /// The entries from `cached_from` on, each with its commit. redb has the earlier ones.
     cache: BTreeMap<u64, (u64, EntryRecord)>,
     cached_from: u64,
     cached_bytes: u64,
@@ -85,9 +84,13 @@ impl Log {
         self.appended - self.synced
     }
 
-    /// Drops entries from the cache, once the commit that has begun is durable.
-    pub(super) fn evict(&mut self, keep_bytes: u64) {
+    /// Called once the commit that has begun is durable.
+    pub(super) fn end_commit(&mut self) {
         self.synced = self.begun;
+    }
+
+    /// Drops entries from the cache, once redb has all commits that have begun.
+    pub(super) fn evict(&mut self, keep_bytes: u64) {
         while let Some(oldest) = self.cache.first_entry()
             && oldest.get().0 <= self.state.commit
             && (self.cached_bytes > keep_bytes || *oldest.key() < after(self.state.purged))

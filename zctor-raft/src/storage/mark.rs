@@ -1,6 +1,6 @@
 //! The file that tells a torn commit from a corrupted one.
 //!
-//! redb rolls back a last commit whose checksums fail, without an error. That is right for a torn
+//! redb and the journal drop a last commit whose checksums fail. That is right for a torn
 //! commit, and loses data if the commit was acknowledged. The mark names the last commit, and is
 //! written before it and after its sync. It has no sync of its own, so it may be old or torn after
 //! a power loss, but it never claims too much.
@@ -60,7 +60,7 @@ impl Mark {
     }
 
     /// Fails if the log has lost a synced commit. Returns true if it has lost an unfinished one.
-    pub(super) fn check(&self, state: &State, log: &Path) -> Result<bool> {
+    pub(super) fn check(&self, state: &State, volume: &Path) -> Result<bool> {
         let bytes = self.file.head(LEN).at(&self.path)?;
         let Some((mark, _)) = unseal::<Record>(&bytes) else {
             return Ok(false);
@@ -68,13 +68,13 @@ impl Mark {
         let synced = mark.commit.saturating_sub(u64::from(!mark.synced));
         if state.commit < synced {
             let damage = format!(
-                "its tail is lost: write {synced} was acknowledged, but write {} is the last \
-                 intact one, and the log ends before index {} instead of {}",
+                "the tail of its log is lost: write {synced} was acknowledged, but write {} is \
+                 the last intact one, and the log ends before index {} instead of {}",
                 state.commit,
                 after(state.last),
                 mark.next_index,
             );
-            return Err(StorageError::corrupt(log, damage));
+            return Err(StorageError::corrupt(volume, damage));
         }
         Ok(state.commit < mark.commit)
     }

@@ -2,9 +2,9 @@
 //!
 //! `docs/replication-storage.md` describes the files. From the lowest layer: `volume/` has
 //! files in a directory, in memory or on a simulated disk. `records` has the stored types.
-//! `backlog`, `mark`, `identity`, `database`, `snapshot` and `backup` each handle one file, and
-//! block. `log` is the view in memory, `writer` commits its changes in groups, and `store` is
-//! the interface for the replica.
+//! `backlog`, `mark`, `identity`, `journal`, `database`, `snapshot` and `backup` each handle one
+//! file, and block. `log` is the view in memory, `writer` commits its changes in groups, and `store`
+//! is the interface for the replica.
 
 mod backlog;
 mod backup;
@@ -14,6 +14,7 @@ mod error;
 mod identity;
 #[cfg(feature = "test")]
 mod inspect;
+mod journal;
 mod location;
 mod log;
 mod mark;

@@ -18,7 +18,7 @@ use crate::types::{
 };
 
 /// The version of the format of directories and backups.
-pub(super) const FORMAT: u32 = 1;
+pub(super) const FORMAT: u32 = 2;
 /// The most bytes that a header can have.
 pub(super) const MAX_HEADER: usize = 1 << 20;
 
@@ -73,7 +73,7 @@ pub(super) struct SnapshotFileRecord {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(super) struct State {
     pub(super) member: u64,
-    /// The number of commits of the database.
+    /// The number of commits, to the journal or the database.
     pub(super) commit: u64,
     pub(super) group: Option<Bytes>,
     pub(super) vote: Option<VoteRecord>,
@@ -82,6 +82,23 @@ pub(super) struct State {
     /// The last entry, or `purged` if the log is empty.
     pub(super) last: Option<LogIdRecord>,
     pub(super) snapshot: Option<(SnapshotMetaRecord, SnapshotFileRecord)>,
+}
+
+/// A change of the log, as the journal stores it.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) enum Change {
+    Append(EntryRecord),
+    RemoveFrom(u64),
+}
+
+impl Change {
+    /// Returns the size of its entry.
+    pub(super) fn size(&self) -> u64 {
+        match self {
+            Self::Append(entry) => entry.size(),
+            Self::RemoveFrom(_) => 0,
+        }
+    }
 }
 
 /// Returns the index that follows an entry.
@@ -120,12 +137,12 @@ pub(super) fn header(kind: &str, record: &impl Serialize) -> Vec<u8> {
     [format!("{kind}\n").into(), seal(&FORMAT), seal(record)].concat()
 }
 
-/// Decodes a `header`, and returns its length too.
+/// Decodes a `header`, and returns its format and its length too.
 pub(super) fn parse_header<T: DeserializeOwned>(
     kind: &str,
     bytes: &[u8],
     path: &Path,
-) -> Result<(T, usize)> {
+) -> Result<(T, u32, usize)> {
     let damaged = || StorageError::corrupt(path, "its header is damaged");
     let rest = bytes
         .strip_prefix(format!("{kind}\n").as_bytes())
@@ -139,7 +156,7 @@ pub(super) fn parse_header<T: DeserializeOwned>(
         });
     }
     let (record, rest) = unseal(rest).ok_or_else(damaged)?;
-    Ok((record, bytes.len() - rest.len()))
+    Ok((record, found, bytes.len() - rest.len()))
 }
 
 impl From<LogId> for LogIdRecord {

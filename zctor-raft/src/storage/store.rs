@@ -62,7 +62,7 @@ impl Store {
         let shared = Shared::start(io, opened, snapshot);
         #[cfg(feature = "test")]
         {
-            *super::volume::lock(&storage.opened) = Arc::downgrade(&shared);
+            *zctor_cluster::__private::lock(&storage.opened) = Arc::downgrade(&shared);
         }
         let read_limit = AtomicU64::new(u64::MAX);
         Ok(Self(Arc::new(Inner {

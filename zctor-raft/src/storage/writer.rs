@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::Duration;
 
 use tokio::sync::{Notify, Semaphore};
+use zctor_cluster::__private::lock;
 
 use super::blocking::Io;
 use super::database::{Database, LOG, Opened};
@@ -13,7 +14,7 @@ use super::error::{At, Result, StorageError};
 use super::log::{Log, within};
 use super::records::EntryRecord;
 use super::snapshot::StoredSnapshot;
-use super::volume::{Claim, lock};
+use super::volume::Claim;
 
 /// The time between two attempts to write to a full disk.
 const RETRY: Duration = Duration::from_millis(100);
@@ -126,10 +127,13 @@ impl Shared {
     }
 
     /// Acknowledges the oldest `count` changes.
-    fn acknowledge(&self, count: usize) {
+    fn acknowledge(&self, count: usize, was_checkpoint: bool) {
         self.full.store(false, Ordering::Relaxed);
         let mut pending = self.pending();
-        pending.log.evict(self.io.volume.cache_bytes());
+        pending.log.end_commit();
+        if was_checkpoint {
+            pending.log.evict(self.io.volume.cache_bytes());
+        }
         let durable: Vec<_> = pending.waiting.drain(..count).collect();
         drop(pending);
         durable.into_iter().for_each(|done| done(Ok(())));
@@ -180,7 +184,7 @@ impl Writer {
                         true => database.finish(state)?,
                     }
                     // On this thread, which saves a task switch on the way to the reply.
-                    shared.acknowledge(count);
+                    shared.acknowledge(count, database.has_all_entries());
                     Ok(())
                 })
             });

@@ -92,9 +92,11 @@ fn check(folder: &Path, work: &Path) {
 }
 
 #[test]
-fn directory_and_backup_of_format_1_open() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored/1");
-    check(&folder, &scratch("stored-1"));
+fn directory_and_backup_of_each_format_open() {
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored");
+    for format in ["1", "2"] {
+        check(&stored.join(format), &scratch(&format!("stored-{format}")));
+    }
 }
 
 /// Leaves the folder for a new format in `target/tmp/stored`.

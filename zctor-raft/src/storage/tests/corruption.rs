@@ -5,11 +5,13 @@ use super::super::volume::File;
 use super::*;
 
 const LOG: &str = "g/log.redb";
+const JOURNAL: &str = "g/journal";
 
-/// Fills a store, and ends its process.
+/// Fills a store, and ends its process. The last two commits are in the journal.
 async fn fill(node: &SimNode, close: bool) -> Contents {
     let mut store = open(node).await.unwrap();
-    append(&mut store, entries(1, 0..8, 200)).await.unwrap();
+    append(&mut store, entries(1, 0..4, 900)).await.unwrap();
+    append(&mut store, entries(1, 4..8, 900)).await.unwrap();
     save_snapshot(&store, id(1, 3), b"the state").await.unwrap();
     append(&mut store, entries(1, 8..9, 1)).await.unwrap();
     let contents = contents(&mut store).await.unwrap();
@@ -44,12 +46,47 @@ fn damage(node: &SimNode, name: &str, text: &[u8]) {
 fn corrupted_last_commit_is_named_at_each_start() {
     simulate(0, async |node| {
         fill(&node, false).await;
-        damage(&node, LOG, b"<1:8>");
+        damage(&node, JOURNAL, b"<1:8>");
         for _ in 0..2 {
             assert_refused(
                 open(&node).await,
                 "the log ends before index 8 instead of 9",
             );
+        }
+    });
+}
+
+#[test]
+fn damage_before_an_intact_commit_is_named_without_a_mark() {
+    for write in [2, 3] {
+        simulate(0, async |node| {
+            fill(&node, false).await;
+            node.disk().remove("g/mark").unwrap();
+            match write {
+                2 => damage(&node, LOG, b"<1:7>"),
+                _ => overwrite(&node, JOURNAL, 100, b"?"),
+            }
+            assert_refused(open(&node).await, &format!("write {write} is damaged"));
+        });
+    }
+}
+
+#[test]
+fn torn_commit_of_the_journal_is_named_once() {
+    simulate(0, async |node| {
+        let expected = fill(&node, true).await;
+        let mut store = open(&node).await.unwrap();
+        append(&mut store, entries(1, 9..10, 300)).await.unwrap();
+        node.kill();
+        node.restart();
+        node.disk().remove("g/mark").unwrap();
+        overwrite(&node, JOURNAL, 512, &[0; 512]);
+        for is_first in [true, false] {
+            let mut store = open(&node).await.unwrap();
+            assert_eq!(store.recovery().is_some(), is_first);
+            assert_eq!(contents(&mut store).await.unwrap(), expected);
+            node.kill();
+            node.restart();
         }
     });
 }
@@ -81,7 +118,7 @@ fn flipped_bit_is_refused_or_harmless() {
         simulate(seed, async |node| {
             let expected = fill(&node, seed % 2 == 0).await;
             let below = |limit: usize| node.system().random() as usize % limit;
-            let name = [LOG, LOG, LOG, LOG, "g/mark", "g/identity"][below(6)];
+            let name = [LOG, LOG, LOG, JOURNAL, "g/mark", "g/identity"][below(6)];
             let bytes = read(&node, name);
             // The structure of a page is at its start.
             let page = below(2) * below(bytes.len().div_ceil(4096));
@@ -99,13 +136,13 @@ fn flipped_bit_is_refused_or_harmless() {
 
 #[test]
 fn missing_or_shortened_file_is_refused() {
-    for case in 0..9 {
+    for case in 0..12 {
         simulate(0, async |node| {
             fill(&node, true).await;
             let snapshot = snapshot_files(&node).remove(0);
-            let name = [LOG, "g/identity", &snapshot][case % 3];
+            let name = [LOG, JOURNAL, "g/identity", &snapshot][case % 4];
             let file = node.disk().open(name).unwrap();
-            match case / 3 {
+            match case / 4 {
                 0 => node.disk().remove(name).unwrap(),
                 1 => file.set_size(0).unwrap(),
                 _ => file.set_size(file.size().unwrap() / 2).unwrap(),
@@ -125,12 +162,12 @@ fn newer_format_is_refused_without_a_write() {
             &node,
             "g/identity",
             "zctor-raft replica\n".len(),
-            &seal(&2_u32),
+            &seal(&3_u32),
         );
         let operations = node.disk().operations();
         assert_refused(
             open(&node).await,
-            "has the format 2, and this release reads formats up to 1",
+            "has the format 3, and this release reads formats up to 2",
         );
         assert_eq!(node.disk().operations(), operations);
     });

@@ -81,6 +81,35 @@ fn crash_at_each_disk_operation_keeps_acknowledged_changes() {
 }
 
 #[test]
+fn crash_during_the_upgrade_of_format_1_keeps_the_log() {
+    for seed in 0..if is_long() { 60 } else { 4 } {
+        simulate(seed, async |node| {
+            // Too large for the journal, without which the files are those of format 1.
+            let (mut store, all) = (open(&node).await.unwrap(), entries(1, 0..2, 1000));
+            append(&mut store, all.clone()).await.unwrap();
+            node.kill();
+            node.restart();
+            let identity = node.disk().open("g/identity").unwrap();
+            let version = super::super::records::seal(&1_u32);
+            identity
+                .write_at("zctor-raft replica\n".len() as u64, &version)
+                .unwrap();
+            identity.sync_now().unwrap();
+            node.disk().remove("g/journal").unwrap();
+            node.disk().sync_now().unwrap();
+
+            node.disk().crash_after(seed * 3 % 20);
+            let _open = open(&node).await;
+            node.restart();
+            node.disk().heal();
+            let mut upgraded = open(&node).await.unwrap();
+            assert_eq!(upgraded.id(), store.id());
+            assert_eq!(upgraded.try_get_log_entries(..).await.unwrap(), all);
+        });
+    }
+}
+
+#[test]
 fn failed_write_or_sync_ends_all_writes() {
     for seed in 0..6 {
         simulate(seed, async |node| {

@@ -5,7 +5,9 @@ use std::io::{self, ErrorKind, Read};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use super::{Claim, File, Volume, lock};
+use zctor_cluster::__private::lock;
+
+use super::{Claim, File, Volume};
 
 #[derive(Default)]
 pub(crate) struct Memory {

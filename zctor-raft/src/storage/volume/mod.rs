@@ -7,7 +7,6 @@ mod simulated;
 
 use std::io;
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use futures_util::future::BoxFuture;
 
@@ -41,6 +40,11 @@ pub(super) trait Volume: Send + Sync {
     fn cache_bytes(&self) -> u64 {
         32 << 20
     }
+
+    /// Returns the size of the journal. A checkpoint of a larger one would delay commits for longer.
+    fn journal_bytes(&self) -> u64 {
+        512 << 10
+    }
 }
 
 pub(super) trait File: Send + Sync {
@@ -51,14 +55,17 @@ pub(super) trait File: Send + Sync {
     fn write(&self, offset: u64, bytes: &[u8]) -> io::Result<()>;
     fn sync(&self) -> io::Result<()>;
 
+    /// Syncs, and never fails with `StorageFull`: the kernel drops the pages of a failed sync, so
+    /// a second one would succeed without them.
+    fn sync_or_fail(&self) -> io::Result<()> {
+        self.sync()
+            .map_err(|error| io::Error::other(format!("a sync failed: {error}")))
+    }
+
     /// Reads the start of the file, up to `limit` bytes.
     fn head(&self, limit: usize) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; self.len()?.min(limit as u64) as usize];
         self.read(0, &mut bytes)?;
         Ok(bytes)
     }
-}
-
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -70,6 +70,11 @@ impl Volume for Simulated {
     fn cache_bytes(&self) -> u64 {
         2048
     }
+
+    /// Returns a small size, so that short runs have checkpoints.
+    fn journal_bytes(&self) -> u64 {
+        4096
+    }
 }
 
 impl File for DiskFile {
