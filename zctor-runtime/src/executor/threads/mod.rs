@@ -12,6 +12,7 @@ mod manual_clock;
 mod monitor;
 mod quiescence;
 mod run_queue;
+mod search_budget;
 mod stall_detector;
 mod thread_set;
 mod worker;

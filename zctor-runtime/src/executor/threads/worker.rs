@@ -9,12 +9,11 @@ use crate::executor::block_on::mark_worker_thread;
 use crate::executor::load::set_worker_index;
 use crate::executor::task::Runnable;
 use crate::executor::threads::run_queue::{LocalQueue, RunQueue, retry};
+use crate::executor::threads::search_budget::SearchBudget;
 use crate::executor::threads::stall_detector::Progress;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 
-/// How often a worker without a task looks at all queues before it sleeps.
-const SEARCH_ROUNDS: u32 = 40;
 /// One task in so many is taken from the shared queue first.
 const SHARED_FIRST: usize = 61;
 /// The most tasks in a row that are taken from the slot.
@@ -33,8 +32,9 @@ fn work(local: &LocalQueue) {
     progress.cpu_time.begin();
     set_worker_index(local.worker.index);
     set_busy(local, true);
+    let mut budget = SearchBudget::default();
     while !queue.is_closed() && !local.must_end() {
-        let Some(task) = next(local).or_else(|| wait_for_task(local)) else {
+        let Some(task) = next(local).or_else(|| wait_for_task(local, &mut budget)) else {
             break;
         };
         run(task, progress, queue);
@@ -78,12 +78,12 @@ fn next(local: &LocalQueue) -> Option<Runnable> {
 }
 
 /// Searches for a task, and sleeps until there is one. None if the worker has to end.
-fn wait_for_task(local: &LocalQueue) -> Option<Runnable> {
+fn wait_for_task(local: &LocalQueue, budget: &mut SearchBudget) -> Option<Runnable> {
     local.worker.progress.rest();
     local.queue.start_searching();
     set_busy(local, false);
     loop {
-        let task = search(local);
+        let task = search(local, budget);
         if task.is_some() || local.must_end() {
             local.queue.stop_searching();
             set_busy(local, true);
@@ -96,9 +96,9 @@ fn wait_for_task(local: &LocalQueue) -> Option<Runnable> {
     }
 }
 
-fn search(local: &LocalQueue) -> Option<Runnable> {
+fn search(local: &LocalQueue, budget: &mut SearchBudget) -> Option<Runnable> {
     let next_worker = local.worker.index + 1;
-    for round in 0..SEARCH_ROUNDS {
+    for round in 0..budget.rounds() {
         let stolen = local.take_shared().or_else(|| {
             local.queue.workers.find_map(next_worker, |victim| {
                 let task = retry(|| victim.stealer.steal_batch_and_pop(&local.deque))?;
@@ -109,12 +109,14 @@ fn search(local: &LocalQueue) -> Option<Runnable> {
             })
         });
         if stolen.is_some() {
+            budget.found(round);
             return stolen;
         }
         for _ in 0..round {
             std::hint::spin_loop();
         }
     }
+    budget.missed();
     None
 }
 
