@@ -35,6 +35,17 @@ pub(super) struct Running {
     pub(super) end: watch::Receiver<Option<End>>,
 }
 
+/// A replica on its way to the caller of [`launch`]. It stops if that has dropped the future.
+struct Unclaimed(Option<Running>);
+
+impl Drop for Unclaimed {
+    fn drop(&mut self) {
+        if let Some(member) = self.0.take().and_then(|it| it.member.upgrade()) {
+            member.stop(Ok(()));
+        }
+    }
+}
+
 #[derive(Clone)]
 pub(super) struct End {
     pub(super) status: Status,
@@ -66,11 +77,12 @@ pub(super) async fn launch(
     };
     let (started, result) = oneshot::channel();
     cluster.system().spawn(scope.run(launch.run(started)));
-    result.await.unwrap_or(Err(ReplicaError::Stopped))
+    let mut unclaimed = result.await.unwrap_or(Err(ReplicaError::Stopped))?;
+    unclaimed.0.take().ok_or(ReplicaError::Stopped)
 }
 
 impl Launch {
-    async fn run(self, started: oneshot::Sender<Result<Running, ReplicaError>>) {
+    async fn run(self, started: oneshot::Sender<Result<Unclaimed, ReplicaError>>) {
         let (stopper, mut stop) = mpsc::channel(1);
         let (member, backup) = match self.open(stopper).await {
             Ok(opened) => opened,
@@ -87,9 +99,7 @@ impl Launch {
             member: Arc::downgrade(&member),
             end,
         };
-        if started.send(Ok(running)).is_err() {
-            member.stop(Ok(()));
-        }
+        drop(started.send(Ok(Unclaimed(Some(running)))));
         let reason = stop.recv().await.unwrap_or(Ok(()));
         if let Err(error) = &reason {
             member.report(&format!("stopped: {error}"));
