@@ -41,7 +41,7 @@ impl Backlog {
             match operation {
                 Operation::Write(offset, bytes) => self.file.write(*offset, bytes)?,
                 Operation::SetLen(len) => self.file.set_len(*len)?,
-                Operation::Sync => self.file.sync_or_fail()?,
+                Operation::Sync => self.file.sync_without_retry()?,
             }
             waiting.pop_front();
         }
@@ -111,7 +111,7 @@ impl StorageBackend for Backlog {
     }
 
     fn sync_data(&self) -> Result<(), BackendError> {
-        self.change(|| self.file.sync_or_fail(), || Operation::Sync)
+        self.change(|| self.file.sync_without_retry(), || Operation::Sync)
     }
 
     fn write(&self, offset: u64, bytes: &[u8]) -> Result<(), BackendError> {

@@ -11,6 +11,8 @@ use super::records::{MAX_HEADER, SnapshotMetaRecord, header, parse_header};
 use super::snapshot::{SnapshotWriter, StoredSnapshot};
 use super::volume::sync_parent;
 
+/// The last version that changed backups, so that older releases can restore them.
+const FORMAT: u32 = 1;
 const KIND: &str = "zctor-raft backup";
 
 #[derive(Serialize, Deserialize)]
@@ -40,6 +42,7 @@ pub(super) fn write(
     let write = || {
         file.write_all(&header(
             KIND,
+            FORMAT,
             &Header {
                 meta,
                 len,

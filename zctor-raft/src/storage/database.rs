@@ -14,7 +14,7 @@ use super::error::{At, Result, StorageError};
 use super::identity::{IDENTITY, Identity};
 use super::journal::{JOURNAL, Journal};
 use super::mark::{MARK, Mark};
-use super::records::{Change, EntryRecord, State, after, seal, unseal};
+use super::records::{Change, EntryRecord, FORMAT, State, after, seal, unseal};
 use super::volume::{Claim, Volume};
 
 pub(super) const LOG: &str = "log.redb";
@@ -23,7 +23,7 @@ const STATE: TableDefinition<u64, &[u8]> = TableDefinition::new("state");
 const PAGE_CACHE: usize = 16 << 20;
 /// The number of purged entries that a checkpoint deletes beyond those it adds. A long purge at
 /// once would delay the appends.
-const PURGE_STEP: u64 = 256;
+const PURGE_STEP: u64 = 1024;
 /// The progress that redb reports only when it rolls back its last commit.
 const ROLLBACK_PROGRESS: f64 = 0.3;
 
@@ -55,32 +55,35 @@ pub(super) fn open(volume: &dyn Volume, identity: &Identity) -> Result<Opened> {
     let names = volume.names().at(path)?;
     let has = |name: &str| names.iter().any(|known| known == name);
     let missing = |name| StorageError::corrupt(&path.join(name), "the file is missing");
-    let (database, member) = if has(IDENTITY) {
+    let (database, member, format) = if has(IDENTITY) {
         let (member, format) = identity.stored(volume)?;
         if !has(LOG) {
             return Err(missing(LOG));
         }
         if format == 1 {
-            // It lacks only the journal.
+            // The journal is all that format 2 adds.
             Journal::create(volume)?;
-            Identity {
-                member,
-                ..identity.clone()
-            }
-            .write(volume)?;
         } else if !has(JOURNAL) {
             return Err(missing(JOURNAL));
         }
-        (Database::open(volume)?, member)
+        (Database::open(volume)?, member, format)
     } else {
         // A creation that was cut short has left an empty mark, or no log.
         if has(LOG) && !(has(MARK) && Mark::open(volume)?.is_empty()?) {
             return Err(missing(IDENTITY));
         }
-        (Database::create(volume, identity)?, identity.member)
+        (Database::create(volume, identity)?, identity.member, FORMAT)
     };
     volume.sync().at(path)?;
     let (state, torn) = database.recover(member, path)?;
+    if format < FORMAT {
+        Identity {
+            member,
+            ..identity.clone()
+        }
+        .write(volume)?;
+        volume.sync().at(path)?;
+    }
     let bytes = database.bytes_after_snapshot(&state).at(&database.path)?;
     let recovery = torn.then(|| {
         format!(
@@ -165,11 +168,11 @@ impl Database {
         let unfinished = journal.replay(&mut state)?;
         is_own(&state, &volume.join(JOURNAL))?;
         let torn = self.mark.check(&state, volume)? || self.rolled_back || !unfinished.is_empty();
-        journal.erase(&unfinished)?;
         if !journal.is_empty() {
             self.transact(&journal.take_changes(), &state)
                 .at(&self.path)?;
         }
+        journal.erase(&unfinished)?;
         Ok((state, torn))
     }
 

@@ -35,7 +35,7 @@ pub enum StorageError {
     },
     /// Data that was on the disk is damaged or missing.
     Corrupt {
-        /// The file.
+        /// The file, or its directory.
         path: PathBuf,
         /// The damage, with its place.
         damage: String,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::error::{At, Result, StorageError};
-use super::records::{MAX_HEADER, header, parse_header};
+use super::records::{FORMAT, MAX_HEADER, header, parse_header};
 use super::volume::Volume;
 
 pub(super) const IDENTITY: &str = "identity";
@@ -23,7 +23,7 @@ impl Identity {
         let write = || {
             let file = volume.open(UNFINISHED)?;
             file.set_len(0)?;
-            file.write(0, &header(KIND, self))?;
+            file.write(0, &header(KIND, FORMAT, self))?;
             file.sync()?;
             volume.sync()?;
             volume.rename(UNFINISHED, IDENTITY)

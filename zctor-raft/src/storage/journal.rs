@@ -1,6 +1,6 @@
 //! The write-ahead log of the commits that redb does not have yet.
 //!
-//! A commit of redb writes some eight pages in several places. One of the journal overwrites the
+//! A commit of redb writes some eight pages in several places. A journal commit overwrites the
 //! next sectors of a file of constant size, so its sync has one page to write and no metadata. When
 //! the file is full, a *checkpoint* moves its commits into redb, and it is used again from the start.
 //!
@@ -64,7 +64,10 @@ impl Journal {
             }
             file.sync()
         };
-        create().at(&volume.path().join(JOURNAL))
+        let free_space = |_: &_| drop(volume.remove(JOURNAL));
+        create()
+            .inspect_err(free_space)
+            .at(&volume.path().join(JOURNAL))
     }
 
     pub(super) fn open(volume: &dyn Volume) -> Result<Self> {
@@ -119,11 +122,15 @@ impl Journal {
     }
 
     /// Erases the sectors of an unfinished commit, whose number the next one gets.
-    pub(super) fn erase(&self, offsets: &[u64]) -> Result<()> {
+    pub(super) fn erase(&mut self, offsets: &[u64]) -> Result<()> {
         for offset in offsets {
-            self.file.write(*offset, &[0; SECTOR]).at(&self.path)?;
+            match self.file.write(*offset, &[0; SECTOR]).at(&self.path) {
+                // The next commit is a checkpoint then, which outdates the sectors.
+                Err(StorageError::Full { .. }) => self.end = self.len,
+                written => written?,
+            }
         }
-        self.file.sync_or_fail().at(&self.path)
+        self.file.sync_without_retry().at(&self.path)
     }
 
     /// Commits with one sync. Returns false if there is no room, so that a checkpoint is due.
@@ -141,7 +148,7 @@ impl Journal {
             Err(StorageError::Full { .. }) => return Ok(false),
             written => written?,
         }
-        self.file.sync_or_fail().at(&self.path)?;
+        self.file.sync_without_retry().at(&self.path)?;
         self.end += bytes.len() as u64;
         self.changes.extend_from_slice(changes);
         Ok(true)

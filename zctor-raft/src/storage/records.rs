@@ -17,7 +17,7 @@ use crate::types::{
     Entry, LogId, Membership, Payload, SnapshotMeta, StoredMembership, Types, Vote,
 };
 
-/// The version of the format of directories and backups.
+/// The newest version of the format, which directories have.
 pub(super) const FORMAT: u32 = 2;
 /// The most bytes that a header can have.
 pub(super) const MAX_HEADER: usize = 1 << 20;
@@ -92,7 +92,7 @@ pub(super) enum Change {
 }
 
 impl Change {
-    /// Returns the size of its entry.
+    /// Returns the size of the entry that the change adds.
     pub(super) fn size(&self) -> u64 {
         match self {
             Self::Append(entry) => entry.size(),
@@ -133,8 +133,8 @@ pub(super) fn unseal<T: DeserializeOwned>(bytes: &[u8]) -> Option<(T, &[u8])> {
 }
 
 /// Encodes the start of a file: a line with its kind, the format, and a record.
-pub(super) fn header(kind: &str, record: &impl Serialize) -> Vec<u8> {
-    [format!("{kind}\n").into(), seal(&FORMAT), seal(record)].concat()
+pub(super) fn header(kind: &str, format: u32, record: &impl Serialize) -> Vec<u8> {
+    [format!("{kind}\n").into(), seal(&format), seal(record)].concat()
 }
 
 /// Decodes a `header`, and returns its format and its length too.

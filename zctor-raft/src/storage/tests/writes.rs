@@ -154,6 +154,32 @@ fn store_on_a_full_disk_closes_and_opens() {
 }
 
 #[test]
+fn start_on_a_full_disk_keeps_the_journal_until_its_checkpoint_is_durable() {
+    simulate(0, async |node| {
+        let mut store = open(&node).await.unwrap();
+        node.disk().set_capacity(0);
+        let mut all = Vec::new();
+        // Each start makes a checkpoint, until the database has to grow for one.
+        let mut refused = 0;
+        while refused < 3 {
+            let next = entries(1, all.len() as u64..all.len() as u64 + 1, 400);
+            match node
+                .system()
+                .timeout(SECOND, append(&mut store, next.clone()))
+                .await
+            {
+                Ok(written) => all.extend(written.map(|()| next).unwrap()),
+                Err(_) => refused += 1,
+            }
+            node.restart();
+            store = open(&node).await.unwrap();
+            assert_eq!(store.try_get_log_entries(..).await.unwrap(), all);
+        }
+        assert!(!all.is_empty());
+    });
+}
+
+#[test]
 fn replaced_snapshot_is_readable_until_dropped() {
     simulate(0, async |node| {
         let store = open(&node).await.unwrap();

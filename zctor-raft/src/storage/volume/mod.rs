@@ -42,6 +42,7 @@ pub(super) trait Volume: Send + Sync {
     }
 
     /// Returns the size of the journal. A checkpoint of a larger one would delay commits for longer.
+    /// The size is part of the format: a shorter file counts as corrupt.
     fn journal_bytes(&self) -> u64 {
         512 << 10
     }
@@ -57,7 +58,7 @@ pub(super) trait File: Send + Sync {
 
     /// Syncs, and never fails with `StorageFull`: the kernel drops the pages of a failed sync, so
     /// a second one would succeed without them.
-    fn sync_or_fail(&self) -> io::Result<()> {
+    fn sync_without_retry(&self) -> io::Result<()> {
         self.sync()
             .map_err(|error| io::Error::other(format!("a sync failed: {error}")))
     }
