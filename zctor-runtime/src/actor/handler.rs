@@ -79,7 +79,7 @@ pub trait HandledBy<S>: Protocol {
         _batch: Self::Batch,
         _ctx: &'a mut Context<Self>,
     ) -> impl Future<Output = Result<(), Failure>> + Send + 'a {
-        // It has nothing to drop, which each message would check for.
+        // A future without drop glue, which would run after each message.
         hook(ready(()))
     }
 

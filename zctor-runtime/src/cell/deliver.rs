@@ -46,9 +46,9 @@ impl Retries {
 
 /// The way in which the metrics count a message.
 pub(super) enum Counting<'a> {
-    /// Inline, in the run of its sender. None in a system without metrics.
+    /// Inline, in the sender's run. None in a system without metrics.
     Inline(Option<Run<'a>>),
-    /// By a call of the meter, which may time it.
+    /// By a call of the meter, which may time the message.
     ByMeter,
 }
 
@@ -72,7 +72,7 @@ impl<P: Protocol> Cell<P> {
         let run = self
             .meter
             .as_ref()
-            .map(|it| it.run(P::kind(&envelope).index()));
+            .map(|it| it.current_run(P::kind(&envelope).index()));
         let mut delivered = match run {
             Some(None) => self.deliver_measured(envelope),
             run => match self.push(envelope, Counting::Inline(run.flatten())) {

@@ -131,15 +131,16 @@ impl ActorMeter {
     }
 
     /// Returns the counter for a message that needs nothing else of [`queued`](Self::queued).
+    /// Runs begin only while the coarse clock ticks, so never in exact mode or in a simulation.
     #[inline]
-    pub(crate) fn run(&self, variant: usize) -> Option<Run<'_>> {
+    pub(crate) fn current_run(&self, variant: usize) -> Option<Run<'_>> {
         let run = self.stamps.sent.run(variant)?;
         (!self.is_watched.load(Relaxed)).then_some(run)
     }
 
     /// Called by a sender after its message was counted into the mailbox, and before it is pushed.
     pub(crate) fn queued(&self, variant: usize) {
-        if let Some(run) = self.run(variant) {
+        if let Some(run) = self.current_run(variant) {
             return run.add();
         }
         let clock = &self.protocol.clock;

@@ -56,7 +56,7 @@ impl HandledCounts {
         }
     }
 
-    /// Returns the counter of the current thread. None if that has no row.
+    /// Returns the counter of the current thread. None on other threads than the first workers.
     #[inline]
     pub(super) fn own(&self, variant: usize) -> Option<&Counter> {
         // For a thread that is no worker, this wraps to the last row below `usize::MAX`.

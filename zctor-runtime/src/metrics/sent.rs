@@ -2,7 +2,8 @@
 //!
 //! An atomic addition costs a tenth of a tell, and several tells if threads contend for it. So at a
 //! high rate each sending thread gets a *row* of counters that it alone writes. It uses them for a
-//! *run* of 64 messages at a time, of which only the first can be a sample.
+//! *run* of 64 messages at a time, of which only the first can be a sample. A run goes on after the
+//! burst that began it.
 
 use std::cell::Cell;
 use std::sync::OnceLock;

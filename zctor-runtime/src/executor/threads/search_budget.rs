@@ -1,13 +1,13 @@
 //! The time for which a worker without a task spins before it sleeps.
 //!
 //! A long search saves a wake-up if the next task comes within some microseconds. In a program that
-//! waits for disks or the network it seldom does, and the search takes the processor from others.
+//! waits for disks or the network tasks come later, and the search only uses processor time.
 
 /// The rounds of a long and of a short search. Round n ends with n spins.
 const LONG: u32 = 40;
 const SHORT: u32 = 4;
 /// Searches are short once so many more of them have failed than succeeded.
-const MOST_MISSES: u32 = 4;
+const MISSES: u32 = 4;
 /// One search in so many is long in any case, to notice a change.
 const PROBE: u32 = 16;
 
@@ -19,15 +19,16 @@ pub(super) struct SearchBudget {
 impl SearchBudget {
     /// Returns how often the next search looks at all queues.
     pub(super) fn rounds(&self) -> u32 {
-        match self.misses < MOST_MISSES || self.misses.is_multiple_of(PROBE) {
+        match self.misses < MISSES || self.misses.is_multiple_of(PROBE) {
             true => LONG,
             false => SHORT,
         }
     }
 
+    /// Counts a success, unless a short search would have had it too.
     pub(super) fn found(&mut self, round: u32) {
         if round >= SHORT {
-            self.misses = self.misses.min(MOST_MISSES).saturating_sub(1);
+            self.misses = self.misses.min(MISSES).saturating_sub(1);
         }
     }
 
