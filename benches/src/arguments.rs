@@ -1,42 +1,82 @@
 //! The command line.
 
 use crate::libraries::{LIBRARIES, Library};
-use crate::work::{ROWS, Row};
+use crate::machine;
+use crate::rows::{self, GROUPS, Row};
+use crate::work::{Trial, Unit};
 
 const USAGE: &str = "\
-usage: zctor-benches [--rounds n] [--quick] [--only row,...] [--libraries name,...]
+usage: zctor-benches [options]
 
   --rounds n            rounds of all libraries in turn (5)
   --quick               a tenth of the work
-  --only row,...        some rows of the table
-  --libraries name,...  some libraries; ratios need zctor";
+  --times n             repetitions, in place of each row's own number
+  --workers n,...       worker threads, with a table for each number (2)
+  --only name,...       rows, or groups: basic, programs (the default is these two),
+                        curve, latency, supervisor (for one worker), all
+  --libraries name,...  some libraries; ratios need zctor
+  --instructions        instructions in place of time; needs valgrind. They include
+                        the spinning of idle workers, so one worker is the most exact
+  --wakes               voluntary context switches for each 1000 repetitions
+  --one library row     one measurement in this process, for a profiler";
 
 pub enum Command {
     /// A single measurement, in this process.
     One {
         library: &'static Library,
-        row: &'static Row,
-        quick: bool,
+        trial: Trial,
     },
     All(Plan),
 }
 
+/// The quantity that is measured in the rows of mean times.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Measure {
+    Time,
+    Instructions,
+    Wakes,
+}
+
 pub struct Plan {
     pub rounds: usize,
-    pub quick: bool,
+    quick: bool,
+    times: Option<u64>,
+    pub workers: Vec<usize>,
+    pub measure: Measure,
     pub rows: Vec<&'static Row>,
     pub libraries: Vec<&'static Library>,
 }
 
-pub fn parse(arguments: impl Iterator<Item = String>) -> Result<Command, String> {
+impl Plan {
+    pub fn trial(&self, row: &Row, workers: usize) -> Trial {
+        let times = if self.quick {
+            row.times / 10
+        } else {
+            row.times
+        };
+        Trial {
+            work: row.work,
+            unit: match self.measure {
+                Measure::Wakes => Unit::Wakes,
+                _ => row.unit,
+            },
+            times: self.times.unwrap_or(times.max(1)),
+            workers,
+        }
+    }
+}
+
+pub fn parse(mut arguments: impl Iterator<Item = String>) -> Result<Command, String> {
     let mut plan = Plan {
         rounds: 5,
         quick: false,
-        rows: ROWS.iter().collect(),
+        times: None,
+        workers: vec![2],
+        measure: Measure::Time,
+        rows: each("basic,programs", group)?.concat(),
         libraries: LIBRARIES.iter().collect(),
     };
     let mut one = None;
-    let mut arguments = arguments;
     while let Some(argument) = arguments.next() {
         let mut value = || {
             arguments
@@ -44,25 +84,57 @@ pub fn parse(arguments: impl Iterator<Item = String>) -> Result<Command, String>
                 .ok_or(format!("`{argument}` wants a value\n\n{USAGE}"))
         };
         match &*argument {
-            "--rounds" => {
-                let value = value()?;
-                let rounds = value.parse().ok().filter(|rounds| *rounds > 0);
-                plan.rounds = rounds.ok_or(format!("`{value}` is no number of rounds"))?;
-            }
+            "--rounds" => plan.rounds = positive(&value()?)?,
             "--quick" => plan.quick = true,
-            "--only" => plan.rows = each(&value()?, row)?,
+            "--times" => plan.times = Some(positive(&value()?)? as u64),
+            "--workers" => plan.workers = each(&value()?, positive)?,
+            "--only" => plan.rows = each(&value()?, group)?.concat(),
             "--libraries" => plan.libraries = each(&value()?, library)?,
-            "--one" => one = Some((library(&value()?)?, row(&value()?)?)),
+            "--instructions" | "--wakes" if plan.measure != Measure::Time => {
+                return Err("give only one of `--instructions` and `--wakes`".into());
+            }
+            "--instructions" => plan.measure = Measure::Instructions,
+            "--wakes" if machine::wakes().is_none() => return Err("`--wakes` needs Unix".into()),
+            "--wakes" => plan.measure = Measure::Wakes,
+            "--one" => {
+                one = Some(library(&value()?)?);
+                plan.rows = vec![row(&value()?)?];
+            }
             _ => return Err(format!("unknown argument `{argument}`\n\n{USAGE}")),
         }
     }
-    Ok(match one {
-        Some((library, row)) => Command::One {
-            library,
-            row,
-            quick: plan.quick,
-        },
-        None => Command::All(plan),
+    if plan.measure != Measure::Time {
+        plan.rows.retain(|row| row.unit == Unit::Nanoseconds);
+        // Erlang runs in another process, which is not counted.
+        plan.libraries.retain(|library| library.name != "erlang");
+        if plan.rows.is_empty() || one.is_some_and(|library| library.name == "erlang") {
+            return Err("instructions and wakes are only for mean times of Rust libraries".into());
+        }
+    }
+    let Some(library) = one else {
+        return Ok(Command::All(plan));
+    };
+    if plan.measure == Measure::Instructions {
+        return Err("with `--instructions`, select by `--only` and `--libraries`".into());
+    }
+    let (&[row], &[workers]) = (&*plan.rows, &*plan.workers) else {
+        return Err("`--one` takes one row and one number of workers".into());
+    };
+    let trial = plan.trial(row, workers);
+    Ok(Command::One { library, trial })
+}
+
+fn positive(text: &str) -> Result<usize, String> {
+    let number = text.parse().ok().filter(|number| *number > 0);
+    number.ok_or(format!("`{text}` is not a positive number"))
+}
+
+/// Returns the rows of a group, or the single row of this name.
+fn group(name: &str) -> Result<Vec<&'static Row>, String> {
+    Ok(match GROUPS.iter().find(|(group, _)| *group == name) {
+        Some((_, rows)) => rows.iter().collect(),
+        None if name == "all" => rows::all().collect(),
+        None => vec![row(name)?],
     })
 }
 
@@ -71,8 +143,8 @@ fn each<T>(list: &str, find: impl Fn(&str) -> Result<T, String>) -> Result<Vec<T
 }
 
 fn row(name: &str) -> Result<&'static Row, String> {
-    let names: Vec<_> = ROWS.iter().map(|row| row.name).collect();
-    let found = ROWS.iter().find(|row| row.name == name);
+    let names: Vec<_> = rows::all().map(|row| row.name).collect();
+    let found = rows::all().find(|row| row.name == name);
     found.ok_or(format!("no row `{name}`; there are {}", names.join(", ")))
 }
 

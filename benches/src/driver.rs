@@ -3,34 +3,38 @@
 use std::io::{self, Write};
 use std::process::{Command, ExitCode, Stdio};
 
-use crate::arguments::Plan;
+use crate::arguments::{Measure, Plan};
 use crate::figures::Figures;
-use crate::libraries::Library;
-use crate::table;
-use crate::targets;
-use crate::work::{Row, Unit};
+use crate::rows::Row;
+use crate::work::{Trial, Unit};
+use crate::{instructions, machine, table, targets};
 
 pub fn run(plan: &Plan) -> ExitCode {
-    if plan.rows.iter().any(|row| row.unit != Unit::Nanoseconds)
-        && let Err(text) = build_heap()
-    {
-        eprintln!("the program that counts memory was not built: {text}");
-        return ExitCode::FAILURE;
-    }
-    let mut all = Vec::new();
-    for row in &plan.rows {
-        match measure(plan, row) {
-            Ok(figures) => all.push(figures),
-            Err(text) => {
-                eprintln!("\n{text}");
-                return ExitCode::FAILURE;
-            }
+    match print_tables(plan) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(text) => {
+            eprintln!("\n{text}");
+            ExitCode::FAILURE
         }
     }
-    eprintln!();
-    table::print(&all, plan.rounds);
-    targets::print(&all);
-    ExitCode::SUCCESS
+}
+
+fn print_tables(plan: &Plan) -> Result<(), String> {
+    if plan.rows.iter().any(|row| row.unit.is_memory()) {
+        build_heap()
+            .map_err(|text| format!("the program that counts memory was not built: {text}"))?;
+    }
+    println!("{}", machine::describe());
+    for &workers in &plan.workers {
+        let all = plan.rows.iter().map(|row| measure(plan, row, workers));
+        let all = all.collect::<Result<Vec<_>, _>>()?;
+        eprintln!();
+        table::print(&all, plan, workers);
+        if plan.measure == Measure::Time {
+            targets::print(&all);
+        }
+    }
+    Ok(())
 }
 
 /// Builds the program that measures memory, since `cargo run` builds only this one.
@@ -38,14 +42,19 @@ fn build_heap() -> Result<(), String> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let manifest = concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml");
     let mut command = Command::new(cargo);
-    command.args([
-        "build",
-        "--release",
-        "--bin",
-        "heap",
-        "--manifest-path",
-        manifest,
-    ]);
+    let program = std::env::current_exe().map_err(|error| error.to_string())?;
+    let folder = program
+        .parent()
+        .and_then(|folder| folder.parent().zip(folder.file_name()));
+    let (target, profile) = folder.ok_or("this program is not in a target folder")?;
+    command.args(["build", "--bin", "heap", "--manifest-path", manifest]);
+    command.arg("--target-dir").arg(target);
+    if profile != "debug" {
+        command.arg("--profile").arg(profile);
+    }
+    if !cfg!(feature = "rivals") {
+        command.arg("--no-default-features");
+    }
     match command.status() {
         Ok(status) if status.success() => Ok(()),
         Ok(status) => Err(format!("cargo ended with {status}")),
@@ -53,37 +62,49 @@ fn build_heap() -> Result<(), String> {
     }
 }
 
-fn measure(plan: &Plan, row: &'static Row) -> Result<Figures, String> {
+fn measure(plan: &Plan, row: &'static Row, workers: usize) -> Result<Figures, String> {
+    let trial = plan.trial(row, workers);
     let mut of: Vec<_> = plan
         .libraries
         .iter()
         .map(|library| (library.name, Vec::new()))
         .collect();
     for round in 1..=plan.rounds {
-        for (library, (name, figures)) in plan.libraries.iter().zip(&mut of) {
+        for (name, figures) in &mut of {
             eprint!(
-                "\r{:<12} round {round} of {}, {name:<8}",
+                "\r{:<14} round {round} of {}, {name:<9}",
                 row.name, plan.rounds
             );
             let _ = io::stderr().flush();
-            let figure = alone(library, row, plan.quick);
+            let command = |times| command(name, row, &Trial { times, ..trial });
+            let figure = match plan.measure {
+                Measure::Instructions => instructions::per_repetition(trial.times, command),
+                Measure::Time | Measure::Wakes => command(trial.times).and_then(alone),
+            };
             figures.extend(figure.map_err(|text| format!("{} of {name}: {text}", row.name))?);
         }
     }
     Ok(Figures { row, of })
 }
 
-/// Runs one measurement in a process of its own. Returns `None` if the library does not support it.
-fn alone(library: &Library, row: &Row, quick: bool) -> Result<Option<f64>, String> {
+/// Returns the command for one measurement.
+fn command(library: &str, row: &Row, trial: &Trial) -> Result<Command, String> {
     let mut program = std::env::current_exe().map_err(|error| error.to_string())?;
-    if row.unit != Unit::Nanoseconds {
+    if row.unit.is_memory() {
         program.set_file_name(format!("heap{}", std::env::consts::EXE_SUFFIX));
     }
     let mut command = Command::new(program);
-    command.args(["--one", library.name, row.name]);
-    if quick {
-        command.arg("--quick");
+    command.args(["--one", library, row.name]);
+    command.args(["--times", &trial.times.to_string()]);
+    command.args(["--workers", &trial.workers.to_string()]);
+    if trial.unit == Unit::Wakes {
+        command.arg("--wakes");
     }
+    Ok(command)
+}
+
+/// Runs one measurement in a process of its own. Returns `None` if the library does not support it.
+fn alone(mut command: Command) -> Result<Option<f64>, String> {
     let output = command
         .stdin(Stdio::null())
         .stderr(Stdio::inherit())

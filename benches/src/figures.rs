@@ -1,6 +1,6 @@
 //! The results.
 
-use crate::work::Row;
+use crate::rows::Row;
 
 /// The results of one row: for each library one value per round, or none.
 pub struct Figures {

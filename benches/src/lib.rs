@@ -7,7 +7,10 @@ mod arguments;
 mod driver;
 mod figures;
 pub mod heap;
+mod instructions;
 mod libraries;
+mod machine;
+mod rows;
 mod table;
 mod targets;
 mod work;
@@ -19,13 +22,9 @@ use crate::arguments::Command;
 /// Runs either program: the one that measures time, or the one that measures memory.
 pub fn run() -> ExitCode {
     match arguments::parse(std::env::args().skip(1)) {
-        Ok(Command::One {
-            library,
-            row,
-            quick,
-        }) => {
+        Ok(Command::One { library, trial }) => {
             // The driver reads this output.
-            if let Some(figure) = (library.measure)(row, quick) {
+            if let Some(figure) = (library.measure)(&trial) {
                 println!("{figure}");
             }
             ExitCode::SUCCESS

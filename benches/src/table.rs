@@ -1,20 +1,34 @@
 //! Prints the results as a table.
 
+use crate::arguments::{Measure, Plan};
 use crate::figures::{Figures, median};
 
-pub fn print(all: &[Figures], rounds: usize) {
+pub fn print(all: &[Figures], plan: &Plan, workers: usize) {
     let Some(first) = all.first() else { return };
+    let rounds = plan.rounds;
+    let unit = match plan.measure {
+        Measure::Time => "ns",
+        Measure::Instructions => "instr.",
+        Measure::Wakes => "wakes",
+    };
+    println!("\nworkers: {workers} (actix: 1; arbiters: actix on {workers})");
+    if plan.measure == Measure::Wakes {
+        println!("voluntary context switches for each 1000 repetitions");
+    }
     println!("medians of {rounds} rounds in turn; behind it, zctor's part of a rival's\n");
-    print!("| {:<30} |", "work");
+    print!("| {:<34} |", "work");
     first
         .of
         .iter()
         .for_each(|(library, _)| print!(" {library:>14} |"));
-    print!("\n|{:-<32}|", "");
+    print!("\n|{:-<36}|", "");
     first.of.iter().for_each(|_| print!("{:->15}:|", ""));
     println!();
     for figures in all {
-        print!("| {:<30} |", figures.row.what);
+        print!(
+            "| {:<34} |",
+            figures.row.what.replace(", ns", &format!(", {unit}"))
+        );
         for (library, of) in &figures.of {
             let ratio = figures.ratio(library).filter(|_| *library != "zctor");
             let ratio = ratio.map_or(String::new(), |ratio| format!("{ratio:.2}"));

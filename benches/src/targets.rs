@@ -1,8 +1,10 @@
 //! Performance targets of zctor.
 
 use crate::figures::{Figures, median};
+use crate::rows::{CURVE, LATENCY, PROGRAMS};
 
 /// The largest allowed value, relative to another library, or absolute.
+#[derive(Clone, Copy)]
 struct Target {
     row: &'static str,
     rival: Option<&'static str>,
@@ -26,7 +28,7 @@ const fn much(row: &'static str, at_most: f64) -> Target {
 }
 
 const TARGETS: &[Target] = &[
-    part("tell-1", "flume", 1.3),
+    part("tell-1", "flume", 1.2),
     part("tell-1", "kameo", 0.125),
     part("tell-1", "ractor", 0.125),
     part("tell-4", "flume", 1.0),
@@ -39,7 +41,15 @@ const TARGETS: &[Target] = &[
     part("tell-16", "actix", 1.0),
     part("tell-16", "kameo", 1.0),
     part("tell-16", "ractor", 1.0),
-    part("ask", "actix", 0.5),
+    part("all-to-all", "flume", 1.2),
+    part("all-to-all", "arbiters", 1.0),
+    part("all-to-all", "kameo", 1.0),
+    part("all-to-all", "ractor", 1.0),
+    much("ask", 150.0),
+    part("ask", "actix", 1.0),
+    much("ping-pong", 60.0),
+    much("ring", 60.0),
+    much("bounded", 50.0),
     part("ring", "mpsc", 0.5),
     part("ring", "actix", 1.0),
     part("spawn", "flume", 1.0),
@@ -54,12 +64,30 @@ const TARGETS: &[Target] = &[
     much("idle", 600.0),
     // The queue grows from time to time.
     much("tell-heap", 0.05),
-    much("ask-heap", 1.01),
+    // None after the first ask.
+    much("ask-heap", 0.001),
 ];
+
+/// The least speed of a tell with sampled metrics, relative to one without metrics.
+const SAMPLED_SPEED: f64 = 0.9;
+
+fn targets() -> impl Iterator<Item = Target> {
+    let rivals = ["actix", "arbiters", "kameo", "ractor"];
+    let ahead = PROGRAMS
+        .iter()
+        .chain(CURVE)
+        .flat_map(move |row| rivals.map(|rival| part(row.name, rival, 1.0)));
+    let tails = LATENCY.iter().map(|row| part(row.name, "mpsc", 1.0));
+    TARGETS.iter().copied().chain(ahead).chain(tails)
+}
+
+fn verdict(met: bool) -> &'static str {
+    if met { "ok    " } else { "MISSED" }
+}
 
 pub fn print(all: &[Figures]) {
     println!();
-    for target in TARGETS {
+    for target in targets() {
         let Some(figures) = all.iter().find(|figures| figures.row.name == target.row) else {
             continue;
         };
@@ -68,15 +96,18 @@ pub fn print(all: &[Figures]) {
             None => figures.of("zctor").and_then(median),
         };
         let Some(figure) = figure else { continue };
-        let verdict = if figure <= target.at_most {
-            "ok    "
-        } else {
-            "MISSED"
-        };
+        let verdict = verdict(figure <= target.at_most);
         let rival = target
             .rival
             .map_or(String::new(), |rival| format!(" of {rival}'s"));
         let Target { row, at_most, .. } = target;
         println!("{verdict} {row}: {figure:.2}{rival}, wanted: at most {at_most}");
+    }
+    let tell = all.iter().find(|figures| figures.row.name == "tell-1");
+    if let Some(speed) = tell.and_then(|figures| figures.ratio("sampled")) {
+        let verdict = verdict(speed >= SAMPLED_SPEED);
+        println!(
+            "{verdict} tell-1, sampled: {speed:.2} of the speed, wanted: at least {SAMPLED_SPEED}"
+        );
     }
 }

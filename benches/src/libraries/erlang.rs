@@ -2,13 +2,13 @@
 
 use std::process::Command;
 
-use crate::work::{Row, Work};
+use crate::work::{Trial, Work};
 
-pub fn measure(row: &Row, quick: bool) -> Option<f64> {
-    if row.work != Work::Panic {
+pub fn measure(trial: &Trial) -> Option<f64> {
+    if trial.work != Work::Panic {
         return None;
     }
-    let times = if quick { row.times / 10 } else { row.times };
+    let times = trial.times;
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/src/libraries/erlang.escript");
     let output = Command::new("escript")
         .arg(script)

@@ -1,5 +1,4 @@
-//! Plain loops over flume channels, which receive all queued messages at once, on tokio with two
-//! workers.
+//! Plain loops over flume channels, which receive all queued messages at once, on tokio.
 
 use std::sync::Arc;
 use std::sync::mpsc::{Sender as Done, channel};
@@ -8,8 +7,9 @@ use ::flume as channels;
 use channels::Receiver;
 use tokio::sync::oneshot;
 
-use super::tokio::{run, two_workers};
-use crate::work::{CROWD, Pings, Row, Work, figure, from_threads, uncounted};
+use super::tokio::{run, start};
+use crate::work::tokens::{self, Relay, Token};
+use crate::work::{CROWD, Pings, Program, Trial, Work, figure, from_threads, uncounted};
 
 enum Counter {
     Add(u64),
@@ -78,21 +78,29 @@ impl Member {
     }
 }
 
+async fn relay(state: Relay<channels::Sender<Token>>, inbox: Receiver<Token>) {
+    while let Ok(token) = inbox.recv_async().await {
+        if let Some((next, token)) = state.pass(token) {
+            assert!(next.send(token).is_ok());
+        }
+    }
+}
+
 async fn total(counter: &channels::Sender<Counter>) -> u64 {
     let (reply, answer) = oneshot::channel();
     assert!(counter.send(Counter::Total(reply)).is_ok());
     answer.await.expect("it answers")
 }
 
-pub fn measure(row: &Row, quick: bool) -> Option<f64> {
-    let runtime = two_workers();
+pub fn measure(trial: &Trial) -> Option<f64> {
+    let runtime = start(trial);
     let counter = || {
         let (counter, inbox) = channels::unbounded();
         drop(runtime.spawn(count(inbox)));
         counter
     };
-    Some(match row.work {
-        Work::Tell { senders } => figure(row, quick, |times| {
+    Some(match trial.work {
+        Work::Tell { senders } => figure(trial, |times| {
             let counter = counter();
             from_threads(senders, times, || {
                 let counter = counter.clone();
@@ -102,7 +110,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
         }),
         Work::Ask => {
             let counter = counter();
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 let counter = counter.clone();
                 run(&runtime, async move {
                     for _ in 0..times {
@@ -120,12 +128,12 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 inbox = following;
             }
             runtime.spawn(pass(inbox, first.clone(), done));
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 first.send(times).expect("the loop runs");
                 finished.recv().expect("the token arrives");
             })
         }
-        Work::AllToAll => figure(row, quick, |times| {
+        Work::AllToAll => figure(trial, |times| {
             let (done, finished) = channel();
             let (peers, inboxes): (Vec<_>, Vec<_>) =
                 (0..CROWD).map(|_| channels::unbounded()).unzip();
@@ -148,7 +156,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
             }
             (0..CROWD).for_each(|_| finished.recv().expect("all pings are answered"));
         }),
-        Work::Spawn => figure(row, quick, |times| {
+        Work::Spawn => figure(trial, |times| {
             run(&runtime, async move {
                 for _ in 0..times {
                     let (counter, inbox) = channels::unbounded();
@@ -159,7 +167,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 }
             });
         }),
-        Work::Bounded => figure(row, quick, |times| {
+        Work::Bounded => figure(trial, |times| {
             run(&runtime, async move {
                 let (narrow, inbox) = channels::bounded(64);
                 drop(tokio::spawn(count(inbox)));
@@ -171,7 +179,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 assert_eq!(answer.await, Ok(times));
             });
         }),
-        Work::Idle => figure(row, quick, |times| {
+        Work::Idle => figure(trial, |times| {
             let mut idle = uncounted(times);
             idle.extend((0..times).map(|_| counter()));
             for counter in &idle {
@@ -180,6 +188,16 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
             }
             idle
         }),
-        Work::Panic => return None,
+        Work::Program(Program::Tokens { active, alive }) => {
+            let spawn = |state| {
+                let (sender, inbox) = channels::unbounded();
+                runtime.spawn(relay(state, inbox));
+                sender
+            };
+            tokens::measure(trial, active, alive, spawn, |relay, token| {
+                assert!(relay.send(token).is_ok())
+            })
+        }
+        _ => return None,
     })
 }

@@ -1,11 +1,11 @@
-//! zctor with two workers and lock-free mailboxes, to compare `#[actor(mailbox = lock_free)]` with
+//! zctor with lock-free mailboxes, to compare `#[actor(mailbox = lock_free)]` with
 //! the default.
 
 use std::sync::mpsc::{Sender, channel};
 
 use zctor::prelude::*;
 
-use crate::work::{Row, Work, figure, from_threads, uncounted};
+use crate::work::{Trial, Work, figure, from_threads, uncounted};
 
 #[actor(mailbox = lock_free)]
 enum Counter {
@@ -108,15 +108,15 @@ impl DriverActor for Wheel {
     }
 }
 
-pub fn measure(row: &Row, quick: bool) -> Option<f64> {
+pub fn measure(trial: &Trial) -> Option<f64> {
     let system = System::builder()
-        .workers(2)
+        .workers(trial.workers)
         .build()
         .expect("the system starts");
     let counter = || Counter::spawn(&system, Tally(0));
     let driver = Driver::spawn(&system, Wheel);
-    Some(match row.work {
-        Work::Tell { senders } => figure(row, quick, |times| {
+    Some(match trial.work {
+        Work::Tell { senders } => figure(trial, |times| {
             let counter = counter();
             from_threads(senders, times, || {
                 let counter = counter.clone();
@@ -126,7 +126,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
         }),
         Work::Ask => {
             let counter = counter();
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 let sum = driver.ask(counter.clone(), times).wait();
                 assert_eq!(sum.expect("it answers"), 0);
             })
@@ -147,7 +147,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 let next = nodes[(place + 1) % nodes.len()].clone();
                 node.join(next).expect("the node lives");
             }
-            let figure = figure(row, quick, |times| {
+            let figure = figure(trial, |times| {
                 nodes[0].token(times).expect("the node lives");
                 finished.recv().expect("the token arrives");
             });
@@ -155,15 +155,15 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
             nodes.iter().for_each(|node| node.stop());
             figure
         }
-        Work::Spawn => figure(row, quick, |times| {
+        Work::Spawn => figure(trial, |times| {
             driver.spawn(times).wait().expect("they are spawned");
         }),
-        Work::Bounded => figure(row, quick, |times| {
+        Work::Bounded => figure(trial, |times| {
             let narrow = Narrow::spawn(&system, Tally(0));
             let total = driver.fill(narrow, times).wait();
             assert_eq!(total.expect("it answers"), times);
         }),
-        Work::Idle => figure(row, quick, |times| {
+        Work::Idle => figure(trial, |times| {
             let mut idle = uncounted(times);
             idle.extend((0..times).map(|_| counter()));
             for counter in &idle {
@@ -175,6 +175,6 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
             }
             idle
         }),
-        Work::AllToAll | Work::Panic => return None,
+        _ => return None,
     })
 }

@@ -1,23 +1,30 @@
-//! A file for each library. Its function `measure` runs the work of a row, and returns the result,
+//! A module for each library. Its function `measure` runs the work of a row, and returns the result,
 //! or `None` if the library does not support it.
 
+#[cfg(feature = "rivals")]
 mod actix;
+#[cfg(feature = "rivals")]
 mod erlang;
+#[cfg(feature = "rivals")]
 mod flume;
+#[cfg(feature = "rivals")]
 mod kameo;
 mod lock_free;
+#[cfg(feature = "rivals")]
 mod mpsc;
+#[cfg(feature = "rivals")]
 mod ractor;
+#[cfg(feature = "rivals")]
 mod tokio;
 mod zctor;
 
 use ::zctor::Metrics;
 
-use crate::work::Row;
+use crate::work::Trial;
 
 pub struct Library {
     pub name: &'static str,
-    pub measure: fn(&Row, bool) -> Option<f64>,
+    pub measure: fn(&Trial) -> Option<f64>,
 }
 
 pub const LIBRARIES: &[Library] = &[
@@ -31,32 +38,43 @@ pub const LIBRARIES: &[Library] = &[
     },
     Library {
         name: "sampled",
-        measure: |row, quick| zctor::measure_with(Metrics::Sampled, row, quick),
+        measure: |trial| zctor::measure_with(Metrics::Sampled, trial),
     },
     Library {
         name: "exact",
-        measure: |row, quick| zctor::measure_with(Metrics::Exact, row, quick),
+        measure: |trial| zctor::measure_with(Metrics::Exact, trial),
     },
+    #[cfg(feature = "rivals")]
     Library {
         name: "flume",
         measure: flume::measure,
     },
+    #[cfg(feature = "rivals")]
     Library {
         name: "mpsc",
         measure: mpsc::measure,
     },
+    #[cfg(feature = "rivals")]
     Library {
         name: "actix",
         measure: actix::measure,
     },
+    #[cfg(feature = "rivals")]
+    Library {
+        name: "arbiters",
+        measure: actix::measure_spread,
+    },
+    #[cfg(feature = "rivals")]
     Library {
         name: "kameo",
         measure: kameo::measure,
     },
+    #[cfg(feature = "rivals")]
     Library {
         name: "ractor",
         measure: ractor::measure,
     },
+    #[cfg(feature = "rivals")]
     Library {
         name: "erlang",
         measure: erlang::measure,

@@ -1,13 +1,14 @@
-//! Plain loops over `tokio::sync::mpsc`, on two workers.
+//! Plain loops over `tokio::sync::mpsc`.
 
 use std::sync::Arc;
-use std::sync::mpsc::{Sender, channel};
+use std::sync::mpsc::{Receiver, Sender, channel};
 
+use tokio::runtime::Runtime;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{mpsc, oneshot};
 
-use super::tokio::{run, two_workers};
-use crate::work::{CROWD, Pings, Row, Work, figure, from_threads, uncounted};
+use super::tokio::{run, start};
+use crate::work::{CROWD, Caller, Pings, Trial, Work, figure, from_threads, latency, uncounted};
 
 enum Counter {
     Add(u64),
@@ -80,15 +81,40 @@ async fn total(counter: &UnboundedSender<Counter>) -> u64 {
     answer.await.expect("it answers")
 }
 
-pub fn measure(row: &Row, quick: bool) -> Option<f64> {
-    let runtime = two_workers();
+/// Starts `AllToAll`. Each actor reports when its pings are answered.
+fn start_crowd(runtime: &Runtime, times: u64) -> Receiver<()> {
+    let (done, finished) = channel();
+    let (peers, inboxes): (Vec<_>, Vec<_>) = (0..CROWD).map(|_| unbounded_channel()).unzip();
+    let peers = Arc::new(peers);
+    for (number, inbox) in inboxes.into_iter().enumerate() {
+        let pings = Pings::new(number as u64, times);
+        let (peers, done) = (Arc::clone(&peers), done.clone());
+        runtime.spawn(
+            Member {
+                number,
+                inbox,
+                peers,
+                pings,
+                done,
+            }
+            .live(),
+        );
+    }
+    for peer in &*peers {
+        assert!(peer.send(Peer::Pong).is_ok());
+    }
+    finished
+}
+
+pub fn measure(trial: &Trial) -> Option<f64> {
+    let runtime = start(trial);
     let counter = || {
         let (counter, inbox) = unbounded_channel();
         drop(runtime.spawn(count(inbox)));
         counter
     };
-    Some(match row.work {
-        Work::Tell { senders } => figure(row, quick, |times| {
+    Some(match trial.work {
+        Work::Tell { senders } => figure(trial, |times| {
             let counter = counter();
             from_threads(senders, times, || {
                 let counter = counter.clone();
@@ -98,7 +124,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
         }),
         Work::Ask => {
             let counter = counter();
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 let counter = counter.clone();
                 run(&runtime, async move {
                     for _ in 0..times {
@@ -116,36 +142,16 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 inbox = following;
             }
             runtime.spawn(pass(inbox, first.clone(), done));
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 first.send(times).expect("the loop runs");
                 finished.recv().expect("the token arrives");
             })
         }
-        Work::AllToAll => figure(row, quick, |times| {
-            let (done, finished) = channel();
-            let (peers, inboxes): (Vec<_>, Vec<_>) =
-                (0..CROWD).map(|_| unbounded_channel()).unzip();
-            let peers = Arc::new(peers);
-            for (number, inbox) in inboxes.into_iter().enumerate() {
-                let pings = Pings::new(number as u64, times);
-                let (peers, done) = (Arc::clone(&peers), done.clone());
-                runtime.spawn(
-                    Member {
-                        number,
-                        inbox,
-                        peers,
-                        pings,
-                        done,
-                    }
-                    .live(),
-                );
-            }
-            for peer in &*peers {
-                assert!(peer.send(Peer::Pong).is_ok());
-            }
+        Work::AllToAll => figure(trial, |times| {
+            let finished = start_crowd(&runtime, times);
             (0..CROWD).for_each(|_| finished.recv().expect("all pings are answered"));
         }),
-        Work::Spawn => figure(row, quick, |times| {
+        Work::Spawn => figure(trial, |times| {
             run(&runtime, async move {
                 for _ in 0..times {
                     let (counter, inbox) = unbounded_channel();
@@ -156,7 +162,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 }
             });
         }),
-        Work::Bounded => figure(row, quick, |times| {
+        Work::Bounded => figure(trial, |times| {
             run(&runtime, async move {
                 let (narrow, inbox) = mpsc::channel(64);
                 drop(tokio::spawn(count_narrow(inbox)));
@@ -168,7 +174,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 assert_eq!(answer.await, Ok(times));
             });
         }),
-        Work::Idle => figure(row, quick, |times| {
+        Work::Idle => figure(trial, |times| {
             let mut idle = uncounted(times);
             idle.extend((0..times).map(|_| counter()));
             for counter in &idle {
@@ -177,6 +183,23 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
             }
             idle
         }),
-        Work::Panic => return None,
+        Work::LoadedAsk(caller) => {
+            start_crowd(&runtime, u64::MAX);
+            let counter = counter();
+            latency::figure(trial, |times| match caller {
+                Caller::Actor => {
+                    let counter = counter.clone();
+                    run(&runtime, async move {
+                        latency::of_futures(times, || total(&counter)).await
+                    })
+                }
+                Caller::Thread => latency::of_calls(times, || {
+                    let (reply, answer) = oneshot::channel();
+                    assert!(counter.send(Counter::Total(reply)).is_ok());
+                    answer.blocking_recv().expect("it answers")
+                }),
+            })
+        }
+        _ => return None,
     })
 }

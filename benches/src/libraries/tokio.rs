@@ -1,15 +1,19 @@
-//! The runtime for all libraries on tokio, with two workers.
+//! The runtime for all libraries on tokio.
 
 use std::future::Future;
+use std::mem::ManuallyDrop;
 
 use ::tokio::runtime::{Builder, Runtime};
 
-pub fn two_workers() -> Runtime {
+use crate::work::Trial;
+
+/// Starts a runtime that ends with the process, so that no run waits for the drop of its tasks.
+pub fn start(trial: &Trial) -> ManuallyDrop<Runtime> {
     let runtime = Builder::new_multi_thread()
-        .worker_threads(2)
+        .worker_threads(trial.workers)
         .enable_time()
         .build();
-    runtime.expect("tokio starts")
+    ManuallyDrop::new(runtime.expect("tokio starts"))
 }
 
 /// Runs `work` as a task on a worker thread, and blocks until it is done.

@@ -1,12 +1,17 @@
-//! zctor, with two workers.
+//! zctor.
 
+mod neighbour;
+mod programs;
+
+use std::mem::ManuallyDrop;
 use std::sync::Arc;
-use std::sync::mpsc::{Sender, channel};
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::time::Duration;
 
 use zctor::Metrics;
 use zctor::prelude::*;
 
-use crate::work::{CROWD, Pings, Row, Work, figure, from_threads, uncounted};
+use crate::work::{CROWD, Caller, Pings, Trial, Work, figure, from_threads, latency, uncounted};
 
 #[actor]
 enum Counter {
@@ -145,6 +150,8 @@ enum Driver {
     Fill(NarrowHandle, u64),
     #[reply(())]
     Crash(BombHandle, u64),
+    #[reply(Vec<Duration>)]
+    Time(CounterHandle, u64),
 }
 
 struct Wheel;
@@ -175,6 +182,12 @@ impl DriverActor for Wheel {
         }
         Ok(())
     }
+    async fn time(&mut self, counter: CounterHandle, times: u64) -> Vec<Duration> {
+        latency::of_futures(times, || async {
+            counter.total().await.expect("it answers")
+        })
+        .await
+    }
     async fn fill(&mut self, narrow: NarrowHandle, times: u64) -> Result<u64, Failure> {
         for _ in 0..times {
             narrow.add(1).await?;
@@ -183,22 +196,50 @@ impl DriverActor for Wheel {
     }
 }
 
-pub fn measure(row: &Row, quick: bool) -> Option<f64> {
-    measure_with(Metrics::Off, row, quick)
+/// Starts `AllToAll`. Each actor reports when its pings are answered.
+fn start_crowd(system: &System, times: u64) -> (Arc<Vec<PeerHandle>>, Receiver<()>) {
+    let (done, finished) = channel();
+    let spawn = |number| {
+        let pings = Pings::new(number, times);
+        let (number, done) = (number as usize, done.clone());
+        Peer::spawn(
+            system,
+            Member {
+                number,
+                peers: Arc::default(),
+                pings,
+                done,
+            },
+        )
+    };
+    let peers = Arc::new((0..CROWD).map(spawn).collect::<Vec<_>>());
+    for peer in &*peers {
+        peer.meet(Arc::clone(&peers)).expect("the peer lives");
+    }
+    for peer in &*peers {
+        peer.pong().expect("the peer lives");
+    }
+    (peers, finished)
 }
 
-pub fn measure_with(metrics: Metrics, row: &Row, quick: bool) -> Option<f64> {
+pub fn measure(trial: &Trial) -> Option<f64> {
+    measure_with(Metrics::Off, trial)
+}
+
+pub fn measure_with(metrics: Metrics, trial: &Trial) -> Option<f64> {
     let system = System::builder()
-        .workers(2)
+        .workers(trial.workers)
         .metrics(metrics)
         // The other libraries print no line for a crash either.
         .quiet()
         .build()
         .expect("the system starts");
+    // It ends with the process, so that no run waits for the end of its actors.
+    let system = ManuallyDrop::new(system);
     let counter = || Counter::spawn(&system, Tally(0));
     let driver = Driver::spawn(&system, Wheel);
-    Some(match row.work {
-        Work::Tell { senders } => figure(row, quick, |times| {
+    Some(match trial.work {
+        Work::Tell { senders } => figure(trial, |times| {
             let counter = counter();
             from_threads(senders, times, || {
                 let counter = counter.clone();
@@ -208,7 +249,7 @@ pub fn measure_with(metrics: Metrics, row: &Row, quick: bool) -> Option<f64> {
         }),
         Work::Ask => {
             let counter = counter();
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 let sum = driver.ask(counter.clone(), times).wait();
                 assert_eq!(sum.expect("it answers"), 0);
             })
@@ -229,7 +270,7 @@ pub fn measure_with(metrics: Metrics, row: &Row, quick: bool) -> Option<f64> {
                 let next = nodes[(place + 1) % nodes.len()].clone();
                 node.join(next).expect("the node lives");
             }
-            let figure = figure(row, quick, |times| {
+            let figure = figure(trial, |times| {
                 nodes[0].token(times).expect("the node lives");
                 finished.recv().expect("the token arrives");
             });
@@ -237,40 +278,20 @@ pub fn measure_with(metrics: Metrics, row: &Row, quick: bool) -> Option<f64> {
             nodes.iter().for_each(|node| node.stop());
             figure
         }
-        Work::AllToAll => figure(row, quick, |times| {
-            let (done, finished) = channel();
-            let spawn = |number| {
-                let pings = Pings::new(number, times);
-                let (number, done) = (number as usize, done.clone());
-                Peer::spawn(
-                    &system,
-                    Member {
-                        number,
-                        peers: Arc::default(),
-                        pings,
-                        done,
-                    },
-                )
-            };
-            let peers = Arc::new((0..CROWD).map(spawn).collect::<Vec<_>>());
-            for peer in &*peers {
-                peer.meet(Arc::clone(&peers)).expect("the peer lives");
-            }
-            for peer in &*peers {
-                peer.pong().expect("the peer lives");
-            }
+        Work::AllToAll => figure(trial, |times| {
+            let (peers, finished) = start_crowd(&system, times);
             (0..CROWD).for_each(|_| finished.recv().expect("all pings are answered"));
             peers.iter().for_each(|peer| peer.stop());
         }),
-        Work::Spawn => figure(row, quick, |times| {
+        Work::Spawn => figure(trial, |times| {
             driver.spawn(times).wait().expect("they are spawned");
         }),
-        Work::Bounded => figure(row, quick, |times| {
+        Work::Bounded => figure(trial, |times| {
             let narrow = Narrow::spawn(&system, Tally(0));
             let total = driver.fill(narrow, times).wait();
             assert_eq!(total.expect("it answers"), times);
         }),
-        Work::Idle => figure(row, quick, |times| {
+        Work::Idle => figure(trial, |times| {
             let mut idle = uncounted(times);
             idle.extend((0..times).map(|_| counter()));
             for counter in &idle {
@@ -282,11 +303,34 @@ pub fn measure_with(metrics: Metrics, row: &Row, quick: bool) -> Option<f64> {
             }
             idle
         }),
+        Work::Program(program) => programs::measure(&system, program, trial),
+        Work::LoadedAsk(caller) => {
+            let (peers, _) = start_crowd(&system, u64::MAX);
+            let counter = counter();
+            let figure = latency::figure(trial, |times| match caller {
+                Caller::Actor => driver
+                    .time(counter.clone(), times)
+                    .wait()
+                    .expect("it answers"),
+                Caller::Thread => {
+                    latency::of_calls(times, || counter.total().wait().expect("it answers"))
+                }
+            });
+            peers
+                .iter()
+                .for_each(|peer| peer.pong().expect("the load still runs"));
+            figure
+        }
+        Work::Neighbour(phase) => {
+            let counter = counter();
+            let ask = || counter.total().wait().expect("it answers");
+            latency::quantile(trial, neighbour::times(&system, phase, ask))
+        }
         Work::Panic => {
             std::panic::set_hook(Box::new(|_| {}));
             let family = Family::start(&system, Home).wait().expect("it starts");
             let child = family.child();
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 let crashed = driver.crash(BombHandle::clone(&child), times).wait();
                 crashed.expect("it is there again each time");
             })

@@ -1,5 +1,8 @@
-//! actix, with all actors on one thread, as it is usually used. Messages are sent with `do_send`,
-//! which ignores the capacity of the mailbox.
+//! actix, with all actors on one thread, as it is usually used, or spread over several arbiters.
+//! Messages are sent with `do_send`, which ignores the capacity of the mailbox.
+
+mod arbiters;
+mod programs;
 
 use std::future::Future;
 use std::sync::Arc;
@@ -8,7 +11,8 @@ use std::thread;
 
 use actix::prelude::*;
 
-use crate::work::{CROWD, Pings, Row, Work, figure, from_threads, uncounted};
+use self::arbiters::Arbiters;
+use crate::work::{CROWD, Pings, Program, Trial, Work, figure, from_threads, uncounted};
 
 #[derive(Message)]
 #[rtype(result = "()")]
@@ -203,10 +207,24 @@ impl Home {
     }
 }
 
-pub fn measure(row: &Row, quick: bool) -> Option<f64> {
+pub fn measure(trial: &Trial) -> Option<f64> {
+    measure_on(1, trial)
+}
+
+/// Measures the rows with many active actors, with an arbiter for each worker.
+pub fn measure_spread(trial: &Trial) -> Option<f64> {
+    match trial.work {
+        Work::Program(Program::Chain) => None,
+        Work::AllToAll | Work::Program(_) => measure_on(trial.workers, trial),
+        _ => None,
+    }
+}
+
+fn measure_on(threads: usize, trial: &Trial) -> Option<f64> {
     let home = Home::new();
-    Some(match row.work {
-        Work::Tell { senders } => figure(row, quick, |times| {
+    let arbiters = home.run(async move || Arbiters::new(threads));
+    Some(match trial.work {
+        Work::Tell { senders } => figure(trial, |times| {
             let counter = home.counter();
             from_threads(senders, times, || {
                 let counter = counter.clone();
@@ -218,7 +236,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
         Work::Ask => {
             let counter = home.counter();
             let asker = home.run(async || Asker.start());
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 let asks = Asks {
                     counter: counter.clone(),
                     times,
@@ -239,24 +257,21 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
             for (place, node) in nodes.iter().enumerate() {
                 node.do_send(Join(nodes[(place + 1) % nodes.len()].clone()));
             }
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 nodes[0].do_send(Token(times));
                 finished.recv().expect("the token arrives");
             })
         }
-        Work::AllToAll => figure(row, quick, |times| {
+        Work::AllToAll => figure(trial, |times| {
             let (done, finished) = channel();
             let spawn = |number| {
                 let (pings, done) = (Pings::new(number, times), done.clone());
                 let number = number as usize;
-                home.run(async move || {
-                    Peer {
-                        number,
-                        peers: Arc::default(),
-                        pings,
-                        done,
-                    }
-                    .start()
+                arbiters.start(Peer {
+                    number,
+                    peers: Arc::default(),
+                    pings,
+                    done,
                 })
             };
             let peers = Arc::new((0..CROWD).map(spawn).collect::<Vec<_>>());
@@ -266,7 +281,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
             peers.iter().for_each(|peer| peer.do_send(Pong));
             (0..CROWD).for_each(|_| finished.recv().expect("all pings are answered"));
         }),
-        Work::Spawn => figure(row, quick, |times| {
+        Work::Spawn => figure(trial, |times| {
             home.run(async move || {
                 for _ in 0..times {
                     let (stopped, end) = tokio::sync::oneshot::channel();
@@ -283,7 +298,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
         }),
         // `do_send` does not wait for capacity, and `send` waits for the answer.
         Work::Bounded => return None,
-        Work::Idle => figure(row, quick, |times| {
+        Work::Idle => figure(trial, |times| {
             home.run(async move || {
                 let start = |_| Tally::default().start();
                 let mut idle = uncounted(times);
@@ -295,6 +310,8 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 idle
             })
         }),
+        Work::Program(program) => programs::measure(arbiters, program, trial),
+        Work::LoadedAsk(_) | Work::Neighbour(_) => return None,
         // A panic ends the thread of all actors.
         Work::Panic => return None,
     })

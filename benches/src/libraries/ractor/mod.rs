@@ -1,4 +1,6 @@
-//! ractor without its tracing spans, on tokio with two workers.
+//! ractor without its tracing spans, on tokio.
+
+mod programs;
 
 use std::sync::Arc;
 use std::sync::mpsc::{Sender, channel};
@@ -6,8 +8,8 @@ use std::sync::mpsc::{Sender, channel};
 use ractor::{Actor, ActorProcessingErr, ActorRef, RpcReplyPort, SupervisionEvent, call};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 
-use super::tokio::{run, two_workers};
-use crate::work::{CROWD, Pings, Row, Work, figure, from_threads, uncounted};
+use super::tokio::{run, start};
+use crate::work::{CROWD, Pings, Trial, Work, figure, from_threads, uncounted};
 
 type Done = Result<(), ActorProcessingErr>;
 
@@ -165,15 +167,15 @@ async fn counter() -> ActorRef<Count> {
     Actor::spawn(None, Counter, ()).await.expect("it starts").0
 }
 
-pub fn measure(row: &Row, quick: bool) -> Option<f64> {
-    let runtime = two_workers();
+pub fn measure(trial: &Trial) -> Option<f64> {
+    let runtime = start(trial);
     let driver = || {
         let (restarted, children) = unbounded_channel();
         let driver = run(&runtime, Actor::spawn(None, Driver, restarted));
         (driver.expect("it starts").0, children)
     };
-    Some(match row.work {
-        Work::Tell { senders } => figure(row, quick, |times| {
+    Some(match trial.work {
+        Work::Tell { senders } => figure(trial, |times| {
             let counter = run(&runtime, counter());
             from_threads(senders, times, || {
                 let counter = counter.clone();
@@ -185,7 +187,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
         }),
         Work::Ask => {
             let (counter, (driver, _)) = (run(&runtime, counter()), driver());
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 let counter = counter.clone();
                 let sum = runtime.block_on(async { call!(driver, Drive::Ask, counter, times) });
                 assert_eq!(sum.expect("it answers"), 0);
@@ -201,12 +203,12 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 let next = nodes[(place + 1) % nodes.len()].clone();
                 assert!(node.send_message(Pass::Join(next)).is_ok());
             }
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 assert!(nodes[0].send_message(Pass::Token(times)).is_ok());
                 finished.recv().expect("the token arrives");
             })
         }
-        Work::AllToAll => figure(row, quick, |times| {
+        Work::AllToAll => figure(trial, |times| {
             let (done, finished) = channel();
             let spawn = |number| {
                 let pings = Pings::new(number, times);
@@ -231,7 +233,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
             (0..CROWD).for_each(|_| finished.recv().expect("all pings are answered"));
             peers.iter().for_each(|peer| peer.stop(None));
         }),
-        Work::Spawn => figure(row, quick, |times| {
+        Work::Spawn => figure(trial, |times| {
             run(&runtime, async move {
                 for _ in 0..times {
                     let (counter, task) = Actor::spawn(None, Counter, ()).await.expect("it starts");
@@ -244,7 +246,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
         }),
         // ractor has no bounded mailboxes.
         Work::Bounded => return None,
-        Work::Idle => figure(row, quick, |times| {
+        Work::Idle => figure(trial, |times| {
             let mut idle = uncounted(times);
             idle.extend((0..times).map(|_| runtime.block_on(counter())));
             for counter in &idle {
@@ -254,12 +256,14 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
             }
             idle
         }),
+        Work::Program(program) => programs::measure(&runtime, program, trial)?,
+        Work::LoadedAsk(_) | Work::Neighbour(_) => return None,
         Work::Panic => {
             std::panic::set_hook(Box::new(|_| {}));
             let (driver, mut restarted) = driver();
             let child = runtime.block_on(async { call!(driver, Drive::Child) });
             let mut child = child.expect("it starts");
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 for _ in 0..times {
                     assert!(child.send_message(Count::Crash).is_ok());
                     runtime.block_on(async {

@@ -1,4 +1,6 @@
-//! kameo without its tracing spans, on tokio with two workers.
+//! kameo without its tracing spans, on tokio.
+
+mod programs;
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -8,8 +10,8 @@ use std::time::Duration;
 use kameo::prelude::*;
 use kameo::supervision::RestartPolicy;
 
-use super::tokio::{run, two_workers};
-use crate::work::{CROWD, Pings, Row, Work, figure, from_threads, uncounted};
+use super::tokio::{run, start};
+use crate::work::{CROWD, Pings, Trial, Work, figure, from_threads, uncounted};
 
 #[derive(Clone)]
 struct Tally(u64);
@@ -145,11 +147,11 @@ fn unbounded() -> ActorRef<Tally> {
     Tally::spawn_with_mailbox(Tally(0), mailbox::unbounded())
 }
 
-pub fn measure(row: &Row, quick: bool) -> Option<f64> {
-    let runtime = two_workers();
+pub fn measure(trial: &Trial) -> Option<f64> {
+    let runtime = start(trial);
     let _context = runtime.enter();
-    Some(match row.work {
-        Work::Tell { senders } => figure(row, quick, |times| {
+    Some(match trial.work {
+        Work::Tell { senders } => figure(trial, |times| {
             let counter = unbounded();
             from_threads(senders, times, || {
                 let counter = counter.clone();
@@ -161,7 +163,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
         Work::Ask => {
             let counter = unbounded();
             let driver = Supervisor::spawn_with_mailbox(Supervisor, mailbox::unbounded());
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 let asks = Asks {
                     counter: counter.clone(),
                     times,
@@ -184,7 +186,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 let next = nodes[(place + 1) % nodes.len()].clone();
                 node.tell(Join(next)).try_send().expect("the node lives");
             }
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 nodes[0]
                     .tell(Token(times))
                     .try_send()
@@ -192,7 +194,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 finished.recv().expect("the token arrives");
             })
         }
-        Work::AllToAll => figure(row, quick, |times| {
+        Work::AllToAll => figure(trial, |times| {
             let (done, finished) = channel();
             let spawn = |number| {
                 let pings = Pings::new(number, times);
@@ -216,7 +218,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
             }
             (0..CROWD).for_each(|_| finished.recv().expect("all pings are answered"));
         }),
-        Work::Spawn => figure(row, quick, |times| {
+        Work::Spawn => figure(trial, |times| {
             run(&runtime, async move {
                 for _ in 0..times {
                     let counter = unbounded();
@@ -226,7 +228,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 }
             });
         }),
-        Work::Bounded => figure(row, quick, |times| {
+        Work::Bounded => figure(trial, |times| {
             run(&runtime, async move {
                 let narrow = Tally::spawn_with_mailbox(Tally(0), mailbox::bounded(64));
                 for _ in 0..times {
@@ -235,7 +237,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 assert_eq!(narrow.ask(Total).await.expect("it answers"), times);
             });
         }),
-        Work::Idle => figure(row, quick, |times| {
+        Work::Idle => figure(trial, |times| {
             let mut idle = uncounted(times);
             idle.extend((0..times).map(|_| unbounded()));
             for counter in &idle {
@@ -245,6 +247,8 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
             }
             idle
         }),
+        Work::Program(program) => programs::measure(&runtime, program, trial)?,
+        Work::LoadedAsk(_) | Work::Neighbour(_) => return None,
         Work::Panic => {
             std::panic::set_hook(Box::new(|_| {}));
             let supervisor = Supervisor::spawn(Supervisor);
@@ -257,7 +261,7 @@ pub fn measure(row: &Row, quick: bool) -> Option<f64> {
                 child.wait_for_startup().await;
                 (supervisor, child)
             });
-            figure(row, quick, |times| {
+            figure(trial, |times| {
                 let child = child.1.clone();
                 run(&runtime, async move {
                     for _ in 0..times {

@@ -1,10 +1,14 @@
-//! The measured workloads.
+//! The measured workloads, and the parts of them that all libraries share.
+
+pub mod latency;
+pub mod savina;
+pub mod tokens;
 
 use std::sync::{Arc, Barrier};
 use std::thread;
 use std::time::Instant;
 
-use crate::heap;
+use crate::{heap, machine};
 
 /// A workload, which each library implements.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,18 +30,56 @@ pub enum Work {
     Idle,
     /// An actor panics, is restarted, and answers.
     Panic,
+    /// A program of many actors.
+    Program(Program),
+    /// An otherwise idle actor is asked while `AllToAll` keeps all workers busy.
+    LoadedAsk(Caller),
+    /// A plain thread asks an actor while a supervisor works on 100,000 other actors.
+    Neighbour(Phase),
 }
+
+/// The first four are from the Savina suite: see [`savina`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Program {
+    Fib,
+    Chameneos,
+    Bank,
+    Trapezoid,
+    /// A request passes [`STAGES`] actors, with one ask each.
+    Chain,
+    /// A hundred tokens go to random ones of `active` actors. The others of `alive` are idle.
+    Tokens {
+        active: usize,
+        alive: usize,
+    },
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Caller {
+    Actor,
+    Thread,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Phase {
+    Start,
+    Restart,
+    Stop,
+}
+
+/// The number of asked actors in `Chain`.
+pub const STAGES: u64 = 5;
 
 /// The number of actors in `AllToAll`.
 pub const CROWD: u64 = 100;
 
-/// A row of the table.
-pub struct Row {
-    pub name: &'static str,
-    pub what: &'static str,
+/// One measurement.
+#[derive(Clone, Copy)]
+pub struct Trial {
     pub work: Work,
     pub unit: Unit,
     pub times: u64,
+    pub workers: usize,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -45,120 +87,56 @@ pub enum Unit {
     Nanoseconds,
     Allocations,
     Bytes,
+    /// Voluntary context switches of the process for each 1000 repetitions.
+    Wakes,
+    /// A quantile of single times, in nanoseconds.
+    Quantile {
+        per_mille: usize,
+    },
 }
 
-const fn row(name: &'static str, what: &'static str, work: Work, unit: Unit, times: u64) -> Row {
-    Row {
-        name,
-        what,
-        work,
-        unit,
-        times,
+impl Unit {
+    pub fn is_memory(self) -> bool {
+        matches!(self, Unit::Allocations | Unit::Bytes)
     }
 }
 
-pub const ROWS: &[Row] = {
-    use Unit::{Allocations, Bytes, Nanoseconds};
-    use Work::{AllToAll, Ask, Bounded, Idle, Panic, Ring, Spawn, Tell};
-    &[
-        row(
-            "tell-1",
-            "tell, 1 thread to 1, ns",
-            Tell { senders: 1 },
-            Nanoseconds,
-            2_000_000,
-        ),
-        row(
-            "tell-4",
-            "tell, 4 threads to 1, ns",
-            Tell { senders: 4 },
-            Nanoseconds,
-            2_000_000,
-        ),
-        row(
-            "tell-16",
-            "tell, 16 threads to 1, ns",
-            Tell { senders: 16 },
-            Nanoseconds,
-            2_000_000,
-        ),
-        row("ask", "ask between actors, ns", Ask, Nanoseconds, 500_000),
-        row(
-            "ping-pong",
-            "ping-pong, ns a hop",
-            Ring { actors: 2 },
-            Nanoseconds,
-            1_000_000,
-        ),
-        row(
-            "ring",
-            "ring of 100, ns a hop",
-            Ring { actors: 100 },
-            Nanoseconds,
-            1_000_000,
-        ),
-        row(
-            "all-to-all",
-            "100 to 100, ns a message",
-            AllToAll,
-            Nanoseconds,
-            2_000_000,
-        ),
-        row(
-            "spawn",
-            "spawn, one message, stop, ns",
-            Spawn,
-            Nanoseconds,
-            100_000,
-        ),
-        row(
-            "bounded",
-            "room for 64, sender waits, ns",
-            Bounded,
-            Nanoseconds,
-            1_000_000,
-        ),
-        row("idle", "idle actor, bytes", Idle, Bytes, 100_000),
-        row(
-            "panic",
-            "panic to serving again, ns",
-            Panic,
-            Nanoseconds,
-            10_000,
-        ),
-        row(
-            "tell-heap",
-            "allocations, a tell",
-            Tell { senders: 1 },
-            Allocations,
-            1_000_000,
-        ),
-        row("ask-heap", "allocations, an ask", Ask, Allocations, 200_000),
-        row(
-            "spawn-heap",
-            "allocations, spawn to stop",
-            Spawn,
-            Allocations,
-            20_000,
-        ),
-    ]
-};
+/// Returns the number of repetitions that run before `times` measured ones.
+pub fn warm_up(times: u64) -> u64 {
+    (times / 10).max(1)
+}
+
+/// Returns the size of part `index`, if `total` is divided into `parts` nearly equal ones.
+fn share(total: u64, parts: u64, index: u64) -> u64 {
+    total / parts + u64::from(index < total % parts)
+}
+
+/// Advances `seed`, and returns a random number below `limit`.
+fn random(seed: &mut u64, limit: usize) -> usize {
+    *seed = seed
+        .wrapping_mul(6364136223846793005)
+        .wrapping_add(1442695040888963407);
+    (((*seed >> 32) * limit as u64) >> 32) as usize
+}
 
 /// Measures `round`, and returns the result per repetition. The value that `round` returns is
 /// dropped after the measurement. A shorter round warms up before, except for `Bytes`: memory that
 /// the first round leaves could be freed during the measurement.
-pub fn figure<T>(row: &Row, quick: bool, mut round: impl FnMut(u64) -> T) -> f64 {
-    let times = if quick { row.times / 10 } else { row.times };
-    if row.unit != Unit::Bytes {
-        drop(round((times / 10).max(1)));
+pub fn figure<T>(trial: &Trial, mut round: impl FnMut(u64) -> T) -> f64 {
+    let times = trial.times;
+    if trial.unit != Unit::Bytes {
+        drop(round(warm_up(times)));
     }
+    let wakes = machine::wakes().unwrap_or(0);
     let (before, begun) = (heap::now(), Instant::now());
     let kept = round(times);
     let (taken, after) = (begun.elapsed(), heap::now());
-    let figure = match row.unit {
+    let figure = match trial.unit {
         Unit::Nanoseconds => taken.as_nanos() as f64,
         Unit::Allocations => (after.allocations - before.allocations) as f64,
         Unit::Bytes => (after.bytes - before.bytes) as f64,
+        Unit::Wakes => (machine::wakes().unwrap_or(0) - wakes) as f64 * 1000.0,
+        Unit::Quantile { .. } => unreachable!("a quantile needs single times"),
     };
     drop(kept);
     figure / times as f64
@@ -178,11 +156,11 @@ pub fn from_threads<S: FnMut() + Send + 'static>(senders: u64, times: u64, make:
     }
     let start = Arc::new(Barrier::new(senders as usize));
     let threads: Vec<_> = (0..senders)
-        .map(|_| {
+        .map(|index| {
             let (mut send, start) = (make(), Arc::clone(&start));
             thread::spawn(move || {
                 start.wait();
-                (0..times / senders).for_each(|_| send());
+                (0..share(times, senders, index)).for_each(|_| send());
             })
         })
         .collect();
@@ -202,7 +180,7 @@ impl Pings {
     pub fn new(actor: u64, times: u64) -> Pings {
         // A ping and its answer count as two messages.
         Pings {
-            left: times / (2 * CROWD),
+            left: share(times / 2, CROWD, actor),
             seed: actor * 2 + 1,
         }
     }
@@ -210,10 +188,6 @@ impl Pings {
     /// Returns the next actor to ping.
     pub fn next(&mut self) -> Option<usize> {
         self.left = self.left.checked_sub(1)?;
-        self.seed = self
-            .seed
-            .wrapping_mul(6364136223846793005)
-            .wrapping_add(1442695040888963407);
-        Some(((self.seed >> 33) % CROWD) as usize)
+        Some(random(&mut self.seed, CROWD as usize))
     }
 }

@@ -1,0 +1,278 @@
+//! The rows of the table, in groups.
+
+use crate::work::Unit::{self, Allocations, Bytes, Nanoseconds, Quantile};
+use crate::work::Work::{
+    self, AllToAll, Ask, Bounded, Idle, LoadedAsk, Neighbour, Panic, Ring, Spawn, Tell,
+};
+use crate::work::{Caller, Phase, Program};
+
+/// A row of the table.
+pub struct Row {
+    pub name: &'static str,
+    pub what: &'static str,
+    pub work: Work,
+    pub unit: Unit,
+    pub times: u64,
+}
+
+const fn row(name: &'static str, what: &'static str, work: Work, unit: Unit, times: u64) -> Row {
+    Row {
+        name,
+        what,
+        work,
+        unit,
+        times,
+    }
+}
+
+const fn tokens(active: usize, alive: usize) -> Work {
+    Work::Program(Program::Tokens { active, alive })
+}
+
+pub const GROUPS: &[(&str, &[Row])] = &[
+    ("basic", BASIC),
+    ("programs", PROGRAMS),
+    ("curve", CURVE),
+    ("latency", LATENCY),
+    ("supervisor", SUPERVISOR),
+];
+
+pub fn all() -> impl Iterator<Item = &'static Row> {
+    GROUPS.iter().flat_map(|(_, rows)| *rows)
+}
+
+const BASIC: &[Row] = &[
+    row(
+        "tell-1",
+        "tell, 1 thread to 1, ns",
+        Tell { senders: 1 },
+        Nanoseconds,
+        2_000_000,
+    ),
+    row(
+        "tell-4",
+        "tell, 4 threads to 1, ns",
+        Tell { senders: 4 },
+        Nanoseconds,
+        2_000_000,
+    ),
+    row(
+        "tell-16",
+        "tell, 16 threads to 1, ns",
+        Tell { senders: 16 },
+        Nanoseconds,
+        2_000_000,
+    ),
+    row("ask", "ask between actors, ns", Ask, Nanoseconds, 500_000),
+    row(
+        "ping-pong",
+        "ping-pong, ns a hop",
+        Ring { actors: 2 },
+        Nanoseconds,
+        1_000_000,
+    ),
+    row(
+        "ring",
+        "ring of 100, ns a hop",
+        Ring { actors: 100 },
+        Nanoseconds,
+        1_000_000,
+    ),
+    row(
+        "all-to-all",
+        "100 to 100, ns a message",
+        AllToAll,
+        Nanoseconds,
+        2_000_000,
+    ),
+    row(
+        "spawn",
+        "spawn, one message, stop, ns",
+        Spawn,
+        Nanoseconds,
+        100_000,
+    ),
+    row(
+        "bounded",
+        "room for 64, sender waits, ns",
+        Bounded,
+        Nanoseconds,
+        1_000_000,
+    ),
+    row("idle", "idle actor, bytes", Idle, Bytes, 100_000),
+    row(
+        "panic",
+        "panic to serving again, ns",
+        Panic,
+        Nanoseconds,
+        10_000,
+    ),
+    row(
+        "tell-heap",
+        "allocations, a tell",
+        Tell { senders: 1 },
+        Allocations,
+        1_000_000,
+    ),
+    row("ask-heap", "allocations, an ask", Ask, Allocations, 200_000),
+    row(
+        "spawn-heap",
+        "allocations, spawn to stop",
+        Spawn,
+        Allocations,
+        20_000,
+    ),
+];
+
+pub const PROGRAMS: &[Row] = &[
+    // The number of actors of fib(25).
+    row(
+        "fib",
+        "fib, ns an actor",
+        Work::Program(Program::Fib),
+        Nanoseconds,
+        150_049,
+    ),
+    row(
+        "chameneos",
+        "chameneos, ns a meeting",
+        Work::Program(Program::Chameneos),
+        Nanoseconds,
+        500_000,
+    ),
+    row(
+        "bank",
+        "bank, ns a transaction",
+        Work::Program(Program::Bank),
+        Nanoseconds,
+        500_000,
+    ),
+    row(
+        "trapezoid",
+        "trapezoid, ns a piece",
+        Work::Program(Program::Trapezoid),
+        Nanoseconds,
+        10_000_000,
+    ),
+    row(
+        "chain",
+        "request through 5 actors, ns",
+        Work::Program(Program::Chain),
+        Nanoseconds,
+        200_000,
+    ),
+];
+
+pub const CURVE: &[Row] = &[
+    row(
+        "among-100",
+        "100 active of 100, ns",
+        tokens(100, 100),
+        Nanoseconds,
+        2_000_000,
+    ),
+    row(
+        "among-10k",
+        "100 active of 10,000, ns",
+        tokens(100, 10_000),
+        Nanoseconds,
+        2_000_000,
+    ),
+    row(
+        "among-100k",
+        "100 active of 100,000, ns",
+        tokens(100, 100_000),
+        Nanoseconds,
+        2_000_000,
+    ),
+    row(
+        "among-1m",
+        "100 active of 1,000,000, ns",
+        tokens(100, 1_000_000),
+        Nanoseconds,
+        2_000_000,
+    ),
+    row(
+        "random-100",
+        "to any of 100, ns",
+        tokens(100, 100),
+        Nanoseconds,
+        2_000_000,
+    ),
+    row(
+        "random-10k",
+        "to any of 10,000, ns",
+        tokens(10_000, 10_000),
+        Nanoseconds,
+        2_000_000,
+    ),
+    row(
+        "random-100k",
+        "to any of 100,000, ns",
+        tokens(100_000, 100_000),
+        Nanoseconds,
+        2_000_000,
+    ),
+    row(
+        "random-1m",
+        "to any of 1,000,000, ns",
+        tokens(1_000_000, 1_000_000),
+        Nanoseconds,
+        2_000_000,
+    ),
+];
+
+pub const LATENCY: &[Row] = &[
+    row(
+        "p99-actor",
+        "loaded ask by actor, p99, ns",
+        LoadedAsk(Caller::Actor),
+        Quantile { per_mille: 990 },
+        100_000,
+    ),
+    row(
+        "p99.9-actor",
+        "loaded ask by actor, p99.9, ns",
+        LoadedAsk(Caller::Actor),
+        Quantile { per_mille: 999 },
+        100_000,
+    ),
+    row(
+        "p99-thread",
+        "loaded ask by thread, p99, ns",
+        LoadedAsk(Caller::Thread),
+        Quantile { per_mille: 990 },
+        100_000,
+    ),
+    row(
+        "p99.9-thread",
+        "loaded ask by thread, p99.9, ns",
+        LoadedAsk(Caller::Thread),
+        Quantile { per_mille: 999 },
+        100_000,
+    ),
+];
+
+const SUPERVISOR: &[Row] = &[
+    row(
+        "beside-start",
+        "longest ask, 100,000 start, ns",
+        Neighbour(Phase::Start),
+        Quantile { per_mille: 1000 },
+        1,
+    ),
+    row(
+        "beside-restart",
+        "longest ask, 100,000 restart, ns",
+        Neighbour(Phase::Restart),
+        Quantile { per_mille: 1000 },
+        1,
+    ),
+    row(
+        "beside-stop",
+        "longest ask, 100,000 stop, ns",
+        Neighbour(Phase::Stop),
+        Quantile { per_mille: 1000 },
+        1,
+    ),
+];
