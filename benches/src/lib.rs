@@ -23,6 +23,7 @@ use crate::arguments::Command;
 pub fn run() -> ExitCode {
     match arguments::parse(std::env::args().skip(1)) {
         Ok(Command::One { library, trial }) => {
+            exit_on_panic();
             // The driver reads this output.
             if let Some(figure) = (library.measure)(&trial) {
                 println!("{figure}");
@@ -35,4 +36,13 @@ pub fn run() -> ExitCode {
             ExitCode::from(2)
         }
     }
+}
+
+/// Ends the process when an actor panics: the measurement would wait for it forever.
+fn exit_on_panic() {
+    let print = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        print(panic);
+        std::process::exit(1);
+    }));
 }

@@ -1,5 +1,8 @@
 //! States, inputs and checks of four programs of the Savina suite, with its numbers of actors.
 //! A library adds the actors and their messages. `H` is its handle.
+//!
+//! The handle that `start` returns is kept for the round: an actor without one may begin to stop
+//! while its last message arrives.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -123,7 +126,7 @@ impl<H> Creature<H> {
 pub fn chameneos<C, M: Clone>(
     trial: &Trial,
     open: impl Fn(Mall<C>) -> M,
-    start: impl Fn(&M, Creature<M>),
+    start: impl Fn(&M, Creature<M>) -> C,
 ) -> f64 {
     const CREATURES: u8 = 100;
     figure(trial, |times| {
@@ -132,6 +135,7 @@ pub fn chameneos<C, M: Clone>(
             left: times,
             waiting: None,
         });
+        let mut kept = Vec::new();
         for number in 0..CREATURES {
             let creature = Creature {
                 mall: mall.clone(),
@@ -139,7 +143,7 @@ pub fn chameneos<C, M: Clone>(
                 meetings: 0,
                 done: done.clone(),
             };
-            start(&mall, creature);
+            kept.push(start(&mall, creature));
         }
         let meetings: u64 = finished.iter().take(CREATURES.into()).sum();
         assert_eq!(meetings, 2 * times);
@@ -181,17 +185,17 @@ impl<H: Clone> Teller<H> {
 
 /// Lets a teller order all transactions at once. The source asks the destination, handles no other
 /// message meanwhile, and then tells the teller.
-pub fn bank<H>(
+pub fn bank<H, T>(
     trial: &Trial,
     open: impl Fn() -> H,
-    start: impl Fn(Teller<H>),
+    start: impl Fn(Teller<H>) -> T,
     balance: impl Fn(&H) -> i64,
 ) -> f64 {
     let accounts: Arc<[H]> = (0..ACCOUNTS).map(|_| open()).collect();
     let mut rounds = Vec::new();
     let figure = figure(trial, |times| {
         let (done, finished) = channel();
-        start(Teller {
+        let _kept = start(Teller {
             accounts: Arc::clone(&accounts),
             open: times,
             done,
@@ -238,20 +242,20 @@ fn area(pieces: Range<u64>, of: u64) -> f64 {
 
 /// Integrates a function from 1 to 5 with 100 actors. `start` spawns one and sends it its slice.
 /// Unlike in Savina, the calling thread is the master.
-pub fn trapezoid(trial: &Trial, start: impl Fn(Slice)) -> f64 {
+pub fn trapezoid<H>(trial: &Trial, start: impl Fn(Slice) -> H) -> f64 {
     const ACTORS: u64 = 100;
     let expected = area(0..20_000, 20_000);
     figure(trial, |times| {
         let (done, finished) = channel();
-        let mut next = 0;
+        let (mut next, mut kept) = (0, Vec::new());
         for index in 0..ACTORS {
             let pieces = next..next + share(times, ACTORS, index);
             next = pieces.end;
-            start(Slice {
+            kept.push(start(Slice {
                 pieces,
                 of: times,
                 done: done.clone(),
-            });
+            }));
         }
         let sum: f64 = finished.iter().take(ACTORS as usize).sum();
         // The error of the rule falls with the square of the number of pieces.

@@ -10,14 +10,20 @@ use crate::work::{Program, STAGES, Trial, figure};
 /// Calls below this `n` stay on the thread of their parent, which is faster.
 const SPREAD_FROM: u32 = 14;
 
-struct Fib(Call<Addr<Fib>>, &'static Arbiters);
+/// Keeps its own address until it has responded.
+struct Fib(Call<Addr<Fib>>, &'static Arbiters, Option<Addr<Fib>>);
 
 impl Actor for Fib {
     type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Context<Self>) {
+        self.2 = Some(ctx.address());
+    }
 }
 
 impl Fib {
-    fn respond(&self, result: u64) {
+    fn respond(&mut self, result: u64) {
+        self.2 = None;
         if let Some(parent) = self.0.finish(result) {
             parent.do_send(Computed(result));
         }
@@ -39,7 +45,7 @@ impl Handler<Compute> for Fib {
             return self.respond(1);
         }
         for n in [n - 1, n - 2] {
-            let child = Fib(Call::below(ctx.address()), self.1);
+            let child = Fib(Call::below(ctx.address()), self.1, None);
             let child = if n < SPREAD_FROM {
                 child.start()
             } else {
@@ -268,20 +274,28 @@ pub fn measure(arbiters: &'static Arbiters, program: Program, trial: &Trial) -> 
         .expect("tokio starts");
     match program {
         Program::Fib => savina::fib(trial, |call, n| {
-            arbiters.start(Fib(call, arbiters)).do_send(Compute(n))
+            arbiters
+                .start(Fib(call, arbiters, None))
+                .do_send(Compute(n))
         }),
         Program::Chameneos => savina::chameneos(
             trial,
             |mall| arbiters.start(Broker(mall)),
             |mall, creature| {
                 let colour = creature.colour;
-                mall.do_send(Meet(Visit(arbiters.start(Chameneo(creature)), colour)));
+                let actor = arbiters.start(Chameneo(creature));
+                mall.do_send(Meet(Visit(actor.clone(), colour)));
+                actor
             },
         ),
         Program::Bank => savina::bank(
             trial,
             || arbiters.start(Account(0)),
-            |teller| arbiters.start(Bank(teller)).do_send(Begin),
+            |teller| {
+                let actor = arbiters.start(Bank(teller));
+                actor.do_send(Begin);
+                actor
+            },
             |account| {
                 runtime
                     .block_on(account.send(Deposit(0)))
@@ -289,7 +303,9 @@ pub fn measure(arbiters: &'static Arbiters, program: Program, trial: &Trial) -> 
             },
         ),
         Program::Trapezoid => savina::trapezoid(trial, |slice| {
-            arbiters.start(Integrator).do_send(Integrate(slice))
+            let actor = arbiters.start(Integrator);
+            actor.do_send(Integrate(slice));
+            actor
         }),
         Program::Chain => {
             let stage = |next| arbiters.start(Stage(next));

@@ -203,22 +203,30 @@ pub fn measure(runtime: &Runtime, program: Program, trial: &Trial) -> Option<f64
             |mall| spawn(Broker(mall)),
             |mall, creature| {
                 let colour = creature.colour;
-                tell(mall, Meet(Visit(spawn(Chameneo(creature)), colour)));
+                let actor = spawn(Chameneo(creature));
+                tell(mall, Meet(Visit(actor.clone(), colour)));
+                actor
             },
         ),
         Program::Bank => savina::bank(
             trial,
             || spawn(Account(0)),
-            |teller| tell(&spawn(Bank(teller)), Begin),
+            |teller| {
+                let actor = spawn(Bank(teller));
+                tell(&actor, Begin);
+                actor
+            },
             |account| {
                 runtime
                     .block_on(account.ask(Deposit(0)).send())
                     .expect("it answers")
             },
         ),
-        Program::Trapezoid => {
-            savina::trapezoid(trial, |slice| tell(&spawn(Integrator), Integrate(slice)))
-        }
+        Program::Trapezoid => savina::trapezoid(trial, |slice| {
+            let actor = spawn(Integrator);
+            tell(&actor, Integrate(slice));
+            actor
+        }),
         Program::Chain => {
             let client = (0..STAGES).fold(spawn(Stage(None)), |next, _| spawn(Stage(Some(next))));
             figure(trial, |times| {

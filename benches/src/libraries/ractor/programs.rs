@@ -275,22 +275,30 @@ pub fn measure(runtime: &Runtime, program: Program, trial: &Trial) -> Option<f64
             |mall| spawn(runtime, Broker, mall),
             |mall, creature| {
                 let colour = creature.colour;
-                tell(mall, Visit(spawn(runtime, Chameneo, creature), colour));
+                let actor = spawn(runtime, Chameneo, creature);
+                tell(mall, Visit(actor.clone(), colour));
+                actor
             },
         ),
         Program::Bank => savina::bank(
             trial,
             || spawn(runtime, Account, 0),
-            |teller| tell(&spawn(runtime, Bank, teller), ToBank::Begin),
+            |teller| {
+                let actor = spawn(runtime, Bank, teller);
+                tell(&actor, ToBank::Begin);
+                actor
+            },
             |account| {
                 runtime
                     .block_on(async { call!(account, ToAccount::Deposit, 0) })
                     .expect("it answers")
             },
         ),
-        Program::Trapezoid => {
-            savina::trapezoid(trial, |slice| tell(&spawn(runtime, Integrator, ()), slice))
-        }
+        Program::Trapezoid => savina::trapezoid(trial, |slice| {
+            let actor = spawn(runtime, Integrator, ());
+            tell(&actor, slice);
+            actor
+        }),
         Program::Chain => {
             let stage = |next| spawn(runtime, Stage, next);
             let client = (0..STAGES).fold(stage(None), |next, _| stage(Some(next)));

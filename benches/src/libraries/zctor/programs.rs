@@ -1,4 +1,4 @@
-//! The programs of many actors. An actor ends with its last handle.
+//! The programs of many actors.
 
 use zctor::prelude::*;
 
@@ -12,7 +12,14 @@ enum Fib {
     Response(u64),
 }
 
-fn respond(call: &Call<FibHandle>, result: u64) {
+fn compute(system: &System, call: Call<FibHandle>, n: u32) {
+    let actor = Fib::spawn(system, call);
+    actor.detach();
+    actor.request(n).expect("it lives");
+}
+
+fn respond(call: &Call<FibHandle>, result: u64, ctx: &Context<Fib>) {
+    ctx.stop();
     if let Some(parent) = call.finish(result) {
         parent.response(result).expect("it lives");
     }
@@ -22,17 +29,16 @@ fn respond(call: &Call<FibHandle>, result: u64) {
 impl FibActor for Call<FibHandle> {
     fn request(&mut self, n: u32, ctx: &mut Context<Fib>) {
         if n <= 2 {
-            return respond(self, 1);
+            return respond(self, 1, ctx);
         }
         let system = ctx.system();
         for n in [n - 1, n - 2] {
-            let child = Fib::spawn(&system, Call::below(ctx.handle()));
-            child.request(n).expect("it lives");
+            compute(&system, Call::below(ctx.handle()), n);
         }
     }
-    fn response(&mut self, value: u64) {
+    fn response(&mut self, value: u64, ctx: &mut Context<Fib>) {
         if let Some(sum) = self.add(value) {
-            respond(self, sum);
+            respond(self, sum, ctx);
         }
     }
 }
@@ -178,28 +184,31 @@ impl StationActor for Relay<StationHandle> {
 
 pub fn measure(system: &System, program: Program, trial: &Trial) -> f64 {
     match program {
-        Program::Fib => savina::fib(trial, |call, n| {
-            Fib::spawn(system, call).request(n).expect("it lives")
-        }),
+        Program::Fib => savina::fib(trial, |call, n| compute(system, call, n)),
         Program::Chameneos => savina::chameneos(
             trial,
             |mall| Broker::spawn(system, mall),
             |mall, creature| {
                 let colour = creature.colour;
-                mall.enter(Visit(Chameneo::spawn(system, creature), colour))
-                    .expect("it lives");
+                let actor = Chameneo::spawn(system, creature);
+                mall.enter(Visit(actor.clone(), colour)).expect("it lives");
+                actor
             },
         ),
         Program::Bank => savina::bank(
             trial,
             || Account::spawn(system, Balance(0)),
-            |teller| Bank::spawn(system, teller).begin().expect("it lives"),
+            |teller| {
+                let actor = Bank::spawn(system, teller);
+                actor.begin().expect("it lives");
+                actor
+            },
             |account| account.deposit(0).wait().expect("it answers"),
         ),
         Program::Trapezoid => savina::trapezoid(trial, |slice| {
-            Integrator::spawn(system, Stateless)
-                .integrate(slice)
-                .expect("it lives")
+            let actor = Integrator::spawn(system, Stateless);
+            actor.integrate(slice).expect("it lives");
+            actor
         }),
         Program::Chain => {
             let stage = |next| Stage::spawn(system, Next(next));
