@@ -24,7 +24,7 @@ pub use std::vec::Vec;
 pub use crate::__zctor_with_tests as with_tests;
 pub use crate::actor::child::Child;
 pub use crate::actor::context::Context;
-pub use crate::actor::handler::{HandledBy, Output, hook};
+pub use crate::actor::handler::{HandledBy, Lent, Output, hook, lend};
 pub use crate::child_name::ChildName;
 pub use crate::children::arguments::{Arguments, Repeatable};
 pub use crate::children::factory::AnyChild;

@@ -78,7 +78,7 @@ pub(super) fn handled_by(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream 
         }
     });
     let (parts, handled) = match actor.variants.len() > PART {
-        true => in_parts(actor, &quote!(#factories #handles), &clause),
+        true => in_parts(actor, &quote!(#factories #handles), &clause, &future),
         false => {
             let arms = tokens::each(&actor.variants, |variant| arm(actor, variant));
             let phantom = super::locals::phantom_arm(actor, &quote!(#name));
@@ -88,6 +88,7 @@ pub(super) fn handled_by(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream 
             )
         }
     };
+    let handled = async_block(actor, &handled);
     let batches = super::batches::dispatch(actor, &future);
     quote! {
         #[doc(hidden)]
@@ -102,8 +103,21 @@ pub(super) fn handled_by(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream 
             ) -> #future {
                 #parts
                 #bind_state
-                async move { #handled }
+                #handled
             }
+        }
+    }
+}
+
+/// Returns an async block that holds the context in an opaque type, which is cheap to check for
+/// `Send`. After an `.await`, `body` takes the context from `lent` again.
+fn async_block(actor: &Actor, body: &TokenStream) -> TokenStream {
+    let (zp, context, lent) = (&actor.names.private, local("ctx"), local("lent"));
+    quote! {
+        let mut #lent = #zp::lend(#context);
+        async move {
+            let #context = #zp::Lent::context(&mut #lent);
+            #body
         }
     }
 }
@@ -114,6 +128,7 @@ fn in_parts(
     actor: &Actor,
     handles: &TokenStream,
     clause: &TokenStream,
+    future: &TokenStream,
 ) -> (TokenStream, TokenStream) {
     let names = &actor.names;
     let (zp, name, protocol) = (&names.private, &names.envelope, &actor.generics.actor);
@@ -125,14 +140,15 @@ fn in_parts(
     for (number, variants) in actor.variants.chunks(PART).enumerate() {
         let function = format_ident!("{}part_{}", PREFIX, number);
         let arms = tokens::each(variants, |variant| arm(actor, variant));
+        let handled = async_block(actor, &quote!(match #envelope { #arms _ => loop {}, }));
         functions.extend(quote! {
-            async fn #function<#(#bounded,)* __ZctorState: #handles>(
-                #state: &mut __ZctorState,
+            fn #function<'a, #(#bounded,)* __ZctorState: #handles>(
+                #state: &'a mut __ZctorState,
                 #envelope: #name #arguments,
-                #context: &mut #zp::Context<#protocol>,
-            ) -> #zp::Result<(), #zp::Failure> #clause {
+                #context: &'a mut #zp::Context<#protocol>,
+            ) -> #future #clause {
                 #bind_state
-                match #envelope { #arms _ => loop {}, }
+                #handled
             }
         });
         numbers.extend(tokens::each(variants, |variant| {
@@ -179,6 +195,8 @@ fn arm(actor: &Actor, variant: &Variant) -> TokenStream {
             deferred: Some(_), ..
         } => handled,
         Ask { error: Some(_), .. } => {
+            let lent = local("lent");
+            let context = quote!(#zp::Lent::context(&mut #lent));
             quote!({ let #result = #handled; #zp::Port::answer_result(#port, #result, #context) })
         }
         Ask { error: None, .. } => {

@@ -91,6 +91,27 @@ pub trait HandledBy<S>: Protocol {
     ) -> impl Future<Output = Result<(), Failure>> + Send + 'a;
 }
 
+/// The context as the future of `dispatch` holds it: see [`lend`].
+#[doc(hidden)]
+pub trait Lent<P: Protocol>: Send {
+    fn context(&mut self) -> &mut Context<P>;
+}
+
+impl<P: Protocol> Lent<P> for &mut Context<P> {
+    #[inline(always)]
+    fn context(&mut self) -> &mut Context<P> {
+        self
+    }
+}
+
+/// Hides the type of a context. To prove that a future with a `&mut Context` is `Send`, the compiler
+/// visits most types of the runtime, anew for each actor. An opaque type is `Send` by its bound.
+#[doc(hidden)]
+#[inline(always)]
+pub fn lend<P: Protocol>(ctx: &mut Context<P>) -> impl Lent<P> {
+    ctx
+}
+
 /// The result of a handler that has to return a `T`: `T` itself, or a `Result<T, E>` whose
 /// error converts into [`Failure`] and crashes the actor.
 #[diagnostic::on_unimplemented(
