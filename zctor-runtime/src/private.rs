@@ -12,7 +12,7 @@ pub use core::marker::{Copy, PhantomData, Send, Sized};
 pub use core::ops::Deref;
 pub use core::option::Option::{self, None, Some};
 pub use core::panic;
-pub use core::primitive::{bool, str, usize};
+pub use core::primitive::{bool, str, u64, usize};
 pub use core::result::Result::{self, Err, Ok};
 pub use core::time::Duration;
 pub use core::write;
@@ -52,7 +52,7 @@ pub use crate::messaging::tell_error::TellError;
 pub use crate::protocol::AskDeadline;
 pub use crate::protocol::any_reply::{PortBy, PortMaker, PortTaker, SoundPort, UnsoundPort};
 pub use crate::protocol::content::{Field, Hidden};
-pub use crate::protocol::parameter_names::{Checked, is_query, misnamed, replies_itself};
+pub use crate::protocol::parameter_names::{Checked, check_names, is_query, replies_itself};
 pub use crate::protocol::type_checks::{
     Again, Answer, AnswerOfAnAsk, KeyField, LatestKey, MessageField, Payload, RepeatedField, Sound,
     Table, again, again_unvouched, by_key, hash_key, key, rows, same_key,

@@ -12,7 +12,8 @@ use super::seal::seal;
 use super::vouch::Vouching;
 use crate::model::actor::{Actor, Style, Variant};
 use crate::model::declared::{Overflow, Query, Thread};
-use crate::model::names::call_site_at;
+use crate::model::fingerprint::{ANY_NAMES, fingerprint};
+use crate::model::names::{call_site_at, unraw};
 use crate::tokens;
 use crate::wording::options as say;
 
@@ -48,6 +49,10 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     for (number, variant) in actor.variants.iter().enumerate() {
         table.push(row(zp, number, variant));
     }
+    let fingerprints = tokens::with_commas(&actor.variants, |variant| {
+        let (cfg, fingerprint) = (&variant.cfg, fingerprint_of(variant));
+        quote!(#cfg #fingerprint)
+    });
     let seal = tokens::each(&actor.variants, |variant| seal(actor, variant));
     let left_out = tokens::each(&actor.left_out, |(ident, cfg)| {
         let name = &names.actor;
@@ -112,6 +117,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
         #[doc(hidden)]
         impl #parameters #zp::Table for #protocol #plain {
             const ROWS: &'static [#zp::Variant] = &[#(#table),*];
+            const FINGERPRINTS: &'static [#zp::u64] = &[#fingerprints];
             const SUPERVISES: #zp::bool = #is_supervisor;
             #replicated_table
         }
@@ -213,12 +219,28 @@ fn room(actor: &Actor) -> Option<TokenStream> {
     })
 }
 
+/// Returns the fingerprint of a handler whose parameters are named after the fields.
+fn fingerprint_of(variant: &Variant) -> u64 {
+    let method = unraw(&variant.method);
+    if variant.style != Style::Struct || variant.batch.is_some() {
+        return fingerprint(&method, &[]) | ANY_NAMES;
+    }
+    let mut names = Vec::new();
+    for field in &variant.fields {
+        // Only the compiler knows if a conditional field exists, so no parameter matches it.
+        names.push(if field.cfg.is_empty() {
+            &field.text
+        } else {
+            "#[cfg] field"
+        });
+    }
+    let reply = variant.ask.as_ref().and_then(|ask| ask.deferred.as_ref());
+    names.extend(reply.map(|_| "reply"));
+    fingerprint(&method, &names)
+}
+
 fn row(zp: &TokenStream, number: usize, variant: &Variant) -> TokenStream {
-    let (cfg, text, method) = (
-        &variant.cfg,
-        &variant.text,
-        crate::model::names::unraw(&variant.method),
-    );
+    let (cfg, text, method) = (&variant.cfg, &variant.text, unraw(&variant.method));
     let fields = tokens::with_commas(&variant.fields, |field| {
         let (cfg, text) = (&field.cfg, &field.text);
         quote!(#cfg #text)

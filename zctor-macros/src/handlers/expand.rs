@@ -107,9 +107,9 @@ fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> T
         let check = names::check(handlers, handler, parameters);
         if handlers.concrete {
             let cfg = conditions_of(handlers, handler);
-            checks.extend(quote!(#cfg const _: () = { #check };));
+            checks.extend(quote!(#cfg const _: () = { #check; };));
         } else if !matches!(handlers.protocol, Type::Verbatim(_)) {
-            inside.extend(quote!(const { #check };));
+            inside.extend(quote!(const { #check; };));
         }
     }
     if let Some(asyncness) = &sig.asyncness {

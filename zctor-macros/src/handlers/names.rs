@@ -10,8 +10,9 @@ use syn::Type;
 use syn::spanned::Spanned;
 
 use super::model::{Handler, Handlers, Parameters};
-use super::panics::panic;
+use super::panics::call;
 use crate::editor::rust_analyzer;
+use crate::model::fingerprint::fingerprint;
 use crate::model::names::{call_site_at, unraw};
 use crate::syntax::FnArg;
 use crate::tokens;
@@ -47,12 +48,12 @@ pub(super) fn context(
             let (attrs, pat, mut ty) = (tokens::concat(&typed.attrs), &typed.pat, typed.ty.clone());
             let inner = referent(&mut ty);
             let at = call_site_at(inner.span());
-            *inner = Type::Verbatim(quote_spanned!(at=> #zp::Checked<#inner, { #check 0 }>));
+            *inner = Type::Verbatim(quote_spanned!(at=> #zp::Checked<#inner, { #check }>));
             quote!(#attrs #pat: #ty)
         }
         _ => {
             let (at, protocol) = (Span::call_site(), &handlers.protocol);
-            quote_spanned!(at=> _: &mut #zp::Checked<#zp::Context<#protocol>, { #check 0 }>)
+            quote_spanned!(at=> _: &mut #zp::Checked<#zp::Context<#protocol>, { #check }>)
         }
     };
     quote!(#[cfg(not(doc))] #checked, #[cfg(doc)] #written)
@@ -67,39 +68,36 @@ fn referent(ty: &mut Type) -> &mut Type {
     }
 }
 
-/// Returns `if let Some(wrong) = misnamed(…) { panic!(…) }`. The compiler reports the panic at the
-/// parameters.
+/// Returns a call that gives 0, or panics. The compiler reports the panic at the parameters.
 pub(super) fn check(
     handlers: &Handlers,
     handler: &Handler,
     parameters: &Parameters,
 ) -> TokenStream {
-    let (zp, protocol) = (&handlers.private, &handlers.protocol);
+    let (protocol, mut plain) = (&handlers.protocol, Vec::new());
+    for (cfg, name) in &parameters.names {
+        plain.push(match cfg.is_empty() {
+            true => name.strip_prefix('_').unwrap_or(name),
+            false => "#[cfg] parameter",
+        });
+    }
     let (place, method) = (handler.place, unraw(&handler.function.sig.ident));
     let names = tokens::with_commas(&parameters.names, |(cfg, name)| quote!(#cfg #name));
-    let message = |message: String| {
-        let (before, after) = message.split_once(GAP).unwrap_or((&message, ""));
-        quote!((#before, #after))
-    };
+    let fingerprint = fingerprint(&method, &plain);
     let context = handler.takes_context.then(|| context_name(handler));
-    let misnamed = message(say::parameter_names(&method, GAP, context.as_deref()).to_string());
-    let misplaced = message(say::parameter_order(&method, GAP, context.as_deref()).to_string());
-    let (first, last) = (
+    let misnamed = say::parameter_names(&method, GAP, context.as_deref());
+    let misplaced = say::parameter_order(&method, GAP, context.as_deref());
+    let texts = format!("{method}{GAP}{misnamed}{GAP}{misplaced}");
+    call(
+        handlers,
         call_site_at(parameters.first),
+        &quote!(check_names::<#protocol, _>),
+        quote!(#place, #fingerprint, [#names], #texts),
         call_site_at(parameters.last),
-    );
-    let says = quote_spanned!(last=> "{}", __zctor_wrong.text());
-    let panic = panic(handlers, first, says, last);
-    quote! {
-        if let #zp::Some(__zctor_wrong) =
-            #zp::misnamed::<#protocol>(#place, #method, &[#names], #misnamed, #misplaced)
-        {
-            #panic
-        }
-    }
+    )
 }
 
-/// A placeholder in the message for the names of the fields.
+/// The separator of the texts, and the place in a message for the names of the fields.
 const GAP: &str = "\u{0}";
 
 /// Returns the name of the context parameter.

@@ -19,3 +19,18 @@ pub(super) fn panic(
     arguments.set_span(last);
     quote!(#path #arguments)
 }
+
+/// Returns a call of a `#[track_caller]` function of the library, whose panic is reported from `first`
+/// to `last`. This compiles faster than a condition with a `panic!`.
+pub(super) fn call(
+    handlers: &Handlers,
+    first: Span,
+    function: &TokenStream,
+    arguments: TokenStream,
+    last: Span,
+) -> TokenStream {
+    let zp = tokens::located_at(handlers.private.clone(), first);
+    let mut arguments = Group::new(Delimiter::Parenthesis, arguments);
+    arguments.set_span(last);
+    quote!(#zp::#function #arguments)
+}

@@ -6,6 +6,7 @@
 pub(crate) mod actor;
 pub(crate) mod attributes;
 pub(crate) mod declared;
+pub(crate) mod fingerprint;
 pub(crate) mod generics;
 pub(crate) mod names;
 pub(crate) mod supervisor;

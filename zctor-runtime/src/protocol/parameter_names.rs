@@ -8,39 +8,77 @@ use crate::protocol::type_checks::Table;
 use crate::protocol::{Style, Variant};
 
 /// Error message for parameters with other names.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug)]
-pub struct Misnamed {
+struct Misnamed {
     bytes: [u8; LONGEST],
     length: usize,
 }
 
 const LONGEST: usize = 2048;
 
-/// Returns the error message for a handler whose parameters have other names than the fields. None if
-/// they are right, and for mistakes that the compiler reports itself: another number of parameters, an
-/// unknown method, a variant without field names.
+/// The bits of a fingerprint that depend on the parameters, all set if any names will do. The others
+/// depend on the method.
+const ANY_NAMES: u64 = 0xffff_ffff;
+
+/// Panics if the parameters of a handler have other names than the fields. Returns 0 if they are
+/// right, and for mistakes that the compiler reports itself: another number of parameters, an unknown
+/// method, a variant without field names.
 ///
-/// The message has the names of the fields between two parts: those of `other_names`, or those of
-/// `other_order` if only the order is wrong. `place` is the index of the handler in its impl.
+/// `place` is the index of the handler in its impl. The names are compared only if their `fingerprint`
+/// is not in the table. `texts` has five parts, with a NUL between them: the method, then the message
+/// for other names and that for another order, each as the text before and after the fields.
 #[doc(hidden)]
-pub const fn misnamed<P: Table>(
+#[track_caller]
+pub const fn check_names<P: Table, const N: usize>(
     place: usize,
-    method: &str,
-    parameters: &[&str],
-    other_names: (&str, &str),
-    other_order: (&str, &str),
-) -> Option<Misnamed> {
-    match fields_of(P::ROWS, place, method, parameters) {
-        Some(fields) if !same_names(fields, parameters) => {
-            let (before, after) = match all_among(fields, parameters) {
-                true => other_order,
-                false => other_names,
-            };
-            Some(Misnamed::new(before, fields, parameters, after))
+    fingerprint: u64,
+    parameters: [&str; N],
+    texts: &str,
+) -> usize {
+    let all = P::FINGERPRINTS;
+    let rows = all.len();
+    let mut row = place;
+    while row < place + rows {
+        let expected = all[row % rows];
+        if expected == fingerprint || expected == fingerprint | ANY_NAMES {
+            return 0;
         }
-        _ => None,
+        if expected | ANY_NAMES == fingerprint | ANY_NAMES {
+            break;
+        }
+        row += 1;
     }
+    compare_names::<P>(place, &parameters, texts);
+    0
+}
+
+#[track_caller]
+const fn compare_names<P: Table>(place: usize, parameters: &[&str], texts: &str) {
+    let (method, mut messages) = split_at_nul(texts);
+    if let Some(fields) = fields_of(P::ROWS, place, method, parameters)
+        && !same_names(fields, parameters)
+    {
+        if all_among(fields, parameters) {
+            messages = split_at_nul(split_at_nul(messages).1).1;
+        }
+        let (before, rest) = split_at_nul(messages);
+        let (after, _) = split_at_nul(rest);
+        panic!(
+            "{}",
+            Misnamed::new(before, fields, parameters, after).text()
+        );
+    }
+}
+
+/// Returns the texts before and after the first NUL.
+const fn split_at_nul(text: &str) -> (&str, &str) {
+    let (mut left, mut at) = (text.as_bytes(), 0);
+    while let [first, rest @ ..] = left {
+        if *first == 0 {
+            return (text.split_at(at).0, text.split_at(at + 1).1);
+        }
+        (left, at) = (rest, at + 1);
+    }
+    (text, "")
 }
 
 /// The type `T`. Its number `N` is a constant that the compiler evaluates before it uses the type.
@@ -163,7 +201,7 @@ impl Misnamed {
     }
 
     /// Returns the text.
-    pub const fn text(&self) -> &str {
+    const fn text(&self) -> &str {
         let (message, _) = self.bytes.split_at(self.length);
         match core::str::from_utf8(message) {
             Ok(text) => text,
@@ -259,6 +297,32 @@ mod tests {
         assert!(!same_bytes(b"nine bytes", b"nine byteS"));
         assert!(!same_bytes(b"nine bytes", b"Nine bytes"));
         assert!(sound("unknown", &["x"]));
+    }
+
+    struct Bank;
+
+    impl Table for Bank {
+        const ROWS: &'static [Variant] = TABLE;
+        const FINGERPRINTS: &'static [u64] = &[(1 << 32) | ANY_NAMES, (2 << 32) | 7];
+        const SUPERVISES: bool = false;
+    }
+
+    #[test]
+    fn names_are_compared_only_for_an_unknown_fingerprint() {
+        let error = |fingerprint, names: [&'static str; 2]| {
+            let texts = "transfer\0names (\0)\0order [\0]";
+            let check = move || check_names::<Bank, 2>(1, fingerprint, names, texts);
+            let panic = std::panic::catch_unwind(check).err()?;
+            Some(*panic.downcast::<String>().unwrap())
+        };
+        assert_eq!(error((2 << 32) | 7, ["a", "b"]), None);
+        assert_eq!(error((1 << 32) | 7, ["a", "b"]), None);
+        assert_eq!(error(2 << 32, ["from", "_"]), None);
+        assert_eq!(
+            error(2 << 32, ["a", "b"]).unwrap(),
+            "names (from: …, to: …)"
+        );
+        assert_eq!(error(0, ["to", "from"]).unwrap(), "order [from: …, to: …]");
     }
 
     #[test]

@@ -92,6 +92,9 @@ pub trait Sound: Send + 'static {}
 pub trait Table {
     /// One row for each variant.
     const ROWS: &'static [Variant];
+    /// Hashes of the names of each handler and its parameters, which are faster to compare in a
+    /// constant than the names in the rows.
+    const FINGERPRINTS: &'static [u64];
     /// True for a supervisor.
     const SUPERVISES: bool;
     /// True for `#[actor(replicated)]`.
