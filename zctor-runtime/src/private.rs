@@ -52,7 +52,9 @@ pub use crate::messaging::tell_error::TellError;
 pub use crate::protocol::AskDeadline;
 pub use crate::protocol::any_reply::{PortBy, PortMaker, PortTaker, SoundPort, UnsoundPort};
 pub use crate::protocol::content::{Field, Hidden};
-pub use crate::protocol::parameter_names::{Checked, check_names, is_query, replies_itself};
+pub use crate::protocol::parameter_names::{
+    Checked, check_names, refuse, refuse_query, replies_itself,
+};
 pub use crate::protocol::type_checks::{
     Again, Answer, AnswerOfAnAsk, KeyField, LatestKey, MessageField, Payload, RepeatedField, Sound,
     Table, again, again_unvouched, by_key, hash_key, key, rows, same_key,

@@ -10,7 +10,7 @@ use syn::Type;
 use super::check::conditions;
 use super::hooks::HOOKS;
 use super::model::{Handlers, Item};
-use super::panics::panic;
+use super::panics::call;
 use crate::editor::rust_analyzer;
 use crate::model::names::{call_site_at, unraw};
 use crate::tokens;
@@ -27,7 +27,6 @@ pub(super) fn check(handlers: &Handlers) -> Option<TokenStream> {
 }
 
 fn check_item(handlers: &Handlers, item: &Item) -> Option<TokenStream> {
-    let (zp, protocol) = (&handlers.private, &handlers.protocol);
     let (function, handler) = match item {
         Item::Handler(handler) => (&handler.function, Some(handler)),
         Item::Ready(function) => (&**function, None),
@@ -35,18 +34,18 @@ fn check_item(handlers: &Handlers, item: &Item) -> Option<TokenStream> {
     };
     let (name, at) = (unraw(&function.sig.ident), function.sig.ident.span());
     let handler = handler.filter(|_| !HOOKS.contains(&name.as_str()));
-    let (when, message, at) = match (handler, &function.sig.asyncness) {
-        (None, _) => (quote!(true), say::hook(&name), at),
-        (Some(_), Some(word)) => (quote!(true), say::async_handler(), word.span),
+    let (check, arguments, message, at) = match (handler, &function.sig.asyncness) {
+        (None, _) => (quote!(refuse), None, say::hook(&name), at),
+        (Some(_), Some(word)) => (quote!(refuse), None, say::async_handler(), word.span),
         (Some(handler), None) if handler.reads.is_none() => {
-            let place = handler.place;
-            let when = quote!(#zp::is_query::<#protocol>(#place, #name));
-            (when, say::mutable_query(&name), at)
+            let (place, protocol) = (handler.place, &handlers.protocol);
+            let (check, arguments) = (quote!(refuse_query::<#protocol>), quote!(#place, #name,));
+            (check, Some(arguments), say::mutable_query(&name), at)
         }
         (Some(_), None) => return None,
     };
     let (message, at) = (message.to_string(), call_site_at(at));
-    let panic = panic(handlers, at, tokens::with_span(quote!(#message), at), at);
+    let call = call(handlers, at, &check, quote!(#arguments #message), at);
     let cfg = conditions(&function.attrs);
-    Some(quote!(#cfg if #when { #panic };))
+    Some(quote!(#cfg #call;))
 }

@@ -117,10 +117,20 @@ pub const fn replies_itself<P: Table>(
     }
 }
 
-/// Returns true if the handler is that of a query. `place` is its index in its impl.
+/// Panics with `message` if the handler is that of a query. `place` is its index in its impl.
 #[doc(hidden)]
-pub const fn is_query<P: Table>(place: usize, method: &str) -> bool {
-    matches!(variant_of(P::ROWS, place, method), Some(variant) if variant.is_query())
+#[track_caller]
+pub const fn refuse_query<P: Table>(place: usize, method: &str, message: &str) {
+    if matches!(variant_of(P::ROWS, place, method), Some(variant) if variant.is_query()) {
+        refuse(message);
+    }
+}
+
+/// Panics with `message`.
+#[doc(hidden)]
+#[track_caller]
+pub const fn refuse(message: &str) {
+    panic!("{}", message);
 }
 
 /// Returns the variant with that method. Most handlers are in the order of their variants, so the search
