@@ -131,7 +131,7 @@ fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> T
         ReturnType::Default => (quote_spanned!(at=> ()), at),
         ReturnType::Type(_, ty) => (ty.to_token_stream(), call_site_at(ty.span())),
     };
-    let future = quote_spanned!(spot=> impl #zp::Future<Output = #output> + #zp::Send);
+    let future = ready_future(zp, &output, spot);
     let done = match reading {
         Some(reading) => reading.call,
         None => {
@@ -163,6 +163,17 @@ fn closure_body(function: &ImplItemFn, at: Span) -> TokenTree {
         }
     }
     prepend(kept, &function.body)
+}
+
+/// Returns the return type of a handler without `async`. It must have the macro's own span `at`, or the
+/// compiler reports that it refines the trait. `Ready` is faster to check than an opaque type, but a
+/// path that may begin with `$crate` has to keep its span.
+fn ready_future(zp: &TokenStream, output: &TokenStream, at: Span) -> TokenStream {
+    if matches!(zp.clone().into_iter().next(), Some(TokenTree::Punct(_))) {
+        let zp = tokens::with_span(zp.clone(), at);
+        return quote_spanned!(at=> #zp::Ready<#output>);
+    }
+    quote_spanned!(at=> impl #zp::Future<Output = #output> + #zp::Send)
 }
 
 /// Prepends statements to a body.

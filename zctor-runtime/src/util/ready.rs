@@ -7,6 +7,7 @@ use std::task::{Context, Poll};
 
 /// A future that is ready, with the return value of a `fn` handler.
 #[derive(Debug)]
+#[must_use = "futures do nothing unless you `.await` or poll them"]
 #[rustfmt::skip]
 pub enum Ready<T> { // an answer goes to the thread of its caller: `Arc` can, and `Rc` cannot
     /// The value.
