@@ -134,6 +134,11 @@ fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> T
     let future = ready_future(zp, &output, spot);
     let done = match reading {
         Some(reading) => reading.call,
+        // The condition keeps the call of `ready` reachable after a body that diverges.
+        None if matches!(sig.output, ReturnType::Default) && !may_return(body.stream()) => {
+            inside.extend(quote_spanned!(at=> if true #body));
+            output
+        }
         None => {
             let (body, once) = (closure_body(function, at), local("once"));
             inside.extend(quote_spanned!(at=> let #once = #zp::Once;));
@@ -143,6 +148,26 @@ fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> T
     };
     let ready = quote_spanned!(at=> { #inside #zp::ready(#done) });
     quote!(#attrs #vis #fn_token #name #lifetimes #inputs -> #future #clause #ready)
+}
+
+/// Returns true if a body may be left before its end, also by a macro or an attribute. It then needs
+/// a closure, which doubles the time to check a short handler. So does a body with a value, for the
+/// compiler to explain a wrong type by the return type.
+fn may_return(body: TokenStream) -> bool {
+    let mut after_bang = false;
+    for tree in body {
+        let returns = match &tree {
+            TokenTree::Group(group) => after_bang || may_return(group.stream()),
+            TokenTree::Punct(mark) => matches!(mark.as_char(), '?' | '#'),
+            TokenTree::Ident(word) => word == "return" || word == "await",
+            TokenTree::Literal(_) => false,
+        };
+        if returns {
+            return true;
+        }
+        after_bang = matches!(&tree, TokenTree::Punct(mark) if mark.as_char() == '!');
+    }
+    false
 }
 
 /// Returns the body as one of a closure that captures its parameters whole.
