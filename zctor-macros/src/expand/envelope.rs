@@ -5,11 +5,10 @@ use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;
 
 use super::locals::local;
-use super::vouch::Vouching;
 use crate::model::actor::{Actor, Ask, Variant};
 use crate::tokens;
 
-pub(super) fn envelope(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
+pub(super) fn envelope(actor: &Actor) -> TokenStream {
     let (vis, names) = (&actor.vis, &actor.names);
     let (zp, name) = (&names.private, &names.envelope);
     let (parameters, arguments, clause) = (
@@ -30,8 +29,8 @@ pub(super) fn envelope(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
         let hidden = super::hidden_fields::declarations(actor, variant);
         quote!(#cfg #ident { #hidden #fields #port },)
     });
-    let protocol = &actor.generics.actor;
-    let sound = vouching.clause();
+    // `Debug` is only for the lint `missing_debug_implementations`.
+    let text = &names.text;
     let phantom = actor.phantom.as_ref().map(|fields| {
         let variant = Ident::new(super::locals::GENERICS, Span::call_site());
         quote!(#variant #fields)
@@ -43,9 +42,9 @@ pub(super) fn envelope(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
             #phantom
         }
 
-        impl #parameters #zp::Debug for #name #arguments #sound {
+        impl #parameters #zp::Debug for #name #arguments #clause {
             fn fmt(&self, f: &mut #zp::Formatter<'_>) -> #zp::fmt::Result {
-                #zp::Debug::fmt(&<#protocol as #zp::Protocol>::kind(self), f)
+                #zp::Formatter::write_str(f, #text)
             }
         }
     }

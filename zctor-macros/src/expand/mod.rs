@@ -51,7 +51,7 @@ pub(crate) fn actor(actor: &Actor) -> TokenStream {
     let vouching = &vouch::Vouching::new(actor);
     let inside = [
         vouching.impls(),
-        envelope::envelope(actor, vouching),
+        envelope::envelope(actor),
         batches::batches(actor).unwrap_or_default(),
         latest::keys(actor, vouching).unwrap_or_default(),
         handle::methods(actor, vouching),
@@ -67,11 +67,7 @@ pub(crate) fn actor(actor: &Actor) -> TokenStream {
     let allow = allow_deprecated(actor);
     quote! {
         #item
-        #cfg
-        #allow
-        const _: () = {
-            #probes
-        };
+        #probes
         #interface
         #handle
         #kind

@@ -11,12 +11,13 @@ use quote::{format_ident, quote, quote_spanned};
 use syn::Type;
 use syn::spanned::Spanned;
 
+use super::locals::allow_deprecated;
 use super::vouch::vouches;
 use crate::model::actor::Actor;
 use crate::model::names::diagnostic_span;
 use crate::tokens;
 
-/// Returns the function that contains all probes. `children` are the probes of a supervisor's start
+/// Returns a function with all probes, if there are any. `children` are those of a supervisor's start
 /// arguments.
 pub(super) fn probes(actor: &Actor, children: Option<TokenStream>) -> TokenStream {
     let (parameters, clause) = (actor.generics.parameters(), actor.generics.clause());
@@ -38,13 +39,21 @@ pub(super) fn probes(actor: &Actor, children: Option<TokenStream>) -> TokenStrea
             let probe = probe(ty, "Answer");
             quote!({ #probe })
         });
-        quote!(#cfg { #fields #answers })
+        (!fields.is_empty() || !answers.is_empty()).then(|| quote!(#cfg { #fields #answers }))
     });
+    if probes.is_empty() && children.is_none() {
+        return TokenStream::new();
+    }
+    let (cfg, allow) = (&actor.cfg, allow_deprecated(actor));
     quote! {
-        fn __zctor_probes #parameters() #clause {
-            #probes
-            #children
-        }
+        #cfg
+        #allow
+        const _: () = {
+            fn __zctor_probes #parameters() #clause {
+                #probes
+                #children
+            }
+        };
     }
 }
 
