@@ -7,6 +7,9 @@
 //! marker trait, from which the compiler derives the bound. These clauses have an unused lifetime,
 //! `for<'__zctor>`, since the compiler would check a clause without parameters at once.
 //!
+//! The compiler shares no proofs between items with different where clauses, so these cost compile
+//! time. Types such as `u64` and `Vec<String>` are known to be `Send`, and get no impl and no clause.
+//!
 //! The marker trait cannot be implemented for a type parameter, and a where clause cannot have a
 //! `#[cfg]`. So types with parameters, and those of conditional fields, are checked by probes and
 //! wherever they are used.
@@ -21,7 +24,7 @@
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
 use syn::spanned::Spanned;
-use syn::{Lifetime, Type};
+use syn::{GenericArgument, Lifetime, PathArguments, Type};
 
 use crate::model::actor::{Actor, Field, Variant};
 use crate::model::names::diagnostic_span;
@@ -98,6 +101,34 @@ const COVERING: &[&str] = &[
     "Result", "HashMap", "HashSet", "BTreeMap", "BTreeSet",
 ];
 
+/// Returns true for a type that consists of [`PLAIN`] names. If the user gives such a name to a type
+/// that is not `Send`, the compiler reports it at each use.
+fn is_plain(ty: &Type) -> bool {
+    match ty {
+        Type::Array(array) => is_plain(&array.elem),
+        Type::Tuple(tuple) => tuple.elems.iter().all(is_plain),
+        Type::Path(path) if path.qself.is_none() => path.path.segments.iter().all(|segment| {
+            PLAIN.contains(&segment.ident.to_string().as_str()) && are_plain(&segment.arguments)
+        }),
+        _ => false,
+    }
+}
+
+fn are_plain(arguments: &PathArguments) -> bool {
+    let PathArguments::AngleBracketed(list) = arguments else {
+        return arguments.is_none();
+    };
+    let mut all = list.args.iter();
+    all.all(|argument| matches!(argument, GenericArgument::Type(ty) if is_plain(ty)))
+}
+
+/// Types of the standard library that are `Send` and `Sync` if their arguments are.
+const PLAIN: &[&str] = &[
+    "bool", "char", "f32", "f64", "i8", "i16", "i32", "i64", "i128", "isize", "u8", "u16", "u32",
+    "u64", "u128", "usize", "str", "String", "Duration", "Instant", "PathBuf", "Arc", "Box",
+    "Option", "Vec", "VecDeque", "HashMap", "HashSet", "BTreeMap", "BTreeSet",
+];
+
 pub(super) fn names_any(ty: &Type, names: &[Ident]) -> bool {
     !names.is_empty() && tokens::contain_any(ty.to_token_stream(), names)
 }
@@ -139,6 +170,9 @@ impl<'a> Vouching<'a> {
     }
 
     fn vouch(&mut self, ty: &'a Type, what: Bound) {
+        if matches!(what, Bound::Field | Bound::Answer) && is_plain(ty) {
+            return;
+        }
         let text = ty.to_token_stream().to_string();
         if self.number(what, &text).is_none() {
             self.all.push(Vouched { ty, text, what });
