@@ -24,14 +24,26 @@ use measure::{Cost, Work};
 use programs::PROGRAMS;
 
 const USAGE: &str = "\
-usage: compile-time [--actors n] [--messages n] [--rounds n] [--folder path]
+usage: compile-time [--actors n] [--messages n] [--rounds n] [--only row] [--folder path]
 
   --actors n     actors of a program (50)
   --messages n   messages of an actor, half of them asks (10)
   --rounds n     rounds of builds, of which the least counts (3)
+  --only row     one row: library, check, dev or release (all)
   --folder path  where the programs are made and built (in the folder for temporary files)";
 
+/// A row of the table: its word for `--only`, its title, and the build of the program, if any.
+type Row = (&'static str, &'static str, Option<Work>);
+
+const ROWS: [Row; 4] = [
+    ("library", "library, clean", None),
+    ("check", "program, check", Some(Work::Check)),
+    ("dev", "program, dev", Some(Work::Debug)),
+    ("release", "program, release", Some(Work::Release)),
+];
+
 struct Options {
+    rows: Vec<Row>,
     actors: usize,
     messages: usize,
     rounds: usize,
@@ -40,6 +52,7 @@ struct Options {
 
 fn options() -> Result<Options, String> {
     let mut options = Options {
+        rows: ROWS.to_vec(),
         actors: 50,
         messages: 10,
         rounds: 3,
@@ -57,6 +70,10 @@ fn options() -> Result<Options, String> {
             "--actors" => options.actors = number()?,
             "--messages" => options.messages = number()?,
             "--rounds" => options.rounds = number()?,
+            "--only" => {
+                let row = ROWS.into_iter().find(|(word, ..)| *word == value);
+                options.rows = vec![row.ok_or_else(|| format!("`{value}` is no row\n{USAGE}"))?];
+            }
             "--folder" => options.folder = PathBuf::from(value),
             _ => return Err(format!("`{argument}` is unknown\n{USAGE}")),
         }
@@ -66,21 +83,28 @@ fn options() -> Result<Options, String> {
 
 fn run() -> Result<bool, String> {
     let options = options()?;
-    let mut costs: Vec<[Cost; 4]> = Vec::new();
+    let mut costs: Vec<Vec<Cost>> = Vec::new();
     for program in PROGRAMS {
         let folder = options.folder.join(program.name);
         measure::write(program, &folder, options.actors, options.messages)?;
         eprintln!("{}: the library and what it needs", program.name);
-        let library = measure::library(&folder)?;
-        costs.push([library, Cost::MOST, Cost::MOST, Cost::MOST]);
+        let mut column = vec![Cost::MOST; options.rows.len()];
+        for (cost, (.., work)) in column.iter_mut().zip(&options.rows) {
+            match work {
+                None => *cost = measure::library(&folder)?,
+                Some(work) => measure::prepare(&folder, *work)?,
+            }
+        }
+        costs.push(column);
     }
     for round in 1..=options.rounds {
         for (program, costs) in PROGRAMS.iter().zip(&mut costs) {
             eprintln!("{}: round {round} of {}", program.name, options.rounds);
             let folder = options.folder.join(program.name);
-            let works = [Work::Check, Work::Debug, Work::Release];
-            for (cost, work) in costs.iter_mut().skip(1).zip(works) {
-                *cost = cost.least(measure::program(&folder, work)?);
+            for (cost, (.., work)) in costs.iter_mut().zip(&options.rows) {
+                if let Some(work) = work {
+                    *cost = cost.least(measure::program(&folder, *work)?);
+                }
             }
         }
     }
@@ -97,13 +121,7 @@ fn run() -> Result<bool, String> {
         "|----------------------|{}",
         "-----------------:|".repeat(PROGRAMS.len())
     );
-    let rows = [
-        "library, clean",
-        "program, check",
-        "program, dev",
-        "program, release",
-    ];
-    for (row, name) in rows.iter().enumerate() {
+    for (row, (_, name, _)) in options.rows.iter().enumerate() {
         let cells: String = costs
             .iter()
             .map(|costs| format!(" {:>16} |", costs[row].to_string()))
@@ -112,8 +130,8 @@ fn run() -> Result<bool, String> {
     }
     println!();
     let mut kept = true;
-    for (row, name) in rows.iter().enumerate() {
-        let most = if row == 0 { 0.5 } else { 1.0 };
+    for (row, (_, name, work)) in options.rows.iter().enumerate() {
+        let most = if work.is_none() { 0.5 } else { 1.0 };
         for (program, rival) in PROGRAMS.iter().zip(&costs).skip(1) {
             let ratio = costs[0][row].processor / rival[row].processor;
             let word = if ratio < most { "ok    " } else { "MISSED" };

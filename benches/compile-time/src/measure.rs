@@ -88,19 +88,19 @@ pub fn library(folder: &Path) -> Result<Cost, String> {
     cargo(folder, "fetch -q")?;
     fs::write(folder.join("src/lib.rs"), "").map_err(|error| error.to_string())?;
     cargo(folder, "clean -q")?;
-    let cost = cargo(folder, "build -q")?;
-    cargo(folder, "check -q")?;
-    cargo(folder, "build -q --release")?;
-    fs::copy(folder.join("kept/program.rs"), folder.join("src/lib.rs"))
-        .map_err(|error| error.to_string())?;
-    Ok(cost)
+    cargo(folder, "build -q")
+}
+
+/// Builds the library for `work`, while the program is still empty.
+pub fn prepare(folder: &Path, work: Work) -> Result<(), String> {
+    cargo(folder, &format!("{} -q", work.arguments())).map(drop)
 }
 
 /// Measures a build of the program. The library is already built.
 pub fn program(folder: &Path, work: Work) -> Result<Cost, String> {
     let source = folder.join("src/lib.rs");
-    // Writes the file again, so that cargo rebuilds it.
-    let text = fs::read(&source).and_then(|text| fs::write(&source, text));
+    // Writes the file each time, so that cargo rebuilds it.
+    let text = fs::read(folder.join("kept/program.rs")).and_then(|text| fs::write(&source, text));
     text.map_err(|error| format!("{}: {error}", source.display()))?;
     cargo(folder, &format!("{} -q", work.arguments()))
 }
