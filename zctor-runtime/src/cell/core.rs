@@ -55,8 +55,8 @@ pub(crate) struct Core {
     pub(crate) rare: OnceLock<Box<Rare>>,
     /// The time of the spawn, in nanoseconds since the start of the system.
     pub(crate) spawned: u64,
-    waker: OnceLock<Waker>,
     pub(crate) stage: Stage,
+    waker: OnceLock<Waker>,
     /// Set in a system with metrics, and so in a simulation.
     pub(crate) meter: Option<Arc<ActorMeter>>,
 }

@@ -154,6 +154,8 @@ impl<P: Protocol> Cell<P> {
         }
         if const { used_options(P::VARIANTS).high } && lane == Lane::High {
             mailbox.high().push(envelope);
+        } else if was_idle {
+            mailbox.queue.push_first(envelope);
         } else {
             mailbox.queue.push(envelope);
         }

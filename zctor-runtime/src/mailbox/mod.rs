@@ -28,14 +28,16 @@ pub(crate) use crate::mailbox::state::Lane;
 use crate::mailbox::state::MailboxState;
 use crate::util::lock::lock;
 
+/// The fields keep their order, so that the counter and the first message share a cache line.
 #[derive(Debug)]
+#[repr(C)]
 pub(crate) struct Mailbox<T, Q> {
-    pub(crate) state: MailboxState,
-    /// Takes only messages that `state` has counted in.
-    pub(crate) queue: Q,
     /// `None` in an unbounded mailbox. In a box, so that an actor without a bound
     /// stays small.
     pub(crate) room: Option<Box<SendWaiters>>,
+    pub(crate) state: MailboxState,
+    /// Takes only messages that `state` has counted in.
+    pub(crate) queue: Q,
     rare: OnceLock<Box<Rare<T>>>,
 }
 

@@ -5,9 +5,8 @@
 //! counts them and decides which sender schedules the actor.
 //!
 //! flume is the default since it is maintained and tested by many others, and hands a long queue
-//! over with its memory. A `VecDeque` under a lock would take some 130 bytes less for each actor and
-//! 60 instructions less for each message. The channel is unbounded, and only `try_send`, `try_recv`
-//! and `drain` are used: its other functions wait, which is for the mailbox and the executor.
+//! over with its memory. The channel is unbounded, and only `try_send`, `try_recv` and `drain`
+//! are used: its other functions wait, which is for the mailbox and the executor.
 //!
 //! The lock-free queue is an option and not the default, since it is slower without a capacity: the
 //! default hands a long queue to the actor under a single lock, while here each message costs its
@@ -18,14 +17,14 @@
 use std::collections::VecDeque;
 use std::fmt;
 use std::mem::size_of;
-use std::sync::Mutex;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::{Acquire, Release};
+use std::sync::{Mutex, OnceLock};
 
 use flume::{Drain, Receiver, Sender};
 
 use crate::queue::{Bounded, Unbounded};
-use crate::util::lock::lock;
+use crate::util::lock::{SpinMutex, lock, spin_lock};
 use crate::util::shrink;
 
 /// A queue with many senders. The actor takes messages out, and so do senders that
@@ -40,6 +39,13 @@ pub trait MailQueue<T>: Send + Sync {
 
     fn push(&self, item: T);
 
+    /// Pushes the message that wakes an idle actor. It may overtake others, as those were all sent
+    /// at the same time or later.
+    #[inline]
+    fn push_first(&self, item: T) {
+        self.push(item);
+    }
+
     fn pop(&self) -> Option<T>;
 
     fn len(&self) -> usize;
@@ -51,17 +57,22 @@ pub trait MailQueue<T>: Send + Sync {
     }
 }
 
-/// An unbounded flume channel, of which only `send`, `try_recv` and `drain` are used.
-/// No thread and no task waits in it: the state of the mailbox tells senders when to
-/// schedule the actor.
+/// An unbounded flume channel, with a place for one message before it.
+///
+/// Most messages between actors find their receiver idle. They go through that place, which is
+/// beside the mailbox's counter, and so touch three cache lines less.
+#[repr(C)]
 pub struct FlumeQueue<T> {
-    sender: Sender<T>,
-    receiver: Receiver<T>,
+    /// Locked also while the channel is read. Otherwise a sender could fill it after the receiver's
+    /// look, and that sender's next message would be taken first.
+    first: SpinMutex<Option<T>>,
+    /// Created when a message first finds the actor busy.
+    channel: OnceLock<(Sender<T>, Receiver<T>)>,
 }
 
-impl<T> fmt::Debug for FlumeQueue<T> {
+impl<T: Send> fmt::Debug for FlumeQueue<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "FlumeQueue({} messages)", self.receiver.len())
+        write!(f, "FlumeQueue({} messages)", self.len())
     }
 }
 
@@ -69,8 +80,10 @@ impl<T: Send> MailQueue<T> for FlumeQueue<T> {
     const DRAINS: bool = true;
 
     fn new(_: Option<usize>) -> FlumeQueue<T> {
-        let (sender, receiver) = flume::unbounded();
-        FlumeQueue { sender, receiver }
+        FlumeQueue {
+            first: SpinMutex::new(None),
+            channel: OnceLock::new(),
+        }
     }
 
     // Not inlined, so that the functions around it are: they would be too large with it.
@@ -78,20 +91,37 @@ impl<T: Send> MailQueue<T> for FlumeQueue<T> {
     fn push(&self, item: T) {
         // It fails only without a receiver. Unlike `send` it has no code to wait for a place, which
         // an unbounded channel always has.
-        let _ = self.sender.try_send(item);
+        let _ = self.channel.get_or_init(flume::unbounded).0.try_send(item);
     }
 
-    #[inline(always)]
+    #[inline]
+    fn push_first(&self, item: T) {
+        if let Some(mut first) = self.first.try_lock()
+            && first.is_none()
+        {
+            *first = Some(item);
+        } else {
+            self.push(item);
+        }
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn pop(&self) -> Option<T> {
-        self.receiver.try_recv().ok()
+        let mut first = spin_lock(&self.first);
+        match first.is_some() {
+            true => first.take(),
+            false => self.channel.get()?.1.try_recv().ok(),
+        }
     }
 
     fn len(&self) -> usize {
-        self.receiver.len()
+        let first = usize::from(spin_lock(&self.first).is_some());
+        first + self.channel.get().map_or(0, |channel| channel.1.len())
     }
 
     fn drain(&self) -> Option<Drain<'_, T>> {
-        Some(self.receiver.drain())
+        let (first, channel) = (spin_lock(&self.first), self.channel.get()?);
+        first.is_none().then(|| channel.1.drain())
     }
 }
 
@@ -198,6 +228,41 @@ impl<T: Send> MailQueue<T> for LockFreeQueue<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn first_message_precedes_the_channel_and_needs_none() {
+        let queue = FlumeQueue::new(None);
+        queue.push_first(0);
+        assert!(queue.channel.get().is_none());
+        queue.push(1);
+        queue.push_first(2);
+        assert!(queue.len() == 3 && queue.drain().is_none());
+        assert_eq!(queue.pop(), Some(0));
+        assert!(queue.drain().is_some_and(|rest| rest.eq([1, 2])));
+    }
+
+    #[test]
+    fn receiver_that_polls_sees_a_first_message_before_the_next() {
+        let (queue, taken) = (FlumeQueue::new(None), AtomicUsize::new(0));
+        let mut order = Vec::new();
+        std::thread::scope(|scope| {
+            let sender = scope.spawn(|| {
+                for number in (0..2_000).step_by(2) {
+                    queue.push_first(number);
+                    queue.push(number + 1);
+                    while taken.load(Acquire) < number + 2 {
+                        std::thread::park();
+                    }
+                }
+            });
+            while order.len() < 2_000 {
+                order.extend(queue.pop());
+                taken.store(order.len(), Release);
+                sender.thread().unpark();
+            }
+        });
+        assert!(order.is_sorted());
+    }
 
     #[test]
     fn rare_queue_keeps_order_and_returns_memory() {
