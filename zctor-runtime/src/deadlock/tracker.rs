@@ -124,8 +124,9 @@ impl Note {
     /// Removes the record: the future is ready, or waits for something else.
     #[inline]
     pub(crate) fn clear(&mut self) {
-        if self.0 != 0 {
-            remove(std::mem::take(&mut self.0));
+        let id = std::mem::take(&mut self.0);
+        if id != 0 && RECORDED.get() {
+            remove(id);
         }
     }
 
@@ -167,10 +168,8 @@ fn add_subtask(mut wait: Wait, cx: &Context<'_>) {
     drop(before);
 }
 
+#[cold]
 fn remove(id: u64) {
-    if !RECORDED.try_with(Cell::get).unwrap_or(false) {
-        return;
-    }
     let removed = update(|records| {
         if let Some(place) = records.waits.iter().position(|wait| wait.id == id) {
             return Some(records.waits.swap_remove(place));
@@ -261,7 +260,7 @@ pub(crate) fn end_poll(actor: &dyn Waiter, shared: &dyn Fn() -> Arc<dyn Waiter>)
 }
 
 fn publish(actor: &dyn Waiter, shared: &dyn Fn() -> Arc<dyn Waiter>) -> bool {
-    let (mut goes_on, mut old) = (None, None);
+    let mut goes_on = None;
     update(|records| {
         if !records.waits.is_empty() || records.subtasks.is_some() {
             if !actor.has_waited() {
@@ -275,10 +274,9 @@ fn publish(actor: &dyn Waiter, shared: &dyn Fn() -> Arc<dyn Waiter>) -> bool {
             } = records;
             goes_on = Some(actor.waits().publish(waits, subtasks, *limited));
         }
-        // The records are those of the last time now. Most of the time it is one wait.
-        old = records.waits.pop();
+        // These are the waits of the last time now. A drop that gets here again records nothing.
+        records.waits.clear();
     });
-    drop(old);
     if RECORDED.get() {
         drop(clear());
     }

@@ -17,6 +17,7 @@ pub(crate) mod handle;
 pub(crate) mod recipient;
 pub(crate) mod reply_channel;
 pub(crate) mod reply_future;
+pub(crate) mod reply_slot;
 pub(crate) mod retry_ask;
 pub(crate) mod send;
 pub(crate) mod started_stopped;

@@ -5,14 +5,13 @@ use std::any::{Any, TypeId, type_name};
 use std::cell::Cell;
 use std::convert::Infallible;
 use std::fmt;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::pin::Pin;
 use std::task::{self, Poll, Waker};
 
 use crate::deadlock::HandedOver;
 use crate::deadlock::tracker;
 use crate::exit::poll_errors::CrashReceiver;
 use crate::id::ActorId;
+use crate::messaging::reply_slot::{self, Receiver, Sender};
 use crate::protocol::any_reply::{AnyAnswer, AnyPort, Fault, Received, WithoutCaller};
 use crate::protocol::remote_report::Unanswered;
 use crate::util::catch_panic;
@@ -45,14 +44,9 @@ impl<E> NoReply<E> {
 
 /// The sending end of a reply channel. None if nothing waits for the reply.
 #[doc(hidden)]
-pub struct Port<T, E = Infallible>(Option<oneshot::Sender<Outcome<T, E>>>);
+pub struct Port<T, E = Infallible>(Option<Sender<Outcome<T, E>>>);
 
 impl<T, E> Port<T, E> {
-    fn open() -> (Port<T, E>, oneshot::AsyncReceiver<Outcome<T, E>>) {
-        let (sender, receiver) = oneshot::async_channel();
-        (Port(Some(sender)), receiver)
-    }
-
     /// Answers in place of the handler.
     pub fn refuse(self, fault: Fault) {
         self.settle(Err(NoReply::Fault(fault)));
@@ -64,7 +58,7 @@ impl<T, E> Port<T, E> {
 
     /// Returns true if the caller has stopped waiting.
     pub(crate) fn is_withdrawn(&self) -> bool {
-        self.0.as_ref().is_some_and(oneshot::Sender::is_closed)
+        self.0.as_ref().is_some_and(Sender::is_closed)
     }
 
     /// Sends the outcome, or gives it back if the caller has stopped waiting.
@@ -75,13 +69,7 @@ impl<T, E> Port<T, E> {
         let Some(sender) = self.0.take() else {
             return Err(outcome);
         };
-        match catch_unwind(AssertUnwindSafe(|| sender.send(outcome))) {
-            Ok(sent) => sent.map_err(oneshot::SendError::into_inner),
-            Err(panic) => {
-                catch_panic::dispose(panic);
-                Ok(())
-            }
-        }
+        sender.send(Some(outcome)).map_or(Ok(()), Err)
     }
 
     /// Sends the outcome. If the caller has stopped waiting it is dropped, and a panic in that has
@@ -94,24 +82,25 @@ impl<T, E> Port<T, E> {
 }
 
 impl<T, E> Drop for Port<T, E> {
+    #[inline]
     fn drop(&mut self) {
-        let Some(sender) = self.0.take() else {
-            return;
-        };
-        // A handler that panics drops its port. Any other drop closes the channel without a reason,
-        // and the caller looks at the state of the actor.
-        let why = if std::thread::panicking() {
-            Some(NoReply::crashed())
-        } else {
-            let ended = ENDED.try_with(Cell::get).ok().flatten();
-            ended.map(NoReply::EndedWith)
-        };
-        // Either wakes the caller.
-        catch_panic::catch(|| match why {
-            Some(why) => drop(sender.send(Err(why))),
-            None => drop(sender),
-        });
+        if let Some(sender) = self.0.take() {
+            leave_unanswered(sender);
+        }
     }
+}
+
+#[cold]
+fn leave_unanswered<T, E>(sender: Sender<Outcome<T, E>>) {
+    // A handler that panics drops its port. Any other drop closes the channel without a reason,
+    // and the caller looks at the state of the actor.
+    let why = if std::thread::panicking() {
+        Some(NoReply::crashed())
+    } else {
+        let ended = ENDED.try_with(Cell::get).ok().flatten();
+        ended.map(NoReply::EndedWith)
+    };
+    sender.send(why.map(Err));
 }
 
 thread_local! {
@@ -147,18 +136,23 @@ impl<T, E> WithoutCaller for DeferredPort<T, E> {
     }
 }
 
-impl<T: Send + 'static, E: Send + 'static> AnyAnswer for oneshot::AsyncReceiver<Outcome<T, E>> {
+impl<T: Send + 'static, E: Send + 'static> AnyAnswer for Receiver<Outcome<T, E>> {
     fn look(&mut self) -> Received {
-        let mut cx = task::Context::from_waker(Waker::noop());
-        let Poll::Ready(outcome) = Pin::new(self).poll(&mut cx) else {
+        if self.is_done() {
+            return Received::Never;
+        }
+        let cx = task::Context::from_waker(Waker::noop());
+        let Poll::Ready(outcome) = self.poll(&cx) else {
             return Received::Nothing;
         };
         match outcome {
-            Ok(Ok(reply)) => Received::Reply(Box::new(reply), type_name::<T>()),
-            Ok(Err(NoReply::Failed(error))) => Received::Failed(Box::new(error), type_name::<E>()),
-            Ok(Err(NoReply::Fault(fault))) => Received::Fault(fault),
-            Ok(Err(NoReply::Crashed(_))) => Received::Fault(Fault::Crashed),
-            Ok(Err(NoReply::EndedWith(_) | NoReply::Remote(_))) | Err(_) => Received::Never,
+            Some(Ok(reply)) => Received::Reply(Box::new(reply), type_name::<T>()),
+            Some(Err(NoReply::Failed(error))) => {
+                Received::Failed(Box::new(error), type_name::<E>())
+            }
+            Some(Err(NoReply::Fault(fault))) => Received::Fault(fault),
+            Some(Err(NoReply::Crashed(_))) => Received::Fault(Fault::Crashed),
+            Some(Err(NoReply::EndedWith(_) | NoReply::Remote(_))) | None => Received::Never,
         }
     }
 }
@@ -209,8 +203,8 @@ impl<T: Send + 'static, E: Send + 'static> TypedPort for DeferredPort<T, E> {
 
 impl<P: TypedPort> AnyPort for P {
     fn open() -> (Self, Box<dyn AnyAnswer>) {
-        let (port, answer) = Port::open();
-        (P::new(port), Box::new(answer))
+        let (port, awaited) = open();
+        (P::new(port), Box::new(awaited.reply))
     }
 
     fn reply_type(&self) -> &'static str {
@@ -253,20 +247,22 @@ impl<P: TypedPort> AnyPort for P {
 /// The receiving end of a reply channel.
 #[doc(hidden)]
 pub struct AwaitedReply<T, E = Infallible> {
-    pub(crate) reply: oneshot::AsyncReceiver<Outcome<T, E>>,
+    pub(crate) reply: Receiver<Outcome<T, E>>,
     /// Set only for an ask with a deferred reply.
     pub(crate) handed_over: Option<HandedOver>,
 }
 
 /// Opens the reply channel of an ask.
-pub fn open<T, E>() -> (Port<T, E>, AwaitedReply<T, E>) {
-    let (port, reply) = Port::open();
+#[inline]
+pub fn open<T: Send + 'static, E: Send + 'static>() -> (Port<T, E>, AwaitedReply<T, E>) {
+    let (sender, reply) = reply_slot::channel();
     let handed_over = None;
-    (port, AwaitedReply { reply, handed_over })
+    (Port(Some(sender)), AwaitedReply { reply, handed_over })
 }
 
 /// Opens the reply channel of an ask with a deferred reply.
-pub fn open_deferred<T, E>() -> (DeferredPort<T, E>, AwaitedReply<T, E>) {
+pub fn open_deferred<T: Send + 'static, E: Send + 'static>()
+-> (DeferredPort<T, E>, AwaitedReply<T, E>) {
     let (port, mut awaited) = open();
     let handed_over = awaited.handed_over.insert(HandedOver::default());
     (DeferredPort(port, Some(handed_over.clone())), awaited)

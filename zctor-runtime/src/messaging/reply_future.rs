@@ -5,6 +5,7 @@ use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
+use crate::cell::Core;
 use crate::cell::route::{Caller, Outstanding};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
@@ -14,6 +15,7 @@ use crate::exit::crash::Crash;
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Outcome};
+use crate::messaging::reply_slot::Receiver;
 use crate::messaging::send::AnyDelivery;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
@@ -22,8 +24,7 @@ use crate::util::wait_queue::Ticket;
 /// The waiting side of an ask. It does not depend on the protocol: the message is in a
 /// [`Delivery`](crate::messaging::send::Delivery) until it is queued.
 pub(crate) struct Answer<T, E> {
-    /// None once it has come.
-    reply: Option<oneshot::AsyncReceiver<Outcome<T, E>>>,
+    reply: Receiver<Outcome<T, E>>,
     rare: Option<Box<Rare>>,
     pub(crate) message: &'static str,
     pub(crate) limit: Option<Duration>,
@@ -91,7 +92,7 @@ impl<T, E> Answer<T, E> {
     ) -> Answer<T, E> {
         let AwaitedReply { reply, handed_over } = awaited;
         Answer {
-            reply: Some(reply),
+            reply,
             rare: None,
             message,
             limit,
@@ -173,33 +174,48 @@ impl<T, E> Answer<T, E> {
     }
 
     /// Polls for the reply. While it stays pending, the deadlock detector knows the wait.
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn poll(
         &mut self,
         actor: &dyn AnyActor,
         hold: &dyn Fn() -> Arc<dyn AnyActor>,
         cx: &mut Context<'_>,
     ) -> Poll<Result<T, AskError<E>>> {
-        let polled = self.poll_reply(actor, hold, cx);
-        if polled.is_pending() {
-            let target = || hold() as Arc<dyn Waiter>;
-            let handed_over = self.handed_over.as_ref();
-            self.note
-                .pending(cx, &target, self.message, Awaited::Answer, handed_over);
+        // Most asks between actors are pending once, and then have their value.
+        let is_plain = self.deadline.is_none() && self.rare.is_none() && self.watch.is_none();
+        match self.reply.poll(cx) {
+            Poll::Ready(Some(Ok(value))) if is_plain => {
+                self.note.clear();
+                return Poll::Ready(Ok(value));
+            }
+            Poll::Pending if is_plain && self.note.is_none() && only_waits(actor) => {}
+            reply => {
+                let polled = self.poll_reply(reply, actor, hold, cx);
+                if polled.is_ready() {
+                    return polled;
+                }
+            }
         }
-        polled
+        let target = || hold() as Arc<dyn Waiter>;
+        let handed_over = self.handed_over.as_ref();
+        self.note
+            .pending(cx, &target, self.message, Awaited::Answer, handed_over);
+        Poll::Pending
     }
 
+    /// Looks at the result of the channel, and at all else that can end the ask.
+    #[inline(never)]
     fn poll_reply(
         &mut self,
+        reply: Poll<Option<Outcome<T, E>>>,
         actor: &dyn AnyActor,
         hold: &dyn Fn() -> Arc<dyn AnyActor>,
         cx: &mut Context<'_>,
     ) -> Poll<Result<T, AskError<E>>> {
-        let Some(reply) = &mut self.reply else {
+        if reply.is_pending() && self.reply.is_done() {
             return self.poll_crashed(actor, cx);
-        };
+        }
         let cycle = self.note.verdict();
-        let reply = Pin::new(reply).poll(cx);
         // A reply that comes too late does not count, however late this is polled.
         if let Poll::Ready(late) = self.poll_deadline(actor, cx) {
             catch_panic::dispose(reply);
@@ -212,12 +228,10 @@ impl<T, E> Answer<T, E> {
                 None if self.is_given_up(actor, hold, cx) => Refused::Closed,
                 None => return Poll::Pending,
             };
-            self.drop_reply();
             self.finish();
             return Poll::Ready(Err(AskError::refused(refused, actor, self.message)));
         };
-        if let Ok(Err(NoReply::Crashed(reason))) = reply {
-            self.reply = None;
+        if let Some(Err(NoReply::Crashed(reason))) = reply {
             self.note.clear();
             let reason = reason.into_inner().unwrap_or_else(PoisonError::into_inner);
             self.rare = Some(Box::new(Rare::Crashed(Crashed::new(reason, actor))));
@@ -226,16 +240,16 @@ impl<T, E> Answer<T, E> {
         self.finish();
         let stopped = || AskError::refused(Refused::Closed, actor, self.message);
         Poll::Ready(match reply {
-            Ok(Ok(value)) => Ok(value),
-            Ok(Err(NoReply::Failed(error))) => {
+            Some(Ok(value)) => Ok(value),
+            Some(Err(NoReply::Failed(error))) => {
                 tracker::ask_failed(|| actor.failed_ask(self.message));
                 Err(AskError::Failed(error))
             }
-            Ok(Err(NoReply::Fault(fault))) => Err(AskError::of_fault(fault, actor, self.message)),
-            Ok(Err(NoReply::Remote(why))) => Err(AskError::of_remote(*why, actor, self.message)),
-            Ok(Err(NoReply::EndedWith(id))) if id == actor.label().id() => Err(stopped()),
-            Err(_) if actor.is_ending() => Err(stopped()),
-            Ok(Err(NoReply::EndedWith(_) | NoReply::Crashed(_))) | Err(_) => {
+            Some(Err(NoReply::Fault(fault))) => Err(AskError::of_fault(fault, actor, self.message)),
+            Some(Err(NoReply::Remote(why))) => Err(AskError::of_remote(*why, actor, self.message)),
+            Some(Err(NoReply::EndedWith(id))) if id == actor.label().id() => Err(stopped()),
+            None if actor.is_ending() => Err(stopped()),
+            Some(Err(NoReply::EndedWith(_) | NoReply::Crashed(_))) | None => {
                 Err(AskError::NoReply {
                     actor: actor.label(),
                     message: self.message,
@@ -299,7 +313,8 @@ impl<T, E> Answer<T, E> {
         };
         ready!(deadline.poll_passed(cx));
         // The actor sees the closed channel, and skips the message.
-        self.drop_reply();
+        self.reply.close();
+        self.rare = None;
         self.note.clear();
         Poll::Ready(match actor.executor().is_terminated() {
             // The clock has stopped, and all actors with it.
@@ -316,16 +331,9 @@ impl<T, E> Answer<T, E> {
         }
     }
 
-    /// Closes the reply channel. A reply in it is dropped, which may panic.
-    fn drop_reply(&mut self) {
-        if let Some(reply) = self.reply.take() {
-            catch_panic::dispose(reply);
-            self.rare = None;
-        }
-    }
-
+    /// Closes the reply channel, and ends all waits.
     fn finish(&mut self) {
-        self.reply = None;
+        self.reply.close();
         if self.rare.is_some() {
             self.rare = None;
         }
@@ -337,10 +345,10 @@ impl<T, E> Answer<T, E> {
     }
 }
 
-impl<T, E> Drop for Answer<T, E> {
-    fn drop(&mut self) {
-        self.drop_reply();
-    }
+/// Returns true if a new ask to this actor needs no other wake-up than that of its reply.
+#[inline]
+fn only_waits(actor: &Core) -> bool {
+    !tracker::is_leaving() && !actor.is_given_up() && actor.executor().in_actor_task()
 }
 
 /// Drops a message that was not queued, and counts it as returned.

@@ -187,7 +187,11 @@ pub struct PendingReply<T, E> {
 
 impl<T, E> PendingReply<T, E> {
     /// Opens the reply channel of an ask to `actor`.
-    pub fn open(actor: Actor) -> (Port<T, E>, PendingReply<T, E>) {
+    pub fn open(actor: Actor) -> (Port<T, E>, PendingReply<T, E>)
+    where
+        T: Send + 'static,
+        E: Send + 'static,
+    {
         let (port, awaited) = open();
         let pending = PendingReply {
             actor,
@@ -218,20 +222,20 @@ impl<T, E> PendingReply<T, E> {
         }
         let actor = self.actor.0.core();
         let stopped = || Unanswered::refused(Refused::Closed, actor);
-        Poll::Ready(match ready!(Pin::new(&mut self.awaited.reply).poll(cx)) {
-            Ok(Ok(reply)) => Ok(Ok(reply)),
-            Ok(Err(NoReply::Failed(error))) => Ok(Err(error)),
-            Ok(Err(NoReply::Crashed(crash))) => {
+        Poll::Ready(match ready!(self.awaited.reply.poll(cx)) {
+            Some(Ok(reply)) => Ok(Ok(reply)),
+            Some(Err(NoReply::Failed(error))) => Ok(Err(error)),
+            Some(Err(NoReply::Crashed(crash))) => {
                 self.crash = Some(crash.into_inner().unwrap_or_else(PoisonError::into_inner));
                 return self.poll(cx);
             }
-            Ok(Err(NoReply::Remote(why))) => Err(*why),
-            Ok(Err(NoReply::Fault(Fault::Full))) => Err(Unanswered::Full),
-            Ok(Err(NoReply::Fault(Fault::Crashed))) => Err(Unanswered::Crashed(None)),
-            Ok(Err(NoReply::Fault(Fault::Stopped))) => Err(stopped()),
-            Ok(Err(NoReply::EndedWith(id))) if id == actor.id => Err(stopped()),
-            Err(_) if actor.is_ending() => Err(stopped()),
-            Ok(Err(NoReply::EndedWith(_))) | Err(_) => Err(Unanswered::NoReply),
+            Some(Err(NoReply::Remote(why))) => Err(*why),
+            Some(Err(NoReply::Fault(Fault::Full))) => Err(Unanswered::Full),
+            Some(Err(NoReply::Fault(Fault::Crashed))) => Err(Unanswered::Crashed(None)),
+            Some(Err(NoReply::Fault(Fault::Stopped))) => Err(stopped()),
+            Some(Err(NoReply::EndedWith(id))) if id == actor.id => Err(stopped()),
+            None if actor.is_ending() => Err(stopped()),
+            Some(Err(NoReply::EndedWith(_))) | None => Err(Unanswered::NoReply),
         })
     }
 }

@@ -116,7 +116,10 @@ pub(crate) fn contain<T>(value: T) -> ScopeGuard<T, impl FnOnce(T)> {
 
 /// Wakes a waker, and catches a panic.
 pub(crate) fn wake(waker: Waker) {
-    catch(|| waker.wake());
+    // Cheaper than `catch`, and each reply comes here.
+    if let Err(panic) = catch_unwind(AssertUnwindSafe(|| waker.wake())) {
+        dispose(panic);
+    }
 }
 
 /// Wakes all wakers, and catches each panic.

@@ -1,0 +1,259 @@
+//! A one-shot channel whose memory is used again, so that an ask allocates nothing.
+//!
+//! The receiver that has taken the value leaves the [`Slot`] in a cache of its thread. The sender may
+//! still have its reference then, but only to drop it. A slot whose receiver has gone early is freed.
+
+use std::any::{Any, TypeId};
+use std::cell::RefCell;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU8;
+use std::sync::atomic::Ordering::{Acquire, Release};
+use std::task::{Context, Poll, Waker};
+
+use crate::util::catch_panic;
+use crate::util::lock::{SpinMutex, spin_lock};
+
+/// The most slots that a thread keeps, and the most bytes of a value for which it does.
+const CACHED: usize = 64;
+const CACHED_BYTES: usize = 1024;
+
+thread_local! {
+    /// Empty slots with the types of their values, the newest last.
+    static CACHE: RefCell<Vec<(TypeId, Arc<dyn Any + Send + Sync>)>> = const { RefCell::new(Vec::new()) };
+}
+
+const OPEN: u8 = 0;
+/// The sender has finished, with a value or without one.
+const SENT: u8 = 1;
+/// The receiver has gone.
+const CLOSED: u8 = 2;
+
+struct Slot<V> {
+    /// Changed under the lock.
+    state: AtomicU8,
+    content: SpinMutex<Content<V>>,
+    /// [`cache`], whose bounds the receiver does not have.
+    cache: fn(Arc<Slot<V>>),
+}
+
+struct Content<V> {
+    waker: Option<Waker>,
+    value: Option<V>,
+}
+
+/// The sending end. Its owner must call [`send`](Sender::send), or the receiver waits for ever.
+pub(crate) struct Sender<V>(Arc<Slot<V>>);
+
+/// The receiving end. None once it was ready or closed.
+pub(crate) struct Receiver<V>(Option<Arc<Slot<V>>>);
+
+#[inline]
+pub(crate) fn channel<V: Send + 'static>() -> (Sender<V>, Receiver<V>) {
+    let cached = take_cached(TypeId::of::<V>()).and_then(|slot| slot.downcast().ok());
+    let slot = cached.unwrap_or_else(allocate);
+    (Sender(Arc::clone(&slot)), Receiver(Some(slot)))
+}
+
+#[cold]
+fn allocate<V: Send + 'static>() -> Arc<Slot<V>> {
+    Arc::new(Slot {
+        state: AtomicU8::new(OPEN),
+        content: SpinMutex::new(Content {
+            waker: None,
+            value: None,
+        }),
+        cache,
+    })
+}
+
+fn cache<V: Send + 'static>(slot: Arc<Slot<V>>) {
+    if size_of::<V>() <= CACHED_BYTES {
+        put_cached(TypeId::of::<V>(), slot);
+    }
+}
+
+#[inline]
+fn take_cached(value: TypeId) -> Option<Arc<dyn Any + Send + Sync>> {
+    let taken = CACHE.try_with(|cache| {
+        let mut cache = cache.borrow_mut();
+        if let Some(newest) = cache.pop_if(|(cached, _)| *cached == value) {
+            return Some(newest.1);
+        }
+        let place = cache.iter().rposition(|(cached, _)| *cached == value)?;
+        Some(cache.swap_remove(place).1)
+    });
+    taken.ok().flatten()
+}
+
+#[inline]
+fn put_cached(value: TypeId, slot: Arc<dyn Any + Send + Sync>) {
+    #[cold]
+    fn drop_oldest<T>(cache: &mut Vec<T>) {
+        cache.drain(..CACHED / 2);
+    }
+    // A thread that is ending keeps nothing.
+    let _ = CACHE.try_with(move |cache| {
+        let mut cache = cache.borrow_mut();
+        if cache.len() == CACHED {
+            drop_oldest(&mut cache);
+        }
+        cache.push((value, slot));
+    });
+}
+
+impl<V> Sender<V> {
+    /// Returns true if the receiver has gone.
+    #[inline]
+    pub(crate) fn is_closed(&self) -> bool {
+        self.0.state.load(Acquire) == CLOSED
+    }
+
+    /// Sends a value or none, and wakes the receiver. Gives the value back if that has gone.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(crate) fn send(self, value: Option<V>) -> Option<V> {
+        let mut content = spin_lock(&self.0.content);
+        if self.is_closed() {
+            return value;
+        }
+        // An open slot has no value, so this saves the code to drop one.
+        std::mem::forget(std::mem::replace(&mut content.value, value));
+        self.0.state.store(SENT, Release);
+        let waker = content.waker.take();
+        drop(content);
+        if let Some(waker) = waker {
+            catch_panic::wake(waker);
+        }
+        None
+    }
+}
+
+impl<V> Receiver<V> {
+    /// Returns true once it was ready or closed. It then stays pending.
+    #[inline]
+    pub(crate) fn is_done(&self) -> bool {
+        self.0.is_none()
+    }
+
+    /// Ready with the value, or with None if the sender had none.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(crate) fn poll(&mut self, cx: &Context<'_>) -> Poll<Option<V>> {
+        let Some(slot) = self.0.take_if(|slot| slot.is_sent() || !slot.register(cx)) else {
+            return Poll::Pending;
+        };
+        let mut content = spin_lock(&slot.content);
+        let value = content.value.take();
+        slot.state.store(OPEN, Release);
+        drop(content);
+        (slot.cache)(slot);
+        Poll::Ready(value)
+    }
+
+    /// Refuses the value, or drops it if it has come. A panic in that has no consequence.
+    #[inline]
+    pub(crate) fn close(&mut self) {
+        if let Some(slot) = self.0.take() {
+            slot.close();
+        }
+    }
+}
+
+impl<V> Drop for Receiver<V> {
+    #[inline]
+    fn drop(&mut self) {
+        self.close();
+    }
+}
+
+impl<V> Slot<V> {
+    #[inline]
+    fn is_sent(&self) -> bool {
+        self.state.load(Acquire) == SENT
+    }
+
+    /// Stores the receiver's waker. Returns false if the sender has finished meanwhile.
+    #[inline]
+    fn register(&self, cx: &Context<'_>) -> bool {
+        // Cloned and dropped without the lock.
+        let mut waker = Some(cx.waker().clone());
+        let mut content = spin_lock(&self.content);
+        let is_open = !self.is_sent();
+        if is_open {
+            std::mem::swap(&mut content.waker, &mut waker);
+        }
+        drop(content);
+        is_open
+    }
+
+    #[cold]
+    fn close(self: Arc<Self>) {
+        let mut content = spin_lock(&self.content);
+        self.state.store(CLOSED, Release);
+        let (waker, value) = (content.waker.take(), content.value.take());
+        drop(content);
+        catch_panic::dispose(waker);
+        catch_panic::dispose(value);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::poll_fn;
+
+    use super::*;
+
+    fn poll<V>(receiver: &mut Receiver<V>) -> Poll<Option<V>> {
+        receiver.poll(&Context::from_waker(Waker::noop()))
+    }
+
+    #[test]
+    fn answered_slot_is_used_again_and_empty() {
+        let (sender, mut receiver) = channel();
+        let slot = Arc::clone(&sender.0);
+        assert_eq!(sender.send(Some(1_u8)), None);
+        assert_eq!(poll(&mut receiver), Poll::Ready(Some(1)));
+        let _other_type = channel::<i8>();
+        let (sender, mut next) = channel::<u8>();
+        assert!(Arc::ptr_eq(&slot, &sender.0));
+        assert_eq!(poll(&mut next), Poll::Pending);
+        sender.send(None);
+        assert_eq!(poll(&mut receiver), Poll::Pending);
+        drop(receiver);
+        assert_eq!(poll(&mut next), Poll::Ready(None));
+    }
+
+    #[test]
+    fn late_value_does_not_reach_the_next_receiver() {
+        let (late, _) = channel();
+        let (_sender, mut next) = channel::<u8>();
+        assert_eq!(late.send(Some(1_u8)), Some(1));
+        assert_eq!(poll(&mut next), Poll::Pending);
+    }
+
+    #[test]
+    fn cache_is_bounded() {
+        let channels: Vec<_> = (0..1000).map(|_| channel::<u8>()).collect();
+        for (sender, mut receiver) in channels {
+            sender.send(None);
+            assert!(poll(&mut receiver).is_ready());
+        }
+        assert!(CACHE.with_borrow(Vec::len) <= CACHED);
+    }
+
+    #[test]
+    fn each_receiver_gets_its_own_value_from_another_thread() {
+        let (requests, queue) = std::sync::mpsc::channel::<(u32, Sender<u32>)>();
+        std::thread::spawn(move || {
+            for (number, sender) in queue {
+                sender.send(Some(number));
+            }
+        });
+        for number in 0..5_000 {
+            let (sender, mut receiver) = channel();
+            assert!(requests.send((number, sender)).is_ok());
+            if number % 3 > 0 {
+                let value = crate::executor::block_on::wait(&mut poll_fn(|cx| receiver.poll(cx)));
+                assert_eq!(value, Ok(Some(number)));
+            }
+        }
+    }
+}
