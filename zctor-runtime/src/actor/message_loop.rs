@@ -34,9 +34,6 @@ use crate::util::catch_panic;
 /// The number of messages that an actor handles before it yields.
 const TURN: u8 = 128;
 
-/// The number of spins before an actor yields to a queue that grows.
-const BEHIND_SPINS: u32 = 64;
-
 fn kind(end: &End, core: &Core) -> ExitKind {
     match end {
         End::Orderly => core.orderly_reason().kind(),
@@ -451,8 +448,8 @@ impl<P: Protocol> Turn<'_, P> {
                 }
                 Next::Closed => return Poll::Ready(self.own(state, ctx, true)),
                 Next::Behind => {
-                    for _ in 0..BEHIND_SPINS {
-                        std::hint::spin_loop();
+                    if self.inbox.has_active_sender() {
+                        ctx.cell().executor().back_off();
                     }
                     return self.yield_now(ctx);
                 }

@@ -117,6 +117,10 @@ pub(crate) trait Executor: Send + Sync {
         Vec::new()
     }
 
+    /// Gives another thread a moment before the current task yields, unless other tasks are ready to
+    /// fill that time.
+    fn back_off(&self) {}
+
     /// Returns true if the caller runs in the task of an actor of this system.
     fn in_actor_task(&self) -> bool {
         true

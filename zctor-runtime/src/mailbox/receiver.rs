@@ -41,6 +41,8 @@ pub(crate) struct Inbox<'a, T, Q: MailQueue<T>> {
     /// and how many more times it may.
     seen: u16,
     patience: u16,
+    /// Unbounded: the actor yields to a queue that grew while it was idle.
+    woke_to_queue: bool,
     /// Bounded: the greatest length of the queue since its memory was last freed.
     longest: usize,
 }
@@ -70,6 +72,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             unsettled: 0,
             seen: 0,
             patience: PATIENCE,
+            woke_to_queue: false,
             in_sight: 0,
             longest,
         }
@@ -102,6 +105,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             self.drained = None;
         }
         if self.unsettled >= self.in_sight {
+            let was_idle = self.unsettled == 0 && self.patience == PATIENCE;
             let view = self.look();
             if view.counted == 0 {
                 return nothing(view);
@@ -109,12 +113,13 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             let mut in_sight = view.counted;
             if Q::DRAINS && view.counted >= FEW {
                 if self.lets_grow(view) {
+                    self.woke_to_queue = was_idle;
                     return Next::Behind;
                 }
                 if shrink::is_large::<T>(view.counted) {
                     match self.mailbox.drain() {
                         Some(drained) => return self.receive_all(drained),
-                        // The queue is drained after the messages that were put back before it.
+                        // The queue is drained after the messages that stand before it.
                         None => in_sight = self.mailbox.returned(),
                     }
                 }
@@ -132,6 +137,11 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
                 Next::Behind
             }
         }
+    }
+
+    /// Called after [`Next::Behind`]. Returns true if a sender seems to be at work right now.
+    pub(crate) fn has_active_sender(&mut self) -> bool {
+        !std::mem::take(&mut self.woke_to_queue)
     }
 
     /// Returns true if [`next_drained`](Inbox::next_drained) has a message.

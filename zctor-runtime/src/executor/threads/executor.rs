@@ -206,6 +206,10 @@ impl Executor for ThreadExecutor {
         self.monitor.set_stall_handler(stall_handler);
     }
 
+    fn back_off(&self) {
+        self.queue.back_off();
+    }
+
     fn in_actor_task(&self) -> bool {
         self.queue.in_actor_task()
     }

@@ -38,6 +38,7 @@ use crate::util::lock::lock;
 
 const SEARCHING: usize = 1 << 16;
 const ASLEEP: usize = 1;
+const BACK_OFF_SPINS: u32 = 64;
 
 pub(crate) struct RunQueue {
     /// Tasks from threads that are no workers, and of blocked workers.
@@ -88,7 +89,7 @@ impl RunQueue {
     }
 
     /// Queues a task that is ready to run. A task that has `yielded` goes behind all others.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn schedule(&self, task: Runnable, yielded: bool) {
         if self.is_closed() {
             return drop(task);
@@ -201,6 +202,13 @@ impl RunQueue {
         self.idle.load(SeqCst) % SEARCHING < self.workers.available()
     }
 
+    /// Spins for about a microsecond, unless the current worker has other tasks.
+    pub(crate) fn back_off(&self) {
+        if self.with_local(|local| local.deque.is_empty()) != Some(false) {
+            (0..BACK_OFF_SPINS).for_each(|_| std::hint::spin_loop());
+        }
+    }
+
     /// Returns true if the caller runs in the task of an actor.
     pub(crate) fn in_actor_task(&self) -> bool {
         let task = self.with_local(|local| local.worker.progress.task());
@@ -290,7 +298,7 @@ impl LocalQueue {
         LOCAL.with(|local| work(local.get_or_init(|| self)));
     }
 
-    fn is_spare(&self) -> bool {
+    pub(crate) fn is_spare(&self) -> bool {
         self.queue.workers.is_spare(&self.worker)
     }
 

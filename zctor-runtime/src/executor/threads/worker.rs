@@ -33,7 +33,8 @@ fn work(local: &LocalQueue) {
     set_worker_index(local.worker.index);
     set_busy(local, true);
     let mut budget = SearchBudget::default();
-    while !queue.is_closed() && !local.must_end() {
+    let is_spare = local.is_spare();
+    while !(queue.is_closed() || is_spare && local.must_end()) {
         let Some(task) = next(local).or_else(|| wait_for_task(local, &mut budget)) else {
             break;
         };
@@ -121,19 +122,30 @@ fn search(local: &LocalQueue, budget: &mut SearchBudget) -> Option<Runnable> {
 }
 
 /// Runs a task on this thread, in the context that handlers have by now.
+#[inline(always)]
 pub(crate) fn run(task: Runnable, progress: &Progress, queue: &RunQueue) {
-    let tag = *task.metadata();
-    progress.begin(tag);
+    progress.begin(*task.metadata());
     let context = &queue.threads.context;
-    let running = queue.activity.as_ref().map(|it| it.begin(Some(tag)));
-    let ran = catch_unwind(AssertUnwindSafe(|| match context.is_replaced() {
-        false => task.run(),
-        true => context.enter(|| task.run()),
+    let ran = catch_unwind(AssertUnwindSafe(|| {
+        match queue.activity.is_none() && !context.is_replaced() {
+            true => task.run(),
+            false => run_in_context(task, queue),
+        }
     }));
     // An actor catches its own panics. This is for those that it cannot catch, such as a panic in
     // the drop of its future's last waker.
     if let Err(panic) = ran {
         catch_panic::dispose(panic);
     }
-    drop(running);
+}
+
+/// Runs a task for the clock of a test, or in another context than the thread began with.
+#[inline(never)]
+fn run_in_context(task: Runnable, queue: &RunQueue) -> bool {
+    let (tag, context) = (*task.metadata(), &queue.threads.context);
+    let _running = queue.activity.as_ref().map(|it| it.begin(Some(tag)));
+    match context.is_replaced() {
+        false => task.run(),
+        true => context.enter(|| task.run()),
+    }
 }
