@@ -1,8 +1,8 @@
 //! Reference counting of handles.
 
-use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::SeqCst;
+use std::sync::{Arc, mpsc};
 use std::thread;
 
 use crate::support::{eventually, within};
@@ -132,5 +132,58 @@ fn weak_handle_does_not_keep_the_actor_alive() {
         let weak = named.downgrade();
         drop(named);
         weak.upgrade().unwrap().ping().wait().unwrap();
+    });
+}
+
+#[actor]
+enum Late {
+    First,
+    Never,
+    Last,
+}
+
+/// Sends with the last handle from its hook `ready`, which runs after the look at the mailbox.
+struct LastSender {
+    handle: mpsc::Receiver<LateHandle>,
+    is_armed: bool,
+    was_open: mpsc::Sender<bool>,
+}
+
+#[handlers]
+impl LateActor for LastSender {
+    fn on_start(&mut self, ctx: &mut Context<Late>) {
+        ctx.send(Late::First).unwrap();
+    }
+    fn ready(&self, next: LateKind) -> bool {
+        if self.is_armed
+            && let Ok(handle) = self.handle.recv()
+        {
+            handle.last().unwrap();
+        }
+        next != LateKind::Never
+    }
+    fn first(&mut self, ctx: &mut Context<Late>) {
+        self.is_armed = true;
+        ctx.send(Late::Never).unwrap();
+    }
+    fn never(&mut self) {}
+    fn last(&mut self, ctx: &mut Context<Late>) {
+        self.was_open.send(ctx.handle().never().is_ok()).unwrap();
+    }
+}
+
+#[test]
+fn message_of_the_last_handle_finds_the_mailbox_open() {
+    within(60, || {
+        let system = System::new().unwrap();
+        let ((give, handle), (was_open, result)) = (mpsc::channel(), mpsc::channel());
+        let state = LastSender {
+            handle,
+            is_armed: false,
+            was_open,
+        };
+        give.send(Late::spawn(&system, state)).unwrap();
+        drop(give);
+        assert_eq!(result.recv(), Ok(true));
     });
 }

@@ -429,6 +429,7 @@ impl<P: Protocol> Turn<'_, P> {
                 return Poll::Ready(own);
             }
         }
+        let mut was_held = true;
         loop {
             match self.mail(state, ctx) {
                 Next::Item(mail) => {
@@ -462,6 +463,11 @@ impl<P: Protocol> Turn<'_, P> {
                 }
             }
             if !ctx.cell().is_held() {
+                // The last handle may have sent a message since the look above, whose handler may
+                // make a new one.
+                if std::mem::take(&mut was_held) {
+                    continue;
+                }
                 if self.collecting {
                     self.alone = true;
                     return Poll::Pending;
