@@ -317,8 +317,9 @@ impl ChildTable {
         let Records { all, names, .. } = &mut *records;
         all.for_each_mut(|key, child| {
             if !child.is_passing {
-                child.deleted = false;
                 child.state = ChildState::Stopped;
+            }
+            if std::mem::take(&mut child.deleted) {
                 names.insert(Arc::clone(child.name.shared()), key);
             }
         });
