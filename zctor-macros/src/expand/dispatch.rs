@@ -78,7 +78,7 @@ pub(super) fn handled_by(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream 
         }
     });
     let (parts, handled) = match actor.variants.len() > PART {
-        true => in_parts(actor, &quote!(#factories #handles), &clause, &future),
+        true => in_parts(actor, &quote!(#factories #handles), &clause),
         false => {
             let arms = tokens::each(&actor.variants, |variant| arm(actor, variant));
             let phantom = super::locals::phantom_arm(actor, &quote!(#name));
@@ -128,7 +128,6 @@ fn in_parts(
     actor: &Actor,
     handles: &TokenStream,
     clause: &TokenStream,
-    future: &TokenStream,
 ) -> (TokenStream, TokenStream) {
     let names = &actor.names;
     let (zp, name, protocol) = (&names.private, &names.envelope, &actor.generics.actor);
@@ -142,11 +141,12 @@ fn in_parts(
         let arms = tokens::each(variants, |variant| arm(actor, variant));
         let handled = async_block(actor, &quote!(match #envelope { #arms _ => loop {}, }));
         functions.extend(quote! {
-            fn #function<'a, #(#bounded,)* __ZctorState: #handles>(
-                #state: &'a mut __ZctorState,
+            // The user's bounds may have a `for<'a>`.
+            fn #function<'__zctor_part, #(#bounded,)* __ZctorState: #handles>(
+                #state: &'__zctor_part mut __ZctorState,
                 #envelope: #name #arguments,
-                #context: &'a mut #zp::Context<#protocol>,
-            ) -> #future #clause {
+                #context: &'__zctor_part mut #zp::Context<#protocol>,
+            ) -> impl #zp::Future<Output = #zp::Result<(), #zp::Failure>> + #zp::Send + '__zctor_part #clause {
                 #bind_state
                 #handled
             }

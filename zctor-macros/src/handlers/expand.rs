@@ -15,6 +15,7 @@ use super::panics::panic;
 use super::reading::reading;
 use crate::expand::{holds, local};
 use crate::model::names::{call_site_at, diagnostic_span, unraw};
+use crate::model::plain_types::is_plain;
 use crate::parse::value::compact;
 use crate::syntax::{FnArg, ImplItem, ImplItemFn, Pat};
 use crate::tokens;
@@ -135,7 +136,7 @@ fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> T
     let done = match reading {
         Some(reading) => reading.call,
         // The condition keeps the call of `ready` reachable after a body that diverges.
-        None if matches!(sig.output, ReturnType::Default) && !may_return(body.stream()) => {
+        None if !needs_closure(function) => {
             inside.extend(quote_spanned!(at=> if true #body));
             output
         }
@@ -150,9 +151,19 @@ fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> T
     quote!(#attrs #vis #fn_token #name #lifetimes #inputs -> #future #clause #ready)
 }
 
-/// Returns true if a body may be left before its end, also by a macro or an attribute. It then needs
-/// a closure, which doubles the time to check a short handler. So does a body with a value, for the
-/// compiler to explain a wrong type by the return type.
+/// Returns true if the body of a handler needs a closure, which doubles the time to check a short one.
+fn needs_closure(function: &ImplItemFn) -> bool {
+    let sig = &function.sig;
+    let mut dropped = sig.typed();
+    dropped.retain(|it| !matches!(it.ty, Type::Reference(_)) && !is_plain(&it.ty));
+    // The compiler explains a value of a wrong type by the closure's return type. A closure drops
+    // parameters in another order than a function, and that order must not depend on the body.
+    !matches!(sig.output, ReturnType::Default)
+        || dropped.len() > 1
+        || may_return(function.body.stream())
+}
+
+/// Returns true if a body may be left before its end, also by a macro or an attribute.
 fn may_return(body: TokenStream) -> bool {
     let mut after_bang = false;
     for tree in body {

@@ -9,4 +9,5 @@ pub(crate) mod declared;
 pub(crate) mod fingerprint;
 pub(crate) mod generics;
 pub(crate) mod names;
+pub(crate) mod plain_types;
 pub(crate) mod supervisor;
