@@ -449,7 +449,7 @@ impl<P: Protocol> Turn<'_, P> {
                 }
                 Next::Closed => return Poll::Ready(self.own(state, ctx, true)),
                 Next::Behind => {
-                    if self.inbox.has_active_sender() {
+                    if self.inbox.take_back_off() {
                         ctx.cell().executor().back_off();
                     }
                     return self.yield_now(ctx);

@@ -154,7 +154,8 @@ impl<P: Protocol> Cell<P> {
         }
         if const { used_options(P::VARIANTS).high } && lane == Lane::High {
             mailbox.high().push(envelope);
-        } else if was_idle {
+        } else if !const { used_options(P::VARIANTS).batch } && was_idle {
+            // Not with batches: a flush counts the messages before it, which this one may overtake.
             mailbox.queue.push_first(envelope);
         } else {
             mailbox.queue.push(envelope);

@@ -274,7 +274,8 @@ fn publish(actor: &dyn Waiter, shared: &dyn Fn() -> Arc<dyn Waiter>) -> bool {
             } = records;
             goes_on = Some(actor.waits().publish(waits, subtasks, *limited));
         }
-        // These are the waits of the last time now. A drop that gets here again records nothing.
+        // The vector now holds the waits of the previous poll. They can be dropped in place: the poll
+        // is over, so a drop that calls `update` has nothing to record.
         records.waits.clear();
     });
     if RECORDED.get() {

@@ -60,13 +60,13 @@ pub trait MailQueue<T>: Send + Sync {
 /// An unbounded flume channel, with a place for one message before it.
 ///
 /// Most messages between actors find their receiver idle. They go through that place, which is
-/// beside the mailbox's counter, and so touch three cache lines less.
+/// beside the mailbox's counter, and so touch three fewer cache lines.
 #[repr(C)]
 pub struct FlumeQueue<T> {
     /// Locked also while the channel is read. Otherwise a sender could fill it after the receiver's
     /// look, and that sender's next message would be taken first.
     first: SpinMutex<Option<T>>,
-    /// Created when a message first finds the actor busy.
+    /// Created by the first call of `push`.
     channel: OnceLock<(Sender<T>, Receiver<T>)>,
 }
 

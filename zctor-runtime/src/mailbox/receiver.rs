@@ -139,8 +139,8 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         }
     }
 
-    /// Called after [`Next::Behind`]. Returns true if a sender seems to be at work right now.
-    pub(crate) fn has_active_sender(&mut self) -> bool {
+    /// Called once after [`Next::Behind`]. Returns true if a sender seems to be at work right now.
+    pub(crate) fn take_back_off(&mut self) -> bool {
         !std::mem::take(&mut self.woke_to_queue)
     }
 

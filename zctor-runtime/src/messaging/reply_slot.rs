@@ -1,4 +1,4 @@
-//! A one-shot channel whose memory is used again, so that an ask allocates nothing.
+//! A one-shot channel whose memory is used again, so that most asks allocate nothing.
 //!
 //! The receiver that has taken the value leaves the [`Slot`] in a cache of its thread. The sender may
 //! still have its reference then, but only to drop it. A slot whose receiver has gone early is freed.
@@ -18,7 +18,7 @@ const CACHED: usize = 64;
 const CACHED_BYTES: usize = 1024;
 
 thread_local! {
-    /// Empty slots with the types of their values, the newest last.
+    /// Empty slots with the types of their values.
     static CACHE: RefCell<Vec<(TypeId, Arc<dyn Any + Send + Sync>)>> = const { RefCell::new(Vec::new()) };
 }
 
@@ -108,7 +108,7 @@ impl<V> Sender<V> {
         self.0.state.load(Acquire) == CLOSED
     }
 
-    /// Sends a value or none, and wakes the receiver. Gives the value back if that has gone.
+    /// Sends a value or none, and wakes the receiver. Without a receiver, gives the value back.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn send(self, value: Option<V>) -> Option<V> {
         let mut content = spin_lock(&self.0.content);
@@ -128,7 +128,7 @@ impl<V> Sender<V> {
 }
 
 impl<V> Receiver<V> {
-    /// Returns true once it was ready or closed. It then stays pending.
+    /// Returns true once the receiver was ready or closed. It then stays pending.
     #[inline]
     pub(crate) fn is_done(&self) -> bool {
         self.0.is_none()
@@ -148,7 +148,7 @@ impl<V> Receiver<V> {
         Poll::Ready(value)
     }
 
-    /// Refuses the value, or drops it if it has come. A panic in that has no consequence.
+    /// Refuses the value, or drops it if it has come. A panic in its drop has no consequence.
     #[inline]
     pub(crate) fn close(&mut self) {
         if let Some(slot) = self.0.take() {

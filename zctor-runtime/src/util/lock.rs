@@ -15,7 +15,7 @@ pub(crate) fn lock<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     }
 }
 
-/// Takes a lock that each message passes, that is held for a few instructions and seldom contended.
+/// Takes a lock that each message passes, and that is short and seldom contended.
 /// It costs a quarter of a [`Mutex`]. A thread that has to wait spins briefly, and then yields.
 #[inline]
 pub(crate) fn spin_lock<T>(mutex: &SpinMutex<T>) -> SpinMutexGuard<'_, T> {
