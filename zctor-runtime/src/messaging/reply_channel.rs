@@ -254,15 +254,14 @@ pub struct AwaitedReply<T, E = Infallible> {
 
 /// Opens the reply channel of an ask.
 #[inline]
-pub fn open<T: Send + 'static, E: Send + 'static>() -> (Port<T, E>, AwaitedReply<T, E>) {
+pub fn open<T: 'static, E: 'static>() -> (Port<T, E>, AwaitedReply<T, E>) {
     let (sender, reply) = reply_slot::channel();
     let handed_over = None;
     (Port(Some(sender)), AwaitedReply { reply, handed_over })
 }
 
 /// Opens the reply channel of an ask with a deferred reply.
-pub fn open_deferred<T: Send + 'static, E: Send + 'static>()
--> (DeferredPort<T, E>, AwaitedReply<T, E>) {
+pub fn open_deferred<T: 'static, E: 'static>() -> (DeferredPort<T, E>, AwaitedReply<T, E>) {
     let (port, mut awaited) = open();
     let handed_over = awaited.handed_over.insert(HandedOver::default());
     (DeferredPort(port, Some(handed_over.clone())), awaited)

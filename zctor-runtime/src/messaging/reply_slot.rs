@@ -13,14 +13,19 @@ use std::task::{Context, Poll, Waker};
 use crate::util::catch_panic;
 use crate::util::lock::{SpinMutex, spin_lock};
 
-/// The most slots that a thread keeps, and the most bytes of a value for which it does.
-const CACHED: usize = 64;
+/// The limits of a thread's cache: types of values, slots for each type, and bytes of a value.
+const CACHED_TYPES: usize = 32;
+const CACHED_SLOTS: usize = 16;
 const CACHED_BYTES: usize = 1024;
 
 thread_local! {
-    /// Empty slots with the types of their values.
-    static CACHE: RefCell<Vec<(TypeId, Arc<dyn Any + Send + Sync>)>> = const { RefCell::new(Vec::new()) };
+    static CACHE: RefCell<Cache> = const { RefCell::new(Vec::new()) };
 }
+
+/// The [`EmptySlots`] of each type of value. With a list for each type the values need not be `Send`
+/// here, a bound that would add a second compile error for a reply that is not.
+type Cache = Vec<(TypeId, Box<dyn Any>)>;
+type EmptySlots<V> = Vec<Arc<Slot<V>>>;
 
 const OPEN: u8 = 0;
 /// The sender has finished, with a value or without one.
@@ -32,7 +37,7 @@ struct Slot<V> {
     /// Changed under the lock.
     state: AtomicU8,
     content: SpinMutex<Content<V>>,
-    /// [`cache`], whose bounds the receiver does not have.
+    /// [`cache`], whose bound the receiver does not have.
     cache: fn(Arc<Slot<V>>),
 }
 
@@ -48,14 +53,16 @@ pub(crate) struct Sender<V>(Arc<Slot<V>>);
 pub(crate) struct Receiver<V>(Option<Arc<Slot<V>>>);
 
 #[inline]
-pub(crate) fn channel<V: Send + 'static>() -> (Sender<V>, Receiver<V>) {
-    let cached = take_cached(TypeId::of::<V>()).and_then(|slot| slot.downcast().ok());
-    let slot = cached.unwrap_or_else(allocate);
+pub(crate) fn channel<V: 'static>() -> (Sender<V>, Receiver<V>) {
+    let slot = with_cached(Vec::pop).flatten().unwrap_or_else(allocate);
     (Sender(Arc::clone(&slot)), Receiver(Some(slot)))
 }
 
 #[cold]
-fn allocate<V: Send + 'static>() -> Arc<Slot<V>> {
+fn allocate<V: 'static>() -> Arc<Slot<V>> {
+    if size_of::<V>() <= CACHED_BYTES {
+        add_type(TypeId::of::<V>(), || Box::new(EmptySlots::<V>::new()));
+    }
     Arc::new(Slot {
         state: AtomicU8::new(OPEN),
         content: SpinMutex::new(Content {
@@ -66,38 +73,40 @@ fn allocate<V: Send + 'static>() -> Arc<Slot<V>> {
     })
 }
 
-fn cache<V: Send + 'static>(slot: Arc<Slot<V>>) {
-    if size_of::<V>() <= CACHED_BYTES {
-        put_cached(TypeId::of::<V>(), slot);
-    }
-}
-
-#[inline]
-fn take_cached(value: TypeId) -> Option<Arc<dyn Any + Send + Sync>> {
-    let taken = CACHE.try_with(|cache| {
-        let mut cache = cache.borrow_mut();
-        if let Some(newest) = cache.pop_if(|(cached, _)| *cached == value) {
-            return Some(newest.1);
+fn cache<V: 'static>(slot: Arc<Slot<V>>) {
+    with_cached(move |slots| {
+        if slots.len() < CACHED_SLOTS {
+            slots.push(slot);
         }
-        let place = cache.iter().rposition(|(cached, _)| *cached == value)?;
-        Some(cache.swap_remove(place).1)
     });
-    taken.ok().flatten()
+}
+
+/// Calls `change` if this thread has a list for the type, and is not ending.
+#[inline]
+fn with_cached<V: 'static, R>(change: impl FnOnce(&mut EmptySlots<V>) -> R) -> Option<R> {
+    let changed = CACHE.try_with(|cache| {
+        let mut cache = cache.borrow_mut();
+        find(&mut cache, TypeId::of::<V>())?
+            .downcast_mut()
+            .map(change)
+    });
+    changed.ok().flatten()
 }
 
 #[inline]
-fn put_cached(value: TypeId, slot: Arc<dyn Any + Send + Sync>) {
-    #[cold]
-    fn drop_oldest<T>(cache: &mut Vec<T>) {
-        cache.drain(..CACHED / 2);
-    }
-    // A thread that is ending keeps nothing.
-    let _ = CACHE.try_with(move |cache| {
+fn find(cache: &mut Cache, value: TypeId) -> Option<&mut dyn Any> {
+    let (_, slots) = cache.iter_mut().find(|(cached, _)| *cached == value)?;
+    Some(&mut **slots)
+}
+
+/// Gives this thread a list for a type, if need be in place of the oldest.
+fn add_type(value: TypeId, list: fn() -> Box<dyn Any>) {
+    let _ = CACHE.try_with(|cache| {
         let mut cache = cache.borrow_mut();
-        if cache.len() == CACHED {
-            drop_oldest(&mut cache);
+        if find(&mut cache, value).is_none() {
+            cache.truncate(CACHED_TYPES - 1);
+            cache.insert(0, (value, list()));
         }
-        cache.push((value, slot));
     });
 }
 
@@ -236,7 +245,10 @@ mod tests {
             sender.send(None);
             assert!(poll(&mut receiver).is_ready());
         }
-        assert!(CACHE.with_borrow(Vec::len) <= CACHED);
+        assert_eq!(
+            with_cached::<u8, _>(|slots| slots.len()),
+            Some(CACHED_SLOTS)
+        );
     }
 
     #[test]
