@@ -8,6 +8,8 @@ import { click, frameNumber, frames, press, row, sees, until } from "./support.j
 
 /** Steps back until the first line says that all is well. */
 async function backToWell(page) {
+  // Leaves the present, where a new frame could come between the reading of the number and the step.
+  await press(page, ",");
   while (!(await page.locator("#verdict").textContent()).includes("All well")) {
     const n = await frameNumber(page);
     await press(page, ",");

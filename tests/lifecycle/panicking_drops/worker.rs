@@ -137,8 +137,16 @@ pub fn spawn(system: &System) -> WorkerHandle {
 /// Runs the closure in a handler of a new actor, and then stops the actor.
 pub fn in_handler(system: &System, job: impl FnOnce(&mut Context<Worker>) + Send + 'static) {
     let worker = spawn(system);
+    // The job may stop the actor, so it waits until the ping is queued.
+    let (queued, is_queued) = std::sync::mpsc::channel();
+    let job = move |ctx: &mut Context<Worker>| {
+        is_queued.recv().unwrap();
+        job(ctx);
+    };
     worker.r#do(Box::new(job)).unwrap();
-    assert_eq!(worker.ping().wait().unwrap(), 1, "the actor lives");
+    let ping = worker.ping().send();
+    queued.send(()).unwrap();
+    assert_eq!(ping.wait().unwrap(), 1, "the actor lives");
     worker.stop();
     worker.stopped().wait().unwrap();
 }
