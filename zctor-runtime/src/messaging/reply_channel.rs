@@ -197,7 +197,7 @@ impl<T: Send + 'static, E: Send + 'static> TypedPort for DeferredPort<T, E> {
     }
 
     fn into_port(self) -> Port<T, E> {
-        self.defer().0
+        self.defer().0.unbox()
     }
 }
 
@@ -284,7 +284,9 @@ impl<T, E> DeferredPort<T, E> {
     pub fn refuse(self, fault: Fault) {
         self.0.refuse(fault);
     }
+}
 
+impl<T: Send + 'static, E: Send + 'static> DeferredPort<T, E> {
     /// Returns the reply for the handler of a batch, if the caller still waits.
     pub fn claim_reply(self) -> Option<Reply<T, E>> {
         (!self.0.is_withdrawn()).then(|| self.defer())
@@ -295,7 +297,7 @@ impl<T, E> DeferredPort<T, E> {
         if let Some(handed_over) = &self.1 {
             handed_over.set();
         }
-        Reply(self.0)
+        Reply(Box::new(self.0))
     }
 }
 
@@ -337,12 +339,28 @@ impl<T, E> DeferredPort<T, E> {
 /// # system.shutdown().wait() }
 /// ```
 #[must_use = "dropped, its caller gets `NoReply`"]
-pub struct Reply<T, E = Infallible>(Port<T, E>);
+pub struct Reply<T, E = Infallible>(Box<dyn BoxedPort<T, E>>);
+
+/// A port as a trait object, so that a [`Reply`] is `Sync` also in generic code without `T: Send`.
+trait BoxedPort<T, E>: Send + Sync {
+    fn get(&self) -> &Port<T, E>;
+    fn unbox(self: Box<Self>) -> Port<T, E>;
+}
+
+impl<T: Send, E: Send> BoxedPort<T, E> for Port<T, E> {
+    fn get(&self) -> &Port<T, E> {
+        self
+    }
+
+    fn unbox(self: Box<Self>) -> Port<T, E> {
+        *self
+    }
+}
 
 impl<T, E> Reply<T, E> {
     /// Answers. If the caller has gone the value is dropped.
     pub fn send(self, value: T) {
-        self.0.settle(Ok(value));
+        self.0.unbox().settle(Ok(value));
     }
 
     /// Answers.
@@ -350,7 +368,7 @@ impl<T, E> Reply<T, E> {
     /// # Errors
     /// If the caller has gone: the value is given back.
     pub fn try_send(self, value: T) -> Result<(), T> {
-        match self.0.give(Ok(value)) {
+        match self.0.unbox().give(Ok(value)) {
             Err(Ok(value)) => Err(value),
             _ => Ok(()),
         }
@@ -359,13 +377,13 @@ impl<T, E> Reply<T, E> {
     /// Answers with the error of `#[reply(T, error = E, deferred)]`: the
     /// caller gets [`AskError::Failed`](crate::AskError::Failed).
     pub fn fail(self, error: E) {
-        self.0.settle(Err(NoReply::Failed(error)));
+        self.0.unbox().settle(Err(NoReply::Failed(error)));
     }
 
     /// Returns true if the caller still waits.
     #[must_use]
     pub fn is_awaited(&self) -> bool {
-        self.0.is_awaited()
+        self.0.get().is_awaited()
     }
 }
 
