@@ -15,6 +15,9 @@
 //! - A searcher that finds no task first counts itself as asleep, and then looks at the queues once
 //!   more. Either it sees the task, or the thread that queued the task sees it asleep.
 //!
+//! A worker whose steals do not pay (`steal_backoff.rs`) *pauses*: it sleeps for a limited time, and
+//! searches after it. Meanwhile only a task in the shared queue wakes a worker.
+//!
 //! Other workers do not steal from a slot. If the worker is blocked, the monitor thread gives them
 //! the task in its slot; it checks every 2 ms while any worker is busy.
 
@@ -47,6 +50,8 @@ pub(crate) struct RunQueue {
     /// The number of searching workers, and of those that sleep.
     idle: AtomicUsize,
     sleepers: Mutex<Vec<WorkerRef>>,
+    /// A worker pauses, and searches after it has cleared this.
+    paused: AtomicBool,
     closed: AtomicBool,
     pub(crate) monitor: Unparker,
     /// The monitor thread sleeps until it is woken, since no worker was awake.
@@ -73,6 +78,7 @@ impl RunQueue {
             workers,
             idle: AtomicUsize::new(0),
             sleepers: Mutex::default(),
+            paused: AtomicBool::new(false),
             closed: AtomicBool::new(false),
             monitor,
             monitor_rests: AtomicBool::new(false),
@@ -129,7 +135,7 @@ impl RunQueue {
         // The task must be visible before this look: see `sleep`.
         fence(SeqCst);
         let idle = self.idle.load(SeqCst);
-        if idle == 0 || idle >= SEARCHING {
+        if idle == 0 || idle >= SEARCHING || self.paused.load(SeqCst) && self.shared.is_empty() {
             return;
         }
         let mut sleepers = lock(&self.sleepers);
@@ -165,34 +171,51 @@ impl RunQueue {
     /// Puts a searching worker to sleep until there is a task or it has to end. It searches again
     /// when this returns.
     pub(crate) fn sleep(&self, local: &LocalQueue) {
+        self.begin_sleep(local);
+        if !self.has_tasks() && !self.is_closed() {
+            local.parker.park();
+        }
+        self.end_sleep(local);
+    }
+
+    /// Like [`sleep`](RunQueue::sleep), but leaves the tasks of other workers to them until `end`.
+    /// One worker at a time keeps the time, and wakes others if it finds more tasks than one.
+    pub(crate) fn pause(&self, local: &LocalQueue, end: Instant) {
+        self.begin_sleep(local);
+        let keeps_time = !self.paused.swap(true, SeqCst);
+        if self.shared.is_empty() && !self.is_closed() {
+            match keeps_time {
+                true => local.parker.park_deadline(end),
+                false => local.parker.park(),
+            }
+        }
+        if keeps_time {
+            self.paused.store(false, SeqCst);
+        }
+        self.end_sleep(local);
+    }
+
+    fn begin_sleep(&self, local: &LocalQueue) {
         let mut sleepers = lock(&self.sleepers);
         sleepers.push(Arc::clone(&local.worker));
         self.idle.fetch_sub(SEARCHING - ASLEEP, SeqCst);
         drop(sleepers);
         fence(SeqCst);
-        if (self.has_tasks() || self.is_closed()) && self.cancel_sleep(local) {
-            return self.wake_monitor();
-        }
-        local.parker.park();
-        if local.is_spare() {
-            // It may have been woken to end, and not for a task.
-            self.cancel_sleep(local);
-        }
     }
 
-    /// Makes a sleeping worker a searching one. False if it was woken, and is one already.
-    fn cancel_sleep(&self, local: &LocalQueue) -> bool {
+    /// Makes a sleeping worker a searching one, unless the thread that woke it has done so.
+    fn end_sleep(&self, local: &LocalQueue) {
         let mut sleepers = lock(&self.sleepers);
         let place = |sleeper: &WorkerRef| Arc::ptr_eq(sleeper, &local.worker);
-        let Some(place) = sleepers.iter().position(place) else {
-            return false;
-        };
-        sleepers.swap_remove(place);
-        self.idle.fetch_add(SEARCHING - ASLEEP, SeqCst);
-        true
+        if let Some(place) = sleepers.iter().position(place) {
+            sleepers.swap_remove(place);
+            self.idle.fetch_add(SEARCHING - ASLEEP, SeqCst);
+            drop(sleepers);
+            self.wake_monitor();
+        }
     }
 
-    fn has_tasks(&self) -> bool {
+    pub(crate) fn has_tasks(&self) -> bool {
         let queued = |worker: &Worker| (!worker.stealer.is_empty()).then_some(());
         !self.shared.is_empty() || self.workers.find_map(0, queued).is_some()
     }
@@ -278,6 +301,7 @@ pub(crate) struct LocalQueue {
     pub(crate) worker: WorkerRef,
     pub(crate) deque: Deque<Runnable>,
     parker: Parker,
+    is_spare: bool,
     /// The number of tasks in a row that came from the slot.
     pub(crate) streak: Cell<u32>,
 }
@@ -286,6 +310,7 @@ impl LocalQueue {
     fn new(queue: &Arc<RunQueue>, (worker, deque, parker): OwnParts) -> LocalQueue {
         LocalQueue {
             queue: Arc::clone(queue),
+            is_spare: queue.workers.is_spare(&worker),
             worker,
             deque,
             parker,
@@ -298,13 +323,16 @@ impl LocalQueue {
         LOCAL.with(|local| work(local.get_or_init(|| self)));
     }
 
-    pub(crate) fn is_spare(&self) -> bool {
-        self.queue.workers.is_spare(&self.worker)
+    /// Records for the metrics that the worker has a task, or has none.
+    pub(crate) fn set_busy(&self, busy: bool) {
+        if self.queue.measures_load {
+            lock(&self.worker.load).set_busy(busy, Instant::now());
+        }
     }
 
     /// Returns true once if this spare worker has to end, since a blocked worker is back.
     pub(crate) fn must_end(&self) -> bool {
-        self.is_spare() && self.queue.workers.take_surplus()
+        self.is_spare && self.queue.workers.take_surplus()
     }
 
     #[inline]
@@ -314,13 +342,17 @@ impl LocalQueue {
             false => self.worker.slot.swap(Some(task)),
         };
         if let Some(task) = queued {
-            self.push_back(task, !yielded);
+            self.push_back(task, yielded);
         }
     }
 
     #[inline(never)]
-    fn push_back(&self, task: Runnable, slot_is_full: bool) {
-        let others_wait = slot_is_full || !self.deque.is_empty();
+    fn push_back(&self, task: Runnable, yielded: bool) {
+        let shared = &self.queue.shared;
+        if yielded && !shared.is_empty() {
+            retry(|| shared.steal_batch(&self.deque));
+        }
+        let others_wait = !yielded || !self.deque.is_empty();
         self.deque.push(task);
         // A single task stays here: to wake another worker for it costs more than it takes.
         if others_wait {
@@ -337,7 +369,7 @@ impl Drop for LocalQueue {
     /// Called at the end of the thread. Tasks that the thread schedules later go to the shared
     /// queue.
     fn drop(&mut self) {
-        if self.is_spare() {
+        if self.is_spare {
             self.queue.workers.remove_spare(&self.worker);
         }
         // If the queue is closed this drops tasks, whose futures belong to the user.
@@ -363,3 +395,7 @@ pub(crate) fn retry<T>(mut attempt: impl FnMut() -> Steal<T>) -> Option<T> {
         }
     }
 }
+
+#[cfg(test)]
+#[path = "run_queue_tests.rs"]
+mod tests;

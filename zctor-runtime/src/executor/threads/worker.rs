@@ -1,18 +1,16 @@
-//! The loop of a worker thread: it takes a task, runs it, and sleeps when there is none.
+//! The loop of a worker thread: it takes a task, runs it, and searches when there is none.
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::time::Instant;
 
 use crate::executor::block_on::mark_worker_thread;
 use crate::executor::load::set_worker_index;
 use crate::executor::task::Runnable;
-use crate::executor::threads::run_queue::{LocalQueue, RunQueue, retry};
-use crate::executor::threads::search_budget::SearchBudget;
+use crate::executor::threads::run_queue::{LocalQueue, RunQueue};
+use crate::executor::threads::search::Search;
 use crate::executor::threads::stall_detector::Progress;
 use crate::util::catch_panic;
-use crate::util::lock::lock;
 
 /// One task in so many is taken from the shared queue first.
 const SHARED_FIRST: usize = 61;
@@ -31,11 +29,10 @@ fn work(local: &LocalQueue) {
     let (queue, progress) = (&*local.queue, &local.worker.progress);
     progress.cpu_time.begin();
     set_worker_index(local.worker.index);
-    set_busy(local, true);
-    let mut budget = SearchBudget::default();
-    let is_spare = local.is_spare();
-    while !(queue.is_closed() || is_spare && local.must_end()) {
-        let Some(task) = next(local).or_else(|| wait_for_task(local, &mut budget)) else {
+    local.set_busy(true);
+    let mut search = Search::new(local);
+    while !queue.is_closed() && !local.must_end() {
+        let Some(task) = next(local).or_else(|| search.wait_for_task()) else {
             break;
         };
         run(task, progress, queue);
@@ -43,19 +40,13 @@ fn work(local: &LocalQueue) {
             queue.worker_back();
         }
     }
-    set_busy(local, false);
+    local.set_busy(false);
     // The monitor may have replaced it after its last task, and does not look at it any more.
     if progress.end() {
         queue.worker_back();
     }
     if queue.is_closed() {
         queue.drop_tasks();
-    }
-}
-
-fn set_busy(local: &LocalQueue, busy: bool) {
-    if local.queue.measures_load {
-        lock(&local.worker.load).set_busy(busy, Instant::now());
     }
 }
 
@@ -76,49 +67,6 @@ fn next(local: &LocalQueue) -> Option<Runnable> {
     }
     local.streak.set(0);
     local.deque.pop().or_else(|| local.take_shared())
-}
-
-/// Searches for a task, and sleeps until there is one. None if the worker has to end.
-fn wait_for_task(local: &LocalQueue, budget: &mut SearchBudget) -> Option<Runnable> {
-    local.worker.progress.rest();
-    local.queue.start_searching();
-    set_busy(local, false);
-    loop {
-        let task = search(local, budget);
-        if task.is_some() || local.must_end() {
-            local.queue.stop_searching();
-            set_busy(local, true);
-            return task;
-        }
-        local.queue.sleep(local);
-        if local.queue.is_closed() {
-            return None;
-        }
-    }
-}
-
-fn search(local: &LocalQueue, budget: &mut SearchBudget) -> Option<Runnable> {
-    let next_worker = local.worker.index + 1;
-    for round in 0..budget.rounds() {
-        let stolen = local.take_shared().or_else(|| {
-            local.queue.workers.find_map(next_worker, |victim| {
-                let task = retry(|| victim.stealer.steal_batch_and_pop(&local.deque))?;
-                if local.queue.measures_load {
-                    lock(&local.worker.load).steals += 1;
-                }
-                Some(task)
-            })
-        });
-        if stolen.is_some() {
-            budget.found(round);
-            return stolen;
-        }
-        for _ in 0..round {
-            std::hint::spin_loop();
-        }
-    }
-    budget.missed();
-    None
 }
 
 /// Runs a task on this thread, in the context that handlers have by now.

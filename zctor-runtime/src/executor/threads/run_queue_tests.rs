@@ -1,0 +1,135 @@
+//! Tests of pauses and yields. Without optimization no task is short enough to cause a pause, so they
+//! call it themselves.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::mpsc::{Receiver, channel};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use crossbeam_utils::sync::Parker;
+
+use super::{ASLEEP, LocalQueue, RunQueue, SEARCHING};
+use crate::executor::load::Measuring;
+use crate::executor::task::{Runnable, TaskTag};
+use crate::executor::threads::thread_set::ThreadSet;
+use crate::executor::tokio_context::TokioContext;
+use crate::id::ActorId;
+
+const LIMIT: Duration = Duration::from_secs(60);
+const HOUR: Duration = Duration::from_secs(3600);
+
+fn queue<const WORKERS: usize>() -> (Arc<RunQueue>, [LocalQueue; WORKERS]) {
+    let threads = Arc::new(ThreadSet::new("test", None, TokioContext::default()));
+    let measuring = Measuring {
+        load: false,
+        coarse_clock: false,
+    };
+    let monitor = Parker::new().unparker().clone();
+    let (queue, locals) = RunQueue::new(WORKERS, monitor, threads, None, measuring);
+    (queue, locals.try_into().ok().unwrap())
+}
+
+fn task(number: u64) -> Runnable {
+    let builder = async_task::Builder::new().metadata(TaskTag::of(ActorId::new(number), false));
+    builder.spawn(|_| async {}, |_| {}).0
+}
+
+/// Lets a worker pause on another thread, which sends it back afterwards.
+fn pause(local: LocalQueue, time: Duration) -> Receiver<LocalQueue> {
+    let (back, returned) = channel();
+    thread::spawn(move || {
+        local.queue.start_searching();
+        local.queue.pause(&local, Instant::now() + time);
+        drop(back.send(local));
+    });
+    returned
+}
+
+fn wait_until(condition: impl Fn() -> bool) {
+    let end = Instant::now() + LIMIT;
+    while !condition() {
+        assert!(Instant::now() < end);
+        thread::yield_now();
+    }
+}
+
+#[test]
+fn pause_is_ended_by_a_shared_task_and_not_by_a_local_one() {
+    let (queue, [busy, thief]) = queue();
+    let thief = pause(thief, HOUR);
+    wait_until(|| queue.paused.load(SeqCst));
+    (1..=3).for_each(|number| busy.push(task(number), false));
+    assert_eq!(queue.idle.load(SeqCst), ASLEEP);
+    queue.schedule(task(4), false);
+    assert!(thief.recv_timeout(LIMIT).unwrap().take_shared().is_some());
+    assert!(!queue.paused.load(SeqCst));
+}
+
+#[test]
+fn pause_ends_by_its_time_and_by_the_end_of_the_system() {
+    let (queue, [thief]) = queue();
+    let thief = pause(thief, Duration::from_millis(1)).recv_timeout(LIMIT);
+    assert_eq!(queue.idle.load(SeqCst), SEARCHING);
+    let thief = pause(thief.unwrap(), HOUR);
+    queue.close();
+    assert!(thief.recv_timeout(LIMIT).is_ok());
+}
+
+#[test]
+fn worker_that_ends_its_pause_wakes_another_for_further_tasks() {
+    let (queue, [busy, first, second]) = queue();
+    let timer = first.worker.unparker.clone();
+    let first = pause(first, HOUR);
+    wait_until(|| queue.paused.load(SeqCst));
+    let second = pause(second, Duration::ZERO);
+    wait_until(|| queue.idle.load(SeqCst) == 2 * ASLEEP);
+    (1..=3).for_each(|number| busy.push(task(number), false));
+    timer.unpark();
+    assert!(first.recv_timeout(LIMIT).is_ok());
+    queue.stop_searching();
+    assert!(second.recv_timeout(LIMIT).is_ok());
+}
+
+#[test]
+fn pauses_that_end_during_wakes_lose_no_task_and_no_worker() {
+    let (queue, [blocked, thieves @ ..]) = queue::<4>();
+    let taken = &AtomicUsize::new(0);
+    let search = |local: LocalQueue| {
+        queue.start_searching();
+        while !queue.is_closed() {
+            let steal = || queue.workers.find_map(0, |it| it.stealer.steal().success());
+            if local.take_shared().or_else(steal).is_none() {
+                queue.sleep(&local);
+                continue;
+            }
+            queue.stop_searching();
+            let micros = taken.fetch_add(1, SeqCst) as u64 % 50;
+            queue.start_searching();
+            queue.pause(&local, Instant::now() + Duration::from_micros(micros));
+        }
+    };
+    thread::scope(|scope| {
+        let _close = scopeguard::guard((), |()| queue.close());
+        for thief in thieves {
+            scope.spawn(move || search(thief));
+        }
+        for round in 1..=300 {
+            blocked.push_back(task(1), false);
+            queue.schedule(task(2), false);
+            blocked.push_back(task(3), false);
+            wait_until(|| taken.load(SeqCst) == 3 * round);
+        }
+    });
+    assert_eq!(queue.idle.load(SeqCst), 3 * SEARCHING);
+}
+
+#[test]
+fn task_that_yields_goes_behind_a_task_of_another_thread() {
+    let (queue, [worker]) = queue();
+    queue.schedule(task(1), false);
+    worker.push(task(2), true);
+    let order = std::iter::from_fn(|| Some(worker.deque.pop()?.metadata().number()));
+    assert!(order.eq([1, 2]));
+}
