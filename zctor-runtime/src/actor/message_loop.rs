@@ -4,6 +4,7 @@
 //! row while mail waits.
 
 use std::future::{Future, poll_fn};
+use std::hint::cold_path;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{self, Poll, ready};
@@ -442,13 +443,9 @@ impl<P: Protocol> Turn<'_, P> {
                         false => mail,
                     }));
                 }
-                // Closed by a kill that has come since the look above.
-                Next::Closed if ctx.cell().is_killed() => return Poll::Pending,
-                Next::Closed if const { S::RELAYS } && self.inbox.ahead() > 0 => {
-                    return state.poll_stalled(ctx.cell()).map(|()| None);
-                }
-                Next::Closed => return Poll::Ready(self.own(state, ctx, true)),
+                Next::Closed => return self.after_last_mail(state, ctx),
                 Next::Behind => {
+                    cold_path();
                     if self.inbox.take_back_off() {
                         ctx.cell().executor().back_off();
                     }
@@ -485,6 +482,26 @@ impl<P: Protocol> Turn<'_, P> {
                 self.rested = true;
                 return Poll::Pending;
             }
+        }
+    }
+
+    /// Like [`next_message`](Turn::next_message), once the mailbox is closed and empty.
+    #[cold]
+    fn after_last_mail<S>(
+        &mut self,
+        state: &mut S,
+        ctx: &mut Context<P>,
+    ) -> Poll<Option<P::Envelope>>
+    where
+        S: Behavior<P>,
+    {
+        if ctx.cell().is_killed() {
+            // The kill has closed it since the actor looked at its flags.
+            Poll::Pending
+        } else if const { S::RELAYS } && self.inbox.ahead() > 0 {
+            state.poll_stalled(ctx.cell()).map(|()| None)
+        } else {
+            Poll::Ready(self.own(state, ctx, true))
         }
     }
 

@@ -39,8 +39,11 @@ impl<P: Protocol> Waiter for Cell<P> {
         self.signals.load(SeqCst) & WAITED != 0
     }
 
-    fn set_has_waited(&self) {
-        self.signals.fetch_or(WAITED, SeqCst);
+    fn waits_to_publish(&self) -> &Waits {
+        if !self.has_waited() {
+            self.signals.fetch_or(WAITED, SeqCst);
+        }
+        Core::waits(self)
     }
 
     fn wake(&self) {

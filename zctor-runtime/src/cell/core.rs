@@ -206,6 +206,8 @@ impl Core {
     #[inline]
     pub(crate) fn wake(&self) {
         if let Some(waker) = self.waker.get() {
+            // The task begins with this cache line. Its miss now overlaps with that of the waker.
+            std::hint::black_box(self.signals.load(Relaxed));
             waker.wake_by_ref();
         }
     }

@@ -54,15 +54,15 @@ pub(crate) mod detector;
 pub(crate) mod tracker;
 
 use std::borrow::Borrow;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::{Acquire, Release};
-use std::sync::{Arc, Mutex, TryLockError};
 use std::task::Waker;
 
 use crate::deadlock::cycle::{Awaited, WaitCycle};
 use crate::id::{ActorId, ActorLabel};
 use crate::util::catch_panic;
-use crate::util::lock::lock;
+use crate::util::lock::{SpinMutex, spin_lock};
 use crate::util::ordered_map::OrderedMap;
 
 /// A node of the wait-for graph: an actor, or the plan of a supervisor.
@@ -76,7 +76,10 @@ pub(crate) trait Waiter: Send + Sync {
         false
     }
 
-    fn set_has_waited(&self) {}
+    /// Returns [`waits`](Waiter::waits), and makes [`has_waited`](Waiter::has_waited) true.
+    fn waits_to_publish(&self) -> &Waits {
+        self.waits()
+    }
 
     fn wake(&self) {}
 
@@ -218,7 +221,7 @@ const MAX_SUBTASKS: usize = 64;
 /// The waits of an actor, which are published while it rests in a handler.
 #[derive(Default)]
 pub(crate) struct Waits {
-    waiting: Mutex<Option<Box<Waiting>>>,
+    waiting: SpinMutex<Option<Box<Waiting>>>,
     /// The waits are published. Set under the lock, cleared by the actor without it.
     published: AtomicBool,
     /// There is a verdict, or there are subtasks, for the next poll to take.
@@ -265,14 +268,18 @@ impl Waiting {
     }
 
     /// Returns whether one of the waits may be over soon.
+    #[inline]
     fn may_go_on(&self) -> bool {
+        match &self.waits[..] {
+            [only] if !self.limited => only.may_end(),
+            _ => self.any_may_end(),
+        }
+    }
+
+    #[inline(never)]
+    fn any_may_end(&self) -> bool {
         if !self.limited && !self.waits.is_empty() {
-            for wait in &self.waits {
-                if wait.may_end() {
-                    return true;
-                }
-            }
-            return false;
+            return self.waits.iter().any(Wait::may_end);
         }
         let waits = self.waits();
         waits.is_empty() || waits.into_iter().any(Wait::may_end)
@@ -306,8 +313,8 @@ pub(crate) struct Verdict {
 /// this does not wait for that of `waiter`: the thread that has it searches itself.
 fn may_be_resting(waiter: &dyn Waiter) -> bool {
     let rests = || match waiter.waits().waiting.try_lock() {
-        Ok(_) => waiter.waits().published.load(Acquire),
-        Err(TryLockError::Poisoned(_) | TryLockError::WouldBlock) => true,
+        Some(_) => waiter.waits().published.load(Acquire),
+        None => true,
     };
     waiter.has_waited() && rests() || waiter.may_wait_by_state()
 }
@@ -322,8 +329,8 @@ impl Waits {
         subtasks: &mut Subtasks,
         limited: bool,
     ) -> bool {
-        let mut guard = lock(&self.waiting);
-        let waiting = guard.get_or_insert_default();
+        let mut guard = spin_lock(&self.waiting);
+        let waiting = &mut **guard.get_or_insert_default();
         std::mem::swap(&mut waiting.waits, waits);
         waiting.limited = limited;
         if waiting.subtasks.is_some() || subtasks.is_some() {
@@ -345,7 +352,7 @@ impl Waits {
 
     #[cold]
     pub(crate) fn take_for_poll(&self) -> (Option<Verdict>, Subtasks) {
-        let mut guard = lock(&self.waiting);
+        let mut guard = spin_lock(&self.waiting);
         self.for_poll.store(false, Release);
         match guard.as_deref_mut() {
             Some(waiting) => (waiting.verdict.take(), waiting.subtasks.take()),
@@ -355,7 +362,7 @@ impl Waits {
 
     /// Leaves a verdict for the next poll, unless the actor has ended. Returns an earlier one.
     pub(crate) fn set_verdict(&self, verdict: Verdict) -> Option<Verdict> {
-        let mut guard = lock(&self.waiting);
+        let mut guard = spin_lock(&self.waiting);
         let waiting = guard.as_deref_mut()?;
         self.for_poll.store(true, Release);
         waiting.verdict.replace(verdict)
@@ -363,7 +370,7 @@ impl Waits {
 
     /// Returns true for the first caller with this fingerprint of a cycle.
     pub(crate) fn claim_event(&self, cycle: u64) -> bool {
-        let mut guard = lock(&self.waiting);
+        let mut guard = spin_lock(&self.waiting);
         let waiting = guard.as_deref_mut();
         waiting.is_some_and(|waiting| std::mem::replace(&mut waiting.claimed, cycle) != cycle)
     }
@@ -385,7 +392,7 @@ impl Waits {
 
     /// Sets the waker of an actor that blocks its own thread.
     pub(crate) fn set_waker(&self, waker: Option<Waker>) {
-        let replaced = match &mut *lock(&self.waiting) {
+        let replaced = match &mut *spin_lock(&self.waiting) {
             Some(waiting) => std::mem::replace(&mut waiting.waker, waker),
             None if waker.is_none() => None,
             nothing => std::mem::replace(&mut nothing.get_or_insert_default().waker, waker),
@@ -395,7 +402,7 @@ impl Waits {
 
     /// Wakes `waiter`, whose waits these are, or the thread that it blocks.
     pub(crate) fn wake(&self, waiter: &dyn Waiter) {
-        let waker = lock(&self.waiting)
+        let waker = spin_lock(&self.waiting)
             .as_ref()
             .and_then(|waiting| waiting.waker.clone());
         match waker {
@@ -408,12 +415,12 @@ impl Waits {
     pub(crate) fn take_all(&self) -> Option<Box<Waiting>> {
         self.published.store(false, Release);
         self.for_poll.store(false, Release);
-        lock(&self.waiting).take()
+        spin_lock(&self.waiting).take()
     }
 
     /// Calls `look` if the waits are published.
     pub(crate) fn while_resting<T>(&self, look: impl FnOnce(&mut Waiting) -> T) -> Option<T> {
-        let mut waiting = lock(&self.waiting);
+        let mut waiting = spin_lock(&self.waiting);
         let waiting = waiting.as_deref_mut();
         waiting.filter(|_| self.published.load(Acquire)).map(look)
     }

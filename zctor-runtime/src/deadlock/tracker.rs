@@ -101,7 +101,7 @@ impl Note {
         if self.0 == 0 {
             self.0 = new_id();
         }
-        let wait = Wait {
+        let wait = || Wait {
             id: self.0,
             target: target(),
             message,
@@ -110,9 +110,10 @@ impl Note {
             subtask: None,
         };
         if actor == address(cx) {
-            update(|records| records.waits.push(wait));
+            // Made in its place: to copy it right after it was written stalls the processor.
+            update(|records| records.waits.extend(std::iter::once_with(wait)));
         } else {
-            add_subtask(wait, cx);
+            add_subtask(wait(), cx);
         }
     }
 
@@ -263,16 +264,13 @@ fn publish(actor: &dyn Waiter, shared: &dyn Fn() -> Arc<dyn Waiter>) -> bool {
     let mut goes_on = None;
     update(|records| {
         if !records.waits.is_empty() || records.subtasks.is_some() {
-            if !actor.has_waited() {
-                actor.set_has_waited();
-            }
             let Records {
                 waits,
                 subtasks,
                 limited,
                 ..
             } = records;
-            goes_on = Some(actor.waits().publish(waits, subtasks, *limited));
+            goes_on = Some(actor.waits_to_publish().publish(waits, subtasks, *limited));
         }
         // The vector now holds the waits of the previous poll. They can be dropped in place: the poll
         // is over, so a drop that calls `update` has nothing to record.

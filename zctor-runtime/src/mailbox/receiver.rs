@@ -18,7 +18,7 @@ const FEW: usize = 4;
 /// The number of times in a row that an actor yields while its queue is between [`FEW`] and
 /// [`MANY`] and growing. Actor and sender would otherwise contend for the lock every
 /// few messages, which costs both of them several times the messages themselves.
-const PATIENCE: u16 = 16;
+const PATIENCE: u8 = 16;
 
 /// The most messages that are handled before they are counted out together. Until then, the length
 /// that others see is too high by as many.
@@ -36,11 +36,11 @@ pub(crate) struct Inbox<'a, T, Q: MailQueue<T>> {
     unsettled: usize,
     /// Unbounded: how many of the messages that were counted at the last look are to
     /// be received before the next; [`SIGHT`] at most.
-    in_sight: usize,
+    in_sight: u8,
     /// Unbounded: how long the queue was when the actor last yielded to let it grow,
     /// and how many more times it may.
     seen: u16,
-    patience: u16,
+    patience: u8,
     /// Unbounded: the actor yields to a queue that grew while it was idle.
     woke_to_queue: bool,
     /// Bounded: the greatest length of the queue since its memory was last freed.
@@ -104,8 +104,8 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             }
             self.drained = None;
         }
-        if self.unsettled >= self.in_sight {
-            let was_idle = self.unsettled == 0 && self.patience == PATIENCE;
+        if self.unsettled >= usize::from(self.in_sight) {
+            let handled = self.unsettled;
             let view = self.look();
             if view.counted == 0 {
                 return nothing(view);
@@ -113,7 +113,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             let mut in_sight = view.counted;
             if Q::DRAINS && view.counted >= FEW {
                 if self.lets_grow(view) {
-                    self.woke_to_queue = was_idle;
+                    self.woke_to_queue = handled == 0 && self.patience == PATIENCE - 1;
                     return Next::Behind;
                 }
                 if shrink::is_large::<T>(view.counted) {
@@ -124,7 +124,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
                     }
                 }
             }
-            self.in_sight = in_sight.min(SIGHT);
+            self.in_sight = in_sight.min(SIGHT) as u8;
         }
         match self.mailbox.pop() {
             Some(item) => {
@@ -351,6 +351,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
 
 fn nothing<T>(view: View) -> Next<T> {
     if view.closed {
+        std::hint::cold_path();
         Next::Closed
     } else {
         Next::Nothing

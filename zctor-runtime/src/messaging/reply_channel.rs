@@ -20,6 +20,8 @@ use crate::util::catch_panic;
 pub(crate) type Outcome<T, E> = Result<T, NoReply<E>>;
 
 /// Reason why there is no reply.
+// With a tag of one byte each reply is copied in overlapping pieces, which stalls the processor.
+#[repr(usize)]
 pub(crate) enum NoReply<E> {
     Failed(E),
     Fault(Fault),
@@ -65,6 +67,7 @@ impl<T, E> Port<T, E> {
     ///
     /// Sending wakes the caller, whose waker may belong to any executor: a panic in it has no
     /// consequence for the actor that answers.
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn give(mut self, outcome: Outcome<T, E>) -> Result<(), Outcome<T, E>> {
         let Some(sender) = self.0.take() else {
             return Err(outcome);
@@ -74,6 +77,7 @@ impl<T, E> Port<T, E> {
 
     /// Sends the outcome. If the caller has stopped waiting it is dropped, and a panic in that has
     /// no consequence.
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn settle(self, outcome: Outcome<T, E>) {
         if let Err(unwanted) = self.give(outcome) {
             catch_panic::dispose(unwanted);
@@ -197,7 +201,10 @@ impl<T: Send + 'static, E: Send + 'static> TypedPort for DeferredPort<T, E> {
     }
 
     fn into_port(self) -> Port<T, E> {
-        self.defer().0.unbox()
+        if let Some(handed_over) = &self.1 {
+            handed_over.set();
+        }
+        self.0
     }
 }
 
@@ -294,10 +301,7 @@ impl<T: Send + 'static, E: Send + 'static> DeferredPort<T, E> {
 
     /// Returns the reply for the handler.
     pub fn defer(self) -> Reply<T, E> {
-        if let Some(handed_over) = &self.1 {
-            handed_over.set();
-        }
-        Reply(Box::new(self.0))
+        Reply(Box::new(self.into_port()))
     }
 }
 

@@ -189,8 +189,8 @@ impl<T, E> PendingReply<T, E> {
     /// Opens the reply channel of an ask to `actor`.
     pub fn open(actor: Actor) -> (Port<T, E>, PendingReply<T, E>)
     where
-        T: Send + 'static,
-        E: Send + 'static,
+        T: 'static,
+        E: 'static,
     {
         let (port, awaited) = open();
         let pending = PendingReply {

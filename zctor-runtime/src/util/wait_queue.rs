@@ -1,6 +1,7 @@
 //! A queue of wakers, for futures that wait for a condition.
 
 use std::collections::VecDeque;
+use std::num::NonZeroU64;
 use std::task::Waker;
 
 use crate::util::catch_panic;
@@ -16,8 +17,8 @@ pub(crate) struct WaitQueue(Option<Box<Entries>>);
 
 #[derive(Debug, Default)]
 struct Entries {
-    /// The last ticket that was given.
-    given: Ticket,
+    /// The number of tickets that were given.
+    given: u64,
     /// The only waker, which then needs no deque. If it is set, `waiting` is empty.
     first: Option<(Ticket, Waker)>,
     waiting: VecDeque<(Ticket, Waker)>,
@@ -51,8 +52,8 @@ fn wake_each(wakers: VecDeque<(Ticket, Waker)>) {
     }
 }
 
-/// A position in a [`WaitQueue`].
-pub(crate) type Ticket = u64;
+/// A position in a [`WaitQueue`]. Never zero, so that an `Option` of it is one word.
+pub(crate) type Ticket = NonZeroU64;
 
 impl WaitQueue {
     pub(crate) const fn new() -> WaitQueue {
@@ -66,8 +67,9 @@ impl WaitQueue {
     pub(crate) fn register(&mut self, ticket: &mut Option<Ticket>, waker: Waker) -> Option<Waker> {
         let entries = self.0.get_or_insert_default();
         let ticket = *ticket.get_or_insert_with(|| {
-            entries.given += 1;
-            entries.given
+            let ticket = Ticket::MIN.saturating_add(entries.given);
+            entries.given = ticket.get();
+            ticket
         });
         if entries.waiting.is_empty() && entries.first.as_ref().is_none_or(|it| it.0 == ticket) {
             return entries.first.replace((ticket, waker)).map(|(_, old)| old);
