@@ -1,5 +1,7 @@
 //! The command line.
 
+use std::ops::RangeInclusive;
+
 use crate::libraries::{LIBRARIES, Library};
 use crate::machine;
 use crate::rows::{self, GROUPS, Row};
@@ -18,6 +20,7 @@ usage: zctor-benches [options]
   --instructions        instructions in place of time; needs valgrind. They include
                         the spinning of idle workers, so one worker is the most exact
   --wakes               voluntary context switches for each 1000 repetitions
+  --cache-line min,max  measures only while the round trip of a cache line takes so many ns
   --one library row     one measurement in this process, for a profiler";
 
 pub enum Command {
@@ -43,6 +46,7 @@ pub struct Plan {
     times: Option<u64>,
     pub workers: Vec<usize>,
     pub measure: Measure,
+    pub cache_line: Option<RangeInclusive<f64>>,
     pub rows: Vec<&'static Row>,
     pub libraries: Vec<&'static Library>,
 }
@@ -73,6 +77,7 @@ pub fn parse(mut arguments: impl Iterator<Item = String>) -> Result<Command, Str
         times: None,
         workers: vec![2],
         measure: Measure::Time,
+        cache_line: None,
         rows: each("basic,programs", group)?.concat(),
         libraries: LIBRARIES.iter().collect(),
     };
@@ -88,6 +93,14 @@ pub fn parse(mut arguments: impl Iterator<Item = String>) -> Result<Command, Str
             "--quick" => plan.quick = true,
             "--times" => plan.times = Some(positive(&value()?)? as u64),
             "--workers" => plan.workers = each(&value()?, positive)?,
+            "--cache-line" => match each(&value()?, positive)?[..] {
+                [min, max] if min < max => plan.cache_line = Some(min as f64..=max as f64),
+                _ => {
+                    return Err(
+                        "`--cache-line` wants a least and a greatest time, as in 1,200".into(),
+                    );
+                }
+            },
             "--only" => plan.rows = each(&value()?, group)?.concat(),
             "--libraries" => plan.libraries = each(&value()?, library)?,
             "--instructions" | "--wakes" if plan.measure != Measure::Time => {

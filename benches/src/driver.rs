@@ -77,9 +77,13 @@ fn measure(plan: &Plan, row: &'static Row, workers: usize) -> Result<Figures, St
             );
             let _ = io::stderr().flush();
             let command = |times| command(name, row, &Trial { times, ..trial });
-            let figure = match plan.measure {
-                Measure::Instructions => instructions::per_repetition(trial.times, command),
-                Measure::Time | Measure::Wakes => command(trial.times).and_then(alone),
+            let once = || command(trial.times).and_then(alone);
+            let figure = match (plan.measure, &plan.cache_line) {
+                (Measure::Instructions, _) => instructions::per_repetition(trial.times, command),
+                (_, Some(wanted)) if !row.unit.is_memory() => {
+                    machine::while_cache_line(wanted, once)
+                }
+                _ => once(),
             };
             figures.extend(figure.map_err(|text| format!("{} of {name}: {text}", row.name))?);
         }

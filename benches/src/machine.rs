@@ -1,5 +1,6 @@
 //! Costs that differ between machines, and counters of the operating system.
 
+use std::ops::RangeInclusive;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::{Acquire, Release};
 use std::thread::{self, Thread};
@@ -23,10 +24,10 @@ pub fn wakes() -> Option<u64> {
 /// Measures this machine, and returns a line for the head of the tables.
 pub fn describe() -> String {
     let cores = thread::available_parallelism().map_or(1, usize::from);
-    let wake = round_trip(thread::park, Thread::unpark);
+    let wake = round_trip(200, thread::park, Thread::unpark);
     let mut line = format!("cores: {cores}; round trip of a wake-up: {wake:.0} ns");
     if cores > 1 {
-        let cache = round_trip(std::hint::spin_loop, |_| {});
+        let cache = cache_line(200);
         // Threads that spin on one core need a time slice for each pass.
         if cache > 100_000.0 {
             line += "; both threads shared a core: the machine may be busy";
@@ -37,8 +38,34 @@ pub fn describe() -> String {
     line
 }
 
+/// Repeats `measure` until a cache line's round trip is within `wanted` before and after it. The host
+/// of a virtual machine moves its cores, so they share a cache only at times.
+pub fn while_cache_line<T>(
+    wanted: &RangeInclusive<f64>,
+    mut measure: impl FnMut() -> Result<T, String>,
+) -> Result<T, String> {
+    let end = Instant::now() + Duration::from_secs(300);
+    while Instant::now() < end {
+        if !wanted.contains(&cache_line(3)) {
+            thread::sleep(Duration::from_millis(20));
+        } else if let figure = measure()?
+            && wanted.contains(&cache_line(3))
+        {
+            return Ok(figure);
+        }
+    }
+    Err(format!(
+        "for five minutes no cache line took {wanted:?} ns; now: {}",
+        describe()
+    ))
+}
+
+fn cache_line(millis: u64) -> f64 {
+    round_trip(millis, std::hint::spin_loop, |_| {})
+}
+
 /// Returns the median time in which two threads pass a flag there and back, in nanoseconds.
-fn round_trip(wait: impl Fn() + Sync, wake: impl Fn(&Thread) + Sync) -> f64 {
+fn round_trip(millis: u64, wait: impl Fn() + Sync, wake: impl Fn(&Thread) + Sync) -> f64 {
     const HERE: u64 = 0;
     const THERE: u64 = 1;
     const END: u64 = 2;
@@ -62,7 +89,7 @@ fn round_trip(wait: impl Fn() + Sync, wake: impl Fn(&Thread) + Sync) -> f64 {
                 }
             }
         });
-        let end = Instant::now() + Duration::from_millis(200);
+        let end = Instant::now() + Duration::from_millis(millis);
         while Instant::now() < end {
             let begun = Instant::now();
             for _ in 0..BATCH {

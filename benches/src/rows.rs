@@ -99,7 +99,20 @@ const BASIC: &[Row] = &[
         Nanoseconds,
         1_000_000,
     ),
-    row("idle", "idle actor, bytes", Idle, Bytes, 100_000),
+    row(
+        "idle",
+        "idle actor, bytes",
+        Idle { queued: false },
+        Bytes,
+        100_000,
+    ),
+    row(
+        "idle-queued",
+        "idle after a queue, bytes",
+        Idle { queued: true },
+        Bytes,
+        100_000,
+    ),
     row(
         "panic",
         "panic to serving again, ns",

@@ -62,6 +62,7 @@ const TARGETS: &[Target] = &[
     part("panic", "ractor", 1.0),
     part("panic", "erlang", 1.0),
     much("idle", 600.0),
+    part("idle-queued", "actix", 1.0),
     // The queue grows from time to time.
     much("tell-heap", 0.05),
     // None after the first ask.

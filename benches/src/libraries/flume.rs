@@ -179,7 +179,7 @@ pub fn measure(trial: &Trial) -> Option<f64> {
                 assert_eq!(answer.await, Ok(times));
             });
         }),
-        Work::Idle => figure(trial, |times| {
+        Work::Idle { .. } => figure(trial, |times| {
             let mut idle = uncounted(times);
             idle.extend((0..times).map(|_| counter()));
             for counter in &idle {

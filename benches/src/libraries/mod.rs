@@ -9,7 +9,6 @@ mod erlang;
 mod flume;
 #[cfg(feature = "rivals")]
 mod kameo;
-mod lock_free;
 #[cfg(feature = "rivals")]
 mod mpsc;
 #[cfg(feature = "rivals")]
@@ -34,7 +33,7 @@ pub const LIBRARIES: &[Library] = &[
     },
     Library {
         name: "lock_free",
-        measure: lock_free::measure,
+        measure: zctor::measure_lock_free,
     },
     Library {
         name: "sampled",

@@ -8,7 +8,9 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{mpsc, oneshot};
 
 use super::tokio::{run, start};
-use crate::work::{CROWD, Caller, Pings, Trial, Work, figure, from_threads, latency, uncounted};
+use crate::work::{
+    CROWD, Caller, PAIRS, Pings, Trial, Work, figure, from_threads, latency, uncounted,
+};
 
 enum Counter {
     Add(u64),
@@ -106,6 +108,19 @@ fn start_crowd(runtime: &Runtime, times: u64) -> Receiver<()> {
     finished
 }
 
+/// Returns the first task of a ring, and the receiver of the end of a token.
+fn ring(runtime: &Runtime, actors: u64) -> (UnboundedSender<u64>, Receiver<()>) {
+    let (done, finished) = channel();
+    let (first, mut inbox) = unbounded_channel();
+    for _ in 1..actors {
+        let (next, following) = unbounded_channel();
+        runtime.spawn(pass(inbox, next, done.clone()));
+        inbox = following;
+    }
+    runtime.spawn(pass(inbox, first.clone(), done));
+    (first, finished)
+}
+
 pub fn measure(trial: &Trial) -> Option<f64> {
     let runtime = start(trial);
     let counter = || {
@@ -134,14 +149,7 @@ pub fn measure(trial: &Trial) -> Option<f64> {
             })
         }
         Work::Ring { actors } => {
-            let (done, finished) = channel();
-            let (first, mut inbox) = unbounded_channel();
-            for _ in 1..actors {
-                let (next, following) = unbounded_channel();
-                runtime.spawn(pass(inbox, next, done.clone()));
-                inbox = following;
-            }
-            runtime.spawn(pass(inbox, first.clone(), done));
+            let (first, finished) = ring(&runtime, actors);
             figure(trial, |times| {
                 first.send(times).expect("the loop runs");
                 finished.recv().expect("the token arrives");
@@ -174,7 +182,7 @@ pub fn measure(trial: &Trial) -> Option<f64> {
                 assert_eq!(answer.await, Ok(times));
             });
         }),
-        Work::Idle => figure(trial, |times| {
+        Work::Idle { .. } => figure(trial, |times| {
             let mut idle = uncounted(times);
             idle.extend((0..times).map(|_| counter()));
             for counter in &idle {
@@ -185,6 +193,9 @@ pub fn measure(trial: &Trial) -> Option<f64> {
         }),
         Work::LoadedAsk(caller) => {
             start_crowd(&runtime, u64::MAX);
+            for _ in 0..PAIRS * trial.workers {
+                ring(&runtime, 2).0.send(u64::MAX).expect("the loop runs");
+            }
             let counter = counter();
             latency::figure(trial, |times| match caller {
                 Caller::Actor => {

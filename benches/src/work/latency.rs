@@ -2,12 +2,15 @@
 
 use std::time::{Duration, Instant};
 
-use super::{Trial, Unit, warm_up};
+use super::{Trial, Unit, share, warm_up};
 
 /// Warms up, and returns the trial's quantile of the times that `round` returns.
 pub fn figure(trial: &Trial, mut round: impl FnMut(u64) -> Vec<Duration>) -> f64 {
     round(warm_up(trial.times));
-    quantile(trial, round(trial.times))
+    // Workers differ in their load, and an asker stays on one for a round.
+    let rounds = trial.times.div_ceil(100);
+    let times = (0..rounds).flat_map(|index| round(share(trial.times, rounds, index)));
+    quantile(trial, times.collect())
 }
 
 pub fn quantile(trial: &Trial, mut times: Vec<Duration>) -> f64 {

@@ -26,13 +26,14 @@ pub enum Work {
     Spawn,
     /// One actor sends to another with a capacity of 64, and waits while its mailbox is full.
     Bounded,
-    /// Idle actors that have handled one message.
-    Idle,
+    /// Idle actors that have handled a tell and an ask. With `queued`, zctor gets both at once; the
+    /// other libraries queue each message in any case.
+    Idle { queued: bool },
     /// An actor panics, is restarted, and answers.
     Panic,
     /// A program of many actors.
     Program(Program),
-    /// An otherwise idle actor is asked while `AllToAll` keeps all workers busy.
+    /// An otherwise idle actor is asked while `AllToAll` and [`PAIRS`] keep all workers busy.
     LoadedAsk(Caller),
     /// A plain thread asks an actor while a supervisor works on 100,000 other actors.
     Neighbour(Phase),
@@ -72,6 +73,10 @@ pub const STAGES: u64 = 5;
 
 /// The number of actors in `AllToAll`.
 pub const CROWD: u64 = 100;
+
+/// The number of ping-pong pairs for each worker in `LoadedAsk`. Without them all messages of
+/// `AllToAll` gather on one worker, and the asker has another to itself.
+pub const PAIRS: usize = 8;
 
 /// One measurement.
 #[derive(Clone, Copy)]

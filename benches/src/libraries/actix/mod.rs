@@ -298,7 +298,7 @@ fn measure_on(threads: usize, trial: &Trial) -> Option<f64> {
         }),
         // `do_send` does not wait for capacity, and `send` waits for the answer.
         Work::Bounded => return None,
-        Work::Idle => figure(trial, |times| {
+        Work::Idle { .. } => figure(trial, |times| {
             home.run(async move || {
                 let start = |_| Tally::default().start();
                 let mut idle = uncounted(times);

@@ -237,7 +237,7 @@ pub fn measure(trial: &Trial) -> Option<f64> {
                 assert_eq!(narrow.ask(Total).await.expect("it answers"), times);
             });
         }),
-        Work::Idle => figure(trial, |times| {
+        Work::Idle { .. } => figure(trial, |times| {
             let mut idle = uncounted(times);
             idle.extend((0..times).map(|_| unbounded()));
             for counter in &idle {

@@ -246,7 +246,7 @@ pub fn measure(trial: &Trial) -> Option<f64> {
         }),
         // ractor has no bounded mailboxes.
         Work::Bounded => return None,
-        Work::Idle => figure(trial, |times| {
+        Work::Idle { .. } => figure(trial, |times| {
             let mut idle = uncounted(times);
             idle.extend((0..times).map(|_| runtime.block_on(counter())));
             for counter in &idle {

@@ -1,5 +1,6 @@
 //! zctor.
 
+mod mailboxes;
 mod neighbour;
 mod programs;
 
@@ -11,26 +12,8 @@ use std::time::Duration;
 use zctor::Metrics;
 use zctor::prelude::*;
 
-use crate::work::{CROWD, Caller, Pings, Trial, Work, figure, from_threads, latency, uncounted};
-
-#[actor]
-enum Counter {
-    Add(u64),
-    #[reply(u64)]
-    Total,
-}
-
-struct Tally(u64);
-
-#[handlers]
-impl CounterActor for Tally {
-    fn add(&mut self, value: u64) {
-        self.0 += value;
-    }
-    fn total(&self) -> u64 {
-        self.0
-    }
-}
+use self::mailboxes::default::{Counter, CounterHandle, Tally, ring};
+use crate::work::{CROWD, Caller, PAIRS, Pings, Trial, Work, figure, latency};
 
 #[actor]
 enum Bomb {
@@ -63,48 +46,6 @@ struct Home;
 impl FamilyChildren for Home {
     fn child(&mut self, _: &FamilyHandle) -> Child<Bomb> {
         Bomb::child(Tally(0))
-    }
-}
-
-#[actor(mailbox = 64)]
-enum Narrow {
-    Add(u64),
-    #[reply(u64)]
-    Total,
-}
-
-#[handlers]
-impl NarrowActor for Tally {
-    fn add(&mut self, value: u64) {
-        self.0 += value;
-    }
-    fn total(&self) -> u64 {
-        self.0
-    }
-}
-
-#[actor]
-enum Node {
-    Join(NodeHandle),
-    Token(u64),
-}
-
-struct Link {
-    next: Option<NodeHandle>,
-    done: Sender<()>,
-}
-
-#[handlers]
-impl NodeActor for Link {
-    fn join(&mut self, value: NodeHandle) {
-        self.next = Some(value);
-    }
-    fn token(&mut self, value: u64) -> Result<(), Failure> {
-        match (&self.next, value.checked_sub(1)) {
-            (Some(next), Some(left)) => next.token(left)?,
-            _ => self.done.send(())?,
-        }
-        Ok(())
     }
 }
 
@@ -142,12 +83,6 @@ impl PeerActor for Member {
 /// Runs the measurements that are made from inside an actor.
 #[actor]
 enum Driver {
-    #[reply(u64)]
-    Ask(CounterHandle, u64),
-    #[reply(())]
-    Spawn(u64),
-    #[reply(u64)]
-    Fill(NarrowHandle, u64),
     #[reply(())]
     Crash(BombHandle, u64),
     #[reply(Vec<Duration>)]
@@ -158,23 +93,6 @@ struct Wheel;
 
 #[handlers]
 impl DriverActor for Wheel {
-    async fn ask(&mut self, counter: CounterHandle, times: u64) -> Result<u64, Failure> {
-        let mut sum = 0;
-        for _ in 0..times {
-            sum += counter.total().await?;
-        }
-        Ok(sum)
-    }
-    async fn spawn(&mut self, times: u64, ctx: &mut Context<Driver>) -> Result<(), Failure> {
-        let system = ctx.system();
-        for _ in 0..times {
-            let counter = Counter::spawn(&system, Tally(0));
-            counter.add(1)?;
-            counter.stop();
-            counter.stopped().await;
-        }
-        Ok(())
-    }
     async fn crash(&mut self, child: BombHandle, times: u64) -> Result<(), Failure> {
         for _ in 0..times {
             child.crash()?;
@@ -187,12 +105,6 @@ impl DriverActor for Wheel {
             counter.total().await.expect("it answers")
         })
         .await
-    }
-    async fn fill(&mut self, narrow: NarrowHandle, times: u64) -> Result<u64, Failure> {
-        for _ in 0..times {
-            narrow.add(1).await?;
-        }
-        Ok(narrow.total().await?)
     }
 }
 
@@ -222,90 +134,39 @@ fn start_crowd(system: &System, times: u64) -> (Arc<Vec<PeerHandle>>, Receiver<(
     (peers, finished)
 }
 
+/// Starts a system that ends with the process, so that no run waits for the end of its actors.
+fn start(metrics: Metrics, trial: &Trial) -> ManuallyDrop<System> {
+    let builder = System::builder().workers(trial.workers).metrics(metrics);
+    // The other libraries print no line for a crash either.
+    ManuallyDrop::new(builder.quiet().build().expect("the system starts"))
+}
+
+pub fn measure_lock_free(trial: &Trial) -> Option<f64> {
+    mailboxes::lock_free::measure(&start(Metrics::Off, trial), trial)
+}
+
 pub fn measure(trial: &Trial) -> Option<f64> {
     measure_with(Metrics::Off, trial)
 }
 
 pub fn measure_with(metrics: Metrics, trial: &Trial) -> Option<f64> {
-    let system = System::builder()
-        .workers(trial.workers)
-        .metrics(metrics)
-        // The other libraries print no line for a crash either.
-        .quiet()
-        .build()
-        .expect("the system starts");
-    // It ends with the process, so that no run waits for the end of its actors.
-    let system = ManuallyDrop::new(system);
+    let system = start(metrics, trial);
     let counter = || Counter::spawn(&system, Tally(0));
     let driver = Driver::spawn(&system, Wheel);
     Some(match trial.work {
-        Work::Tell { senders } => figure(trial, |times| {
-            let counter = counter();
-            from_threads(senders, times, || {
-                let counter = counter.clone();
-                move || counter.add(1).expect("the counter lives")
-            });
-            assert_eq!(counter.total().wait().expect("it answers"), times);
-        }),
-        Work::Ask => {
-            let counter = counter();
-            figure(trial, |times| {
-                let sum = driver.ask(counter.clone(), times).wait();
-                assert_eq!(sum.expect("it answers"), 0);
-            })
-        }
-        Work::Ring { actors } => {
-            let (done, finished) = channel();
-            let spawn = |_| {
-                Node::spawn(
-                    &system,
-                    Link {
-                        next: None,
-                        done: done.clone(),
-                    },
-                )
-            };
-            let nodes: Vec<_> = (0..actors).map(spawn).collect();
-            for (place, node) in nodes.iter().enumerate() {
-                let next = nodes[(place + 1) % nodes.len()].clone();
-                node.join(next).expect("the node lives");
-            }
-            let figure = figure(trial, |times| {
-                nodes[0].token(times).expect("the node lives");
-                finished.recv().expect("the token arrives");
-            });
-            // The nodes keep each other alive.
-            nodes.iter().for_each(|node| node.stop());
-            figure
-        }
         Work::AllToAll => figure(trial, |times| {
             let (peers, finished) = start_crowd(&system, times);
             (0..CROWD).for_each(|_| finished.recv().expect("all pings are answered"));
             peers.iter().for_each(|peer| peer.stop());
         }),
-        Work::Spawn => figure(trial, |times| {
-            driver.spawn(times).wait().expect("they are spawned");
-        }),
-        Work::Bounded => figure(trial, |times| {
-            let narrow = Narrow::spawn(&system, Tally(0));
-            let total = driver.fill(narrow, times).wait();
-            assert_eq!(total.expect("it answers"), times);
-        }),
-        Work::Idle => figure(trial, |times| {
-            let mut idle = uncounted(times);
-            idle.extend((0..times).map(|_| counter()));
-            for counter in &idle {
-                counter.add(1).expect("the counter lives");
-                // The ask is sent by another actor: from a plain thread, it would also monitor the
-                // actor's end, and allocate memory for this.
-                let total = driver.ask(CounterHandle::clone(counter), 1).wait();
-                assert_eq!(total.expect("it answers"), 1);
-            }
-            idle
-        }),
         Work::Program(program) => programs::measure(&system, program, trial),
         Work::LoadedAsk(caller) => {
             let (peers, _) = start_crowd(&system, u64::MAX);
+            for _ in 0..PAIRS * trial.workers {
+                ring(&system, 2).0[0]
+                    .token(u64::MAX)
+                    .expect("the node lives");
+            }
             let counter = counter();
             let figure = latency::figure(trial, |times| match caller {
                 Caller::Actor => driver
@@ -335,5 +196,6 @@ pub fn measure_with(metrics: Metrics, trial: &Trial) -> Option<f64> {
                 crashed.expect("it is there again each time");
             })
         }
+        _ => return mailboxes::default::measure(&system, trial),
     })
 }
