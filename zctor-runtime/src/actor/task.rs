@@ -26,6 +26,7 @@ use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll, ready};
 
 use async_task::{ScheduleInfo, WithInfo};
@@ -35,6 +36,7 @@ use crate::cell::flags::WAITED;
 use crate::children::stop::StopChildren;
 use crate::deadlock::Waiter;
 use crate::deadlock::tracker;
+use crate::executor::load;
 use crate::executor::task::TaskTag;
 use crate::exit::{Cause, Crash, ExitReason, Place};
 use crate::lifecycle::event::EventKind;
@@ -243,7 +245,9 @@ fn poll_message_loop(
     cx: &mut Context<'_>,
 ) -> Poll<ExitReason> {
     tracker::begin_poll(core.rests_waiting().then(|| core.waits()), cx);
+    let handled = core.handled.load(Relaxed);
     let polled = catch_unwind(AssertUnwindSafe(|| incarnation.as_mut().poll(cx)));
+    load::count_handled(core.handled.load(Relaxed).wrapping_sub(handled));
     match polled {
         Ok(Poll::Pending) => {
             let waits = tracker::end_poll(&**actor, &|| Arc::clone(actor) as _);

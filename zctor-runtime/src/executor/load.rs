@@ -1,10 +1,22 @@
-//! The load of worker threads, which a system with metrics measures.
+//! The load of worker threads: their messages, and the times that a system with metrics measures.
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 thread_local! {
     static WORKER: Cell<usize> = const { Cell::new(usize::MAX) };
+    static HANDLED: Cell<u64> = const { Cell::new(0) };
+}
+
+/// Counts messages that the current thread has handled.
+#[inline]
+pub(crate) fn count_handled(messages: u64) {
+    HANDLED.set(HANDLED.get().wrapping_add(messages));
+}
+
+#[inline]
+pub(crate) fn handled() -> u64 {
+    HANDLED.get()
 }
 
 /// Returns the index of the current thread among the workers of its system, or `usize::MAX`.

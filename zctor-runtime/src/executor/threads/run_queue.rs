@@ -15,7 +15,7 @@
 //! - A searcher that finds no task first counts itself as asleep, and then looks at the queues once
 //!   more. Either it sees the task, or the thread that queued the task sees it asleep.
 //!
-//! A worker whose steals do not pay (`steal_backoff.rs`) *pauses*: it sleeps for a limited time, and
+//! While steals do not pay (`steal_backoff.rs`) a thief *pauses*: it sleeps for a limited time, and
 //! searches after it. Meanwhile only a task in the shared queue wakes a worker.
 //!
 //! Other workers do not steal from a slot. If the worker is blocked, the monitor thread gives them
@@ -28,12 +28,14 @@ use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
 use crossbeam_deque::{Injector, Steal, Worker as Deque};
+use crossbeam_utils::CachePadded;
 use crossbeam_utils::sync::{Parker, Unparker};
 
 use crate::executor::coarse_clock::CoarseClock;
 use crate::executor::load::Measuring;
 use crate::executor::task::Runnable;
 use crate::executor::threads::quiescence::Activity;
+use crate::executor::threads::steal_backoff::StealBackoff;
 use crate::executor::threads::thread_set::ThreadSet;
 use crate::executor::threads::workers::{OwnParts, Worker, WorkerRef, Workers};
 use crate::util::catch_panic;
@@ -52,6 +54,7 @@ pub(crate) struct RunQueue {
     sleepers: Mutex<Vec<WorkerRef>>,
     /// A worker pauses, and searches after it has cleared this.
     paused: AtomicBool,
+    pub(crate) steal_backoff: CachePadded<Mutex<StealBackoff>>,
     closed: AtomicBool,
     pub(crate) monitor: Unparker,
     /// The monitor thread sleeps until it is woken, since no worker was awake.
@@ -79,6 +82,7 @@ impl RunQueue {
             idle: AtomicUsize::new(0),
             sleepers: Mutex::default(),
             paused: AtomicBool::new(false),
+            steal_backoff: Mutex::new(StealBackoff::new(Instant::now())).into(),
             closed: AtomicBool::new(false),
             monitor,
             monitor_rests: AtomicBool::new(false),

@@ -1,5 +1,5 @@
-//! Tests of pauses and yields. Without optimization no task is short enough to cause a pause, so they
-//! call it themselves.
+//! Tests of pauses and yields. They begin the pauses themselves, as those of a system depend on the
+//! speed of the machine.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;

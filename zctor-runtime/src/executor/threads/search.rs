@@ -3,81 +3,88 @@
 use std::time::Instant;
 
 use crate::executor::task::Runnable;
-use crate::executor::threads::run_queue::{LocalQueue, retry};
+use crate::executor::threads::run_queue::{LocalQueue, RunQueue, retry};
 use crate::executor::threads::search_budget::SearchBudget;
-use crate::executor::threads::steal_backoff::StealBackoff;
 use crate::util::lock::lock;
 
-/// A worker, with the results of its earlier searches.
-pub(super) struct Search<'a> {
-    local: &'a LocalQueue,
-    budget: SearchBudget,
-    backoff: StealBackoff,
+/// Searches for a task, and sleeps until there is one. None if the worker has to end.
+#[inline(never)]
+pub(super) fn wait_for_task(local: &LocalQueue, budget: &mut SearchBudget) -> Option<Runnable> {
+    local.worker.progress.rest();
+    local.queue.start_searching();
+    local.set_busy(false);
+    while !local.queue.is_closed() {
+        let task = match search(local, budget) {
+            Found::Task(task) => Some(task),
+            _ if local.must_end() => None,
+            Found::Nothing => {
+                local.queue.sleep(local);
+                continue;
+            }
+            Found::PauseUntil(end) => {
+                local.queue.pause(local, end);
+                continue;
+            }
+        };
+        local.queue.stop_searching();
+        local.set_busy(true);
+        return task;
+    }
+    None
 }
 
-impl<'a> Search<'a> {
-    pub(super) fn new(local: &'a LocalQueue) -> Search<'a> {
-        Search {
-            local,
-            budget: SearchBudget::default(),
-            backoff: StealBackoff::new(),
+enum Found {
+    Task(Runnable),
+    PauseUntil(Instant),
+    Nothing,
+}
+
+/// Looks at all queues, as often as the budget allows.
+fn search(local: &LocalQueue, budget: &mut SearchBudget) -> Found {
+    for round in 0..budget.rounds() {
+        match local
+            .take_shared()
+            .map_or_else(|| steal(local), Found::Task)
+        {
+            Found::Nothing => (0..round).for_each(|_| std::hint::spin_loop()),
+            found => {
+                budget.found(round);
+                return found;
+            }
         }
     }
+    budget.missed();
+    Found::Nothing
+}
 
-    /// Searches for a task, and sleeps until there is one. None if the worker has to end.
-    #[inline(never)]
-    pub(super) fn wait_for_task(&mut self) -> Option<Runnable> {
-        let local = self.local;
-        let progress = &local.worker.progress;
-        progress.rest();
-        local.queue.start_searching();
-        local.set_busy(false);
-        let mut pause = self.backoff.end_run(Instant::now, progress.turns());
-        while !local.queue.is_closed() {
-            let task = self.spin(&mut pause);
-            if task.is_some() || local.must_end() {
-                local.queue.stop_searching();
-                local.set_busy(true);
-                return task;
-            }
-            local.queue.sleep(local);
-        }
-        None
-    }
-
-    /// Looks at all queues, as often as the budget allows. It steals nothing before `pause` ends.
-    fn spin(&mut self, pause: &mut Option<Instant>) -> Option<Runnable> {
-        for round in 0..self.budget.rounds() {
-            if let Some(task) = self.local.take_shared().or_else(|| self.steal(pause)) {
-                self.budget.found(round);
-                return Some(task);
-            }
-            for _ in 0..round {
-                std::hint::spin_loop();
-            }
-        }
-        self.budget.missed();
-        None
-    }
-
-    fn steal(&mut self, pause: &mut Option<Instant>) -> Option<Runnable> {
-        let (local, queue) = (self.local, &self.local.queue);
-        if pause.is_some() {
-            if let Some(end) = pause.take_if(|_| queue.has_tasks())
-                && Instant::now() < end
-            {
-                queue.pause(local, end);
-            }
+fn steal(local: &LocalQueue) -> Found {
+    let (queue, mut otherwise) = (&local.queue, Found::Nothing);
+    let found = queue.workers.find_map(local.worker.index + 1, |victim| {
+        if victim.stealer.is_empty() {
             return None;
         }
-        let task = queue.workers.find_map(local.worker.index + 1, |victim| {
-            retry(|| victim.stealer.steal_batch_and_pop(&local.deque))
-        })?;
+        if let Some(end) = pause(queue)
+            && victim.rate.is_high()
+        {
+            otherwise = Found::PauseUntil(end);
+            return None;
+        }
+        let task = retry(|| victim.stealer.steal_batch_and_pop(&local.deque))?;
         if queue.measures_load {
             lock(&local.worker.load).steals += 1;
         }
-        self.backoff
-            .begin_run(Instant::now(), local.worker.progress.turns());
-        Some(task)
-    }
+        Some(Found::Task(task))
+    });
+    found.unwrap_or(otherwise)
+}
+
+/// Returns the end of the current pause. A thief does not wait for another that looks, but steals.
+fn pause(queue: &RunQueue) -> Option<Instant> {
+    let rate = |passed| {
+        let mut sum = 0.0;
+        queue.workers.for_each(|it| sum += it.rate.sample(passed));
+        sum
+    };
+    let now = Instant::now();
+    queue.steal_backoff.try_lock().ok()?.pause(now, rate)
 }

@@ -1,59 +1,126 @@
-//! Decides when a worker stops stealing for a moment.
+//! Decides when workers stop stealing for a moment.
 //!
-//! Where all messages pass one actor and handlers are short, a thief runs out of tasks within
-//! microseconds, again and again. Each steal moves actors to another core's cache, which takes
-//! longer than their handlers, so two workers are slower than one.
+//! A steal moves actors to another core's cache. If handlers are short, that may take longer than
+//! they do, so that two workers are slower than one. It depends on the program and on the machine, so
+//! it is measured: at high message rates the thieves pause for one window now and then. The pause goes
+//! on while more messages are handled in each window than were with steals.
 //!
-//! A *run* lasts from a steal until the thief has no task. The thief pauses only if both its runs and
-//! their tasks are short: with longer tasks even a short run is a gain.
+//! A pause covers only the workers that had a high rate in the last window. So tasks behind a long
+//! handler are stolen after two windows at most.
 
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::{Duration, Instant};
 
-const SHORT_RUN_NANOS: u64 = 4_000;
-const SHORT_TASK_NANOS: u64 = 400;
-/// The time without steals. Tasks that could run in parallel are late by as much.
-const PAUSE: Duration = Duration::from_micros(100);
-/// The number of runs over which the averages move.
-const RUNS: u64 = 8;
-/// The most that one run counts for: its thread may have lost the processor.
-const LONGEST_RUN: Duration = Duration::from_millis(1);
-const MOST_TASKS: usize = 1_000;
+/// The time over which a rate is measured.
+const WINDOW: Duration = Duration::from_micros(100);
+/// Messages a second.
+const HIGH_RATE: f64 = 1.5e6;
+/// The weight that the best rate keeps at each measurement. A single window may have a time
+/// without work, against which any pause would win.
+const DECAY: f64 = 0.95;
+/// A pause has up to 2^score windows; with a negative score 2^-score lie between two pauses.
+const LEAST_SCORE: i32 = -8;
+const FIRST_SCORE: i32 = -2;
+const MOST_SCORE: i32 = 6;
 
-pub(super) struct StealBackoff {
-    /// The time and the worker's turn at the start of the current run.
-    run: Option<(Instant, usize)>,
-    /// The sums of the last runs, with a weight that decays.
-    nanos: u64,
-    tasks: u64,
+/// The message rate of one worker.
+#[derive(Default)]
+pub(crate) struct MessageRate {
+    /// Written by the worker. The other fields are written under the lock of the [`StealBackoff`].
+    handled: AtomicU64,
+    sampled: AtomicU64,
+    is_high: AtomicBool,
+}
+
+impl MessageRate {
+    pub(super) fn set_handled(&self, total: u64) {
+        self.handled.store(total, Relaxed);
+    }
+
+    /// Returns the rate in the time that has `passed` since the last call.
+    pub(super) fn sample(&self, passed: Duration) -> f64 {
+        let handled = self.handled.load(Relaxed);
+        let messages = handled.wrapping_sub(self.sampled.swap(handled, Relaxed));
+        let rate = messages as f64 / passed.as_secs_f64();
+        self.is_high.store(rate >= HIGH_RATE, Relaxed);
+        rate
+    }
+
+    pub(super) fn is_high(&self) -> bool {
+        self.is_high.load(Relaxed)
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Phase {
+    Stealing,
+    /// Stealing, in the window before a pause.
+    Measuring,
+    Paused {
+        windows: u32,
+    },
+}
+
+pub(crate) struct StealBackoff {
+    phase: Phase,
+    /// The start and the end of the phase, or of the window of a pause.
+    start: Instant,
+    end: Instant,
+    /// The best recent rate with steals.
+    best: f64,
+    /// Rises with each pause that was faster until its end, and falls with each other.
+    score: i32,
 }
 
 impl StealBackoff {
-    pub(super) fn new() -> StealBackoff {
+    pub(super) fn new(now: Instant) -> StealBackoff {
         StealBackoff {
-            run: None,
-            nanos: LONGEST_RUN.as_nanos() as u64,
-            tasks: 0,
+            phase: Phase::Stealing,
+            start: now,
+            end: now,
+            best: 0.0,
+            score: FIRST_SCORE,
         }
     }
 
-    pub(super) fn begin_run(&mut self, now: Instant, turn: usize) {
-        self.run = Some((now, turn));
+    /// Called before a steal. Returns the time until which the thief pauses instead. `rate` returns the
+    /// sum of the [samples](MessageRate::sample) of all workers.
+    pub(super) fn pause(
+        &mut self,
+        now: Instant,
+        rate: impl FnOnce(Duration) -> f64,
+    ) -> Option<Instant> {
+        if now > self.end {
+            self.phase = self.next_phase(rate(now - self.start));
+            self.start = now;
+            self.end = match self.phase {
+                Phase::Stealing => now + WINDOW * (1 << (-self.score).max(0)),
+                Phase::Measuring | Phase::Paused { .. } => now + WINDOW,
+            };
+        }
+        matches!(self.phase, Phase::Paused { .. }).then_some(self.end)
     }
 
-    /// Ends the run, if there is one. Returns the time before which the worker steals nothing.
-    pub(super) fn end_run(
-        &mut self,
-        now: impl FnOnce() -> Instant,
-        turn: usize,
-    ) -> Option<Instant> {
-        let (begun, first_turn) = self.run.take()?;
-        let now = now();
-        let time = now.saturating_duration_since(begun).min(LONGEST_RUN);
-        let tasks = turn.wrapping_sub(first_turn).min(MOST_TASKS);
-        self.nanos = self.nanos - self.nanos / RUNS + time.as_nanos() as u64;
-        self.tasks = self.tasks - self.tasks / RUNS + tasks as u64;
-        let limit = (RUNS * SHORT_RUN_NANOS).min(self.tasks * SHORT_TASK_NANOS);
-        (self.nanos < limit).then(|| now + PAUSE)
+    fn next_phase(&mut self, rate: f64) -> Phase {
+        match self.phase {
+            Phase::Stealing => Phase::Measuring,
+            Phase::Measuring if rate < HIGH_RATE => Phase::Stealing,
+            Phase::Measuring => {
+                self.best = rate.max(self.best * DECAY);
+                let windows = 1 << self.score.max(0);
+                Phase::Paused { windows }
+            }
+            Phase::Paused { windows } if rate > self.best && windows > 1 => {
+                let windows = windows - 1;
+                Phase::Paused { windows }
+            }
+            Phase::Paused { .. } => {
+                let step = if rate > self.best { 1 } else { -1 };
+                self.score = (self.score + step).clamp(LEAST_SCORE, MOST_SCORE);
+                Phase::Stealing
+            }
+        }
     }
 }
 
@@ -61,31 +128,60 @@ impl StealBackoff {
 mod tests {
     use super::*;
 
-    /// Returns the number of pauses in 100 runs, each of `tasks` tasks that take `nanos`.
-    fn pauses(backoff: &mut StealBackoff, tasks: usize, nanos: u64) -> usize {
-        let start = Instant::now();
-        let end = start + Duration::from_nanos(tasks as u64 * nanos);
-        let run = |_: &u32| {
-            backoff.begin_run(start, usize::MAX);
-            backoff.end_run(|| end, tasks - 1) == Some(end + PAUSE)
+    /// Returns how many of `windows` are pauses. `rate` gets the number of a window and true in a
+    /// pause, and returns millions of messages a second.
+    fn pauses(backoff: &mut StealBackoff, windows: u32, rate: impl Fn(u32, bool) -> f64) -> usize {
+        let (start, mut paused) = (backoff.start, false);
+        let window = |&number: &u32| {
+            let now = start + (WINDOW + Duration::from_nanos(1)) * number;
+            paused = backoff.pause(now, |_| rate(number, paused) * 1e6).is_some();
+            paused
         };
-        (0..100).filter(run).count()
+        (1..=windows).filter(window).count()
+    }
+
+    fn steady(stealing: f64, pausing: f64) -> impl Fn(u32, bool) -> f64 {
+        move |_, paused| if paused { pausing } else { stealing }
     }
 
     #[test]
-    fn only_short_runs_of_short_tasks_cause_pauses() {
-        let pauses = |tasks, nanos| pauses(&mut StealBackoff::new(), tasks, nanos);
-        assert!((50..80).contains(&pauses(3, 100)));
-        assert_eq!(pauses(3, 1_000), 0);
-        assert_eq!(pauses(100, 100), 0);
+    fn thieves_pause_while_that_is_faster() {
+        let backoff = &mut StealBackoff::new(Instant::now());
+        assert!(pauses(backoff, 10_000, steady(8.0, 13.0)) > 9_500);
+        assert!(pauses(backoff, 10_000, steady(20.0, 7.0)) < 100);
+        assert!(pauses(backoff, 10_000, steady(8.0, 13.0)) > 6_000);
     }
 
     #[test]
-    fn first_long_task_ends_the_pauses() {
-        let mut backoff = StealBackoff::new();
-        pauses(&mut backoff, 3, 100);
-        assert_eq!(pauses(&mut backoff, 3, 100), 100);
-        assert_eq!(backoff.end_run(Instant::now, 0), None, "without a steal");
-        assert_eq!(pauses(&mut backoff, 1, 20_000), 0);
+    fn low_rates_cause_no_pause() {
+        let backoff = &mut StealBackoff::new(Instant::now());
+        assert_eq!(pauses(backoff, 10_000, steady(0.5, 1.0)), 0);
+    }
+
+    #[test]
+    fn long_pause_ends_with_its_first_slow_window() {
+        let backoff = &mut StealBackoff::new(Instant::now());
+        pauses(backoff, 1_000, steady(8.0, 13.0));
+        assert!(matches!(backoff.phase, Phase::Paused { windows: 2.. }));
+        assert_eq!(pauses(backoff, 100, steady(0.1, 0.1)), 0);
+    }
+
+    #[test]
+    fn gaps_between_bursts_do_not_count_against_steals() {
+        let backoff = &mut StealBackoff::new(Instant::now());
+        let rate = |window, paused| match (paused, window % 7) {
+            (true, _) => 5.0,
+            (false, 0..3) => 2.0,
+            (false, _) => 10.0,
+        };
+        assert!(pauses(backoff, 10_000, rate) < 200);
+    }
+
+    #[test]
+    fn worker_in_a_long_handler_has_no_high_rate() {
+        let rate = MessageRate::default();
+        rate.set_handled(1_000);
+        assert!(rate.sample(WINDOW) > 9e6 && rate.is_high());
+        assert!(rate.sample(WINDOW) < 1.0 && !rate.is_high());
     }
 }

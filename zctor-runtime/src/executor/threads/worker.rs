@@ -5,10 +5,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use crate::executor::block_on::mark_worker_thread;
-use crate::executor::load::set_worker_index;
+use crate::executor::load::{handled, set_worker_index};
 use crate::executor::task::Runnable;
 use crate::executor::threads::run_queue::{LocalQueue, RunQueue};
-use crate::executor::threads::search::Search;
+use crate::executor::threads::search::wait_for_task;
+use crate::executor::threads::search_budget::SearchBudget;
 use crate::executor::threads::stall_detector::Progress;
 use crate::util::catch_panic;
 
@@ -26,16 +27,18 @@ pub(crate) fn start_worker(local: LocalQueue) -> io::Result<()> {
 
 fn work(local: &LocalQueue) {
     mark_worker_thread();
-    let (queue, progress) = (&*local.queue, &local.worker.progress);
+    let (queue, worker) = (&*local.queue, &**local.worker);
+    let progress = &worker.progress;
     progress.cpu_time.begin();
-    set_worker_index(local.worker.index);
+    set_worker_index(worker.index);
     local.set_busy(true);
-    let mut search = Search::new(local);
+    let mut budget = SearchBudget::default();
     while !queue.is_closed() && !local.must_end() {
-        let Some(task) = next(local).or_else(|| search.wait_for_task()) else {
+        let Some(task) = next(local).or_else(|| wait_for_task(local, &mut budget)) else {
             break;
         };
         run(task, progress, queue);
+        worker.rate.set_handled(handled());
         if progress.take_replaced() {
             queue.worker_back();
         }
@@ -61,6 +64,10 @@ fn next(local: &LocalQueue) -> Option<Runnable> {
     if let Some(task) = local.worker.slot.take() {
         if local.streak.get() < SLOT_STREAK {
             local.streak.set(local.streak.get() + 1);
+            return Some(task);
+        }
+        if local.deque.is_empty() {
+            local.streak.set(0);
             return Some(task);
         }
         local.deque.push(task);

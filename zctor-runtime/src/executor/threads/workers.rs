@@ -18,6 +18,7 @@ use crossbeam_utils::sync::{Parker, Unparker};
 use crate::executor::load::{Load, WorkerMetrics};
 use crate::executor::task::Runnable;
 use crate::executor::threads::stall_detector::Progress;
+use crate::executor::threads::steal_backoff::MessageRate;
 use crate::util::lock::lock;
 
 /// The most spare workers that a system has at a time.
@@ -35,6 +36,7 @@ pub(crate) struct Worker {
     /// that makes no progress.
     pub(crate) slot: AtomicCell<Option<Runnable>>,
     pub(crate) progress: Progress,
+    pub(crate) rate: MessageRate,
     pub(crate) load: Mutex<Load>,
     pub(crate) unparker: Unparker,
 }
@@ -49,6 +51,7 @@ fn new_worker(index: usize) -> OwnParts {
         stealer: deque.stealer(),
         slot: AtomicCell::new(None),
         progress: Progress::default(),
+        rate: MessageRate::default(),
         load: Mutex::default(),
         unparker: parker.unparker().clone(),
     };
