@@ -6,6 +6,8 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use crossbeam_utils::CachePadded;
+
 use crate::executor::background::spawn_detached;
 use crate::executor::task::TaskTag;
 use crate::executor::{Executor, Replacement, StallHandler};
@@ -26,7 +28,8 @@ pub(crate) const DEFAULT_GRACE: Duration = Duration::from_millis(500);
 pub(crate) struct SystemInner {
     pub(crate) name: Box<str>,
     pub(crate) executor: Arc<dyn Executor>,
-    pub(crate) registry: Registry,
+    /// Written by each spawn, and so apart from `executor`, which each wake reads.
+    pub(crate) registry: CachePadded<Registry>,
     pub(crate) shutdown_limit: Duration,
     /// The time after which a killed actor that blocks its thread counts as ended.
     pub(crate) grace: Duration,
@@ -61,7 +64,7 @@ impl SystemInner {
             events: Arc::new(EventLog::new(Arc::clone(&executor))),
             executor,
             shutdown: ShutdownState::default(),
-            registry: Registry::default(),
+            registry: CachePadded::default(),
             meter: None,
             topics: Arc::default(),
             tasks: Arc::default(),
