@@ -215,3 +215,9 @@ fn reply_to_a_tell_is_discarded() {
         assert!(desk.is_alive());
     });
 }
+
+/// Compiles only if a `Reply` is `Sync` without a bound on `Send`, as in the first release.
+#[expect(dead_code)]
+fn shared<T: Sync, E: Sync>(reply: &Reply<T, E>) -> &dyn Sync {
+    reply
+}

@@ -284,3 +284,22 @@ fn actor_can_crash_with_the_error_of_its_own_recipient() {
     assert!(error.ends_with(text), "{error}");
     system.shutdown().wait().unwrap();
 }
+
+#[test]
+fn message_sent_by_the_conversion_precedes_the_converted_one() {
+    within(20, || {
+        let system = System::new().unwrap();
+        let (screen, lines, _) = screen();
+        let session = Session::spawn(&system, screen);
+        let inner = session.clone();
+        let recipient = session.recipient(move |text: String| {
+            inner.shout(text.clone()).unwrap();
+            Session::Push(text)
+        });
+        for _ in 0..20 {
+            eventually("the actor is idle", || session.queued() == 0);
+            recipient.tell("hi".to_owned()).unwrap();
+            assert_eq!(Vec::from_iter(lines.iter().take(2)), ["HI", "hi"]);
+        }
+    });
+}

@@ -154,13 +154,21 @@ impl<P: Protocol> Cell<P> {
         }
         if const { used_options(P::VARIANTS).high } && lane == Lane::High {
             mailbox.high().push(envelope);
-        } else if !const { used_options(P::VARIANTS).batch } && was_idle {
-            // Not with batches: a flush counts the messages before it, which this one may overtake.
-            mailbox.queue.push_first(envelope);
         } else {
-            mailbox.queue.push(envelope);
+            self.push_ordinary(envelope, was_idle);
         }
         Ok(was_idle)
+    }
+
+    /// Pushes a message that was counted in. With `is_first` it may overtake others.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn push_ordinary(&self, envelope: P::Envelope, is_first: bool) {
+        // Not with batches: a flush counts the messages before it, which this one may overtake.
+        if !const { used_options(P::VARIANTS).batch } && is_first {
+            self.mailbox.queue.push_first(envelope);
+        } else {
+            self.mailbox.queue.push(envelope);
+        }
     }
 
     /// Like [`deliver`](Cell::deliver), but without the hooks of simulations.
@@ -251,7 +259,8 @@ impl<P: Protocol> Cell<P> {
             {
                 return self.append_latest(key, envelope);
             }
-            self.append(envelope);
+            // `make` may have sent messages itself, which stay before this one.
+            self.append(envelope, was_idle && self.mailbox.len() == 1);
         };
         let panic = catch_unwind(AssertUnwindSafe(queue)).err();
         if panic.is_some() {
@@ -283,13 +292,13 @@ impl<P: Protocol> Cell<P> {
         Ok(())
     }
 
-    /// Pushes a message that was counted in.
-    pub(crate) fn append(&self, envelope: P::Envelope) {
+    /// Pushes a message of any priority that was counted in as an ordinary one.
+    pub(crate) fn append(&self, envelope: P::Envelope, is_first: bool) {
         self.measure(|meter| meter.queued(P::kind(&envelope).index()));
         if const { used_options(P::VARIANTS).high } && is_high::<P>(&envelope) {
             self.mailbox.append_high(envelope);
         } else {
-            self.mailbox.queue.push(envelope);
+            self.push_ordinary(envelope, is_first);
         }
     }
 

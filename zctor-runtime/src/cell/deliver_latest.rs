@@ -71,7 +71,7 @@ impl<P: Protocol> Cell<P> {
         let kind = P::kind(&envelope);
         let observed = observed(&key);
         let queue = |envelope| -> Result<(), Infallible> {
-            self.append(envelope);
+            self.append(envelope, false);
             Ok(())
         };
         if let Put::Replaced(older) = self.latest().put(key, envelope, queue) {
