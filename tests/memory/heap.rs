@@ -19,6 +19,12 @@ pub(crate) fn allocations(work: impl FnOnce()) -> u64 {
     count() - before
 }
 
+/// Returns the number of all calls of the allocator so far.
+pub(crate) fn calls() -> usize {
+    let stats = COUNTING.stats();
+    stats.allocations + stats.reallocations + stats.deallocations
+}
+
 /// Returns the number of live allocations.
 pub(crate) fn in_use() -> isize {
     let stats = COUNTING.stats();

@@ -11,6 +11,7 @@ mod arenas;
 mod bursts;
 mod child_handles;
 mod heap;
+mod large_supervisors;
 mod links_and_monitors;
 mod object_pools;
 mod pooled_buffers;

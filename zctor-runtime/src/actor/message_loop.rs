@@ -321,7 +321,8 @@ impl<P: Protocol> Turn<'_, P> {
         loop {
             // Before anything else, as in `next_message`.
             if const { P::SUPERVISES.is_some() }
-                && Engine::run(ctx.cell(), &mut (&mut *state, ctx.cell())).is_ready()
+                && Engine::run(ctx.cell(), &mut (&mut *state, ctx.cell()), &mut self.left)
+                    .is_ready()
             {
                 return Poll::Ready(None);
             }
@@ -399,7 +400,7 @@ impl<P: Protocol> Turn<'_, P> {
         S: Behavior<P>,
     {
         if const { P::SUPERVISES.is_some() }
-            && Engine::run(ctx.cell(), &mut (&mut *state, ctx.cell())).is_ready()
+            && Engine::run(ctx.cell(), &mut (&mut *state, ctx.cell()), &mut self.left).is_ready()
         {
             return Poll::Ready(None);
         }

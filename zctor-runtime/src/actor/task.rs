@@ -33,7 +33,9 @@ use async_task::{ScheduleInfo, WithInfo};
 
 use crate::cell::Core;
 use crate::cell::flags::WAITED;
-use crate::children::stop::StopChildren;
+use crate::children::ending::Cleanup;
+use crate::children::stop::{Next, StopChildren};
+use crate::children::turns::end_turn;
 use crate::deadlock::Waiter;
 use crate::deadlock::tracker;
 use crate::executor::load;
@@ -65,6 +67,7 @@ enum State {
 
 struct Stopping {
     children: StopChildren,
+    cleanup: Cleanup,
     /// The reason for which the incarnation has ended.
     reason: ExitReason,
     /// The actor pauses when its children have stopped, and does not end.
@@ -136,13 +139,17 @@ impl ActorTask {
                     stopping.children.kill_all();
                 }
                 ready!(stopping.children.poll(cx));
+                if let Some(table) = core.child_table()
+                    && !stopping.cleanup.advance(table)
+                {
+                    return end_turn(cx);
+                }
                 let (reason, goes_on) = (stopping.reason.clone(), stopping.goes_on);
                 self.state = State::Ended;
                 if goes_on {
                     lock(&core.links().children).forget_stopped();
                     self.pause(reason);
                 } else {
-                    core.abandon_children();
                     core.finish(reason);
                 }
             }
@@ -178,7 +185,7 @@ impl ActorTask {
             drop_state_and_mail(&*self.actor, state, &reason);
         }
         if core.has_had_children() {
-            self.state = stop_children(core, reason, goes_on);
+            self.state = stop_children(&self.actor, reason, goes_on);
         } else if goes_on {
             self.pause(reason);
         } else {
@@ -328,8 +335,9 @@ impl Drop for ActorTask {
 /// Begins to stop the children of an actor. The children that it restarts keep their mail if it
 /// `goes_on` itself.
 #[cold]
-fn stop_children(core: &Core, reason: ExitReason, goes_on: bool) -> State {
-    let mut batches = Vec::new();
+fn stop_children(actor: &Arc<dyn AnyActor>, reason: ExitReason, goes_on: bool) -> State {
+    let core = actor.core();
+    let mut supervised = None;
     if let Some(table) = core.child_table() {
         // The engine of a supervisor that was killed or has crashed.
         let engine = lock(&table.engine).take();
@@ -337,11 +345,16 @@ fn stop_children(core: &Core, reason: ExitReason, goes_on: bool) -> State {
         if goes_on {
             table.pause();
         }
-        batches = table.batches(goes_on);
+        supervised = Some(Arc::clone(table).stop_order(goes_on));
     }
-    batches.append(&mut lock(&core.links().children).take());
+    let parent = Arc::clone(actor);
+    let spawned = std::iter::from_fn(move || lock(&parent.links().children).take_last());
+    let order = spawned
+        .map(Next::Afterwards)
+        .chain(supervised.into_iter().flatten());
     State::StoppingChildren(Box::new(Stopping {
-        children: StopChildren::new(batches, &core.system),
+        children: StopChildren::new(Box::new(order), &core.system),
+        cleanup: Cleanup::new(goes_on),
         reason,
         goes_on,
     }))

@@ -12,7 +12,7 @@ use crate::cell::flow_control::Flow;
 use crate::cell::inspection::Inspection;
 use crate::cell::parent_link::ParentLink;
 use crate::cell::watchers::Watchers;
-use crate::children::stop::SpawnedChildren;
+use crate::children::spawned::SpawnedChildren;
 use crate::children::table::ChildTable;
 use crate::deadlock::Waits;
 use crate::executor::Executor;

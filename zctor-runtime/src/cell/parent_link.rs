@@ -38,7 +38,7 @@ pub(crate) struct ParentLink {
     incarnations: AtomicU64,
     current: Mutex<Current>,
     /// The supervisor further up whose last handle was dropped.
-    pub(crate) dropped_supervisor: OnceLock<Box<ActorLabel>>,
+    pub(crate) dropped_supervisor: OnceLock<Arc<ActorLabel>>,
 }
 
 /// The last start of a child, and its next state.
@@ -116,9 +116,6 @@ impl Core {
         let Some(link) = self.parent_link().filter(|_| self.may_go_on(reason.kind())) else {
             return false;
         };
-        if let Some(table) = self.child_table() {
-            table.forget_passing();
-        }
         let exit = Exit::new(self.label(), link.incarnation(), reason.clone());
         let sets = EventKinds::RESTARTS | EventKinds::of_reason(reason);
         self.record(sets, || EventKind::Exited(reason.clone()));

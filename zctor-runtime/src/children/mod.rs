@@ -6,6 +6,7 @@
 //! below it. Begin with `table.rs`.
 
 pub(crate) mod arguments;
+pub(crate) mod ending;
 pub(crate) mod error;
 pub(crate) mod factory;
 pub(crate) mod info;
@@ -14,10 +15,12 @@ pub(crate) mod pool_workers;
 pub(crate) mod queue;
 pub(crate) mod record;
 pub(crate) mod requests;
+pub(crate) mod spawned;
 pub(crate) mod spec;
 pub(crate) mod stop;
 pub(crate) mod stop_time;
 pub(crate) mod table;
 pub(crate) mod tree;
 pub(crate) mod tree_format;
+pub(crate) mod turns;
 pub(crate) mod wait_node;

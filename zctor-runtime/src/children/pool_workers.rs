@@ -8,10 +8,12 @@ use std::any::Any;
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
+use std::task::{Context, Poll};
 
 use crate::child_name::ChildName;
 use crate::children::record::{Key, Origin};
 use crate::children::table::ChildTable;
+use crate::children::turns::{TURN, end_turn};
 use crate::lifecycle::stats::Stats;
 use crate::system::registry::Refusal;
 use crate::util::lock::lock;
@@ -23,7 +25,8 @@ impl ChildTable {
     }
 
     /// Adds workers behind the others, and returns their keys. Unless they are `listed`, handles do
-    /// not choose them before they have started.
+    /// not choose them before they have started. Handles see listed ones after the next
+    /// [`changed`](ChildTable::changed).
     pub(crate) fn add_workers(&self, count: usize, listed: bool) -> Range<Key> {
         let Some(spec) = self.supervision().children.first() else {
             return 0..0;
@@ -37,10 +40,19 @@ impl ChildTable {
                 keys = Some(keys.map_or(key, |keys| keys.start)..key + 1);
             }
         }
-        if listed {
-            self.changed();
-        }
         keys.unwrap_or(0..0)
+    }
+
+    /// Adds the workers that a pool begins with, in turns. Ready when it has at least `size`.
+    pub(crate) fn poll_fill(&self, size: usize, cx: &Context<'_>) -> Poll<()> {
+        let missing = size.saturating_sub(self.size());
+        self.add_workers(missing.min(TURN), true);
+        if missing > TURN {
+            return end_turn(cx);
+        }
+        self.changed();
+        self.set_starts_before_stop(true);
+        Poll::Ready(())
     }
 
     /// Registers all workers before they begin, for a pool whose handle is there at once. If one
@@ -62,18 +74,16 @@ impl ChildTable {
         self.starts_before_stop.store(starts, Release);
     }
 
-    /// Takes the workers behind the first `size` off the list. Returns the first of them.
-    pub(crate) fn unlist_from(&self, size: usize) -> Option<Key> {
-        let first = self.records(|records| {
-            let keys = records.all.keys();
-            let gone = keys.get(size..)?;
-            for key in gone {
-                records.all.get_mut(key)?.listed = false;
+    /// Takes the last `count` workers in `keys` off the list, and out of the range. Handles see that
+    /// after the next [`changed`](ChildTable::changed).
+    pub(crate) fn unlist_last(&self, count: usize, keys: &mut Range<Key>) {
+        self.records(|records| {
+            for _ in 0..count {
+                if let Some((_, worker)) = records.all.next_back_in(keys) {
+                    worker.listed = false;
+                }
             }
-            gone.first().copied()
-        })?;
-        self.changed();
-        Some(first)
+        });
     }
 
     /// Returns the workers that handles may choose, in the order of their indices.

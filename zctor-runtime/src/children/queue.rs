@@ -87,6 +87,8 @@ impl Command {
 #[derive(Default)]
 pub(super) struct Queue {
     pub(super) stage: Stage,
+    /// Reports are queued only for an engine: the next one has no use for them.
+    pub(super) has_engine: bool,
     pub(super) entries: VecDeque<Queued>,
 }
 

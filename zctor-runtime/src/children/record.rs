@@ -5,6 +5,7 @@
 //! ends normally (by its own task, before its end can be seen), and with the supervisor.
 
 use std::any::Any;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -21,6 +22,8 @@ use crate::util::catch_panic;
 
 /// The place of a child among those of its supervisor, in the order in which they start.
 pub(crate) type Key = u64;
+
+pub(crate) const ALL_KEYS: Range<Key> = 0..Key::MAX;
 
 pub(crate) struct ChildRecord {
     pub(crate) name: ChildName,

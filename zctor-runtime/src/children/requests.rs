@@ -22,7 +22,7 @@ impl ExitReport {
             && let Some(table) = supervisor.child_table()
         {
             let mut queue = lock(&table.queue);
-            if matches!(queue.stage, Stage::Open | Stage::Restarting) {
+            if queue.has_engine && matches!(queue.stage, Stage::Open | Stage::Restarting) {
                 queue.entries.push_back(Queued::Exited(self));
             }
             drop(queue);
@@ -115,9 +115,15 @@ impl ChildTable {
         catch_panic::catch(|| origin?.into_any(&spec)).flatten()
     }
 
-    /// Puts commands back that were taken and not carried out.
-    pub(crate) fn put_back(&self, commands: Vec<Command>) {
+    /// Queues reports from now on.
+    pub(crate) fn attach_engine(&self) {
+        lock(&self.queue).has_engine = true;
+    }
+
+    /// Queues no more reports, and puts commands back that were taken and not carried out.
+    pub(crate) fn detach_engine(&self, commands: Vec<Command>) {
         let mut queue = lock(&self.queue);
+        queue.has_engine = false;
         if queue.stage != Stage::Closed {
             for command in commands.into_iter().rev() {
                 queue.entries.push_front(Queued::Command(command));

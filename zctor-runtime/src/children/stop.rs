@@ -1,23 +1,21 @@
 //! Stopping children: each within its limit, after which it is killed.
 
+use std::iter::Peekable;
+use std::ops::Range;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
 use crate::children::options::Patience;
+use crate::children::turns::{TURN, drop_in_turns, end_turn};
 use crate::deadlock::Waiter;
 use crate::executor::Executor;
 use crate::executor::deadline::Deadline;
-use crate::id::ActorId;
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
-use crate::util::ordered_map::OrderedMap;
 use crate::util::wait_queue::Ticket;
 
-/// The number of children that are stopped, or seen to have ended, in one poll.
-const TURN: usize = 128;
-
-/// The number of spawned children at which the search for ended ones begins.
+/// The number of stopping children that the deadlock search looks at.
 const FEW: usize = 8;
 
 /// A child that is to be stopped.
@@ -38,86 +36,25 @@ impl Drop for Entry {
     }
 }
 
-/// The children that an actor has spawned, in the order of their ids. Ended children are
-/// forgotten when the list has doubled: they need no memory for that.
-#[derive(Default)]
-pub(crate) struct SpawnedChildren(Option<Box<Spawned>>);
-
-#[derive(Default)]
-struct Spawned {
-    all: OrderedMap<u64, Entry>,
-    /// The number of children at which the ended ones are forgotten.
-    sweep_at: usize,
-    /// The children that were taken to be stopped: a snapshot still shows their parent.
-    stopping: Vec<ActorId>,
+/// The next child in the order of a stop.
+pub(crate) enum Next {
+    /// A child that is stopped when those before it have ended.
+    Afterwards(Entry),
+    /// A child that is stopped at once with the one before it.
+    Together(Entry),
+    /// A child that needs no stop. It counts for the length of a turn.
+    Ended,
 }
 
-impl SpawnedChildren {
-    /// Adds a child. Returns children that have ended, to be dropped without the lock.
-    #[must_use]
-    pub(crate) fn add(&mut self, entry: Entry) -> Vec<Entry> {
-        let Spawned { all, sweep_at, .. } = &mut **self.0.get_or_insert_default();
-        let mut ended = Vec::new();
-        if all.len() >= FEW.max(*sweep_at) {
-            ended = all.take_if(|_, entry| entry.child.has_ended());
-            *sweep_at = 2 * all.len();
-        }
-        all.insert(entry.child.id.get(), entry);
-        ended
-    }
-
-    /// Forgets a child, and returns it to be dropped without the lock.
-    #[must_use]
-    pub(crate) fn remove(&mut self, id: ActorId) -> Option<Entry> {
-        self.0.as_mut()?.all.remove(&id.get())
-    }
-
-    pub(crate) fn was_used(&self) -> bool {
-        self.0.is_some()
-    }
-
-    pub(crate) fn all(&self) -> Vec<Arc<dyn AnyActor>> {
-        match &self.0 {
-            Some(spawned) => spawned.all.pick(|entry| Some(Arc::clone(&entry.child))),
-            None => Vec::new(),
-        }
-    }
-
-    /// Returns the next child after this id, also of those that are being stopped.
-    pub(crate) fn after(&self, id: ActorId) -> Option<ActorId> {
-        let Spawned { all, stopping, .. } = self.0.as_deref()?;
-        let next = stopping.get(stopping.partition_point(|child| *child <= id));
-        next.copied()
-            .or_else(|| all.key_after(id.get()).map(ActorId::new))
-    }
-
-    /// Takes all children, to be stopped one by one.
-    pub(crate) fn take(&mut self) -> Vec<Vec<Entry>> {
-        let mut batches = Vec::new();
-        if let Some(spawned) = &mut self.0 {
-            for (id, entry) in spawned.all.take_all() {
-                spawned.stopping.push(ActorId::new(id));
-                batches.push(vec![entry]);
-            }
-        }
-        batches
-    }
-
-    /// Forgets the children that were taken, when they have stopped.
-    pub(crate) fn forget_stopped(&mut self) {
-        if let Some(spawned) = &mut self.0 {
-            spawned.stopping = Vec::new();
-        }
-    }
-}
-
-/// The stop of several children, the last batch first and those of one batch at once.
+/// The stop of several children, in turns.
 pub(crate) struct StopChildren {
-    batches: Vec<Vec<Entry>>,
-    /// Children of the current batch that are not told to stop yet, in reverse.
-    batch: Vec<Entry>,
-    stopping: Vec<Stopping>,
-    /// The time at which the first of them is killed or given up.
+    /// The children that are not told to stop yet.
+    order: Peekable<Box<dyn Iterator<Item = Next> + Send>>,
+    /// The children that were told to stop. None for one that is not waited for any more.
+    stopping: Vec<Option<Stopping>>,
+    /// The places in `stopping` that are still to be checked after a deadline or a kill.
+    unchecked: Range<usize>,
+    /// The time at which the first child is killed or given up.
     deadline: Deadline,
     /// The parent was killed, and its children are killed with it.
     brutal: bool,
@@ -136,11 +73,13 @@ struct Stopping {
 }
 
 impl StopChildren {
-    /// Begins to stop children, whose batches are in the order of their starts.
-    pub(crate) fn new(batches: Vec<Vec<Entry>>, system: &SystemInner) -> StopChildren {
+    pub(crate) fn new(
+        order: Box<dyn Iterator<Item = Next> + Send>,
+        system: &SystemInner,
+    ) -> StopChildren {
         StopChildren {
-            batches,
-            batch: Vec::new(),
+            order: order.peekable(),
+            unchecked: 0..0,
             stopping: Vec::new(),
             deadline: Deadline::new(Arc::clone(&system.executor), None),
             brutal: false,
@@ -155,7 +94,7 @@ impl StopChildren {
     /// one whose end is waited for.
     pub(crate) fn waiters(&self) -> Vec<Arc<dyn Waiter>> {
         let mut waiters = Vec::new();
-        for stopping in self.stopping.iter().rev().take(FEW) {
+        for stopping in self.stopping.iter().rev().take(TURN).flatten().take(FEW) {
             let child = &stopping.entry.child;
             // A handler that waits may delay the end of a supervised child.
             if child.parent_link().is_some() && child.has_waited() && !child.is_settled() {
@@ -167,44 +106,48 @@ impl StopChildren {
 
     pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         for _ in 0..TURN {
-            if let Some(entry) = self.batch.pop() {
-                self.stop(entry);
-                continue;
+            if ready!(self.poll_step(cx)) {
+                return Poll::Ready(());
             }
-            self.enforce_limits(cx);
-            let Some(last) = self.stopping.last_mut() else {
-                let Some(mut batch) = self.batches.pop() else {
-                    return Poll::Ready(());
-                };
-                batch.reverse();
-                self.batch = batch;
-                continue;
-            };
-            // All have to end, so it is enough to wait for one at a time.
-            ready!(last.entry.child.poll_settled(&mut last.ticket, cx));
-            self.stopping.pop();
         }
-        // There may be many more children, and other actors have a turn first.
-        cx.waker().wake_by_ref();
-        Poll::Pending
+        end_turn(cx)
     }
 
-    /// Kills all children at once.
+    /// Works on one child, unless it has to wait. Returns true if all have stopped.
+    pub(crate) fn poll_step(&mut self, cx: &mut Context<'_>) -> Poll<bool> {
+        let is_free = self.brutal || self.stopping.is_empty();
+        let is_due = |next: &Next| is_free || !matches!(next, Next::Afterwards(_));
+        if let Some(place) = self.unchecked.next() {
+            self.enforce_limit(place, cx);
+        } else if let Some(next) = self.order.next_if(is_due) {
+            if let Next::Afterwards(entry) | Next::Together(entry) = next {
+                self.stop(entry);
+            }
+        } else if self.stopping.is_empty() {
+            return Poll::Ready(true);
+        } else if self.deadline.poll_passed(cx).is_ready() {
+            self.check_all();
+        } else {
+            // All have to end, so it is enough to wait for one at a time.
+            if let Some(Some(last)) = self.stopping.last_mut() {
+                ready!(last.entry.child.poll_settled(&mut last.ticket, cx));
+            }
+            self.stopping.pop();
+        }
+        Poll::Ready(false)
+    }
+
+    /// Kills all children in the next polls, without a wait between them.
     pub(crate) fn kill_all(&mut self) {
-        if std::mem::replace(&mut self.brutal, true) {
-            return;
+        if !std::mem::replace(&mut self.brutal, true) {
+            self.check_all();
         }
-        let given_up = self.executor.now().checked_add(self.grace);
-        for stopping in &mut self.stopping {
-            stopping.kill(given_up);
-        }
-        let mut all = Vec::new();
-        for batch in std::mem::take(&mut self.batches) {
-            all.extend(batch.into_iter().rev());
-        }
-        all.append(&mut self.batch);
-        self.batch = all;
-        self.set_deadline();
+    }
+
+    /// Begins to check the limits of all children, which finds the next deadline.
+    fn check_all(&mut self) {
+        self.unchecked = 0..self.stopping.len();
+        self.deadline = Deadline::new(Arc::clone(&self.executor), None);
     }
 
     fn stop(&mut self, mut entry: Entry) {
@@ -221,60 +164,66 @@ impl StopChildren {
             Patience::Within(limit) => self.executor.now().checked_add(limit),
             Patience::Infinity => None,
         };
-        if limit.is_some() && self.deadline.at().is_none_or(|first| limit < Some(first)) {
-            self.deadline = Deadline::new(Arc::clone(&self.executor), limit);
-        }
-        self.stopping.push(Stopping {
+        self.wake_by(limit);
+        self.stopping.push(Some(Stopping {
             entry,
             limit,
             ticket: None,
             killed,
-        });
+        }));
     }
 
-    /// Kills the children whose time is over, and forgets those that were killed and have not
-    /// ended: they block their threads, and cannot be waited for.
-    fn enforce_limits(&mut self, cx: &mut Context<'_>) {
-        while self.deadline.poll_passed(cx).is_ready() {
-            // A terminated executor has no clock, so no time is left.
-            let (now, terminated) = (self.executor.now(), self.executor.is_terminated());
-            let given_up = now.checked_add(self.grace);
-            self.stopping.retain_mut(|stopping| {
-                let Stopping { entry, ticket, .. } = stopping;
-                let child = &entry.child;
-                if !stopping.limit.is_some_and(|at| terminated || at <= now) {
-                    return true;
-                }
-                if stopping.killed || child.poll_settled(ticket, cx).is_ready() {
-                    return false;
-                }
-                if let Patience::Within(limit) = entry.limit
-                    && !terminated
-                {
-                    child.system.report_child(|| {
-                        let actor = child.label();
-                        format!("actor {actor} did not stop within {limit:?}, and is killed")
-                    });
-                }
-                stopping.kill(given_up);
-                true
-            });
-            self.set_deadline();
+    /// Kills a child whose time is over, or whose parent was killed. Forgets one that was killed and
+    /// has not ended in time: it blocks its thread, and cannot be waited for.
+    fn enforce_limit(&mut self, place: usize, cx: &mut Context<'_>) {
+        let Some(mut stopping) = self.stopping[place].take() else {
+            return;
+        };
+        // A terminated executor has no clock, so no time is left.
+        let (now, terminated) = (self.executor.now(), self.executor.is_terminated());
+        if self.brutal && !stopping.killed {
+            stopping.kill(now.checked_add(self.grace));
+        } else if stopping.limit.is_some_and(|at| terminated || at <= now) {
+            let child = &stopping.entry.child;
+            if stopping.killed || child.poll_settled(&mut stopping.ticket, cx).is_ready() {
+                return;
+            }
+            if let Patience::Within(limit) = stopping.entry.limit
+                && !terminated
+            {
+                child.system.report_child(|| {
+                    let actor = child.label();
+                    format!("actor {actor} did not stop within {limit:?}, and is killed")
+                });
+            }
+            stopping.kill(now.checked_add(self.grace));
+        }
+        self.wake_by(stopping.limit);
+        self.stopping[place] = Some(stopping);
+    }
+
+    /// Moves the deadline to `limit`, if that is earlier.
+    fn wake_by(&mut self, limit: Option<Instant>) {
+        if limit.is_some() && self.deadline.at().is_none_or(|first| limit < Some(first)) {
+            self.deadline = Deadline::new(Arc::clone(&self.executor), limit);
         }
     }
+}
 
-    fn set_deadline(&mut self) {
-        let first = self.stopping.iter().filter_map(|stopping| stopping.limit);
-        self.deadline = Deadline::new(Arc::clone(&self.executor), first.min());
+impl Drop for StopChildren {
+    fn drop(&mut self) {
+        drop_in_turns(
+            &self.executor,
+            std::mem::take(&mut self.stopping).into_iter(),
+        );
     }
 }
 
 impl Stopping {
     fn kill(&mut self, given_up: Option<Instant>) {
-        if !std::mem::replace(&mut self.killed, true) {
-            self.entry.child.kill_as_child();
-            self.limit = given_up;
-        }
+        self.killed = true;
+        self.entry.child.kill_as_child();
+        self.limit = given_up;
     }
 }
 

@@ -6,17 +6,18 @@
 //! group restarts, and a tree stops, in the order of the enum, whatever was started later.
 
 use std::any::Any;
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use crate::child_name::ChildName;
 use crate::children::info::{ChildInfo, ChildState};
-use crate::children::queue::{Queue, Stage};
+use crate::children::queue::Queue;
 use crate::children::record::{ChildRecord, Key, Origin};
 use crate::children::spec::{ChildSpec, Supervision};
-use crate::children::stop::Entry;
+use crate::children::turns::{TURN, run_in_turns};
 use crate::deadlock::{Wait, Waiter};
 use crate::exit::ExitKind;
 use crate::id::ActorLabel;
@@ -47,6 +48,8 @@ pub(crate) struct ChildTable {
     pub(crate) past: Mutex<Stats>,
     /// The worker list that the handles of a pool share.
     pub(crate) pool_workers: OnceLock<Arc<dyn Any + Send + Sync>>,
+    /// The supervisor, this one or one further up, whose last handle was dropped.
+    pub(super) dropped_supervisor: OnceLock<Arc<ActorLabel>>,
 }
 
 /// The engine of a supervisor, for the deadlock search. It is a trait as the engine is defined
@@ -59,15 +62,18 @@ pub(crate) trait AnyEngine: Any + Send {
 #[derive(Default)]
 pub(crate) struct Records {
     pub(crate) all: OrderedMap<Key, ChildRecord>,
-    names: HashMap<Arc<str>, Key>,
+    /// Not a hash table, which moves all entries in one step when it grows or shrinks.
+    names: BTreeMap<Arc<str>, Key>,
     /// The number of children that there have been.
     made: u64,
 }
 
+const KEYS_OF_DECLARATION: Key = 1 << 40;
+
 /// Returns the key of a child. Children are in the order of their declarations, and those of one
 /// declaration in the order in which they came: they start in this order, and stop in reverse.
 fn key(declaration: usize, number: u64) -> Key {
-    ((declaration as Key) << 40) | number
+    declaration as Key * KEYS_OF_DECLARATION + number
 }
 
 impl Records {
@@ -81,7 +87,7 @@ impl Records {
 
     /// Takes a child out, with its name. A declared child stays, marked as deleted: the next
     /// incarnation of the supervisor has it again. The workers of a pool do not stay.
-    fn forget(&mut self, key: Key) -> Option<ChildRecord> {
+    pub(super) fn forget(&mut self, key: Key) -> Option<ChildRecord> {
         let child = self.all.get_mut(&key)?;
         if !child.is_passing && !child.spec.together {
             child.deleted = true;
@@ -92,17 +98,20 @@ impl Records {
         if self.names.get(gone.name.as_str()) == Some(&key) {
             self.names.remove(gone.name.as_str());
         }
-        // The memory of many children is not kept for a few.
-        if self.names.len() < self.names.capacity() / 8 {
-            self.names.shrink_to(2 * self.names.len());
-        }
         Some(gone)
     }
 }
 
-impl Drop for Records {
+impl Drop for ChildTable {
     fn drop(&mut self) {
-        drop(self.all.take_all());
+        let Records { all, names, .. } = self.records(std::mem::take);
+        let mut names = names.into_iter();
+        let drops = all.into_values().map(move |child| {
+            names.next();
+            // A supervisor may take its own table with it.
+            1 + child.actor.child_table().map_or(0, |table| table.size())
+        });
+        run_in_turns(&self.system.executor, Box::new(drops));
     }
 }
 
@@ -126,6 +135,7 @@ impl ChildTable {
             changes: AtomicU64::new(1),
             past: Mutex::new(Stats::NONE),
             pool_workers: OnceLock::new(),
+            dropped_supervisor: OnceLock::new(),
         };
         for spec in supervision.children.iter().filter(|spec| !spec.dynamic) {
             for index in 0..spec.count.unwrap_or(1) {
@@ -185,6 +195,7 @@ impl ChildTable {
         drop(records);
         // Without the lock: the cell of a supervisor makes the cells of its own children.
         let actor = self.make_cell(key, &spec, name.clone());
+        let is_named = name.is_some();
         let name =
             name.unwrap_or_else(|| ChildName::from(format!("{}{}", spec.name, actor.label().id())));
         let child = ChildRecord {
@@ -201,7 +212,9 @@ impl ChildTable {
             deleted: false,
         };
         let mut records = lock(&self.records);
-        records.names.insert(Arc::clone(name.shared()), key);
+        if !is_named {
+            records.names.insert(Arc::clone(name.shared()), key);
+        }
         records.all.insert(key, child);
         Some((key, name))
     }
@@ -310,85 +323,31 @@ impl ChildTable {
         drop(gone);
     }
 
-    /// Brings back the declared children that were deleted, for the next incarnation of the
-    /// supervisor.
-    pub(crate) fn restore(&self) {
+    /// Resets the first declared children in `keys` for the next incarnation of the supervisor, also
+    /// deleted ones, and calls `each` with them. Returns true if no others are left for another turn.
+    pub(crate) fn restore(
+        &self,
+        keys: &mut Range<Key>,
+        mut each: impl FnMut(Key, &ChildRecord),
+    ) -> bool {
         let mut records = lock(&self.records);
         let Records { all, names, .. } = &mut *records;
-        all.for_each_mut(|key, child| {
-            if !child.is_passing {
-                child.state = ChildState::Stopped;
+        for _ in 0..TURN {
+            let Some((key, child)) = all.next_in(keys) else {
+                return true;
+            };
+            if child.is_passing {
+                // It waits for the command that starts it, as do the others of its declaration.
+                keys.start = (key + 1).next_multiple_of(KEYS_OF_DECLARATION);
+                continue;
             }
+            child.state = ChildState::Stopped;
             if std::mem::take(&mut child.deleted) {
                 names.insert(Arc::clone(child.name.shared()), key);
             }
-        });
-    }
-
-    /// Forgets the children that were not declared. They have ended, and the next incarnation of
-    /// the supervisor does not have them.
-    pub(crate) fn forget_passing(&self) {
-        let mut records = lock(&self.records);
-        let mut gone = Vec::new();
-        for key in records.all.keys() {
-            if records.all.get(&key).is_some_and(|child| child.is_passing) {
-                gone.extend(records.forget(key));
-            }
+            each(key, child);
         }
-        drop(records);
-        drop(gone);
-    }
-
-    /// Returns all children that have not ended, in batches to be stopped one after the other: for
-    /// good, or until the supervisor has its next state. Dynamic children of one declaration are
-    /// one batch, with the last one first.
-    pub(crate) fn batches(&self, keep: bool) -> Vec<Vec<Entry>> {
-        let records = lock(&self.records);
-        let mut batches: Vec<Vec<Entry>> = Vec::new();
-        let mut last = None;
-        for (_, child) in records.all.iter() {
-            if child.actor.has_ended() {
-                continue;
-            }
-            let kind = child.spec.rules.kind;
-            let entry = child.entry(keep && !child.is_passing);
-            match batches.last_mut() {
-                Some(batch) if kind.is_some() && kind == last => batch.push(entry),
-                _ => batches.push(vec![entry]),
-            }
-            last = kind;
-        }
-        for batch in &mut batches {
-            batch.reverse();
-        }
-        batches
-    }
-
-    /// Stores in all descendants that they end because the last handle of `supervisor` was dropped,
-    /// for the errors of their senders.
-    pub(crate) fn set_dropped_supervisor(&self, supervisor: &ActorLabel) {
-        for actor in &self.actors() {
-            if let Some(link) = actor.parent_link() {
-                // The first supervisor stays.
-                let _ = link.dropped_supervisor.set(Box::new(supervisor.clone()));
-            }
-            if let Some(table) = actor.child_table() {
-                table.set_dropped_supervisor(supervisor);
-            }
-        }
-    }
-
-    /// Ends all children for good without waiting for them, as their supervisor has no task that
-    /// could wait.
-    pub(crate) fn abandon(&self) {
-        self.close(Stage::Closed);
-        for actor in self.actors().iter().rev() {
-            if !actor.has_ended() {
-                actor.stop_as_child(false);
-                actor.kill_as_child();
-            }
-        }
-        self.forget_passing();
+        false
     }
 
     /// Drops the start arguments of a child that ends for good by itself, unless it can be started

@@ -311,6 +311,7 @@ where
         let cell = Cell::supervising(system, name, Mailbox::unbounded(), supervision);
         if let Some(child_table) = cell.child_table() {
             child_table.add_workers(self.pool.size - 1, true);
+            child_table.changed();
         }
         cell
     }

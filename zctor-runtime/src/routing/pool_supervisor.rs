@@ -6,7 +6,8 @@
 //! on one another. Everything else is common to all supervisors.
 
 use std::convert::Infallible;
-use std::future::ready;
+use std::future::poll_fn;
+use std::task::Poll;
 use std::time::Duration;
 
 use crate::actor::child::Child;
@@ -101,8 +102,6 @@ impl<P: Spawn, F> PoolState<P, F> {
         // Workers that exist already keep their mailboxes.
         supervision.capacity = child_table.supervision().capacity;
         child_table.set_supervision(&supervision);
-        child_table.add_workers(self.size.saturating_sub(child_table.size()), true);
-        child_table.set_starts_before_stop(true);
         Ok(())
     }
 }
@@ -116,7 +115,13 @@ where
         state: &'a mut PoolState<P, F>,
         ctx: &'a mut Context<Self>,
     ) -> impl Future<Output = Result<(), Failure>> + Send + 'a {
-        ready(state.prepare(ctx.cell()))
+        let (prepared, size) = (state.prepare(ctx.cell()), state.size);
+        let table = ctx.cell().child_table();
+        async move {
+            prepared?;
+            poll_fn(|cx| table.map_or(Poll::Ready(()), |table| table.poll_fill(size, cx))).await;
+            Ok(())
+        }
     }
 
     fn child(

@@ -15,7 +15,7 @@ use crate::children::info::ChildState;
 use crate::children::options::Restart;
 use crate::children::queue::Request;
 use crate::children::record::{Key, Origin};
-use crate::children::stop::StopChildren;
+use crate::children::stop::{Next, StopChildren};
 use crate::executor::timer_queue::TimerId;
 use crate::exit::{Cause, Crash, ExitReason, Place, ShutdownReason};
 use crate::failure::Failure;
@@ -44,7 +44,7 @@ impl Engine {
                     self.start_failed(child);
                 }
             }
-            Action::Stop { children, keep } => self.stop(&children, keep),
+            Action::Stop { children, keep } => self.stop(children, keep),
             Action::Release(child) => self.release(child),
             Action::Forget(child) => {
                 self.release(child);
@@ -135,33 +135,35 @@ impl Engine {
     }
 
     pub(crate) fn start_failed(&mut self, child: Key) {
-        self.step = Step::Next;
         self.plan(Event::StartFailed(child));
     }
 
-    fn stop(&mut self, children: &[Key], keep: bool) {
+    fn stop(&mut self, children: Vec<Key>, keep: bool) {
         let state = match keep {
             true => ChildState::Restarting,
             false => ChildState::Stopped,
         };
-        let mut batch = Vec::new();
-        for child in children {
-            batch.extend(self.table.record(*child, |child| {
+        let table = Arc::clone(&self.table);
+        let order = children.into_iter().map(move |child| {
+            let entry = table.record(child, |child| {
                 child.state = state;
                 child.entry(keep)
-            }));
-        }
-        self.step = Step::Stop(StopChildren::new(vec![batch], &self.table.system));
+            });
+            entry.map_or(Next::Ended, Next::Together)
+        });
+        self.step = Step::Stop(StopChildren::new(Box::new(order), &self.table.system));
     }
 
     /// Ends the actor of a child for good that has ended and is not restarted for now.
     fn release(&mut self, child: Key) {
-        let ended = self.table.record(child, |child| {
+        // The record is read now, as it may be forgotten before the stop begins.
+        let entry = self.table.record(child, |child| {
             child.state = ChildState::Stopped;
-            child.actor.has_ended()
+            (!child.actor.has_ended()).then(|| child.entry(false))
         });
-        if ended == Some(false) {
-            self.stop(&[child], false);
+        if let Some(entry) = entry.flatten() {
+            let order = std::iter::once(Next::Together(entry));
+            self.step = Step::Stop(StopChildren::new(Box::new(order), &self.table.system));
         }
     }
 

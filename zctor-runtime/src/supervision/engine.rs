@@ -12,6 +12,7 @@
 
 use std::any::Any;
 use std::collections::VecDeque;
+use std::mem::take;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::vec;
@@ -21,9 +22,10 @@ use crate::cell::parent_link::Phase;
 use crate::child_name::ChildName;
 use crate::children::factory::Factories;
 use crate::children::queue::{Command, ExitReport, Queued, Request};
-use crate::children::record::{ChildRecord, Key};
+use crate::children::record::{ALL_KEYS, ChildRecord, Key};
 use crate::children::stop::StopChildren;
 use crate::children::table::{AnyEngine, ChildTable};
+use crate::children::turns::{TURN, drop_in_turns};
 use crate::children::wait_node::plan_key;
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::detector::search;
@@ -37,16 +39,14 @@ use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::End;
 use crate::supervision::plan::{Action, Event};
 use crate::supervision::planner::Planner;
+use crate::supervision::preparation::Preparation;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
-
-/// The number of reports and actions in one poll, after which other actors have a turn: many
-/// children may end at once.
-const TURN: u32 = 128;
 
 pub(crate) struct Engine {
     pub(crate) table: Arc<ChildTable>,
     pub(crate) planner: Planner,
+    /// The rest of the current piece of the plan.
     plan: vec::IntoIter<Action>,
     pub(crate) step: Step,
     /// Events that wait for the end of the plan.
@@ -66,6 +66,7 @@ pub(crate) struct Engine {
 /// The action that is carried out.
 pub(crate) enum Step {
     Next,
+    Prepare(Preparation),
     Start { child: Key, start: u64 },
     Stop(StopChildren),
 }
@@ -98,7 +99,7 @@ impl AnyEngine for Engine {
     fn waits(&self, home: &Arc<dyn Waiter>) -> Vec<Wait> {
         const STOP: u64 = 1 << 62;
         match &self.step {
-            Step::Next => Vec::new(),
+            Step::Next | Step::Prepare(_) => Vec::new(),
             Step::Start { child, start } => {
                 // The low half of a key tells the children of a supervisor apart.
                 let number = (child << 24 | start & 0xff_ffff) & (STOP - 1);
@@ -128,13 +129,24 @@ impl Engine {
         }
     }
 
-    /// Does all that can be done now. Ready when the supervisor is to end.
-    pub(crate) fn run(supervisor: &Core, factories: &mut dyn Factories) -> Poll<()> {
+    /// Does the work of one turn at most. Ready when the supervisor is to end. After a full turn the
+    /// supervisor keeps two of its `messages_left`, since each message would bring another turn.
+    pub(crate) fn run(
+        supervisor: &Core,
+        factories: &mut dyn Factories,
+        messages_left: &mut u8,
+    ) -> Poll<()> {
         let Some(mut engine) = Engine::take(supervisor) else {
             return Poll::Pending;
         };
-        engine.work(supervisor, factories, &mut supervisor.task_context());
-        let (waits, ends) = (!matches!(engine.step, Step::Next), engine.end.is_some());
+        let mut cx = supervisor.task_context();
+        if engine.work(supervisor, factories, &mut cx) {
+            // With the hook `ready` it takes two to get a message.
+            *messages_left = 2.min(*messages_left);
+            cx.waker().wake_by_ref();
+        }
+        let waits = matches!(engine.step, Step::Start { .. } | Step::Stop(_));
+        let ends = engine.end.is_some();
         engine.put();
         if waits && let Some(plan) = supervisor.plan() {
             search(plan);
@@ -159,19 +171,8 @@ impl Engine {
     }
 
     fn new(table: &Arc<ChildTable>) -> Engine {
-        table.restore();
-        let planner = table.records(|records| {
-            // Children that are not declared wait for the commands that start them.
-            let declared = || records.all.iter().filter(|(_, child)| !child.is_passing);
-            let rules = declared().map(|(key, child)| (key, child.spec.rules));
-            let mut planner = Planner::new(table.supervision().rules, rules);
-            for (key, child) in declared() {
-                planner.count_from(key, child.start);
-            }
-            planner
-        });
         let mut engine = Engine {
-            planner,
+            planner: Planner::new(table.supervision().rules),
             plan: Vec::new().into_iter(),
             step: Step::Next,
             inputs: VecDeque::new(),
@@ -188,12 +189,19 @@ impl Engine {
                 engine.inputs.push_back(Input::Command(command));
             }
         }
-        engine.plan(Event::Start);
+        table.attach_engine();
+        engine.prepare(Preparation::Declare(ALL_KEYS));
         engine
     }
 
-    /// Works until it has to wait, or until the supervisor is to end.
-    fn work(&mut self, supervisor: &Core, factories: &mut dyn Factories, cx: &mut Context<'_>) {
+    /// Works until it has to wait, or until the supervisor is to end. Returns true if its turn is
+    /// over before that.
+    fn work(
+        &mut self,
+        supervisor: &Core,
+        factories: &mut dyn Factories,
+        cx: &mut Context<'_>,
+    ) -> bool {
         let mut left = TURN;
         while self.end.is_none() {
             while left > 0
@@ -205,38 +213,50 @@ impl Engine {
                     Queued::Exited(report) => self.take_report(report, supervisor),
                 }
             }
-            self.take_retries(cx);
+            self.take_retries(&mut left, cx);
             if left == 0 {
-                cx.waker().wake_by_ref();
-                return;
+                return true;
             }
             left -= 1;
             match &mut self.step {
                 Step::Next => {}
+                Step::Prepare(preparation) => {
+                    if let Some(event) = preparation.advance(&self.table, &mut self.planner) {
+                        self.plan(event);
+                    }
+                    return true;
+                }
                 &mut Step::Start { child, start } => {
                     let has_started = |child: &ChildRecord| {
                         let link = child.actor.parent_link();
                         link.and_then(|link| link.phase(start)) == Some(Phase::Started)
                     };
                     if !self.end_start(child, supervisor, has_started) {
-                        return;
+                        return false;
                     }
                 }
-                Step::Stop(children) => {
-                    if children.poll(cx).is_pending() {
-                        return;
+                Step::Stop(children) => loop {
+                    match children.poll_step(cx) {
+                        Poll::Pending => return false,
+                        Poll::Ready(true) => break,
+                        Poll::Ready(false) if left == 0 => return true,
+                        Poll::Ready(false) => left -= 1,
                     }
-                    self.step = Step::Next;
-                }
+                },
             }
+            self.step = Step::Next;
             if let Some(action) = self.plan.next() {
                 self.act(action, supervisor, factories);
+            } else if self.planner.has_more() {
+                self.plan = self.planner.next_piece().into_iter();
+                return true;
             } else if let Some(input) = self.inputs.pop_front() {
                 self.begin_plan(input, supervisor);
             } else {
-                return;
+                break;
             }
         }
+        false
     }
 
     /// Ends the step that starts a child, if the child `has_started`. Returns false otherwise.
@@ -287,13 +307,16 @@ impl Engine {
         if starting {
             self.last = Some(last);
             self.start_failed(child);
-        } else {
+        } else if self.planner.runs(child, start) {
+            // Otherwise the plan stops the child, or has stopped it.
             self.inputs.push_back(Input::Exited { child, start, last });
         }
     }
 
-    fn take_retries(&mut self, cx: &mut Context<'_>) {
-        while let Some(first) = self.retries.first_key() {
+    fn take_retries(&mut self, left: &mut usize, cx: &mut Context<'_>) {
+        while *left > 0
+            && let Some(first) = self.retries.first_key()
+        {
             let at = Some(first.at);
             let alarm = self.alarm.take().filter(|alarm| alarm.at() == at);
             let executor = &self.table.system.executor;
@@ -303,6 +326,7 @@ impl Engine {
                 return;
             }
             if let Some(child) = self.retries.remove(&first) {
+                *left -= 1;
                 let token = first.number;
                 self.inputs.push_back(Input::Due { child, token });
             }
@@ -315,21 +339,22 @@ impl Engine {
                 let kind = last.reason.kind();
                 self.last = Some(last);
                 self.plan(Event::Exited { child, start, kind });
-                self.report_kill(child, supervisor);
+                self.report_kill(supervisor);
             }
             Input::Due { child, token } => self.plan(Event::Due { child, token }),
-            Input::Command(command) => match self.event_of(&command) {
-                // The plan says when it is answered.
-                Some(event) => {
-                    self.command = Some(command);
-                    self.plan(event);
-                }
-                None => command.not_found(supervisor.label()),
-            },
+            Input::Command(command) => self.begin_command(command, supervisor),
+        }
+    }
+
+    fn prepare(&mut self, mut preparation: Preparation) {
+        match preparation.advance(&self.table, &mut self.planner) {
+            Some(event) => self.plan(event),
+            None => self.step = Step::Prepare(preparation),
         }
     }
 
     pub(crate) fn plan(&mut self, event: Event) {
+        self.step = Step::Next;
         let now = self.table.system.events.since_start();
         self.plan = self.planner.handle(event, now).into_iter();
         // The list only loses times at its front, and grows at its end.
@@ -341,50 +366,44 @@ impl Engine {
         copy.extend(times.iter().skip(known));
     }
 
-    /// Returns the event of a command, None if there is no such child.
-    fn event_of(&self, command: &Command) -> Option<Event> {
+    /// Begins the plan of a command, which says when the command is answered.
+    fn begin_command(&mut self, command: Command, supervisor: &Core) {
         let table = &self.table;
         let child = || table.find(&command.child);
         let rules = |child| table.record(child, |child| child.spec.rules);
-        match &command.request {
+        let event = match &command.request {
             &Request::Start(child) => rules(child).map(|rules| Event::Add { child, rules }),
             Request::Restart => child().map(Event::Restart),
             &Request::Renew { child, start } => Some(Event::Renew { child, start }),
             Request::Terminate => child().map(Event::Terminate),
             Request::Delete => child().map(Event::Delete),
-            Request::Resize(size) => {
-                if let Some(first) = table.unlist_from(*size) {
-                    return Some(Event::RemoveFrom(first));
-                }
-                let new = table.add_workers(size.saturating_sub(table.size()), false);
-                Some(match rules(new.start) {
-                    Some(rules) if !new.is_empty() => Event::AddAll {
-                        from: new.start,
-                        to: new.end,
-                        rules,
-                    },
-                    // The pool has that size already.
-                    _ => Event::RemoveFrom(Key::MAX),
-                })
+            &Request::Resize(size) => {
+                self.command = Some(command);
+                return self.prepare(Preparation::resize(table.size(), size));
             }
-        }
+        };
+        let Some(event) = event else {
+            return command.not_found(supervisor.label());
+        };
+        self.command = Some(command);
+        self.plan(event);
     }
 
     /// Reports a child that was killed, and whether the plan restarts it. A crash was reported when
     /// it happened, and for an end that the supervisor has ordered itself there is no plan.
-    fn report_kill(&self, child: Key, supervisor: &Core) {
+    fn report_kill(&self, supervisor: &Core) {
         let Some(last) = &self.last else {
             return;
         };
         let killed = matches!(last.reason, ExitReason::Killed | ExitReason::Linked(_));
         let plan = self.plan.as_slice();
-        if !killed || plan.is_empty() {
+        if !killed || plan.is_empty() && !self.planner.has_more() {
             return;
         }
-        let restarted = plan.iter().any(|action| match action {
-            Action::Start { child: key, .. } | Action::Retry { child: key, .. } => *key == child,
-            _ => false,
-        });
+        let restarted = !matches!(
+            plan,
+            [Action::Release(_) | Action::Forget(_) | Action::Down(_), ..]
+        );
         self.table.system.report_child(|| {
             let (supervisor, child) = (supervisor.label(), &last.name);
             let (actor, fate) = (last.actor.short(), Fate(Some(&last.reason)));
@@ -400,11 +419,17 @@ impl Drop for Engine {
     fn drop(&mut self) {
         let mut commands = Vec::new();
         commands.extend(self.command.take().filter(Command::is_start));
-        for input in std::mem::take(&mut self.inputs) {
+        let is_command = |input: &Input| matches!(input, Input::Command(_));
+        let last = self.inputs.iter().rposition(is_command);
+        for input in self.inputs.drain(..last.map_or(0, |last| last + 1)) {
             if let Input::Command(command) = input {
                 commands.push(command);
             }
         }
-        self.table.put_back(commands);
+        self.table.detach_engine(commands);
+        let executor = &self.table.system.executor;
+        drop_in_turns(executor, take(&mut self.inputs).into_iter());
+        drop_in_turns(executor, take(&mut self.retries).into_values());
+        drop_in_turns(executor, take(&mut self.planner.children).into_values());
     }
 }

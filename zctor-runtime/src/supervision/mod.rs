@@ -15,7 +15,9 @@ pub(crate) mod planner;
 pub(crate) mod planner_commands;
 #[cfg(test)]
 pub(crate) mod planner_model;
+pub(crate) mod planner_pieces;
 #[cfg(test)]
 pub(crate) mod planner_schedules;
+pub(crate) mod preparation;
 pub(crate) mod starting;
 pub(crate) mod supervisor;

@@ -1,5 +1,6 @@
 //! The decisions of a supervisor, as a pure state machine: an event goes in, and a plan comes out,
-//! which is a list of actions in their order.
+//! which is a list of actions in their order. A long plan comes in pieces (`planner_pieces.rs`), so
+//! the time of a call does not grow with the number of children.
 //!
 //! The planner has no clock, no threads and no randomness. The time comes with each event, and the
 //! engine waits for the end of each action before it begins the next. The semantics are those of
@@ -7,13 +8,16 @@
 //! documentation of `#[supervisor]` names the intended differences.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::time::Duration;
 
 use crate::children::options::{AutoShutdown, Restart, Strategy};
-use crate::children::record::Key;
+use crate::children::record::{ALL_KEYS, Key};
+use crate::children::turns::TURN;
 use crate::exit::ExitKind;
 use crate::resilience::backoff::Backoff;
 use crate::supervision::plan::{Action, ChildRules, Down, Event, Refused, Rules};
+use crate::supervision::planner_pieces::Part;
 use crate::util::ordered_map::OrderedMap;
 
 pub(crate) struct Planner {
@@ -22,19 +26,24 @@ pub(crate) struct Planner {
     pub(crate) children: OrderedMap<Key, Child>,
     /// The purpose of the plan that is carried out.
     pub(crate) purpose: Purpose,
-    /// The children that this plan starts.
-    starts: Vec<Key>,
+    /// The number of significant children that are not stopped.
+    pub(crate) significant: usize,
+    /// The children that the last piece starts.
+    pub(crate) starts: Vec<Key>,
     /// The number of retries that there have been.
     tokens: u64,
     down: bool,
-    /// The time of the event that is handled, and the plan that follows from it.
-    now: Duration,
-    pub(crate) plan: Vec<Action>,
+    /// The time of the last event.
+    pub(crate) now: Duration,
+    /// The rest of the plan.
+    pub(crate) parts: VecDeque<Part>,
+    /// The number of steps that make a piece. A step is about one child.
+    pub(crate) piece_steps: usize,
 }
 
 pub(crate) struct Child {
     pub(crate) rules: ChildRules,
-    pub(crate) state: State,
+    state: State,
     /// The number of the last start.
     pub(crate) start: u64,
     /// The token of the last retry.
@@ -42,7 +51,7 @@ pub(crate) struct Child {
     /// The number of restarts in a row.
     attempts: u32,
     /// The time of the last start.
-    since: Duration,
+    pub(crate) since: Duration,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,41 +69,47 @@ pub(crate) enum Purpose {
     /// The first start of all children.
     First,
     Restarts,
-    /// A command that adds children, which are forgotten if they do not start.
-    Add,
+    /// A command that adds children up to this key, which are forgotten if they do not start.
+    Add {
+        to: Key,
+    },
     /// Another command.
     Command,
 }
 
 impl Planner {
-    pub(crate) fn new(rules: Rules, all: impl Iterator<Item = (Key, ChildRules)>) -> Planner {
-        let mut children = OrderedMap::new();
-        for (key, rules) in all {
-            children.insert(key, Child::new(rules));
-        }
+    pub(crate) fn new(rules: Rules) -> Planner {
         Planner {
             intensity: RestartIntensity::new(rules.max_restarts, rules.within),
             rules,
-            children,
+            children: OrderedMap::new(),
+            significant: 0,
             purpose: Purpose::First,
             starts: Vec::new(),
             tokens: 0,
             down: false,
             now: Duration::ZERO,
-            plan: Vec::new(),
+            parts: VecDeque::new(),
+            piece_steps: TURN,
         }
     }
 
-    /// Numbers the next start of a child after this one, which was its last under an earlier
-    /// planner. So no two starts of a child have one number, and late reports are told apart.
-    pub(crate) fn count_from(&mut self, key: Key, start: u64) {
-        if let Some(child) = self.children.get_mut(&key) {
-            child.start = start;
-        }
+    /// Adds a stopped child. Its starts are numbered after `start`, which was its last under an
+    /// earlier planner. So no two starts of a child have one number, and late reports are told apart.
+    pub(crate) fn add(&mut self, key: Key, rules: ChildRules, start: u64) {
+        let child = Child {
+            rules,
+            state: State::Stopped,
+            start,
+            token: 0,
+            attempts: 0,
+            since: Duration::ZERO,
+        };
+        self.children.insert(key, child);
     }
 
-    /// Returns the plan that follows from `event`. It is carried out before the next event. If one
-    /// of its starts fails, that is the next event.
+    /// Returns the first piece of the plan that follows from `event`. All pieces are carried out
+    /// before the next event. If a start fails, that is the next event.
     pub(crate) fn handle(&mut self, event: Event, now: Duration) -> Vec<Action> {
         if self.down {
             return Vec::new();
@@ -103,26 +118,26 @@ impl Planner {
         match event {
             Event::Start => {
                 self.purpose = Purpose::First;
-                let all = self.children.keys();
-                self.start(&all);
-                self.plan.push(Action::Up);
+                self.start(ALL_KEYS);
+                self.push(Action::Up);
             }
             Event::StartFailed(child) => self.start_failed(child),
             Event::Exited { child, start, kind } => self.exited(child, start, kind),
             Event::Due { child, token } => self.due(child, token),
-            Event::Add { child, rules } => self.command_add(&[child], rules),
-            Event::AddAll { from, to, rules } => {
-                let children: Vec<Key> = (from..to).collect();
-                self.command_add(&children, rules);
-            }
+            Event::Add { child, rules } => self.command_add(child..child + 1, rules),
+            Event::AddAll { from, to, rules } => self.command_add(from..to, rules),
             Event::RemoveFrom(child) => self.command_remove_from(child),
             Event::Restart(child) => self.command_restart(child),
             Event::Renew { child, start } => self.command_renew(child, start),
             Event::Terminate(child) => self.command_terminate(child),
             Event::Delete(child) => self.command_delete(child),
         }
-        self.down = matches!(self.plan.last(), Some(Action::Down(_)));
-        std::mem::take(&mut self.plan)
+        self.down = matches!(self.parts.back(), Some(Part::Action(Action::Down(_))));
+        self.fill(Vec::new())
+    }
+
+    pub(crate) fn push(&mut self, action: Action) {
+        self.parts.push_back(Part::Action(action));
     }
 
     // ---- ends
@@ -131,7 +146,7 @@ impl Planner {
         let Some(child) = self.children.get_mut(&key) else {
             return;
         };
-        if child.state != State::Running || child.start != start {
+        if !child.runs(start) {
             // The child was stopped or started again meanwhile.
             return;
         }
@@ -142,11 +157,11 @@ impl Planner {
         // A transient child can be started by a command. A dynamic one is forgotten, as that of a
         // `simple_one_for_one` supervisor is.
         if rules.restart == Restart::Transient && rules.kind.is_none() {
-            child.state = State::Stopped;
-            self.plan.push(Action::Release(key));
+            child.set(State::Stopped, &mut self.significant);
+            self.push(Action::Release(key));
         } else {
-            self.children.remove(&key);
-            self.plan.push(Action::Forget(key));
+            self.forget(key);
+            self.push(Action::Forget(key));
         }
         if rules.significant {
             self.auto_shutdown(key);
@@ -155,14 +170,13 @@ impl Planner {
 
     /// Ends the supervisor after the end of a significant child, if its rules say so.
     fn auto_shutdown(&mut self, ended: Key) {
-        let is_left = |child: &Child| child.rules.significant && child.state != State::Stopped;
         let ends = match self.rules.auto_shutdown {
             AutoShutdown::Never => false,
             AutoShutdown::AnySignificant => true,
-            AutoShutdown::AllSignificant => !self.children.iter().any(|(_, child)| is_left(child)),
+            AutoShutdown::AllSignificant => self.significant == 0,
         };
         if ends {
-            self.plan.push(Action::Down(Down::AutoShutdown(ended)));
+            self.push(Action::Down(Down::AutoShutdown(ended)));
         }
     }
 
@@ -182,7 +196,7 @@ impl Planner {
 
     fn give_up(&mut self, key: Key) {
         self.set(key, State::Stopped);
-        self.plan.push(Action::Down(Down::GaveUp(key)));
+        self.push(Action::Down(Down::GaveUp(key)));
     }
 
     /// Retries a restart that is charged already after its backoff. Without one it is retried after
@@ -201,10 +215,9 @@ impl Planner {
             attempt
         });
         child.token = self.tokens;
-        child.state = State::Restarting {
-            charged: backoff.is_some(),
-        };
-        self.plan.push(Action::Retry {
+        let charged = backoff.is_some();
+        child.set(State::Restarting { charged }, &mut self.significant);
+        self.push(Action::Retry {
             child: key,
             token: self.tokens,
             attempt,
@@ -224,74 +237,46 @@ impl Planner {
         }
     }
 
-    /// Returns the children that are restarted with this one, in the order of their starts.
-    fn group(&self, key: Key) -> Vec<Key> {
+    /// Returns the keys of the children that are restarted with this one.
+    fn group(&self, key: Key) -> Range<Key> {
         match self.rules.strategy {
-            Strategy::OneForOne => vec![key],
-            Strategy::OneForAll => self.children.keys(),
-            Strategy::RestForOne => self.children.keys_from(key),
+            Strategy::OneForOne => key..key + 1,
+            Strategy::OneForAll => ALL_KEYS,
+            Strategy::RestForOne => key..Key::MAX,
         }
     }
 
-    /// Stops the group of a child that has ended, the last one first. Temporary children are
-    /// forgotten.
-    fn stop_group(&mut self, key: Key) {
-        self.set(key, State::Stopped);
-        let mut running = Vec::new();
-        for key in self.group(key).into_iter().rev() {
-            let Some(child) = self.children.get_mut(&key) else {
-                continue;
-            };
-            let (rules, state) = (child.rules, child.state);
-            child.state = State::Stopped;
-            if rules.restart == Restart::Temporary {
-                self.children.remove(&key);
-            }
-            if state == State::Running {
-                running.push((key, rules));
+    /// Stops the group of a child that has ended. Temporary children are forgotten.
+    fn stop_group(&mut self, ended: Key) {
+        if let Some(child) = self.children.get_mut(&ended) {
+            child.set(State::Stopped, &mut self.significant);
+            if child.rules.restart == Restart::Temporary {
+                self.forget(ended);
             }
         }
-        let together = |(_, a): &(Key, ChildRules), (_, b): &(Key, ChildRules)| {
-            a.kind.is_some() && a.kind == b.kind && a.restart == b.restart
-        };
-        for batch in running.chunk_by(together) {
-            let keep = batch[0].1.restart != Restart::Temporary;
-            let keys = || batch.iter().map(|(key, _)| *key);
-            let children = keys().collect();
-            self.plan.push(Action::Stop { children, keep });
-            if !keep {
-                self.plan.extend(keys().map(Action::Forget));
-            }
+        if self.rules.strategy != Strategy::OneForOne {
+            let (keys, batch) = (self.group(ended), None);
+            self.parts.push_back(Part::StopGroup { keys, ended, batch });
         }
     }
 
     /// Starts the group of a child, also the children in it that had ended earlier.
     fn start_group(&mut self, key: Key) {
         self.purpose = Purpose::Restarts;
-        let group = self.group(key);
-        self.start(&group);
+        self.start(self.group(key));
     }
 
     // ---- starts
 
-    pub(crate) fn start(&mut self, keys: &[Key]) {
-        self.starts = keys.to_vec();
-        for key in keys {
-            if let Some(child) = self.children.get_mut(key) {
-                child.state = State::Running;
-                child.start += 1;
-                child.since = self.now;
-                self.plan.push(Action::Start {
-                    child: *key,
-                    start: child.start,
-                });
-            }
-        }
+    /// Starts children that are stopped when the plan comes to them.
+    pub(crate) fn start(&mut self, keys: Range<Key>) {
+        self.parts.push_back(Part::Start(keys));
     }
 
     /// Handles a start that failed. The children that were to start after it are not started
     /// either.
     fn start_failed(&mut self, key: Key) {
+        self.parts.clear();
         let mut failed = std::mem::take(&mut self.starts);
         let place = failed.iter().position(|start| *start == key);
         failed.drain(..place.unwrap_or(failed.len()));
@@ -300,17 +285,14 @@ impl Planner {
             self.set(*key, State::Stopped);
         }
         match self.purpose {
-            Purpose::First => self.plan.push(Action::Down(Down::StartFailed(key))),
-            Purpose::Add => {
-                for key in failed.iter().rev() {
-                    self.children.remove(key);
-                    self.plan.push(Action::Forget(*key));
-                }
-                self.plan.push(Action::Answer(Err(Refused::StartFailed)));
+            Purpose::First => self.push(Action::Down(Down::StartFailed(key))),
+            Purpose::Add { to } => {
+                self.parts.push_back(Part::Forget(key..to));
+                self.push(Action::Answer(Err(Refused::StartFailed)));
             }
             Purpose::Command => {
-                self.plan.push(Action::Release(key));
-                self.plan.push(Action::Answer(Err(Refused::StartFailed)));
+                self.push(Action::Release(key));
+                self.push(Action::Answer(Err(Refused::StartFailed)));
             }
             Purpose::Restarts => match self.rules.backoff {
                 Some(_) => self.restart(key),
@@ -320,7 +302,16 @@ impl Planner {
     }
 
     pub(crate) fn forget(&mut self, key: Key) {
-        self.children.remove(&key);
+        if let Some(mut child) = self.children.remove(&key) {
+            child.set(State::Stopped, &mut self.significant);
+        }
+    }
+
+    /// Returns true if a child runs with this start. Once that start is over, it never does again.
+    pub(crate) fn runs(&self, key: Key, start: u64) -> bool {
+        self.children
+            .get(&key)
+            .is_some_and(|child| child.runs(start))
     }
 
     /// Returns the times of the restarts that counted for the intensity at the last restart.
@@ -334,7 +325,7 @@ impl Planner {
 
     fn set(&mut self, key: Key, state: State) {
         if let Some(child) = self.children.get_mut(&key) {
-            child.state = state;
+            child.set(state, &mut self.significant);
         }
     }
 }
@@ -369,15 +360,18 @@ impl RestartIntensity {
 }
 
 impl Child {
-    pub(crate) fn new(rules: ChildRules) -> Child {
-        Child {
-            rules,
-            state: State::Stopped,
-            start: 0,
-            token: 0,
-            attempts: 0,
-            since: Duration::ZERO,
+    fn runs(&self, start: u64) -> bool {
+        self.state == State::Running && self.start == start
+    }
+
+    /// Changes the state, and with it the planner's count of `significant` children. Returns the
+    /// state before.
+    pub(crate) fn set(&mut self, state: State, significant: &mut usize) -> State {
+        if self.rules.significant {
+            *significant += usize::from(state != State::Stopped);
+            *significant -= usize::from(self.state != State::Stopped);
         }
+        std::mem::replace(&mut self.state, state)
     }
 }
 

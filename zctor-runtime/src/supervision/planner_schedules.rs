@@ -156,12 +156,14 @@ impl World<'_> {
             auto_shutdown: schedule.auto_shutdown,
             backoff: None,
         };
-        let declared = schedule.children[..schedule.declared].iter().enumerate();
+        let mut planner = Planner::new(rules);
+        // Short pieces end at every place of a plan, and must not change it.
+        planner.piece_steps = [1, 2, 3, planner.piece_steps][schedule.steps.len() % 4];
+        for (key, child) in (0..).zip(&schedule.children[..schedule.declared]) {
+            planner.add(key, child.rules(), 0);
+        }
         let mut world = World {
-            planner: Planner::new(
-                rules,
-                declared.map(|(key, child)| (key as Key, child.rules())),
-            ),
+            planner,
             schedule,
             fails: schedule.children.iter().map(|child| child.fails).collect(),
             running: BTreeMap::new(),
@@ -210,7 +212,11 @@ impl World<'_> {
     fn settle(&mut self) {
         while let Some(event) = self.waiting.pop_front() {
             let mut plan = VecDeque::from(self.planner.handle(event, self.now));
-            while let Some(action) = plan.pop_front() {
+            while !plan.is_empty() || self.planner.has_more() {
+                let Some(action) = plan.pop_front() else {
+                    plan = self.planner.next_piece().into();
+                    continue;
+                };
                 if let Some(failed) = self.act(action) {
                     plan = self
                         .planner

@@ -35,8 +35,10 @@ const VISIT: ChildRules = ChildRules {
 
 /// Returns a planner that has started its children.
 fn up(rules: Rules, children: &[ChildRules]) -> Planner {
-    let keyed = children.iter().enumerate();
-    let mut planner = Planner::new(rules, keyed.map(|(key, rules)| (key as Key, *rules)));
+    let mut planner = Planner::new(rules);
+    for (key, rules) in (0..).zip(children) {
+        planner.add(key, *rules, 0);
+    }
     let plan = planner.handle(Event::Start, Duration::ZERO);
     let mut expected: Vec<_> = (0..children.len() as Key)
         .map(|key| start(key, 1))
@@ -357,6 +359,46 @@ fn retry_before_the_last_one_is_ignored() {
     let due = |token| Event::Due { child: 0, token };
     assert_eq!(planner.handle(due(1), now), []);
     assert_eq!(planner.handle(due(2), now), [start(0, 5)]);
+}
+
+/// Returns all pieces of a plan, and checks that each is short.
+fn whole_plan(planner: &mut Planner, event: Event) -> Vec<Action> {
+    let mut pieces = vec![planner.handle(event, Duration::ZERO)];
+    while planner.has_more() {
+        pieces.push(planner.next_piece());
+    }
+    assert!(pieces.iter().all(|piece| piece.len() <= TURN));
+    pieces.concat()
+}
+
+#[test]
+fn dynamic_children_of_many_pieces_are_stopped_at_once() {
+    let mut planner = up(rules(Strategy::OneForAll), &[PERMANENT]);
+    let (from, to, rules) = (1, 1_000, VISIT);
+    whole_plan(&mut planner, Event::AddAll { from, to, rules });
+    let (children, keep) = ((from..to).rev().collect(), false);
+    let mut expected = vec![Action::Stop { children, keep }];
+    expected.extend((from..to).rev().map(Action::Forget));
+    expected.push(start(0, 2));
+    assert_eq!(
+        whole_plan(&mut planner, exited(0, 1, ExitKind::Error)),
+        expected
+    );
+}
+
+#[test]
+fn failed_start_forgets_the_new_children_of_later_pieces() {
+    let mut planner = up(rules(Strategy::OneForOne), &[PERMANENT]);
+    let (from, to, rules) = (1, 1_000, PERMANENT);
+    let mut piece = planner.handle(Event::AddAll { from, to, rules }, Duration::ZERO);
+    while !piece.contains(&start(500, 1)) {
+        assert!(planner.has_more());
+        piece = planner.next_piece();
+    }
+    let mut expected = Vec::from_iter((500..to).rev().map(Action::Forget));
+    expected.push(Action::Answer(Err(Refused::StartFailed)));
+    assert_eq!(whole_plan(&mut planner, Event::StartFailed(500)), expected);
+    assert_eq!(planner.children.len(), 500);
 }
 
 #[test]

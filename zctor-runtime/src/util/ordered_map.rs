@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, btree_map};
 use std::fmt;
 use std::ops::Bound::{self, Excluded, Included, Unbounded};
+use std::ops::Range;
 use std::time::Instant;
 
 /// A key of the map.
@@ -112,17 +113,8 @@ impl<K: Key, V> OrderedMap<K, V> {
 
     /// Returns all keys in order.
     pub(crate) fn keys(&self) -> Vec<K> {
-        self.keys_in(Unbounded)
-    }
-
-    /// Returns the keys from `first` on.
-    pub(crate) fn keys_from(&self, first: K) -> Vec<K> {
-        self.keys_in(Included(first.rank()))
-    }
-
-    fn keys_in(&self, from: Bound<Rank>) -> Vec<K> {
         let mut keys = Vec::new();
-        for (_, position) in self.positions.range((from, Unbounded)) {
+        for position in self.positions.values() {
             keys.push(self.values[*position].0);
         }
         keys
@@ -130,10 +122,20 @@ impl<K: Key, V> OrderedMap<K, V> {
 
     /// Iterates in the order of the keys.
     pub(crate) fn iter(&self) -> Iter<'_, K, V> {
+        self.between(Unbounded, Unbounded)
+    }
+
+    fn between(&self, from: Bound<Rank>, to: Bound<Rank>) -> Iter<'_, K, V> {
         Iter {
-            positions: self.positions.values(),
+            positions: self.positions.range((from, to)),
             values: &self.values,
         }
+    }
+
+    /// Returns the values in any order, and frees the map bit by bit.
+    pub(crate) fn into_values(self) -> impl ExactSizeIterator<Item = V> {
+        let entries = self.values.into_iter().zip(self.positions);
+        entries.map(|((_, value), _)| value)
     }
 
     /// Returns the results of `look` that are not None, in the order of the keys.
@@ -181,6 +183,29 @@ impl<K: Key, V> OrderedMap<K, V> {
     }
 }
 
+impl<V> OrderedMap<u64, V> {
+    /// Iterates over a range of keys, whose start is not above its end.
+    pub(crate) fn range(&self, keys: &Range<u64>) -> Iter<'_, u64, V> {
+        self.between(Included(keys.start.rank()), Excluded(keys.end.rank()))
+    }
+
+    /// Returns the first entry in a range, and narrows the range to the keys after it.
+    pub(crate) fn next_in(&mut self, keys: &mut Range<u64>) -> Option<(u64, &mut V)> {
+        let from = (Included(keys.start.rank()), Unbounded);
+        let (key, value) = &mut self.values[*self.positions.range(from).next()?.1];
+        keys.start = keys.contains(key).then(|| *key + 1)?;
+        Some((*key, value))
+    }
+
+    /// Returns the last entry in a range, and narrows the range to the keys before it.
+    pub(crate) fn next_back_in(&mut self, keys: &mut Range<u64>) -> Option<(u64, &mut V)> {
+        let to = (Unbounded, Excluded(keys.end.rank()));
+        let (key, value) = &mut self.values[*self.positions.range(to).next_back()?.1];
+        keys.end = keys.contains(key).then_some(*key)?;
+        Some((*key, value))
+    }
+}
+
 impl<K: Key + Eq, V: PartialEq> PartialEq for OrderedMap<K, V> {
     fn eq(&self, other: &OrderedMap<K, V>) -> bool {
         self.iter().eq(other.iter())
@@ -203,7 +228,7 @@ impl<K: Key, V> Default for OrderedMap<K, V> {
 
 /// Keys and values, in the order of the keys.
 pub(crate) struct Iter<'a, K, V> {
-    positions: btree_map::Values<'a, Rank, usize>,
+    positions: btree_map::Range<'a, Rank, usize>,
     values: &'a [(K, V)],
 }
 
@@ -211,14 +236,14 @@ impl<'a, K: Key, V> Iterator for Iter<'a, K, V> {
     type Item = (K, &'a V);
 
     fn next(&mut self) -> Option<(K, &'a V)> {
-        let (key, value) = &self.values[*self.positions.next()?];
+        let (key, value) = &self.values[*self.positions.next()?.1];
         Some((*key, value))
     }
 }
 
 impl<'a, K: Key, V> DoubleEndedIterator for Iter<'a, K, V> {
     fn next_back(&mut self) -> Option<(K, &'a V)> {
-        let (key, value) = &self.values[*self.positions.next_back()?];
+        let (key, value) = &self.values[*self.positions.next_back()?.1];
         Some((*key, value))
     }
 }
@@ -261,8 +286,12 @@ mod tests {
         let backwards = map.iter().rev().map(|(key, value)| (*key, value));
         assert!(ordered.iter().rev().eq(backwards));
         assert_eq!(ordered.keys(), Vec::from_iter(map.keys().copied()));
-        let behind = map.range(key..).map(|(key, _)| *key);
-        assert_eq!(ordered.keys_from(key), Vec::from_iter(behind));
+        let inside = || map.range(5..15).map(|(key, _)| *key);
+        assert!(ordered.range(&(5..15)).map(|(key, _)| key).eq(inside()));
+        let (mut copy, mut up, mut down) = (ordered.clone(), 5..15, 5..15);
+        assert!(std::iter::from_fn(|| Some(copy.next_in(&mut up)?.0)).eq(inside()));
+        assert!(std::iter::from_fn(|| Some(copy.next_back_in(&mut down)?.0)).eq(inside().rev()));
+        assert_eq!(copy.into_values().sum::<u32>(), map.values().sum::<u32>());
         assert_eq!(ordered.first_key(), map.keys().next().copied());
         let even = |value: &u32| value.is_multiple_of(2).then_some(*value);
         assert_eq!(

@@ -1,0 +1,137 @@
+//! The table at the end of a supervisor's incarnation: the order in which the children stop, and
+//! the cleanup after that. Both read the table in pieces of one turn.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use crate::children::queue::Stage;
+use crate::children::record::{ALL_KEYS, Key};
+use crate::children::stop::Next;
+use crate::children::table::ChildTable;
+use crate::children::turns::TURN;
+use crate::id::ActorLabel;
+use crate::system::registry::AnyActor;
+
+/// The work on a table that is left when its children were stopped.
+pub(crate) struct Cleanup {
+    /// The children that are ended for good, without a wait for them.
+    abandon: Range<Key>,
+    /// The children that are forgotten unless they were declared.
+    forget: Range<Key>,
+}
+
+impl Cleanup {
+    /// Returns the cleanup for a supervisor that `goes_on` with another state, or ends for good.
+    pub(crate) fn new(goes_on: bool) -> Cleanup {
+        Cleanup {
+            abandon: if goes_on { 0..0 } else { ALL_KEYS },
+            forget: ALL_KEYS,
+        }
+    }
+
+    /// Does the work of one turn. Returns true if all is done.
+    pub(crate) fn advance(&mut self, table: &ChildTable) -> bool {
+        if !self.abandon.is_empty() {
+            table.close(Stage::Closed);
+            self.abandon_last(table);
+        }
+        if self.abandon.is_empty() {
+            self.forget_first(table);
+        }
+        self.forget.is_empty()
+    }
+
+    fn abandon_last(&mut self, table: &ChildTable) {
+        let mut alive = Vec::new();
+        table.records(|records| {
+            let mut children = records.all.range(&self.abandon).rev();
+            for (_, child) in children.by_ref().take(TURN) {
+                table.pass_on_dropped_supervisor(&*child.actor);
+                if !child.actor.has_ended() {
+                    alive.push(Arc::clone(&child.actor));
+                }
+            }
+            self.abandon.end = children.next().map_or(0, |(key, _)| key + 1);
+        });
+        for actor in alive {
+            actor.stop_as_child(false);
+            actor.kill_as_child();
+        }
+    }
+
+    fn forget_first(&mut self, table: &ChildTable) {
+        // The records hold users' values, and are dropped without the lock.
+        let mut gone = Vec::new();
+        table.records(|records| {
+            let mut passing = Vec::new();
+            let mut children = records.all.range(&self.forget);
+            for (key, child) in children.by_ref().take(TURN) {
+                if child.is_passing {
+                    passing.push(key);
+                }
+            }
+            self.forget.start = children.next().map_or(Key::MAX, |(key, _)| key);
+            for key in passing {
+                gone.extend(records.forget(key));
+            }
+        });
+    }
+}
+
+impl ChildTable {
+    /// Returns all children, the last one first, to be stopped: for good, or until the supervisor
+    /// has its next state. Dynamic children of one declaration are stopped at once.
+    pub(crate) fn stop_order(self: Arc<Self>, keep: bool) -> impl Iterator<Item = Next> {
+        let (mut keys, mut last_kind) = (ALL_KEYS, None);
+        let pieces = std::iter::from_fn(move || {
+            let mut piece = Vec::new();
+            self.records(|records| {
+                for (key, child) in records.all.range(&keys).rev().take(TURN) {
+                    keys.end = key;
+                    self.pass_on_dropped_supervisor(&*child.actor);
+                    if child.actor.has_ended() {
+                        piece.push(Next::Ended);
+                        continue;
+                    }
+                    let kind = child.spec.rules.kind;
+                    let entry = child.entry(keep && !child.is_passing);
+                    piece.push(match kind.is_some() && kind == last_kind {
+                        true => Next::Together(entry),
+                        false => Next::Afterwards(entry),
+                    });
+                    last_kind = kind;
+                }
+            });
+            (!piece.is_empty()).then_some(piece)
+        });
+        pieces.flatten()
+    }
+
+    /// Ends all children for good without waiting for them, as their supervisor has no task that
+    /// could wait.
+    pub(crate) fn abandon(&self) {
+        let mut cleanup = Cleanup::new(false);
+        while !cleanup.advance(self) {}
+    }
+
+    /// Stores that all descendants end because the last handle of `supervisor` was dropped, for the
+    /// errors of their senders. Each gets the label before it is stopped.
+    pub(crate) fn set_dropped_supervisor(&self, supervisor: &ActorLabel) {
+        // The first supervisor stays.
+        self.dropped_supervisor
+            .get_or_init(|| Arc::new(supervisor.clone()));
+    }
+
+    fn pass_on_dropped_supervisor(&self, child: &dyn AnyActor) {
+        let Some(supervisor) = self.dropped_supervisor.get() else {
+            return;
+        };
+        if let Some(link) = child.parent_link() {
+            link.dropped_supervisor
+                .get_or_init(|| Arc::clone(supervisor));
+        }
+        if let Some(table) = child.child_table() {
+            table.set_dropped_supervisor(supervisor);
+        }
+    }
+}
