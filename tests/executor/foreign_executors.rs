@@ -70,11 +70,8 @@ async fn everything(counter: CounterHandle) {
         counter.add(1).await.unwrap();
     }
     assert!(counter.get().await.unwrap() >= before + 50);
-    // Dropped while it waits for the reply.
-    let mut given_up = Box::pin(counter.later());
-    let polled = poll_fn(|cx| Poll::Ready(given_up.as_mut().poll(cx))).await;
-    assert!(polled.is_pending());
-    drop(given_up);
+    // Dropped while it waits for the reply. Another thread may cause that during the first poll.
+    while poll_fn(|cx| Poll::Ready(pin!(counter.later()).poll(cx).is_ready())).await {}
     assert!(answered(&counter).await >= 50);
     let failed = counter.fail().await;
     assert!(matches!(failed, Err(AskError::Failed(text)) if text == "no"));

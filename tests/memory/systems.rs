@@ -14,6 +14,8 @@ enum Guest {
     Ping(Vec<u8>),
     Block(Gate),
     Later,
+    #[reply(())]
+    CauseSteal,
 }
 
 struct Room;
@@ -25,6 +27,14 @@ impl GuestActor for Room {
     }
     fn block(&mut self, value: Gate) {
         value.pass();
+    }
+    fn cause_steal(&mut self, ctx: &mut Context<Guest>) {
+        // The second actor moves the first into the queue of this worker, which then blocks.
+        let [first, _] = [(); 2].map(|()| Guest::spawn(&ctx.system(), Room));
+        let gate = Gate::default();
+        first.block(gate.clone()).unwrap();
+        gate.await_arrival();
+        gate.open();
     }
     fn later(&mut self, ctx: &mut Context<Guest>) {
         ctx.send_after(Duration::from_secs(1_000), Guest::Later);
@@ -42,6 +52,8 @@ fn round(n: usize) {
     let guest = Guest::builder(Room).name("guest").spawn(&system).unwrap();
     let own = Guest::builder(Room).dedicated().spawn(&system).unwrap();
     guest.later().unwrap();
+    // crossbeam-epoch keeps some memory of the last threads that stole, so each system has one.
+    guest.cause_steal().wait().unwrap();
     assert_eq!(guest.ping(vec![0; 100]).wait().unwrap(), 100);
     assert_eq!(own.ping(vec![0; 10]).wait().unwrap(), 10);
     assert_eq!(system.spawn_blocking(|| 1).wait().unwrap(), 1);
