@@ -20,7 +20,8 @@ usage: zctor-benches [options]
   --instructions        instructions in place of time; needs valgrind. They include
                         the spinning of idle workers, so one worker is the most exact
   --wakes               voluntary context switches for each 1000 repetitions
-  --cache-line min,max  measures only while the round trip of a cache line takes so many ns
+  --cache-line min,max  measures only while the round trip of a cache line takes so many ns;
+                        for a virtual machine with two cores
   --one library row     one measurement in this process, for a profiler";
 
 pub enum Command {
@@ -123,6 +124,9 @@ pub fn parse(mut arguments: impl Iterator<Item = String>) -> Result<Command, Str
         if plan.rows.is_empty() || one.is_some_and(|library| library.name == "erlang") {
             return Err("instructions and wakes are only for mean times of Rust libraries".into());
         }
+    }
+    if plan.cache_line.is_some() && (one.is_some() || plan.measure == Measure::Instructions) {
+        return Err("`--cache-line` goes with neither `--one` nor `--instructions`".into());
     }
     let Some(library) = one else {
         return Ok(Command::All(plan));
