@@ -39,7 +39,7 @@ impl<P: Protocol> Waiter for Cell<P> {
         self.signals.load(SeqCst) & WAITED != 0
     }
 
-    fn waits_to_publish(&self) -> &Waits {
+    fn mark_waiting(&self) -> &Waits {
         if !self.has_waited() {
             self.signals.fetch_or(WAITED, SeqCst);
         }

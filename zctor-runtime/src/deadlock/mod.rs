@@ -77,7 +77,7 @@ pub(crate) trait Waiter: Send + Sync {
     }
 
     /// Returns [`waits`](Waiter::waits), and makes [`has_waited`](Waiter::has_waited) true.
-    fn waits_to_publish(&self) -> &Waits {
+    fn mark_waiting(&self) -> &Waits {
         self.waits()
     }
 
@@ -221,6 +221,7 @@ const MAX_SUBTASKS: usize = 64;
 /// The waits of an actor, which are published while it rests in a handler.
 #[derive(Default)]
 pub(crate) struct Waits {
+    /// A spin lock, as each ask takes it. A search copies the waits under it, while the actor rests.
     waiting: SpinMutex<Option<Box<Waiting>>>,
     /// The waits are published. Set under the lock, cleared by the actor without it.
     published: AtomicBool,

@@ -270,7 +270,7 @@ fn publish(actor: &dyn Waiter, shared: &dyn Fn() -> Arc<dyn Waiter>) -> bool {
                 limited,
                 ..
             } = records;
-            goes_on = Some(actor.waits_to_publish().publish(waits, subtasks, *limited));
+            goes_on = Some(actor.mark_waiting().publish(waits, subtasks, *limited));
         }
         // The vector now holds the waits of the previous poll. They can be dropped in place: the poll
         // is over, so a drop that calls `update` has nothing to record.

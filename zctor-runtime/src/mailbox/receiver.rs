@@ -22,7 +22,7 @@ const PATIENCE: u8 = 16;
 
 /// The most messages that are handled before they are counted out together. Until then, the length
 /// that others see is too high by as many.
-const SIGHT: usize = 128;
+const SIGHT: u8 = 128;
 
 /// The receiving end, for one incarnation at a time. When it is dropped, the
 /// messages that it had drained go back to the mailbox, in order; the message in
@@ -113,7 +113,8 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             let mut in_sight = view.counted;
             if Q::DRAINS && view.counted >= FEW {
                 if self.lets_grow(view) {
-                    self.woke_to_queue = handled == 0 && self.patience == PATIENCE - 1;
+                    let is_first_yield = self.patience == PATIENCE - 1;
+                    self.woke_to_queue = handled == 0 && is_first_yield;
                     return Next::Behind;
                 }
                 if shrink::is_large::<T>(view.counted) {
@@ -124,7 +125,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
                     }
                 }
             }
-            self.in_sight = in_sight.min(SIGHT) as u8;
+            self.in_sight = in_sight.min(SIGHT.into()) as u8;
         }
         match self.mailbox.pop() {
             Some(item) => {
@@ -488,10 +489,10 @@ mod tests {
     fn long_lock_free_queue_is_counted_out_in_parts() {
         let mailbox = Mailbox::<_, LockFreeQueue<_>>::new(None);
         let mut inbox = Inbox::new(&mailbox);
-        (0..10 * SIGHT).for_each(|n| drop(mailbox.push(n)));
-        for left in (0..10 * SIGHT).rev() {
+        (0..10 * usize::from(SIGHT)).for_each(|n| drop(mailbox.push(n)));
+        for left in (0..10 * usize::from(SIGHT)).rev() {
             assert!(matches!(inbox.next(), Next::Item(_)));
-            assert!((left..=left + SIGHT).contains(&mailbox.len()));
+            assert!((left..=left + usize::from(SIGHT)).contains(&mailbox.len()));
         }
         assert!(matches!(inbox.next(), Next::Nothing));
         assert_eq!(mailbox.len(), 0);

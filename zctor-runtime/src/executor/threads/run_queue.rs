@@ -16,7 +16,7 @@
 //!   more. Either it sees the task, or the thread that queued the task sees it asleep.
 //!
 //! While steals do not pay (`steal_backoff.rs`) a thief *pauses*: it sleeps for a limited time, and
-//! searches after it. Meanwhile only a task in the shared queue wakes a worker.
+//! searches after it. Meanwhile the tasks of a worker with a high message rate wake no other.
 //!
 //! Other workers do not steal from a slot. If the worker is blocked, the monitor thread gives them
 //! the task in its slot; it checks every 2 ms while any worker is busy.
@@ -139,7 +139,7 @@ impl RunQueue {
         // The task must be visible before this look: see `sleep`.
         fence(SeqCst);
         let idle = self.idle.load(SeqCst);
-        if idle == 0 || idle >= SEARCHING || self.paused.load(SeqCst) && self.shared.is_empty() {
+        if idle == 0 || idle >= SEARCHING {
             return;
         }
         let mut sleepers = lock(&self.sleepers);
@@ -182,12 +182,12 @@ impl RunQueue {
         self.end_sleep(local);
     }
 
-    /// Like [`sleep`](RunQueue::sleep), but leaves the tasks of other workers to them until `end`.
+    /// Like [`sleep`](RunQueue::sleep), but leaves workers with a high rate their tasks until `end`.
     /// One worker at a time keeps the time, and wakes others if it finds more tasks than one.
     pub(crate) fn pause(&self, local: &LocalQueue, end: Instant) {
         self.begin_sleep(local);
         let keeps_time = !self.paused.swap(true, SeqCst);
-        if self.shared.is_empty() && !self.is_closed() {
+        if !self.has_tasks() && !self.is_closed() {
             match keeps_time {
                 true => local.parker.park_deadline(end),
                 false => local.parker.park(),
@@ -219,8 +219,15 @@ impl RunQueue {
         }
     }
 
-    pub(crate) fn has_tasks(&self) -> bool {
-        let queued = |worker: &Worker| (!worker.stealer.is_empty()).then_some(());
+    /// Returns true during a pause of the steals from this worker.
+    fn keeps_its_tasks(&self, worker: &Worker) -> bool {
+        self.paused.load(SeqCst) && worker.rate.is_high()
+    }
+
+    /// Returns true if there is a task for a searcher.
+    fn has_tasks(&self) -> bool {
+        let queued =
+            |it: &Worker| (!it.stealer.is_empty() && !self.keeps_its_tasks(it)).then_some(());
         !self.shared.is_empty() || self.workers.find_map(0, queued).is_some()
     }
 
@@ -308,6 +315,8 @@ pub(crate) struct LocalQueue {
     is_spare: bool,
     /// The number of tasks in a row that came from the slot.
     pub(crate) streak: Cell<u32>,
+    /// The number of tasks until the shared queue goes first.
+    pub(crate) until_shared: Cell<u32>,
 }
 
 impl LocalQueue {
@@ -319,6 +328,7 @@ impl LocalQueue {
             deque,
             parker,
             streak: Cell::new(0),
+            until_shared: Cell::new(0),
         }
     }
 
@@ -352,14 +362,15 @@ impl LocalQueue {
 
     #[inline(never)]
     fn push_back(&self, task: Runnable, yielded: bool) {
-        let shared = &self.queue.shared;
-        if yielded && !shared.is_empty() {
-            retry(|| shared.steal_batch(&self.deque));
+        if yielded {
+            // Its turn was long, and tasks from other threads have waited for it.
+            self.until_shared.set(0);
         }
         let others_wait = !yielded || !self.deque.is_empty();
         self.deque.push(task);
         // A single task stays here: to wake another worker for it costs more than it takes.
-        if others_wait {
+        // A pause that ends just now may be missed; the next push or the monitor makes up for that.
+        if others_wait && !self.queue.keeps_its_tasks(&self.worker) {
             self.queue.wake_worker();
         }
     }

@@ -13,7 +13,9 @@ use crossbeam_utils::sync::Parker;
 use super::{ASLEEP, LocalQueue, RunQueue, SEARCHING};
 use crate::executor::load::Measuring;
 use crate::executor::task::{Runnable, TaskTag};
+use crate::executor::threads::search::{Found, steal};
 use crate::executor::threads::thread_set::ThreadSet;
+use crate::executor::threads::worker::next;
 use crate::executor::tokio_context::TokioContext;
 use crate::id::ActorId;
 
@@ -34,6 +36,11 @@ fn queue<const WORKERS: usize>() -> (Arc<RunQueue>, [LocalQueue; WORKERS]) {
 fn task(number: u64) -> Runnable {
     let builder = async_task::Builder::new().metadata(TaskTag::of(ActorId::new(number), false));
     builder.spawn(|_| async {}, |_| {}).0
+}
+
+fn set_high_rate(local: &LocalQueue) {
+    local.worker.rate.set_handled(1_000_000);
+    local.worker.rate.sample(Duration::from_millis(1));
 }
 
 /// Lets a worker pause on another thread, which sends it back afterwards.
@@ -58,6 +65,7 @@ fn wait_until(condition: impl Fn() -> bool) {
 #[test]
 fn pause_is_ended_by_a_shared_task_and_not_by_a_local_one() {
     let (queue, [busy, thief]) = queue();
+    set_high_rate(&busy);
     let thief = pause(thief, HOUR);
     wait_until(|| queue.paused.load(SeqCst));
     (1..=3).for_each(|number| busy.push(task(number), false));
@@ -73,6 +81,7 @@ fn pause_ends_by_its_time_and_by_the_end_of_the_system() {
     let thief = pause(thief, Duration::from_millis(1)).recv_timeout(LIMIT);
     assert_eq!(queue.idle.load(SeqCst), SEARCHING);
     let thief = pause(thief.unwrap(), HOUR);
+    wait_until(|| queue.paused.load(SeqCst));
     queue.close();
     assert!(thief.recv_timeout(LIMIT).is_ok());
 }
@@ -80,12 +89,15 @@ fn pause_ends_by_its_time_and_by_the_end_of_the_system() {
 #[test]
 fn worker_that_ends_its_pause_wakes_another_for_further_tasks() {
     let (queue, [busy, first, second]) = queue();
+    set_high_rate(&busy);
     let timer = first.worker.unparker.clone();
     let first = pause(first, HOUR);
     wait_until(|| queue.paused.load(SeqCst));
-    let second = pause(second, Duration::ZERO);
+    let second = pause(second, HOUR);
     wait_until(|| queue.idle.load(SeqCst) == 2 * ASLEEP);
     (1..=3).for_each(|number| busy.push(task(number), false));
+    // The busy worker is in a long handler now.
+    busy.worker.rate.sample(HOUR);
     timer.unpark();
     assert!(first.recv_timeout(LIMIT).is_ok());
     queue.stop_searching();
@@ -95,6 +107,7 @@ fn worker_that_ends_its_pause_wakes_another_for_further_tasks() {
 #[test]
 fn pauses_that_end_during_wakes_lose_no_task_and_no_worker() {
     let (queue, [blocked, thieves @ ..]) = queue::<4>();
+    set_high_rate(&blocked);
     let taken = &AtomicUsize::new(0);
     let search = |local: LocalQueue| {
         queue.start_searching();
@@ -119,6 +132,8 @@ fn pauses_that_end_during_wakes_lose_no_task_and_no_worker() {
             blocked.push_back(task(1), false);
             queue.schedule(task(2), false);
             blocked.push_back(task(3), false);
+            // As the monitor does, but only once.
+            queue.rescue(&blocked.worker);
             wait_until(|| taken.load(SeqCst) == 3 * round);
         }
     });
@@ -126,10 +141,29 @@ fn pauses_that_end_during_wakes_lose_no_task_and_no_worker() {
 }
 
 #[test]
-fn task_that_yields_goes_behind_a_task_of_another_thread() {
+fn pause_does_not_cover_a_worker_with_a_low_rate() {
+    let (queue, [thief, fast, slow]) = queue();
+    set_high_rate(&fast);
+    for hours in 1..=2 {
+        let mut backoff = queue.steal_backoff.lock().unwrap();
+        backoff.pause_end(Instant::now() + HOUR * hours, |_| 1e9);
+    }
+    fast.push_back(task(1), false);
+    assert!(matches!(steal(&thief), Found::PauseUntil(_)));
+    let thief = pause(thief, HOUR);
+    wait_until(|| queue.paused.load(SeqCst));
+    slow.push_back(task(2), false);
+    let found = steal(&thief.recv_timeout(LIMIT).unwrap());
+    assert!(matches!(found, Found::Task(task) if task.metadata().number() == 2));
+}
+
+#[test]
+fn task_of_another_thread_is_the_next_after_a_yield() {
     let (queue, [worker]) = queue();
-    queue.schedule(task(1), false);
-    worker.push(task(2), true);
-    let order = std::iter::from_fn(|| Some(worker.deque.pop()?.metadata().number()));
-    assert!(order.eq([1, 2]));
+    (1..=500).for_each(|number| worker.push(task(number), true));
+    let running = next(&worker).unwrap();
+    queue.schedule(task(1000), false);
+    worker.push(running, true);
+    let order = std::iter::from_fn(|| Some(next(&worker)?.metadata().number()));
+    assert!(order.eq([1000].into_iter().chain(2..=500).chain([1])));
 }

@@ -33,7 +33,7 @@ pub(super) fn wait_for_task(local: &LocalQueue, budget: &mut SearchBudget) -> Op
     None
 }
 
-enum Found {
+pub(super) enum Found {
     Task(Runnable),
     PauseUntil(Instant),
     Nothing,
@@ -57,13 +57,13 @@ fn search(local: &LocalQueue, budget: &mut SearchBudget) -> Found {
     Found::Nothing
 }
 
-fn steal(local: &LocalQueue) -> Found {
+pub(super) fn steal(local: &LocalQueue) -> Found {
     let (queue, mut otherwise) = (&local.queue, Found::Nothing);
     let found = queue.workers.find_map(local.worker.index + 1, |victim| {
         if victim.stealer.is_empty() {
             return None;
         }
-        if let Some(end) = pause(queue)
+        if let Some(end) = pause_end(queue)
             && victim.rate.is_high()
         {
             otherwise = Found::PauseUntil(end);
@@ -78,13 +78,14 @@ fn steal(local: &LocalQueue) -> Found {
     found.unwrap_or(otherwise)
 }
 
-/// Returns the end of the current pause. A thief does not wait for another that looks, but steals.
-fn pause(queue: &RunQueue) -> Option<Instant> {
+/// Returns the end of the current pause. None also if another thief has the lock: a steal is always
+/// allowed.
+fn pause_end(queue: &RunQueue) -> Option<Instant> {
     let rate = |passed| {
         let mut sum = 0.0;
         queue.workers.for_each(|it| sum += it.rate.sample(passed));
         sum
     };
     let now = Instant::now();
-    queue.steal_backoff.try_lock().ok()?.pause(now, rate)
+    queue.steal_backoff.try_lock().ok()?.pause_end(now, rate)
 }

@@ -43,12 +43,10 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    /// Counts a turn, and returns its number.
-    pub(crate) fn count_turn(&self) -> usize {
+    pub(crate) fn count_turn(&self) {
         // Only the thread itself writes.
         let turn = self.turns.load(Relaxed).wrapping_add(1);
         self.turns.store(turn, Relaxed);
-        turn
     }
 
     pub(crate) fn turns(&self) -> usize {

@@ -6,7 +6,7 @@
 //! on while more messages are handled in each window than were with steals.
 //!
 //! A pause covers only the workers that had a high rate in the last window. So tasks behind a long
-//! handler are stolen after two windows at most.
+//! handler are stolen after two windows. A window of a pause lasts until the thief's timer has fired.
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -14,7 +14,8 @@ use std::time::{Duration, Instant};
 
 /// The time over which a rate is measured.
 const WINDOW: Duration = Duration::from_micros(100);
-/// Messages a second.
+const LONGEST_WINDOW: Duration = Duration::from_millis(20);
+/// The least messages a second of a worker that a pause covers, and so of a system that pauses.
 const HIGH_RATE: f64 = 1.5e6;
 /// The weight that the best rate keeps at each measurement. A single window may have a time
 /// without work, against which any pause would win.
@@ -86,16 +87,23 @@ impl StealBackoff {
 
     /// Called before a steal. Returns the time until which the thief pauses instead. `rate` returns the
     /// sum of the [samples](MessageRate::sample) of all workers.
-    pub(super) fn pause(
+    pub(super) fn pause_end(
         &mut self,
         now: Instant,
         rate: impl FnOnce(Duration) -> f64,
     ) -> Option<Instant> {
         if now > self.end {
-            self.phase = self.next_phase(rate(now - self.start));
+            let passed = now - self.start;
+            let rate = rate(passed);
+            // Where timers are coarse a pause lasts longer, and so must be tried less often.
+            let window = match self.phase {
+                Phase::Paused { .. } if rate >= HIGH_RATE => passed.min(LONGEST_WINDOW),
+                _ => WINDOW,
+            };
+            self.phase = self.next_phase(rate);
             self.start = now;
             self.end = match self.phase {
-                Phase::Stealing => now + WINDOW * (1 << (-self.score).max(0)),
+                Phase::Stealing => now + window * (1 << (-self.score).max(0)),
                 Phase::Measuring | Phase::Paused { .. } => now + WINDOW,
             };
         }
@@ -134,7 +142,9 @@ mod tests {
         let (start, mut paused) = (backoff.start, false);
         let window = |&number: &u32| {
             let now = start + (WINDOW + Duration::from_nanos(1)) * number;
-            paused = backoff.pause(now, |_| rate(number, paused) * 1e6).is_some();
+            paused = backoff
+                .pause_end(now, |_| rate(number, paused) * 1e6)
+                .is_some();
             paused
         };
         (1..=windows).filter(window).count()
@@ -147,9 +157,24 @@ mod tests {
     #[test]
     fn thieves_pause_while_that_is_faster() {
         let backoff = &mut StealBackoff::new(Instant::now());
-        assert!(pauses(backoff, 10_000, steady(8.0, 13.0)) > 9_500);
+        assert!(pauses(backoff, 10_000, steady(8.0, 13.0)) > 9_300);
         assert!(pauses(backoff, 10_000, steady(20.0, 7.0)) < 100);
         assert!(pauses(backoff, 10_000, steady(8.0, 13.0)) > 6_000);
+    }
+
+    #[test]
+    fn coarse_timers_make_pauses_rare_that_do_not_pay() {
+        let start = Instant::now();
+        let (mut backoff, mut now) = (StealBackoff::new(start), start);
+        let (mut paused, mut lost) = (false, Duration::ZERO);
+        while now < start + Duration::from_secs(30) {
+            let rate = |_| if paused { 7e6 } else { 20e6 };
+            paused = backoff.pause_end(now, rate).is_some();
+            let step = Duration::from_millis(if paused { 16 } else { 1 });
+            now += step;
+            lost += step * u32::from(paused);
+        }
+        assert!((16..300).contains(&lost.as_millis()), "{lost:?}");
     }
 
     #[test]
@@ -167,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn gaps_between_bursts_do_not_count_against_steals() {
+    fn single_slow_windows_do_not_count_against_steals() {
         let backoff = &mut StealBackoff::new(Instant::now());
         let rate = |window, paused| match (paused, window % 7) {
             (true, _) => 5.0,

@@ -13,8 +13,8 @@ use crate::executor::threads::search_budget::SearchBudget;
 use crate::executor::threads::stall_detector::Progress;
 use crate::util::catch_panic;
 
-/// One task in so many is taken from the shared queue first.
-const SHARED_FIRST: usize = 61;
+/// The shared queue goes first after so many other tasks, and after a yield.
+const SHARED_FIRST: u32 = 60;
 /// The most tasks in a row that are taken from the slot.
 const SLOT_STREAK: u32 = 16;
 
@@ -54,9 +54,12 @@ fn work(local: &LocalQueue) {
 }
 
 /// Takes a task of this worker's own, or of the shared queue.
-fn next(local: &LocalQueue) -> Option<Runnable> {
-    let turn = local.worker.progress.count_turn();
-    if turn.is_multiple_of(SHARED_FIRST)
+#[inline]
+pub(super) fn next(local: &LocalQueue) -> Option<Runnable> {
+    local.worker.progress.count_turn();
+    let left = local.until_shared.get().checked_sub(1);
+    local.until_shared.set(left.unwrap_or(SHARED_FIRST));
+    if left.is_none()
         && let Some(task) = local.take_shared()
     {
         return Some(task);
