@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock};
 use std::task::{self, Waker};
 use std::thread;
+use std::time::Duration;
 
 use crate::counters::{Books, Counter, index, pool, quiet};
 use crate::support::{Gate, eventually, within};
@@ -355,6 +356,34 @@ fn resize_under_load_loses_no_message() {
         assert_eq!(stats.queued(), 0);
         assert!(returned < sent / 10, "{returned} of {sent}");
         assert_eq!(books.made.load(SeqCst), books.gone.load(SeqCst));
+        system.shutdown().wait().unwrap();
+    });
+}
+
+#[test]
+fn shrink_kills_late_workers_of_several_turns() {
+    #[actor]
+    enum Idler {
+        Hang,
+    }
+    struct Idle;
+    #[handlers]
+    impl IdlerActor for Idle {
+        async fn hang(&mut self) {
+            std::future::pending::<()>().await;
+        }
+    }
+    within(30, || {
+        let system = quiet();
+        let builder = Idler::pool_builder(|_| Idle).shutdown(Duration::from_millis(10));
+        let pool = builder.size(500).spawn(&system).unwrap();
+        let late: Vec<_> = pool.workers().skip(1).step_by(2).collect();
+        for worker in &late {
+            worker.hang().unwrap();
+        }
+        pool.resize(1).wait().unwrap();
+        eventually("all others have ended", || system.actor_count() == 2);
+        assert_eq!((pool.len(), late.len()), (1, 250));
         system.shutdown().wait().unwrap();
     });
 }
