@@ -1,4 +1,5 @@
 use std::sync::Arc;
+use std::task::{Context, Waker};
 
 use zctor_raft::{Config, Role, Storage};
 
@@ -182,6 +183,37 @@ fn reads_go_on_while_heartbeats_to_hung_disks_are_limited() {
             assert_eq!(world.at(&leader).handle().count().wait()?, 1);
             world.sim.advance(SECOND / 50);
         }
+        Ok(())
+    });
+}
+
+#[test]
+fn start_that_is_dropped_before_or_after_its_result_is_undone() {
+    simulate(|world| {
+        let cluster = world.cluster("a");
+        let config = Config::new(["a"], Storage::simulated(&world.machine("a")));
+        for has_result in [false, true] {
+            let lines = Lines::default();
+            let alive = Arc::downgrade(&lines._alive);
+            let mut start = Box::pin(Journal::replicate(
+                &cluster,
+                "journal",
+                config.clone(),
+                lines,
+            ));
+            let mut cx = Context::from_waker(Waker::noop());
+            assert!(start.as_mut().poll(&mut cx).is_pending());
+            if has_result {
+                assert_eq!(world.write(), 1);
+            }
+            drop(start);
+            world.sim.advance(SECOND * 2);
+            assert!(world.client.count().timeout(SECOND).wait().is_err());
+            assert_eq!(alive.strong_count(), 0);
+        }
+        // The name and the storage are free.
+        world.start("a", config)?;
+        assert_eq!(world.write(), 2);
         Ok(())
     });
 }
