@@ -15,8 +15,9 @@ use crate::util::catch_panic;
 
 /// The shared queue goes first after so many other tasks, and after a yield.
 const SHARED_FIRST: u32 = 60;
-/// The most tasks in a row that are taken from the slot.
-const SLOT_STREAK: u32 = 16;
+/// The most tasks in a row that are taken from the slot while others wait. With 16, 100 actors that
+/// send to each other are 4 % faster, but the slowest asks among them take a quarter longer or more.
+const SLOT_STREAK: u32 = 7;
 
 /// Starts the thread of a worker.
 pub(crate) fn start_worker(local: LocalQueue) -> io::Result<()> {
