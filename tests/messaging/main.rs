@@ -12,6 +12,7 @@ mod conservation;
 mod deadlocks;
 mod deadlocks_in_subtasks;
 mod deferred_replies;
+mod dispatch;
 mod failed_asks;
 mod handles;
 mod one_at_a_time;

@@ -3,8 +3,8 @@
 //! `collect` and `extend` are compiled anew for each type of iterator. For a token stream, this is
 //! more than a thousand lines of LLVM IR each time, which these functions avoid.
 
-use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
-use quote::{ToTokens, quote};
+use proc_macro2::{Group, Ident, Punct, Spacing, Span, TokenStream, TokenTree};
+use quote::ToTokens;
 
 /// Concatenates all parts.
 pub(crate) fn concat<T: ToTokens>(parts: impl IntoIterator<Item = T>) -> TokenStream {
@@ -28,13 +28,13 @@ pub(crate) fn with_commas<'a, T, M: ToTokens>(
     of: &'a [T],
     mut make: impl FnMut(&'a T) -> M,
 ) -> TokenStream {
-    separated(of, Some(quote!(,)), &mut make)
+    separated(of, Some(Punct::new(',', Spacing::Alone)), &mut make)
 }
 
 /// Maps a slice, with `by` between the results. Compiled once for all closures with the same types.
 fn separated<'a, T, M: ToTokens>(
     of: &'a [T],
-    by: Option<TokenStream>,
+    by: Option<Punct>,
     make: &mut dyn FnMut(&'a T) -> M,
 ) -> TokenStream {
     let mut all = TokenStream::new();
@@ -95,4 +95,12 @@ pub(crate) fn contain_any(tokens: TokenStream, names: &[Ident]) -> bool {
         }
     }
     false
+}
+
+/// Prepares a stream that is interpolated many times. `proc_macro2` holds back the last tokens of a
+/// stream, and would else pass them to the compiler again for each copy.
+pub(crate) fn shared(tokens: TokenStream) -> TokenStream {
+    let mut passed = TokenStream::new();
+    passed.extend([tokens]);
+    passed
 }

@@ -22,9 +22,11 @@ pub use std::string::ToString;
 pub use std::vec::Vec;
 
 pub use crate::__zctor_with_tests as with_tests;
+pub use crate::actor::answer::Nested;
 pub use crate::actor::child::Child;
 pub use crate::actor::context::Context;
-pub use crate::actor::handler::{HandledBy, Lent, Output, hook, lend};
+pub use crate::actor::handler::{Counters, HandledBy, Hook, Output, Running};
+pub use crate::actor::running::{OneOf1, OneOf2, OneOf3, OneOf4, OneOf5, OneOf6};
 pub use crate::child_name::ChildName;
 pub use crate::children::arguments::{Arguments, Repeatable};
 pub use crate::children::factory::AnyChild;
@@ -53,7 +55,7 @@ pub use crate::protocol::AskDeadline;
 pub use crate::protocol::any_reply::{PortBy, PortMaker, PortTaker, SoundPort, UnsoundPort};
 pub use crate::protocol::content::{Field, Hidden};
 pub use crate::protocol::parameter_names::{
-    Checked, check_names, refuse, refuse_query, replies_itself,
+    Checked, check_names, compare_names, refuse, refuse_query, replies_itself,
 };
 pub use crate::protocol::type_checks::{
     Again, Answer, AnswerOfAnAsk, KeyField, LatestKey, MessageField, Payload, RepeatedField, Sound,
@@ -73,7 +75,7 @@ pub use crate::supervision::supervisor::Supervisor;
 pub use crate::system::System;
 pub use crate::testing::doubles::{Double, Script, Verify};
 pub use crate::trace::Trace;
-pub use crate::util::ready::{Holds, Inspect, Once, Ready, inspect_by_debug, ready};
+pub use crate::util::ready::{Holds, Inspect, Ready, inspect_by_debug, ready, ready_with};
 
 /// Returns the option `thread = dedicated`.
 #[must_use]

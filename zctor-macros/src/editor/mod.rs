@@ -23,4 +23,13 @@
 
 pub(crate) mod hints;
 pub(crate) mod rust_analyzer;
+pub(crate) mod rustdoc;
 pub(crate) mod words;
+
+/// Returns true if the name of the program that has loaded the macros contains `tool`.
+fn runs_in(tool: &str) -> bool {
+    let program = std::env::current_exe().unwrap_or_default();
+    program
+        .file_name()
+        .is_some_and(|name| name.to_string_lossy().contains(tool))
+}

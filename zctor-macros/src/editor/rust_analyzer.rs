@@ -10,14 +10,7 @@ pub(crate) fn is_expanding() -> bool {
         return forced;
     }
     static EXPANDING: OnceLock<bool> = OnceLock::new();
-    *EXPANDING.get_or_init(|| {
-        let program = std::env::current_exe();
-        let name = program
-            .as_ref()
-            .ok()
-            .and_then(|program| program.file_name());
-        name.is_some_and(|name| name.to_string_lossy().contains("rust-analyzer"))
-    })
+    *EXPANDING.get_or_init(|| super::runs_in("rust-analyzer"))
 }
 
 #[cfg(test)]

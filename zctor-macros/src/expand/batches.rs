@@ -58,7 +58,7 @@ fn one_or_all(fields: &[Field], make: fn(&Field) -> TokenStream) -> TokenStream 
 
 /// Returns an `Option` of the item, for an envelope whose fields are bound. It is `None` if the
 /// caller of an ask is gone.
-fn item(actor: &Actor, variant: &Variant) -> TokenStream {
+pub(super) fn item(actor: &Actor, variant: &Variant) -> TokenStream {
     let zp = &actor.names.private;
     let item = one_or_all(&variant.fields, |field| field.slot.to_token_stream());
     match &variant.ask {
@@ -71,7 +71,7 @@ fn item(actor: &Actor, variant: &Variant) -> TokenStream {
 }
 
 /// Returns the pattern that binds the fields of an envelope.
-fn pattern(actor: &Actor, variant: &Variant) -> TokenStream {
+pub(super) fn pattern(actor: &Actor, variant: &Variant) -> TokenStream {
     let (envelope, ident) = (&actor.names.envelope, &variant.ident);
     let fields = slots(&variant.fields, |field| &field.slot);
     let port = variant.ask.as_ref().map(|_| local("port"));
@@ -172,7 +172,7 @@ fn other_arms(actor: &Actor, this: &Variant) -> TokenStream {
 }
 
 /// Returns the function of `impl HandledBy` that dispatches a batch.
-pub(super) fn dispatch(actor: &Actor, future: &TokenStream) -> Option<TokenStream> {
+pub(super) fn dispatch(actor: &Actor) -> Option<TokenStream> {
     if !has_some(actor) {
         return None;
     }
@@ -194,7 +194,7 @@ pub(super) fn dispatch(actor: &Actor, future: &TokenStream) -> Option<TokenStrea
             #state: &'a mut __ZctorState,
             #batch: #name #arguments,
             #context: &'a mut #zp::Context<Self>,
-        ) -> #future {
+        ) -> impl #zp::Future<Output = #zp::Result<(), #zp::Failure>> + #zp::Send + 'a {
             #bind_state
             async move {
                 match #batch {
@@ -204,23 +204,6 @@ pub(super) fn dispatch(actor: &Actor, future: &TokenStream) -> Option<TokenStrea
             }
         }
     })
-}
-
-/// Returns the match arm for a message that is dispatched alone, as a batch of one.
-pub(super) fn arm(actor: &Actor, variant: &Variant) -> TokenStream {
-    let (zp, cfg) = (&actor.names.private, &variant.cfg);
-    let (context, alone) = (local("ctx"), local("alone"));
-    let one = quote!(#zp::Batch::one(#alone), #context);
-    let call = call(actor, &variant.method, &one);
-    let (pattern, item) = (pattern(actor, variant), item(actor, variant));
-    quote! {
-        #cfg #pattern => match #item {
-            #zp::Some(#alone) => #zp::Output::<()>::into_result(
-                #call.await,
-            ),
-            #zp::None => #zp::Ok(()),
-        },
-    }
 }
 
 /// Returns the methods of the handle for batches.

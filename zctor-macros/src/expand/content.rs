@@ -8,8 +8,12 @@ use crate::model::actor::Actor;
 use crate::tokens;
 
 /// Returns a method of `impl Protocol` that visits each field which is `Debug`. It is compiled only
-/// with the feature `test` of the runtime.
+/// with the feature `test` of the runtime. The macros may have that feature without the runtime, if
+/// a build dependency enables it.
 pub(super) fn content(actor: &Actor) -> TokenStream {
+    if !cfg!(any(test, feature = "test")) {
+        return TokenStream::new();
+    }
     let (zp, envelope) = (&actor.names.private, &actor.names.envelope);
     let arguments = actor.generics.arguments();
     let (message, show) = (local("message"), local("show"));

@@ -7,8 +7,8 @@ use quote::quote;
 
 use super::envelope::answer;
 use super::locals::{
-    allow_deprecated, allow_many, duration, link, list, local, parameters, section, shadowable,
-    slots,
+    allow_deprecated, allow_many, duration, library, link, list, local, parameters, section,
+    shadowable, slots,
 };
 use super::vouch::{Bound, Vouching};
 use crate::model::actor::{Actor, Variant};
@@ -41,7 +41,7 @@ pub(super) fn structure(actor: &Actor) -> TokenStream {
 
 pub(super) fn methods(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     let (vis, names) = (&actor.vis, &actor.names);
-    let (zp, name, protocol) = (&names.private, &names.handle, &actor.generics.actor);
+    let (zp, name, protocol) = (library(), &names.handle, &actor.generics.actor);
     let (parameters, arguments, clause) = (
         actor.generics.parameters(),
         actor.generics.arguments(),
@@ -120,7 +120,7 @@ pub(super) fn methods(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
 fn method(actor: &Actor, variant: &Variant, vouching: &Vouching<'_>) -> TokenStream {
     let (vis, zp, protocol, envelope) = (
         &actor.vis,
-        &actor.names.private,
+        library(),
         &actor.generics.actor,
         &actor.names.envelope,
     );
@@ -143,7 +143,7 @@ fn method(actor: &Actor, variant: &Variant, vouching: &Vouching<'_>) -> TokenStr
     let waits = actor.tells_wait && !variant.high || rate.is_some_and(|limit| limit.waits);
     let (output, body) = match &variant.ask {
         Some(ask) => {
-            let (answer, limit, port) = (answer(ask), limit(zp, ask.limit), local("port"));
+            let (answer, limit, port) = (answer(ask), limit(actor, ask.limit), local("port"));
             let reply = local("reply");
             let open = match ask.deferred {
                 Some(_) => quote!(open_deferred),
@@ -215,10 +215,11 @@ fn method(actor: &Actor, variant: &Variant, vouching: &Vouching<'_>) -> TokenStr
     }
 }
 
-fn limit(zp: &TokenStream, limit: Option<Duration>) -> TokenStream {
+fn limit(actor: &Actor, limit: Option<Duration>) -> TokenStream {
+    let zp = library();
     match limit {
         Some(limit) => {
-            let limit = duration(zp, limit);
+            let limit = duration(&actor.names.private, limit);
             quote!(#zp::Some(#limit))
         }
         None => quote!(#zp::None),

@@ -26,9 +26,10 @@ pub(super) fn interface(actor: &Actor) -> TokenStream {
     } = say::handlers(&name.to_string(), text);
     // An editor completes handlers from these declarations.
     let written = rust_analyzer::is_expanding();
+    let future = HandlerFuture::new(zp);
     let methods = tokens::each(&actor.variants, |variant| match written {
         true => as_written::method(actor, variant),
-        false => method(actor, variant),
+        false => method(actor, variant, &future),
     });
     let hooks = match written {
         true => as_written::hooks(actor),
@@ -51,7 +52,23 @@ pub(super) fn interface(actor: &Actor) -> TokenStream {
     }
 }
 
-fn method(actor: &Actor, variant: &Variant) -> TokenStream {
+/// The tokens around the `T` of `impl Future<Output: Output<T>> + Send`, made once for all handlers.
+struct HandlerFuture {
+    before: TokenStream,
+    after: TokenStream,
+}
+
+impl HandlerFuture {
+    fn new(zp: &TokenStream) -> Self {
+        HandlerFuture {
+            before: tokens::shared(quote!(impl #zp::Future<Output: #zp::Output<)),
+            after: tokens::shared(quote!(>> + #zp::Send)),
+        }
+    }
+}
+
+fn method(actor: &Actor, variant: &Variant, future: &HandlerFuture) -> TokenStream {
+    let HandlerFuture { before, after } = future;
     let (cfg, docs, deprecated) = (&variant.cfg, &variant.docs, &variant.deprecated);
     let doc = (!variant.documented).then(|| {
         let text = format!("Handles {}.", link(actor, variant));
@@ -65,7 +82,6 @@ fn method(actor: &Actor, variant: &Variant) -> TokenStream {
         Some(quote!(#name: #zp::Reply<#answer #(, #error)*>,))
     });
     let output = output(actor, variant);
-    let future = quote!(#zp::Future<Output: #zp::Output<#output>>);
     // The compiler shows the source from the span of the first type to that of the last one. This
     // makes it show the variant.
     let (first, last) = variant.extent;
@@ -75,13 +91,13 @@ fn method(actor: &Actor, variant: &Variant) -> TokenStream {
         let (name, ty) = (&batch.parameter, super::batches::ty(actor, variant));
         return quote! {
             #cfg #docs #doc #deprecated
-            fn #method(#this, #name: #ty, #context) -> impl #future + #zp::Send;
+            fn #method(#this, #name: #ty, #context) -> #before #output #after;
         };
     }
     let list = list(variant);
     quote! {
         #cfg #docs #doc #list #deprecated #allow
-        fn #method(#this, #parameters #deferred #context) -> impl #future + #zp::Send;
+        fn #method(#this, #parameters #deferred #context) -> #before #output #after;
     }
 }
 

@@ -3,7 +3,7 @@
 use proc_macro2::TokenStream;
 use quote::quote;
 
-use super::locals::{allow_deprecated, local};
+use super::locals::{allow_deprecated, library, local};
 use crate::model::actor::Actor;
 use crate::tokens;
 
@@ -40,7 +40,7 @@ pub(super) fn kind(actor: &Actor) -> TokenStream {
 
 pub(super) fn implementation(actor: &Actor) -> TokenStream {
     let names = &actor.names;
-    let (zp, name) = (&names.private, &names.kind);
+    let (zp, name) = (library(), &names.kind);
     let texts = tokens::each(&actor.variants, |variant| {
         let (cfg, ident, text) = (&variant.cfg, &variant.ident, &variant.text);
         quote!(#cfg #name::#ident => #text,)

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream};
-use quote::{quote, quote_spanned};
-use syn::Meta;
+use proc_macro2::{Delimiter, Group, Ident, Punct, Spacing, Span, TokenStream};
+use quote::{ToTokens, TokenStreamExt, quote, quote_spanned};
+use syn::{Attribute, Meta};
 
 use crate::model::actor::{Actor, Field, Style, Variant};
 use crate::model::names::{identifier, unraw};
@@ -21,6 +21,12 @@ pub(super) const PREFIX: &str = "__zctor_";
 
 pub(crate) fn local(name: &str) -> Ident {
     Ident::new(&format!("{PREFIX}{name}"), Span::mixed_site())
+}
+
+/// Returns the short name of `::zctor::__private` in the constant that has the impls. A name costs the
+/// macro and the compiler much less than a path.
+pub(super) fn library() -> Ident {
+    Ident::new("__zctor", Span::call_site())
 }
 
 /// Declares functions with these names, in the scope where they are parameters. A parameter may
@@ -57,6 +63,18 @@ pub(super) fn slots(fields: &[Field], binding: fn(&Field) -> &Ident) -> TokenStr
     })
 }
 
+/// Returns the names of the fields in the envelope, each followed by a comma: for a pattern, a value
+/// or a call.
+pub(super) fn bindings(variant: &Variant) -> TokenStream {
+    let mut all = TokenStream::new();
+    for field in &variant.fields {
+        field.cfg.to_tokens(&mut all);
+        field.slot.to_tokens(&mut all);
+        all.append(Punct::new(',', Spacing::Alone));
+    }
+    all
+}
+
 /// Returns the fields as parameters, each followed by a comma.
 pub(super) fn parameters(variant: &Variant) -> TokenStream {
     tokens::each(&variant.fields, |field| {
@@ -87,13 +105,18 @@ pub(super) fn list(variant: &Variant) -> TokenStream {
 
 /// Returns the condition of the field's `#[cfg]`.
 pub(super) fn condition(field: &Field) -> Option<TokenStream> {
+    condition_of(&field.cfg)
+}
+
+/// Returns the condition under which all these `#[cfg]`s hold.
+pub(super) fn condition_of(cfg: &[Attribute]) -> Option<TokenStream> {
     let mut all = Vec::new();
-    for attr in field.cfg.iter() {
+    for attr in cfg {
         if let Meta::List(list) = &attr.meta {
             all.push(&list.tokens);
         }
     }
-    (!all.is_empty()).then(|| quote!(all(#(#all),*)))
+    (!all.is_empty()).then(|| quote!(all(#(all(#all)),*)))
 }
 
 /// Returns a duration as a constant expression.
@@ -122,7 +145,8 @@ pub(super) fn docs(variant: &Variant) -> TokenStream {
 
 /// Returns a section of a method's documentation.
 pub(super) fn section(title: &str, text: &str) -> TokenStream {
-    quote!(#[doc = ""] #[doc = #title] #[doc = ""] #[doc = #text])
+    let section = format!("{title}\n\n{text}");
+    quote!(#[doc = ""] #[doc = #section])
 }
 
 /// Allows generated code to use deprecated items of the user's.

@@ -13,6 +13,7 @@ mod double;
 mod envelope;
 mod flow;
 mod handle;
+mod handler_match;
 mod hidden_fields;
 mod interface;
 mod kind;
@@ -28,10 +29,11 @@ mod vouch;
 
 pub(crate) use documented::documented;
 use locals::allow_deprecated;
-pub(crate) use locals::{GENERICS, holds, local};
+pub(crate) use locals::{GENERICS, holds};
 use proc_macro2::TokenStream;
 use quote::quote;
 
+use crate::editor::rustdoc;
 use crate::model::actor::Actor;
 
 /// Returns the enum and all items that are generated from it.
@@ -64,7 +66,8 @@ pub(crate) fn actor(actor: &Actor) -> TokenStream {
         remote::remote(actor, vouching).unwrap_or_default(),
     ];
     let (cfg, zp) = (&actor.cfg, &actor.names.private);
-    let allow = allow_deprecated(actor);
+    let documented = rustdoc::is_expanding().then(|| quote!(#[#zp::documented]));
+    let (allow, library) = (allow_deprecated(actor), locals::library());
     quote! {
         #item
         #probes
@@ -75,8 +78,9 @@ pub(crate) fn actor(actor: &Actor) -> TokenStream {
         #made
         #cfg
         #allow
-        #[cfg_attr(doc, #zp::documented)]
+        #documented
         const _: () = {
+            use #zp as #library;
             #(#inside)*
             #supervises
         };

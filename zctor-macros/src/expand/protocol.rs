@@ -6,8 +6,8 @@ use quote::{quote, quote_spanned};
 use syn::Path;
 use syn::spanned::Spanned;
 
-use super::envelope::port_name;
-use super::locals::{duration, local, message, slots};
+use super::envelope::port_by;
+use super::locals::{bindings, duration, library, local, message};
 use super::seal::seal;
 use super::vouch::Vouching;
 use crate::model::actor::{Actor, Style, Variant};
@@ -20,7 +20,7 @@ use crate::wording::options as say;
 pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     let names = &actor.names;
     let (zp, text, handle, kind, envelope) = (
-        &names.private,
+        library(),
         &names.text,
         &names.handle,
         &names.kind,
@@ -33,8 +33,15 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     );
     let protocol = &actor.generics.actor;
     let plain = actor.generics.clause();
-    let is_supervisor = actor.supervisor.is_some();
-    let (mailbox, room) = (mailbox(actor), room(actor));
+    let is_supervisor = actor
+        .supervisor
+        .is_some()
+        .then(|| quote!(const SUPERVISES: #zp::bool = true;));
+    let mailbox = (actor.mailbox.capacity.is_some() || actor.mailbox.lock_free).then(|| {
+        let mailbox = mailbox(actor);
+        quote!(const MAILBOX: #zp::Mailbox = #mailbox;)
+    });
+    let room = room(actor);
     let queue = if actor.mailbox.lock_free {
         quote!(LockFree)
     } else {
@@ -47,7 +54,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     };
     let mut table = Vec::new();
     for (number, variant) in actor.variants.iter().enumerate() {
-        table.push(row(zp, number, variant));
+        table.push(row(actor, number, variant));
     }
     let fingerprints = tokens::with_commas(&actor.variants, |variant| {
         let (cfg, fingerprint) = (&variant.cfg, fingerprint_of(variant));
@@ -64,25 +71,25 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
         variants.any(|variant| variant.ident == *ident)
     });
     let twins = twins.then(|| quote!(#[allow(unreachable_patterns)] _ => loop {},));
+    let (ports, value) = (local("ports"), local("value"));
     let open = tokens::each(&actor.variants, |variant| {
         let (cfg, ident, message) = (&variant.cfg, &variant.ident, message(actor, variant));
-        let fields = slots(&variant.fields, |field| &field.slot);
+        let fields = bindings(variant);
         let port = variant.ask.as_ref().map(|_| local("port"));
         let rest = super::hidden_fields::rest(actor, variant);
-        let taken = super::envelope::port(actor, variant).map(|ty| {
-            let ports = local("ports");
-            quote!((&&#zp::PortBy::<#ty>::new()).zctor_take(#port, #ports);)
-        });
-        quote!(#cfg #envelope::#ident { #fields #port #rest } => { #taken #message })
+        let opened = match (&port, port_by(variant)) {
+            (None, _) => message,
+            (Some(port), Some(by)) => quote!({ #by.zctor_take(#port, #ports); #message }),
+            (Some(port), None) => quote!({ __ZctorPorts::take(#ports, #port); #message }),
+        };
+        quote!(#cfg #envelope::#ident { #fields #port #rest } => #opened,)
     });
     let kinds = tokens::each(&actor.variants, |variant| {
         let (cfg, ident) = (&variant.cfg, &variant.ident);
         quote!(#cfg #envelope::#ident { .. } => #kind::#ident,)
     });
-    let (port, fault, value) = (local("port"), local("fault"), local("value"));
-    let ports = local("ports");
-    let asks = actor.variants.iter().any(|variant| variant.ask.is_some());
-    let by_port = asks.then(|| quote!(use #zp::{SoundPort as _, UnsoundPort as _};));
+    let unproven = actor.variants.iter().any(|it| port_by(it).is_some());
+    let by_port = unproven.then(|| quote!(use #zp::{SoundPort as _, UnsoundPort as _};));
     let phantom = super::locals::phantom_arm(actor, &quote!(#envelope));
     let supervises = actor.supervisor.as_ref().map(|supervisor| {
         let time = super::supervisor::stop_time(actor, supervisor);
@@ -93,16 +100,6 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
         }
     });
     let ticks = ticks(actor);
-    let refuse = tokens::each(&actor.variants, |variant| {
-        let (cfg, ident) = (&variant.cfg, &variant.ident);
-        match &variant.ask {
-            Some(ask) => {
-                let kind = port_name(ask);
-                quote!(#cfg #envelope::#ident { #port, .. } => #zp::#kind::refuse(#port, #fault),)
-            }
-            None => quote!(#cfg #envelope::#ident { .. } => {}),
-        }
-    });
     let latest = super::latest::key(actor, vouching);
     let gather = super::batches::gather(actor);
     let constants = super::flow::constants(actor);
@@ -118,13 +115,13 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
         impl #parameters #zp::Table for #protocol #plain {
             const ROWS: &'static [#zp::Variant] = &[#(#table),*];
             const FINGERPRINTS: &'static [#zp::u64] = &[#fingerprints];
-            const SUPERVISES: #zp::bool = #is_supervisor;
+            #is_supervisor
             #replicated_table
         }
         impl #parameters #zp::Protocol for #protocol #clause {
             const NAME: &'static #zp::str = #text;
             const VARIANTS: &'static [#zp::Variant] = #zp::rows::<Self>();
-            const MAILBOX: #zp::Mailbox = #mailbox;
+            #mailbox
             #thread
             #replicated
             #ticks
@@ -145,9 +142,6 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
             }
             fn kind(#value: &#envelope #arguments) -> #kind {
                 match *#value { #kinds #phantom }
-            }
-            fn refuse(#value: #envelope #arguments, #fault: #zp::Fault) {
-                match #value { #refuse #phantom }
             }
             #content
             #hidden
@@ -239,7 +233,8 @@ fn fingerprint_of(variant: &Variant) -> u64 {
     fingerprint(&method, &names)
 }
 
-fn row(zp: &TokenStream, number: usize, variant: &Variant) -> TokenStream {
+fn row(actor: &Actor, number: usize, variant: &Variant) -> TokenStream {
+    let zp = library();
     let (cfg, text, method) = (&variant.cfg, &variant.text, unraw(&variant.method));
     let fields = tokens::with_commas(&variant.fields, |field| {
         let (cfg, text) = (&field.cfg, &field.text);
@@ -288,6 +283,6 @@ fn row(zp: &TokenStream, number: usize, variant: &Variant) -> TokenStream {
         Some(stale) => quote!(#zp::Variant::query(#row, #stale)),
         None => row,
     };
-    let row = super::flow::row(zp, number, variant, row);
+    let row = super::flow::row(&actor.names.private, number, variant, row);
     quote!(#cfg #row)
 }

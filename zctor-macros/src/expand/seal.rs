@@ -3,25 +3,24 @@
 use proc_macro2::TokenStream;
 use quote::quote;
 
-use super::envelope::port;
-use super::locals::{condition, local, slots};
+use super::envelope::port_by;
+use super::locals::{bindings, condition, local};
 use crate::model::actor::{Actor, Field, Style, Variant};
 use crate::tokens;
 
 /// Returns the arms for one variant. A tuple pattern cannot contain `#[cfg]`, so there is an arm
 /// for each combination of conditional fields.
 pub(super) fn seal(actor: &Actor, variant: &Variant) -> TokenStream {
-    let (zp, name, envelope) = (
-        &actor.names.private,
-        &actor.names.actor,
-        &actor.names.envelope,
-    );
+    let (name, envelope) = (&actor.names.actor, &actor.names.envelope);
     let (cfg, ident) = (&variant.cfg, &variant.ident);
-    let port = port(actor, variant).map(|ty| {
+    let port = variant.ask.as_ref().map(|_| {
         let (port, ports) = (local("port"), local("ports"));
-        quote!(#port: (&&#zp::PortBy::<#ty>::new()).zctor_make(#ports),)
+        match port_by(variant) {
+            Some(by) => quote!(#port: #by.zctor_make(#ports)),
+            None => quote!(#port: __ZctorPorts::make(#ports)),
+        }
     });
-    let slots = slots(&variant.fields, |field| &field.slot);
+    let slots = bindings(variant);
     let hidden = super::hidden_fields::values(actor, variant);
     let sealed = quote!(#envelope::#ident { #hidden #slots #port });
     match variant.style {

@@ -39,6 +39,7 @@ pub(crate) fn check(mut head: ItemImpl, arguments: Arguments, report: &mut Repor
             quote!(#root::__private)
         }
     };
+    let private = crate::tokens::shared(private);
     super::bounds::add(&mut head, &private);
     let mut seen: Vec<(Ident, bool)> = Vec::new();
     let mut unread: Vec<Item> = Vec::new();
@@ -270,10 +271,10 @@ fn handler(
 fn whole_message(function: &mut ImplItemFn, protocol: &Type, report: &mut Report) {
     let written = |ty: &Type| ty.to_token_stream().to_string();
     let name = unraw(&function.sig.ident);
-    let inputs = function.sig.inputs.iter_mut();
-    for input in inputs {
+    let whole = written(protocol);
+    for input in &mut function.sig.inputs {
         if let FnArg::Typed(typed) = input
-            && written(&typed.ty) == written(protocol)
+            && written(&typed.ty) == whole
         {
             report.on(
                 &typed.ty,

@@ -13,7 +13,7 @@ use super::model::{Broken, Handler, Handlers, Item};
 use super::names;
 use super::panics::panic;
 use super::reading::reading;
-use crate::expand::{holds, local};
+use crate::expand::holds;
 use crate::model::names::{call_site_at, diagnostic_span, unraw};
 use crate::model::plain_types::is_plain;
 use crate::parse::value::compact;
@@ -133,21 +133,18 @@ fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> T
         ReturnType::Type(_, ty) => (ty.to_token_stream(), call_site_at(ty.span())),
     };
     let future = ready_future(zp, &output, spot);
-    let done = match reading {
-        Some(reading) => reading.call,
+    let ready = match reading.map(|reading| reading.call) {
+        Some(call) => quote_spanned!(at=> { #inside #zp::ready(#call) }),
         // The condition keeps the call of `ready` reachable after a body that diverges.
         None if !needs_closure(function) => {
-            inside.extend(quote_spanned!(at=> if true #body));
-            output
+            quote_spanned!(at=> { #inside if true #body #zp::ready(()) })
         }
         None => {
-            let (body, once) = (closure_body(function, at), local("once"));
-            inside.extend(quote_spanned!(at=> let #once = #zp::Once;));
+            let body = closure_body(function, at);
             let closure = quote_spanned!(diagnostic_span(sig.fn_token.span)=> move ||);
-            quote_spanned!(at=> (#closure -> #output #body)())
+            quote_spanned!(at=> { #inside #zp::ready_with(#closure -> #output #body) })
         }
     };
-    let ready = quote_spanned!(at=> { #inside #zp::ready(#done) });
     quote!(#attrs #vis #fn_token #name #lifetimes #inputs -> #future #clause #ready)
 }
 
@@ -184,11 +181,9 @@ fn may_return(body: TokenStream) -> bool {
 /// Returns the body as one of a closure that captures its parameters whole.
 ///
 /// A closure captures only the fields that its body names, and a field that is `Copy` would be
-/// changed in the copy. Moving `once` out of the closure makes it `FnOnce`, whose borrows may leave
-/// it as those of a method.
+/// changed in the copy.
 fn closure_body(function: &ImplItemFn, at: Span) -> TokenTree {
-    let once = local("once");
-    let (mut fields, mut kept) = (Vec::new(), quote_spanned!(at=> let _ = { #once };));
+    let (mut fields, mut kept) = (Vec::new(), TokenStream::new());
     fields_of(function.body.stream(), &mut fields);
     for typed in function.sig.typed() {
         if let Pat::Ident(pattern) = &typed.pat
@@ -308,11 +303,10 @@ fn inputs(
     // The span is that of the closing parenthesis, so that the compiler shows all parameters when
     // their number is wrong.
     let end = call_site_at(handler.function.sig.paren_token.span.close());
-    let written = match last {
+    let context = names::checked_context(handlers, handler, last).unwrap_or_else(|| match last {
         Some(last) => last.to_token_stream(),
         None => quote_spanned!(end=> _: &mut #zp::Context<#protocol>),
-    };
-    let context = names::context(handlers, handler, last, written);
+    });
     quote!(#(#inputs,)* #context)
 }
 

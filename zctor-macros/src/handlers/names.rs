@@ -11,37 +11,36 @@ use syn::spanned::Spanned;
 
 use super::model::{Handler, Handlers, Parameters};
 use super::panics::call;
-use crate::editor::rust_analyzer;
+use crate::editor::{rust_analyzer, rustdoc};
 use crate::model::fingerprint::fingerprint;
 use crate::model::names::{call_site_at, unraw};
 use crate::syntax::FnArg;
 use crate::tokens;
-use crate::wording::handlers as say;
 
 /// Returns true if the check is a part of the context's type.
 ///
 /// If it fails there, the compiler does not report other errors of the signature. For parameters in
-/// the wrong order it would propose to swap their types. A single parameter has no order.
+/// the wrong order it would propose to swap their types. A single parameter has no order. Editors
+/// and rustdoc would show the check.
 pub(super) fn is_in_signature(handlers: &Handlers, handler: &Handler) -> bool {
     let names = handler.parameters.as_ref().map(|all| all.names.len());
-    handlers.concrete && names.is_some_and(|names| names > 1) && !rust_analyzer::is_expanding()
+    handlers.concrete
+        && names.is_some_and(|names| names > 1)
+        && !rust_analyzer::is_expanding()
+        && !rustdoc::is_expanding()
 }
 
-/// Returns the context parameter, with the check in its type if it belongs there. rustdoc sees the
-/// type without the check. `last` is the user's parameter, if the handler has one.
-pub(super) fn context(
+/// Returns the context parameter with the check in its type, if it belongs there. `last` is the
+/// user's parameter, if the handler has one.
+pub(super) fn checked_context(
     handlers: &Handlers,
     handler: &Handler,
     last: Option<&FnArg>,
-    written: TokenStream,
-) -> TokenStream {
-    let Some(parameters) = handler
+) -> Option<TokenStream> {
+    let parameters = handler
         .parameters
         .as_ref()
-        .filter(|_| is_in_signature(handlers, handler))
-    else {
-        return written;
-    };
+        .filter(|_| is_in_signature(handlers, handler))?;
     let (zp, check) = (&handlers.private, check(handlers, handler, parameters));
     let checked = match last {
         Some(FnArg::Typed(typed)) => {
@@ -56,7 +55,7 @@ pub(super) fn context(
             quote_spanned!(at=> _: &mut #zp::Checked<#zp::Context<#protocol>, { #check }>)
         }
     };
-    quote!(#[cfg(not(doc))] #checked, #[cfg(doc)] #written)
+    Some(checked)
 }
 
 fn referent(ty: &mut Type) -> &mut Type {
@@ -74,31 +73,44 @@ pub(super) fn check(
     handler: &Handler,
     parameters: &Parameters,
 ) -> TokenStream {
-    let (protocol, mut plain) = (&handlers.protocol, Vec::new());
-    for (cfg, name) in &parameters.names {
-        plain.push(match cfg.is_empty() {
-            true => name.strip_prefix('_').unwrap_or(name),
-            false => "#[cfg] parameter",
-        });
-    }
+    let (protocol, names) = (&handlers.protocol, &parameters.names);
     let (place, method) = (handler.place, unraw(&handler.function.sig.ident));
-    let names = tokens::with_commas(&parameters.names, |(cfg, name)| quote!(#cfg #name));
-    let fingerprint = fingerprint(&method, &plain);
-    let context = handler.takes_context.then(|| context_name(handler));
-    let misnamed = say::parameter_names(&method, GAP, context.as_deref());
-    let misplaced = say::parameter_order(&method, GAP, context.as_deref());
-    let texts = format!("{method}{GAP}{misnamed}{GAP}{misplaced}");
-    call(
-        handlers,
+    let context = match handler.takes_context {
+        true => context_name(handler),
+        false => String::new(),
+    };
+    let has_fingerprint = names.len() <= MOST_NAMES
+        && names
+            .iter()
+            .all(|(cfg, name)| cfg.is_empty() && name != "_");
+    let (function, arguments) = if has_fingerprint {
+        let (mut words, mut plain) = (format!("{method}\0{context}\0"), Vec::new());
+        for (_, name) in names {
+            words.push_str(name);
+            words.push('\0');
+            plain.push(name.strip_prefix('_').unwrap_or(name));
+        }
+        let fingerprint = fingerprint(&method, &plain);
+        (
+            quote!(check_names::<#protocol>),
+            quote!(#place, #fingerprint, #words),
+        )
+    } else {
+        let names = tokens::with_commas(names, |(cfg, name)| quote!(#cfg #name));
+        (
+            quote!(compare_names::<#protocol>),
+            quote!(#place, #method, #context, &[#names]),
+        )
+    };
+    let (first, last) = (
         call_site_at(parameters.first),
-        &quote!(check_names::<#protocol, _>),
-        quote!(#place, #fingerprint, [#names], #texts),
         call_site_at(parameters.last),
-    )
+    );
+    call(handlers, first, &function, arguments, last)
 }
 
-/// The separator of the texts, and the place in a message for the names of the fields.
-const GAP: &str = "\u{0}";
+/// The most parameters that `check_names` of the runtime takes.
+const MOST_NAMES: usize = 16;
 
 /// Returns the name of the context parameter.
 fn context_name(handler: &Handler) -> String {

@@ -1,7 +1,8 @@
 //! Checks of the handlers of a replicated actor.
 //!
 //! The macro does not see the enum, so the compiler evaluates them. All are in one constant and
-//! behind one condition, so that other actors compile fast. It reports the first mistake.
+//! behind one condition, so that other actors compile fast. It reports the first mistake. Programs
+//! without `zctor-raft` have no such constant.
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -19,7 +20,8 @@ use crate::wording::replicated as say;
 /// Returns an expression that panics for a hook, an async handler, or a query with `&mut self`.
 pub(super) fn check(handlers: &Handlers) -> Option<TokenStream> {
     let (zp, protocol) = (&handlers.private, &handlers.protocol);
-    if matches!(protocol, Type::Verbatim(_)) || rust_analyzer::is_expanding() {
+    let needed = cfg!(any(test, feature = "replicated"));
+    if !needed || matches!(protocol, Type::Verbatim(_)) || rust_analyzer::is_expanding() {
         return None;
     }
     let checks = tokens::each(&handlers.items, |item| check_item(handlers, item));

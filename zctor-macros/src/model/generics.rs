@@ -93,7 +93,7 @@ impl Generics {
             bounded,
             names,
             predicates,
-            actor,
+            actor: crate::tokens::shared(actor),
             lifetimes,
         }
     }

@@ -8,7 +8,7 @@ use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream, TokenTree};
 use quote::quote;
 
 use super::invisible::without_invisible_groups;
-use crate::tokens::replace_contents;
+use crate::tokens::{concat, replace_contents};
 
 /// Wraps and unwraps the constants of one item.
 #[derive(Default)]
@@ -42,23 +42,27 @@ const MARK: &str = "__zctor_constant";
 
 /// Returns the tokens with their constants wrapped, or `None` if there are none.
 fn marked(tokens: TokenStream, braces: usize) -> Option<TokenStream> {
-    let opened = without_invisible_groups(&tokens);
-    let mut found = opened.is_some();
-    let trees: Vec<TokenTree> = opened.unwrap_or(tokens).into_iter().collect();
-    let mut all = TokenStream::new();
-    for (at, tree) in trees.iter().enumerate() {
-        let before = at.checked_sub(1).and_then(|before| trees.get(before));
-        let inside = match tree {
-            TokenTree::Group(group) => {
-                let is_argument = is_argument(before, trees.get(at + 1));
-                marked_in(group, is_argument, braces).map(|inside| replace_contents(group, inside))
-            }
-            _ => None,
-        };
-        found |= inside.is_some();
-        all.extend([inside.unwrap_or_else(|| tree.clone())]);
+    let mut trees: Vec<TokenTree> = tokens.clone().into_iter().collect();
+    let mut found = trees.iter().any(
+        |tree| matches!(tree, TokenTree::Group(group) if group.delimiter() == Delimiter::None),
+    );
+    if found {
+        trees = without_invisible_groups(&tokens)?.into_iter().collect();
     }
-    found.then_some(all)
+    for at in 0..trees.len() {
+        let Some(TokenTree::Group(group)) = trees.get(at) else {
+            continue;
+        };
+        let before = at.checked_sub(1).and_then(|before| trees.get(before));
+        let is_argument = is_argument(before, trees.get(at + 1));
+        let changed =
+            marked_in(group, is_argument, braces).map(|inside| replace_contents(group, inside));
+        if let (Some(changed), Some(tree)) = (changed, trees.get_mut(at)) {
+            *tree = changed;
+            found = true;
+        }
+    }
+    found.then(|| concat(trees))
 }
 
 fn marked_in(group: &Group, is_argument: bool, braces: usize) -> Option<TokenStream> {

@@ -261,6 +261,12 @@ impl Parse for Receiver {
 
 impl Parse for Pat {
     fn parse(input: ParseStream<'_>) -> syn::Result<Self> {
+        if input.peek2(Token![:])
+            && !input.peek2(Token![::])
+            && let Ok(name) = input.parse::<Ident>()
+        {
+            return Ok(Pat::from(name));
+        }
         let mut pattern = TokenStream::new();
         // Commas between `<` and `>` do not end the pattern.
         let mut depth = 0_usize;

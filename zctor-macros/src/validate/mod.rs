@@ -198,7 +198,7 @@ fn names(item: &ItemEnum, options: &Options) -> Names {
         name.as_ref().and_then(|given| given.value.clone())
     };
     Names {
-        private: quote!(#root::__private),
+        private: crate::tokens::shared(quote!(#root::__private)),
         root,
         actor: with_span(&item.ident, item.ident.span()),
         interface: given(&options.interface).unwrap_or_else(|| made("Actor")),

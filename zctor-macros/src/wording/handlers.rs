@@ -374,28 +374,3 @@ pub(crate) fn context_not_last() -> Message {
     Message::new("the context is the last parameter of a handler")
         .help("move it behind the fields of the message")
 }
-
-/// The compiler evaluates this check, and replaces `gap` by the names of the fields.
-pub(crate) fn parameter_names(method: &str, gap: &str, context: Option<&str>) -> Message {
-    Message::new(format!(
-        "the parameters of `{method}` are not named after the fields of its variant"
-    ))
-    .help(named_after_fields(method, gap, context))
-    .help("a parameter that is not used may have a `_` in front of its name")
-}
-
-/// Like [`parameter_names`], for right names in the wrong order.
-pub(crate) fn parameter_order(method: &str, gap: &str, context: Option<&str>) -> Message {
-    Message::new(format!(
-        "the parameters of `{method}` stand in another order than the fields of its variant"
-    ))
-    .help(named_after_fields(method, gap, context))
-}
-
-fn named_after_fields(method: &str, gap: &str, context: Option<&str>) -> String {
-    let context = context.map(|name| format!(", {name}: …"));
-    format!(
-        "write `fn {method}(&mut self, {gap}{})`",
-        context.unwrap_or_default()
-    )
-}

@@ -1,36 +1,21 @@
-//! `Port` methods that generated code calls before and after the handler of an ask. They also count
-//! skipped and failed messages.
+//! The steps before and after the handler of an ask. They also count skipped and failed messages.
 
-use std::convert::Infallible;
+use std::mem;
 
-use crate::actor::context::Context;
+use crate::actor::handler::{Counters, Output, Running};
 use crate::failure::Failure;
 use crate::messaging::reply_channel::{DeferredPort, NoReply, Port};
-use crate::protocol::Protocol;
+use crate::protocol::any_reply::WithoutCaller;
 
 impl<T, E> Port<T, E> {
     /// Returns false, and counts a skipped message, if the caller has stopped waiting.
     #[must_use]
-    pub fn claim<P: Protocol>(&self, ctx: &mut Context<P>) -> bool {
+    pub fn claim(&self, counters: Counters<'_>) -> bool {
         let withdrawn = self.is_withdrawn();
         if withdrawn {
-            ctx.cell().count_skipped();
+            counters.0.count_skipped();
         }
         !withdrawn
-    }
-
-    /// Answers with the result of a handler that can fail with the declared error.
-    pub fn answer_result<P: Protocol>(
-        self,
-        result: Result<Result<T, E>, Failure>,
-        ctx: &Context<P>,
-    ) -> Result<(), Failure> {
-        if let Ok(Err(_)) = &result {
-            #[cfg(feature = "tracing")]
-            crate::trace::scope::mark_failed();
-            ctx.cell().count_failed();
-        }
-        self.finish(result)
     }
 
     fn finish(self, result: Result<Result<T, E>, Failure>) -> Result<(), Failure> {
@@ -43,17 +28,97 @@ impl<T, E> Port<T, E> {
     }
 }
 
-impl<T> Port<T, Infallible> {
-    /// Answers with the result of a handler.
-    pub fn answer(self, result: Result<T, Failure>) -> Result<(), Failure> {
-        self.finish(result.map(Ok))
-    }
-}
-
 impl<T, E> DeferredPort<T, E> {
     /// Like [`Port::claim`].
     #[must_use]
-    pub fn claim<P: Protocol>(&self, ctx: &mut Context<P>) -> bool {
-        self.0.claim(ctx)
+    pub fn claim(&self, counters: Counters<'_>) -> bool {
+        self.0.claim(counters)
+    }
+}
+
+/// The destination of a handler's result.
+pub trait ReplyTo: Send {
+    /// True if a caller waits for the result.
+    const REPLIES: bool = true;
+
+    /// Moves the port out, and leaves one without a caller.
+    fn take(&mut self) -> Self;
+}
+
+/// The future of a handler whose result goes to `R`.
+pub trait Answers<R>: Future + Send {
+    /// Sends the reply, and returns the failure that crashes the actor.
+    fn answer(output: Self::Output, port: R) -> Result<(), Failure>;
+}
+
+/// A tell, or an ask whose handler has the `Reply`.
+impl ReplyTo for () {
+    const REPLIES: bool = false;
+
+    #[inline]
+    fn take(&mut self) {}
+}
+
+impl<F: Future<Output: Output<()>> + Send> Answers<()> for F {
+    #[inline]
+    fn answer(output: F::Output, (): ()) -> Result<(), Failure> {
+        output.into_result()
+    }
+}
+
+impl<T: Send> ReplyTo for Port<T> {
+    #[inline]
+    fn take(&mut self) -> Self {
+        mem::replace(self, Port::without_caller())
+    }
+}
+
+impl<T, F: Future<Output: Output<T>> + Send> Answers<Port<T>> for F {
+    #[inline]
+    fn answer(output: F::Output, port: Port<T>) -> Result<(), Failure> {
+        port.finish(output.into_result().map(Ok))
+    }
+}
+
+/// The port of an ask with a declared error.
+type Fallible<'a, T, E> = (Port<T, E>, Counters<'a>);
+
+impl<T: Send, E: Send> ReplyTo for Fallible<'_, T, E> {
+    #[inline]
+    fn take(&mut self) -> Self {
+        (mem::replace(&mut self.0, Port::without_caller()), self.1)
+    }
+}
+
+impl<T, E, F: Future<Output: Output<Result<T, E>>> + Send> Answers<Fallible<'_, T, E>> for F {
+    #[inline]
+    fn answer(output: F::Output, (port, counters): Fallible<'_, T, E>) -> Result<(), Failure> {
+        let result = output.into_result();
+        if let Ok(Err(_)) = &result {
+            #[cfg(feature = "tracing")]
+            crate::trace::scope::mark_failed();
+            counters.0.count_failed();
+        }
+        port.finish(result)
+    }
+}
+
+/// Stands for the port of a future that has its own.
+#[derive(Debug)]
+pub struct Nested;
+
+impl ReplyTo for Nested {
+    const REPLIES: bool = false;
+
+    #[inline]
+    fn take(&mut self) -> Nested {
+        Nested
+    }
+}
+
+impl<F: Running> Answers<Nested> for F {
+    #[inline]
+    fn answer(output: F::Output, _: Nested) -> Result<(), Failure> {
+        output
     }
 }

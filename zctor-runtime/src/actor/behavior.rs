@@ -8,7 +8,7 @@ use std::task::Poll;
 
 use crate::actor::batching::Batched;
 use crate::actor::context::Context;
-use crate::actor::handler::HandledBy;
+use crate::actor::handler::{Counters, HandledBy};
 use crate::cell::Cell;
 use crate::children::arguments::Arguments;
 use crate::children::factory::{AnyChild, Factories};
@@ -98,6 +98,7 @@ pub(crate) trait Behavior<P: Protocol>: Send + 'static {
         &'a mut self,
         envelope: P::Envelope,
         ctx: &'a mut Context<P>,
+        counters: Counters<'a>,
     ) -> impl HookFuture + 'a;
 }
 
@@ -116,7 +117,7 @@ where
     P: HandledBy<S>,
     S: Send + 'static,
 {
-    const HOLDS: bool = P::HOLDS;
+    const HOLDS: bool = P::HOLDS.ever();
 
     #[inline]
     fn ready(&self, next: P::Kind) -> bool {
@@ -124,7 +125,7 @@ where
     }
 
     fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
-        Some(P::INSPECT?(&self.0, text))
+        Some(const { P::HOLDS.inspector() }?(&self.0, text))
     }
 
     #[inline]
@@ -175,10 +176,14 @@ where
         &'a mut self,
         mut envelope: P::Envelope,
         ctx: &'a mut Context<P>,
+        counters: Counters<'a>,
     ) -> impl HookFuture + 'a {
-        scoped!(
-            ctx.cell().message_scope(&mut envelope),
-            P::dispatch(&mut self.0, envelope, ctx)
-        )
+        // The span is entered for each poll, so a handler without `async` has to run in one.
+        #[cfg(feature = "tracing")]
+        return scoped!(ctx.cell().message_scope(&mut envelope), async move {
+            P::call_handler(&mut self.0, envelope, ctx, counters).await
+        });
+        #[cfg(not(feature = "tracing"))]
+        P::call_handler(&mut self.0, envelope, ctx, counters)
     }
 }

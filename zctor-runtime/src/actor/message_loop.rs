@@ -14,6 +14,7 @@ use pin_project_lite::pin_project;
 use crate::actor::batching::{Collecting, Collects, Origin, Work};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
+use crate::actor::handler::Counters;
 use crate::cell::parent_link::ParentLink;
 use crate::cell::{Cell, Core};
 use crate::children::queue::Stage;
@@ -117,7 +118,7 @@ where
                             Poll::Pending => break 'idle,
                         }
                     };
-                    let handled = handle::<P, S>(work, &mut *state, &mut ctx, &mut turn).await;
+                    let handled = handle(work, &mut *state, &mut ctx, &cell, &mut turn).await;
                     if let Some(meter) = turn.meter {
                         meter.end();
                     }
@@ -198,6 +199,7 @@ fn handle<'a, P, S>(
     work: Work<P>,
     state: &'a mut S,
     ctx: &'a mut Context<P>,
+    cell: &'a Cell<P>,
     turn: &mut Turn<'_, P>,
 ) -> Handling<
     impl Future<Output = Result<(), Failure>> + Send + use<'a, P, S>,
@@ -209,7 +211,7 @@ where
 {
     match work {
         Work::One(envelope) => {
-            let (cell, kind) = (ctx.cell(), P::kind(&envelope));
+            let kind = P::kind(&envelope);
             cell.at_message(kind);
             if let Some(meter) = turn.meter {
                 let own = turn.from == Origin::Local;
@@ -220,7 +222,7 @@ where
                     cell.observe_message(&envelope, own);
                 }
             }
-            let one = state.dispatch(envelope, ctx);
+            let one = state.dispatch(envelope, ctx, Counters(cell));
             Handling::One { one }
         }
         Work::Batch(batch) => {

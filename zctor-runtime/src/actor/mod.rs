@@ -25,6 +25,7 @@ pub(crate) mod own_messages;
 pub(crate) mod pipes;
 pub(crate) mod replicated;
 pub(crate) mod reserve;
+pub(crate) mod running;
 pub(crate) mod spawn;
 pub(crate) mod spawn_child;
 pub(crate) mod spawn_error;

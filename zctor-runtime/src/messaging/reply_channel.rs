@@ -169,6 +169,8 @@ pub trait TypedPort: Send + 'static {
     fn new(port: Port<Self::Reply, Self::Error>) -> Self;
     fn port(&self) -> &Port<Self::Reply, Self::Error>;
     fn into_port(self) -> Port<Self::Reply, Self::Error>;
+    /// Returns the port of a message that no handler gets.
+    fn unclaimed(self) -> Port<Self::Reply, Self::Error>;
 }
 
 impl<T: Send + 'static, E: Send + 'static> TypedPort for Port<T, E> {
@@ -184,6 +186,10 @@ impl<T: Send + 'static, E: Send + 'static> TypedPort for Port<T, E> {
     }
 
     fn into_port(self) -> Port<T, E> {
+        self
+    }
+
+    fn unclaimed(self) -> Port<T, E> {
         self
     }
 }
@@ -204,6 +210,10 @@ impl<T: Send + 'static, E: Send + 'static> TypedPort for DeferredPort<T, E> {
         if let Some(handed_over) = &self.1 {
             handed_over.set();
         }
+        self.0
+    }
+
+    fn unclaimed(self) -> Port<T, E> {
         self.0
     }
 }
@@ -246,6 +256,10 @@ impl<P: TypedPort> AnyPort for P {
         Ok(())
     }
 
+    fn refuse(self, fault: Fault) {
+        self.unclaimed().refuse(fault);
+    }
+
     fn refuse_remote(self, why: Unanswered) {
         self.into_port().settle(Err(NoReply::Remote(Box::new(why))));
     }
@@ -285,13 +299,6 @@ impl<T, E> fmt::Debug for AwaitedReply<T, E> {
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct DeferredPort<T, E = Infallible>(pub(crate) Port<T, E>, Option<HandedOver>);
-
-impl<T, E> DeferredPort<T, E> {
-    /// Answers in place of the handler.
-    pub fn refuse(self, fault: Fault) {
-        self.0.refuse(fault);
-    }
-}
 
 impl<T: Send + 'static, E: Send + 'static> DeferredPort<T, E> {
     /// Returns the reply for the handler of a batch, if the caller still waits.

@@ -57,6 +57,11 @@ pub trait AnyPort: Any + Send {
     /// With the port, if the error is of another type.
     fn fail(self: Box<Self>, error: Box<dyn Any + Send>) -> Result<(), Box<dyn AnyPort>>;
 
+    /// Answers in place of the handler.
+    fn refuse(self, fault: Fault)
+    where
+        Self: Sized;
+
     /// Answers in place of an actor on another node.
     fn refuse_remote(self, why: Unanswered)
     where
@@ -111,6 +116,12 @@ impl PortTaker for Discarded {
     #[inline]
     fn take<T: AnyPort>(&mut self, port: T) {
         drop(port);
+    }
+}
+
+impl PortTaker for Fault {
+    fn take<T: AnyPort>(&mut self, port: T) {
+        port.refuse(*self);
     }
 }
 

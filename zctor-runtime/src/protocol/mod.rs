@@ -60,7 +60,7 @@ pub trait Protocol: Sized + Send + 'static {
     /// One row for each variant.
     const VARIANTS: &'static [Variant];
     /// The mailbox that `#[actor(…)]` asks for.
-    const MAILBOX: Mailbox;
+    const MAILBOX: Mailbox = Mailbox::unbounded();
     /// The threads that `#[actor(…)]` asks for.
     const THREAD: Thread = Thread::Shared;
     /// True for `#[actor(replicated)]`.
@@ -114,7 +114,9 @@ pub trait Protocol: Sized + Send + 'static {
     fn kind(envelope: &Self::Envelope) -> Self::Kind;
     /// Drops the message. The caller of an ask gets an error for `fault`.
     #[doc(hidden)]
-    fn refuse(envelope: Self::Envelope, fault: Fault);
+    fn refuse(envelope: Self::Envelope, mut fault: Fault) {
+        drop(Self::open_with(envelope, &mut fault));
+    }
     /// Calls `show` with each field of a message, or None if it is not `Debug`.
     #[cfg(feature = "test")]
     #[doc(hidden)]

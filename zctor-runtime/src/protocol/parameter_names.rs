@@ -19,21 +19,23 @@ const LONGEST: usize = 2048;
 /// depend on the method.
 const ANY_NAMES: u64 = 0xffff_ffff;
 
-/// Panics if the parameters of a handler have other names than the fields. Returns 0 if they are
-/// right, and for mistakes that the compiler reports itself: another number of parameters, an unknown
-/// method, a variant without field names.
-///
-/// `place` is the index of the handler in its impl. The names are compared only if their `fingerprint`
-/// is not in the table. `texts` has five parts, with a NUL between them: the method, then the message
-/// for other names and that for another order, each as the text before and after the fields.
+/// The most parameters that [`check_names`] takes.
+const MOST_NAMES: usize = 16;
+
+/// Like [`compare_names`], but faster to compile: the names are compared only if their `fingerprint`
+/// is not in the table. `words` has the method, the context and the parameters, each before a NUL.
 #[doc(hidden)]
 #[track_caller]
-pub const fn check_names<P: Table, const N: usize>(
-    place: usize,
-    fingerprint: u64,
-    parameters: [&str; N],
-    texts: &str,
-) -> usize {
+pub const fn check_names<P: Table>(place: usize, fingerprint: u64, words: &str) -> usize {
+    let all = P::FINGERPRINTS;
+    if place < all.len() && all[place] == fingerprint {
+        return 0;
+    }
+    search_names::<P>(place, fingerprint, words)
+}
+
+#[track_caller]
+const fn search_names<P: Table>(place: usize, fingerprint: u64, words: &str) -> usize {
     let all = P::FINGERPRINTS;
     let rows = all.len();
     let mut row = place;
@@ -47,26 +49,36 @@ pub const fn check_names<P: Table, const N: usize>(
         }
         row += 1;
     }
-    compare_names::<P>(place, &parameters, texts);
-    0
+    let (method, words) = split_at_nul(words);
+    let (context, mut words) = split_at_nul(words);
+    let (mut names, mut count) = ([""; MOST_NAMES], 0);
+    while !words.is_empty() {
+        (names[count], words) = split_at_nul(words);
+        count += 1;
+    }
+    compare_names::<P>(place, method, context, names.split_at(count).0)
 }
 
+/// Panics if the parameters of a handler have other names than the fields. Returns 0 if they are
+/// right, and for mistakes that the compiler reports itself: another number of parameters, an unknown
+/// method, a variant without field names.
+///
+/// `place` is the index of the handler in its impl. `context` is the name of its context parameter, or
+/// empty.
+#[doc(hidden)]
 #[track_caller]
-const fn compare_names<P: Table>(place: usize, parameters: &[&str], texts: &str) {
-    let (method, mut messages) = split_at_nul(texts);
+pub const fn compare_names<P: Table>(
+    place: usize,
+    method: &str,
+    context: &str,
+    parameters: &[&str],
+) -> usize {
     if let Some(fields) = fields_of(P::ROWS, place, method, parameters)
         && !same_names(fields, parameters)
     {
-        if all_among(fields, parameters) {
-            messages = split_at_nul(split_at_nul(messages).1).1;
-        }
-        let (before, rest) = split_at_nul(messages);
-        let (after, _) = split_at_nul(rest);
-        panic!(
-            "{}",
-            Misnamed::new(before, fields, parameters, after).text()
-        );
+        refuse(Misnamed::new(method, context, fields, parameters).text());
     }
+    0
 }
 
 /// Returns the texts before and after the first NUL.
@@ -83,15 +95,15 @@ const fn split_at_nul(text: &str) -> (&str, &str) {
 
 /// The type `T`. Its number `N` is a constant that the compiler evaluates before it uses the type.
 #[doc(hidden)]
-pub type Checked<T, const N: usize> = <[(); N] as Known>::As<T>;
+pub type Checked<T, const N: usize> = <[T; N] as Known>::Item;
 
 #[doc(hidden)]
 pub trait Known {
-    type As<T>;
+    type Item;
 }
 
-impl<const N: usize> Known for [(); N] {
-    type As<T> = T;
+impl<T, const N: usize> Known for [T; N] {
+    type Item = T;
 }
 
 /// Returns the error message for a handler whose last parameter is a `Reply` although its variant is not
@@ -177,27 +189,49 @@ const fn fields_of(
 }
 
 impl Misnamed {
+    const EMPTY: Misnamed = Misnamed {
+        bytes: [0; LONGEST],
+        length: 0,
+    };
+
+    const fn new(method: &str, context: &str, fields: &[&str], parameters: &[&str]) -> Misnamed {
+        let (mut message, misplaced) = (Misnamed::EMPTY, all_among(fields, parameters));
+        message.push("the parameters of `");
+        message.push(method);
+        message.push(match misplaced {
+            true => "` stand in another order than",
+            false => "` are not named after",
+        });
+        message.push(" the fields of its variant\n\n= help: write `fn ");
+        message.push(method);
+        message.push("(&mut self, ");
+        message.list(fields, parameters);
+        if !context.is_empty() {
+            message.push(", ");
+            message.list(&[context], &[]);
+        }
+        message.push(")`");
+        if !misplaced {
+            message
+                .push("\n= help: a parameter that is not used may have a `_` in front of its name");
+        }
+        message
+    }
+
     /// Lists the fields, and after them the parameters that stand for none, such as the deferred reply.
-    const fn new(before: &str, fields: &[&str], parameters: &[&str], after: &str) -> Misnamed {
-        let mut message = Misnamed {
-            bytes: [0; LONGEST],
-            length: 0,
-        };
-        message.push(before);
+    const fn list(&mut self, fields: &[&str], parameters: &[&str]) {
         let mut place = 0;
         while place < fields.len() || place < parameters.len() {
             if place > 0 {
-                message.push(", ");
+                self.push(", ");
             }
-            message.push(match place < fields.len() {
+            self.push(match place < fields.len() {
                 true => fields[place],
                 false => parameters[place],
             });
-            message.push(": …");
+            self.push(": …");
             place += 1;
         }
-        message.push(after);
-        message
     }
 
     /// Appends the text, or nothing if there is no room for all of it.
@@ -320,8 +354,8 @@ mod tests {
     #[test]
     fn names_are_compared_only_for_an_unknown_fingerprint() {
         let error = |fingerprint, names: [&'static str; 2]| {
-            let texts = "transfer\0names (\0)\0order [\0]";
-            let check = move || check_names::<Bank, 2>(1, fingerprint, names, texts);
+            let words = format!("transfer\0ctx\0{}\0", names.join("\0"));
+            let check = move || check_names::<Bank>(1, fingerprint, &words);
             let panic = std::panic::catch_unwind(check).err()?;
             Some(*panic.downcast::<String>().unwrap())
         };
@@ -330,9 +364,15 @@ mod tests {
         assert_eq!(error(2 << 32, ["from", "_"]), None);
         assert_eq!(
             error(2 << 32, ["a", "b"]).unwrap(),
-            "names (from: …, to: …)"
+            "the parameters of `transfer` are not named after the fields of its variant\n\n\
+             = help: write `fn transfer(&mut self, from: …, to: …, ctx: …)`\n\
+             = help: a parameter that is not used may have a `_` in front of its name"
         );
-        assert_eq!(error(0, ["to", "from"]).unwrap(), "order [from: …, to: …]");
+        assert_eq!(
+            error(0, ["to", "from"]).unwrap(),
+            "the parameters of `transfer` stand in another order than the fields of its variant\n\n\
+             = help: write `fn transfer(&mut self, from: …, to: …, ctx: …)`"
+        );
     }
 
     #[test]
@@ -345,7 +385,10 @@ mod tests {
     #[test]
     fn the_fields_are_listed() {
         let message = |fields: &[&str]| {
-            let message = Misnamed::new("they are ", fields, &["reply"], ".");
+            let mut message = Misnamed::EMPTY;
+            message.push("they are ");
+            message.list(fields, &["reply"]);
+            message.push(".");
             message.text().to_owned()
         };
         assert_eq!(message(&[]), "they are reply: ….");

@@ -96,7 +96,7 @@ pub trait Table {
     /// constant than the names in the rows.
     const FINGERPRINTS: &'static [u64];
     /// True for a supervisor.
-    const SUPERVISES: bool;
+    const SUPERVISES: bool = false;
     /// True for `#[actor(replicated)]`.
     const REPLICATED: bool = false;
 }

@@ -6,7 +6,7 @@ use std::task::{self, Poll, Waker};
 use std::time::SystemTime;
 
 use crate::actor::context::Context;
-use crate::actor::handler::HandledBy;
+use crate::actor::handler::{HandledBy, dispatch};
 use crate::actor::replicated::EntryValues;
 use crate::cell::Cell;
 use crate::failure::Failure;
@@ -49,7 +49,7 @@ impl<P: Protocol> Applier<P> {
             *lock(&values.0) = (time, seed);
         }
         self.0.cell().at_message(P::kind(&envelope));
-        pin!(P::dispatch(state, envelope, &mut self.0))
+        pin!(dispatch(state, envelope, &mut self.0))
             .poll(&mut task::Context::from_waker(Waker::noop()))
     }
 }

@@ -15,6 +15,7 @@ use std::task::{Poll, ready};
 use crate::actor::behavior::{Behavior, HookFuture};
 use crate::actor::child::Child;
 use crate::actor::context::Context;
+use crate::actor::handler::Counters;
 use crate::actor::message_loop::boxed;
 use crate::actor::spawn::Spawn;
 use crate::cell::Cell;
@@ -132,6 +133,7 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
         &'a mut self,
         mut envelope: P::Envelope,
         ctx: &'a mut Context<P>,
+        _: Counters<'a>,
     ) -> impl HookFuture + 'a {
         let message = P::kind(&envelope).name();
         let takes_place = !is_high::<P>(&envelope);

@@ -6,13 +6,13 @@
 //! on one another. Everything else is common to all supervisors.
 
 use std::convert::Infallible;
-use std::future::poll_fn;
+use std::future::{poll_fn, ready};
 use std::task::Poll;
 use std::time::Duration;
 
 use crate::actor::child::Child;
 use crate::actor::context::Context;
-use crate::actor::handler::HandledBy;
+use crate::actor::handler::{Counters, HandledBy, Running, hook};
 use crate::actor::spawn::Spawn;
 use crate::cell::Cell;
 use crate::children::arguments::Arguments;
@@ -111,17 +111,14 @@ where
     P: Spawn,
     F: Send + 'static,
 {
-    fn on_start<'a>(
-        state: &'a mut PoolState<P, F>,
-        ctx: &'a mut Context<Self>,
-    ) -> impl Future<Output = Result<(), Failure>> + Send + 'a {
+    fn on_start<'a>(state: &'a mut PoolState<P, F>, ctx: &'a mut Context<Self>) -> impl Running {
         let (prepared, size) = (state.prepare(ctx.cell()), state.size);
         let table = ctx.cell().child_table();
-        async move {
+        hook(async move {
             prepared?;
             poll_fn(|cx| table.map_or(Poll::Ready(()), |table| table.poll_fill(size, cx))).await;
-            Ok(())
-        }
+            Ok::<(), Failure>(())
+        })
     }
 
     fn child(
@@ -136,11 +133,12 @@ where
         AnyChild::of(worker)
     }
 
-    async fn dispatch(
-        _: &mut PoolState<P, F>,
-        envelope: Self,
-        _: &mut Context<Self>,
-    ) -> Result<(), Failure> {
-        match envelope.never {}
+    fn call_handler<'a>(
+        _: &'a mut PoolState<P, F>,
+        _: Self,
+        _: &'a mut Context<Self>,
+        _: Counters<'a>,
+    ) -> impl Running {
+        hook(ready(()))
     }
 }

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
-use crate::actor::handler::HandledBy;
+use crate::actor::handler::{Counters, HandledBy, dispatch};
 use crate::failure::Failure;
 use crate::protocol::{Kind, Protocol, Variant};
 use crate::testing::waitable::Waitable;
@@ -201,10 +201,11 @@ impl<P: HandledBy<Script<P>>> Behavior<P> for Script<P> {
         &mut self,
         mut envelope: P::Envelope,
         ctx: &mut Context<P>,
+        _: Counters<'_>,
     ) -> Result<(), Failure> {
         scoped!(
             ctx.cell().message_scope(&mut envelope),
-            P::dispatch(self, envelope, ctx)
+            dispatch(self, envelope, ctx)
         )
         .await
     }

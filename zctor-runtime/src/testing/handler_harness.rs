@@ -7,7 +7,7 @@ use std::task::{Context as Cx, Poll, Waker};
 use std::time::{Duration, Instant};
 
 use crate::actor::context::Context;
-use crate::actor::handler::HandledBy;
+use crate::actor::handler::{HandledBy, dispatch};
 use crate::cell::Cell;
 use crate::executor::Executor as _;
 use crate::executor::block_on::as_worker;
@@ -64,7 +64,7 @@ impl<P: Protocol> HandlerHarness<P> {
         ctx.cell().at_message(kind);
         let failure = {
             let executor = &self.executor;
-            let mut handler = pin!(P::dispatch(state, envelope, ctx));
+            let mut handler = pin!(dispatch(state, envelope, ctx));
             let polled = poll_fn(|cx| poll_handler(handler.as_mut(), P::THREAD, executor, cx));
             polled.await.err()
         };

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use crate::actor::behavior::{Behavior, HookFuture};
 use crate::actor::context::Context;
-use crate::actor::handler::HandledBy;
+use crate::actor::handler::{Counters, HandledBy};
 use crate::children::arguments::Arguments;
 use crate::children::factory::AnyChild;
 use crate::failure::Failure;
@@ -156,8 +156,9 @@ where
         &'a mut self,
         envelope: P::Envelope,
         ctx: &'a mut Context<P>,
+        counters: Counters<'a>,
     ) -> impl HookFuture + 'a {
-        self.probe.dispatch(envelope, ctx)
+        self.probe.dispatch(envelope, ctx, counters)
     }
 }
 
@@ -170,6 +171,7 @@ impl<P: Protocol> Behavior<P> for ProbeBehavior<P> {
         &mut self,
         mut envelope: P::Envelope,
         ctx: &mut Context<P>,
+        _: Counters<'_>,
     ) -> Result<(), Failure> {
         scoped!(
             ctx.cell().message_scope(&mut envelope),

@@ -10,7 +10,7 @@ use crate::actor::behavior::Behavior;
 use crate::actor::builder::ActorBuilder;
 use crate::actor::child::Child;
 use crate::actor::context::Context;
-use crate::actor::handler::HandledBy;
+use crate::actor::handler::{Counters, HandledBy, dispatch};
 use crate::actor::message_loop::boxed;
 use crate::actor::spawn::Spawn;
 #[cfg(feature = "tracing")]
@@ -298,7 +298,7 @@ where
     P: HandledBy<S> + Clone,
     S: Send + 'static,
 {
-    const HOLDS: bool = P::HOLDS;
+    const HOLDS: bool = P::HOLDS.ever();
 
     fn ready(&self, next: P::Kind) -> bool {
         P::ready(&self.state, next)
@@ -349,6 +349,7 @@ where
         &mut self,
         mut envelope: P::Envelope,
         ctx: &mut Context<P>,
+        _: Counters<'_>,
     ) -> Result<(), Failure> {
         // With batches, `collects` has recorded the message.
         if const { !used_options(P::VARIANTS).batch } {
@@ -356,7 +357,7 @@ where
         }
         scoped!(
             ctx.cell().message_scope(&mut envelope),
-            P::dispatch(&mut self.state, envelope, ctx)
+            dispatch(&mut self.state, envelope, ctx)
         )
         .await
     }

@@ -22,10 +22,12 @@ pub const fn ready<T>(given: T) -> Ready<T> {
     Ready::Given(given)
 }
 
-/// A value that the closure around the body of a `fn` handler moves out, so that the closure is
-/// `FnOnce`. The compiler checks the borrows in such a closure like those in a method.
-#[derive(Debug)]
-pub struct Once;
+/// Calls the closure around the body of a `fn` handler. The bound makes it `FnOnce`, in which the
+/// compiler checks borrows like those in a method.
+#[inline]
+pub fn ready_with<T>(body: impl FnOnce() -> T) -> Ready<T> {
+    Ready::Given(body())
+}
 
 /// Tells if a state may implement the hook `ready`, and how it is inspected. Generated code also
 /// gets the unchanged state from it.
