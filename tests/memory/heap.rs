@@ -25,6 +25,11 @@ pub(crate) fn calls() -> usize {
     stats.allocations + stats.reallocations + stats.deallocations
 }
 
+/// Returns the number of all bytes that were allocated so far.
+pub(crate) fn bytes_allocated() -> usize {
+    COUNTING.stats().bytes_allocated
+}
+
 /// Returns the number of live allocations.
 pub(crate) fn in_use() -> isize {
     let stats = COUNTING.stats();

@@ -157,6 +157,8 @@ enum Neighbour {
     Declared,
     #[reply(Gaps)]
     Others,
+    #[reply(Gaps)]
+    Sender,
 }
 
 #[handlers]
@@ -213,6 +215,35 @@ impl NeighbourActor for Crowd {
         assert_eq!(system.actors().len(), 1);
         gaps
     }
+
+    /// Counts the work of a sender: the bytes for each worker in a resize, then single calls.
+    async fn sender(&mut self, ctx: &mut Context<Neighbour>) -> Gaps {
+        let (crowd, mut gaps) = (self.clone(), Gaps::default());
+        let pool = Member::pool(&ctx.system(), 1, move |_| crowd.clone());
+        for (phase, size) in [("grow", self.size), ("shrink", self.size / 2)] {
+            let (mut resize, mut bytes) = (pin!(pool.resize(size)), 0);
+            let traffic = poll_fn(|cx| {
+                let before = heap::bytes_allocated();
+                drop(pool.next());
+                bytes += heap::bytes_allocated() - before;
+                cx.waker().wake_by_ref();
+                resize.as_mut().poll(cx)
+            });
+            traffic.await.unwrap();
+            gaps.0.push((phase, bytes / size));
+        }
+
+        pool.resize(1).await.unwrap();
+        let before = heap::calls();
+        assert_eq!(pool.len(), 1);
+        gaps.0.push(("old list", heap::calls() - before));
+
+        pool.resize(self.size).await.unwrap();
+        assert_eq!(pool.len(), self.size);
+        pool.resize(1).await.unwrap();
+        gaps.during("last list", async { drop(pool) }).await;
+        gaps
+    }
 }
 
 fn assert_no_growth(many: usize, phases: fn(NeighbourHandle) -> Gaps) {
@@ -245,5 +276,12 @@ fn more_declared_children_bring_no_more_work_between_turns() {
 fn more_workers_and_dynamic_children_bring_no_more_work_between_turns() {
     alone(30, || {
         assert_no_growth(MANY / 2, |neighbour| neighbour.others().wait().unwrap());
+    });
+}
+
+#[test]
+fn resize_of_a_larger_pool_brings_senders_no_more_work_for_each_worker() {
+    alone(30, || {
+        assert_no_growth(MANY, |neighbour| neighbour.sender().wait().unwrap());
     });
 }

@@ -16,6 +16,7 @@ mod end_of_trees;
 mod ended_children;
 mod failed_starts;
 mod grace;
+mod interrupted_plans;
 mod nested;
 mod pool_exploration;
 mod pool_resize;

@@ -12,7 +12,7 @@ use std::time::Duration;
 use crate::counters::{Books, Counter, index, pool, quiet};
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
-use zctor::{ActorPool, Batch, PoolOf, ResizeError, WeakHandle};
+use zctor::{ActorPool, Batch, ExitReason, PoolOf, ResizeError, WeakHandle};
 
 #[test]
 fn pool_grows_and_shrinks_at_its_end() {
@@ -384,6 +384,10 @@ fn shrink_kills_late_workers_of_several_turns() {
         pool.resize(1).wait().unwrap();
         eventually("all others have ended", || system.actor_count() == 2);
         assert_eq!((pool.len(), late.len()), (1, 250));
+        for worker in &late {
+            let reason = worker.stopped().wait().unwrap();
+            assert!(matches!(reason, ExitReason::Killed), "{reason}");
+        }
         system.shutdown().wait().unwrap();
     });
 }

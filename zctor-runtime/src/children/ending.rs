@@ -5,9 +5,9 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::children::queue::Stage;
-use crate::children::record::{ALL_KEYS, Key};
+use crate::children::record::{ALL_KEYS, ChildRecord, Key};
 use crate::children::stop::Next;
-use crate::children::table::ChildTable;
+use crate::children::table::{ChildTable, Records};
 use crate::children::turns::TURN;
 use crate::id::ActorLabel;
 use crate::system::registry::AnyActor;
@@ -16,7 +16,7 @@ use crate::system::registry::AnyActor;
 pub(crate) struct Cleanup {
     /// The children that are ended for good, without a wait for them.
     abandon: Range<Key>,
-    /// The children that are forgotten unless they were declared.
+    /// The children that are forgotten unless they outlast the incarnation.
     forget: Range<Key>,
 }
 
@@ -33,15 +33,15 @@ impl Cleanup {
     pub(crate) fn advance(&mut self, table: &ChildTable) -> bool {
         if !self.abandon.is_empty() {
             table.close(Stage::Closed);
-            self.abandon_last(table);
+            self.abandon_turn(table);
         }
         if self.abandon.is_empty() {
-            self.forget_first(table);
+            self.forget_turn(table);
         }
         self.forget.is_empty()
     }
 
-    fn abandon_last(&mut self, table: &ChildTable) {
+    fn abandon_turn(&mut self, table: &ChildTable) {
         let mut alive = Vec::new();
         table.records(|records| {
             let mut children = records.all.range(&self.abandon).rev();
@@ -59,22 +59,31 @@ impl Cleanup {
         }
     }
 
-    fn forget_first(&mut self, table: &ChildTable) {
-        // The records hold users' values, and are dropped without the lock.
-        let mut gone = Vec::new();
+    fn forget_turn(&mut self, table: &ChildTable) {
+        let mut passing = Vec::new();
         table.records(|records| {
-            let mut passing = Vec::new();
             let mut children = records.all.range(&self.forget);
             for (key, child) in children.by_ref().take(TURN) {
-                if child.is_passing {
+                if !records.outlasts_incarnation(key, child) {
                     passing.push(key);
                 }
             }
             self.forget.start = children.next().map_or(Key::MAX, |(key, _)| key);
-            for key in passing {
-                gone.extend(records.forget(key));
-            }
         });
+        for key in passing {
+            table.forget(key);
+        }
+    }
+}
+
+impl Records {
+    /// Returns true if the next incarnation of the supervisor has a child again. A pool loses the
+    /// workers that a shrink, or a failed growth, was removing.
+    fn outlasts_incarnation(&self, key: Key, child: &ChildRecord) -> bool {
+        match child.spec.together {
+            true => key < self.listing.below || self.grows_to.is_some(),
+            false => !child.is_passing,
+        }
     }
 }
 
@@ -94,7 +103,7 @@ impl ChildTable {
                         continue;
                     }
                     let kind = child.spec.rules.kind;
-                    let entry = child.entry(keep && !child.is_passing);
+                    let entry = child.entry(keep && records.outlasts_incarnation(key, child));
                     piece.push(match kind.is_some() && kind == last_kind {
                         true => Next::Together(entry),
                         false => Next::Afterwards(entry),

@@ -3,6 +3,8 @@
 //! A worker is on the list from its start to the resize that stops it, and leaves the list before
 //! its mailbox is closed. Only the workers that a pool begins with are listed and registered at
 //! once, so the supervisor starts them before it stops.
+//!
+//! The list is all workers below one key, so it changes in one step while the table changes in turns.
 
 use std::any::Any;
 use std::ops::Range;
@@ -12,11 +14,19 @@ use std::task::{Context, Poll};
 
 use crate::child_name::ChildName;
 use crate::children::record::{Key, Origin};
-use crate::children::table::ChildTable;
+use crate::children::table::{ChildTable, Listing};
 use crate::children::turns::{TURN, end_turn};
 use crate::lifecycle::stats::Stats;
 use crate::system::registry::Refusal;
 use crate::util::lock::lock;
+
+/// The workers that a copy of the list lacks.
+pub(crate) struct ListUpdate {
+    /// The workers replace those of the copy. Otherwise they follow them.
+    pub(crate) replaces: bool,
+    /// In the order of their indices.
+    pub(crate) workers: Vec<Arc<dyn Any + Send + Sync>>,
+}
 
 impl ChildTable {
     /// Returns the number of children.
@@ -24,10 +34,8 @@ impl ChildTable {
         self.records(|records| records.all.len())
     }
 
-    /// Adds workers behind the others, and returns their keys. Unless they are `listed`, handles do
-    /// not choose them before they have started. Handles see listed ones after the next
-    /// [`changed`](ChildTable::changed).
-    pub(crate) fn add_workers(&self, count: usize, listed: bool) -> Range<Key> {
+    /// Adds workers behind the others, and returns their keys. They are not listed yet.
+    pub(crate) fn add_workers(&self, count: usize) -> Range<Key> {
         let Some(spec) = self.supervision().children.first() else {
             return 0..0;
         };
@@ -36,21 +44,27 @@ impl ChildTable {
         for index in size..size + count {
             let name = ChildName::from(format!("{}[{index}]", spec.name));
             // Workers are the only children, so no other has the name.
-            if let Some((key, _)) = self.add(*spec, Some(name), Origin::Declared(index), listed) {
+            if let Some((key, _)) = self.add(*spec, Some(name), Origin::Declared(index)) {
                 keys = Some(keys.map_or(key, |keys| keys.start)..key + 1);
             }
         }
         keys.unwrap_or(0..0)
     }
 
+    /// Stores the size of a growing pool, so that its next incarnation completes the growth.
+    pub(crate) fn set_grows_to(&self, size: Option<usize>) {
+        self.records(|records| records.grows_to = size);
+    }
+
     /// Adds the workers that a pool begins with, in turns. Ready when it has at least `size`.
     pub(crate) fn poll_fill(&self, size: usize, cx: &Context<'_>) -> Poll<()> {
+        let size = size.max(self.records(|records| records.grows_to.unwrap_or(0)));
         let missing = size.saturating_sub(self.size());
-        self.add_workers(missing.min(TURN), true);
+        self.add_workers(missing.min(TURN));
         if missing > TURN {
             return end_turn(cx);
         }
-        self.changed();
+        self.list_all();
         self.set_starts_before_stop(true);
         Poll::Ready(())
     }
@@ -74,23 +88,62 @@ impl ChildTable {
         self.starts_before_stop.store(starts, Release);
     }
 
-    /// Takes the last `count` workers in `keys` off the list, and out of the range. Handles see that
-    /// after the next [`changed`](ChildTable::changed).
-    pub(crate) fn unlist_last(&self, count: usize, keys: &mut Range<Key>) {
+    /// Takes the last `count` workers out of the range `keys`.
+    pub(crate) fn skip_last(&self, count: usize, keys: &mut Range<Key>) {
         self.records(|records| {
-            for _ in 0..count {
-                if let Some((_, worker)) = records.all.next_back_in(keys) {
-                    worker.listed = false;
-                }
+            if let Some((key, _)) = records.all.range(keys).rev().take(count).last() {
+                keys.end = key;
             }
         });
     }
 
-    /// Returns the workers that handles may choose, in the order of their indices.
-    pub(crate) fn listed(&self) -> Vec<Arc<dyn Any + Send + Sync>> {
+    pub(crate) fn list_all(&self) {
+        // A pool has one declaration, so the key of a worker is its number.
+        self.list_below(self.records(|records| records.made));
+    }
+
+    /// Adds the workers with keys below `end` to the list.
+    pub(crate) fn list_below(&self, end: Key) {
         self.records(|records| {
-            let all = &records.all;
-            all.pick(|child| child.listed.then(|| Arc::clone(&child.actor).into_any()))
+            if records.listing.below < end {
+                records.listing.below = end;
+                self.changed();
+            }
+        });
+    }
+
+    /// Takes the workers from the key `first` on off the list.
+    pub(crate) fn unlist_from(&self, first: Key) {
+        self.records(|records| {
+            if first < records.listing.below {
+                records.listing.below = first;
+                records.listing.version += 1;
+                self.changed();
+            }
+        });
+    }
+
+    /// Has the handles read the whole list again, if a worker that was replaced or removed is on it.
+    pub(super) fn invalidate_list(&self, worker: Key) {
+        self.records(|records| {
+            if worker < records.listing.below {
+                records.listing.version += 1;
+                self.changed();
+            }
+        });
+    }
+
+    /// Returns the update for a copy of the list in the state `known`, and advances that state.
+    pub(crate) fn list_update(&self, known: &mut Listing) -> ListUpdate {
+        self.records(|records| {
+            let replaces = known.version != records.listing.version;
+            let first = if replaces { 0 } else { known.below };
+            *known = records.listing;
+            let mut workers = Vec::new();
+            for (_, worker) in records.all.range(&(first..known.below)) {
+                workers.push(Arc::clone(&worker.actor).into_any());
+            }
+            ListUpdate { replaces, workers }
         })
     }
 
@@ -99,7 +152,7 @@ impl ChildTable {
         self.changes.load(Acquire)
     }
 
-    pub(crate) fn changed(&self) {
+    fn changed(&self) {
         self.changes.fetch_add(1, AcqRel);
     }
 

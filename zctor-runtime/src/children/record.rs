@@ -30,8 +30,6 @@ pub(crate) struct ChildRecord {
     pub(crate) spec: ChildSpec,
     /// The child is there only for this incarnation of the supervisor.
     pub(crate) is_passing: bool,
-    /// Handles of a pool may choose this worker.
-    pub(crate) listed: bool,
     /// None while the user's factory makes the next state, and when there will be no other.
     pub(crate) origin: Option<Origin>,
     pub(crate) actor: Arc<dyn AnyActor>,

@@ -72,7 +72,7 @@ impl ChildTable {
     ) -> Result<(Request, ChildName), ChildError> {
         let child = name.clone().unwrap_or_else(|| ChildName::from(spec.name));
         match self.stage() {
-            Stage::Open => match self.add(spec, name, origin, true) {
+            Stage::Open => match self.add(spec, name, origin) {
                 Some((key, name)) => Ok((Request::Start(key), name)),
                 None => Err(ChildError::AlreadyPresent { supervisor, child }),
             },

@@ -42,7 +42,7 @@ pub(crate) enum Next {
     Afterwards(Entry),
     /// A child that is stopped at once with the one before it.
     Together(Entry),
-    /// A child that needs no stop. It counts for the length of a turn.
+    /// A child that needs no stop, but takes one step of a turn.
     Ended,
 }
 
@@ -88,6 +88,13 @@ impl StopChildren {
             grace: system.grace.saturating_mul(2),
             executor: Arc::clone(&system.executor),
         }
+    }
+
+    /// Tells one child to stop now, so that the child ends even if this stop is never polled.
+    pub(crate) fn begin_one(entry: Entry, system: &SystemInner) -> StopChildren {
+        let mut children = StopChildren::new(Box::new(std::iter::empty()), system);
+        children.stop(entry);
+        children
     }
 
     /// Returns some of the children that are stopping and may wait in a handler. The first is the

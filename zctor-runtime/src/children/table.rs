@@ -65,7 +65,19 @@ pub(crate) struct Records {
     /// Not a hash table, which moves all entries in one step when it grows or shrinks.
     names: BTreeMap<Arc<str>, Key>,
     /// The number of children that there have been.
-    made: u64,
+    pub(super) made: u64,
+    pub(super) listing: Listing,
+    /// The size that the last resize of a pool grows to. None after a shrink or a failed start.
+    pub(super) grows_to: Option<usize>,
+}
+
+/// The state of the list of workers that the handles of a pool may choose.
+#[derive(Default, Clone, Copy)]
+pub(crate) struct Listing {
+    /// The workers with lower keys are listed.
+    pub(super) below: Key,
+    /// Grows when a worker leaves the list. Within one version the list only grows at its end.
+    pub(super) version: u64,
 }
 
 const KEYS_OF_DECLARATION: Key = 1 << 40;
@@ -87,7 +99,7 @@ impl Records {
 
     /// Takes a child out, with its name. A declared child stays, marked as deleted: the next
     /// incarnation of the supervisor has it again. The workers of a pool do not stay.
-    pub(super) fn forget(&mut self, key: Key) -> Option<ChildRecord> {
+    fn forget(&mut self, key: Key) -> Option<ChildRecord> {
         let child = self.all.get_mut(&key)?;
         if !child.is_passing && !child.spec.together {
             child.deleted = true;
@@ -107,6 +119,7 @@ impl Drop for ChildTable {
         let Records { all, names, .. } = self.records(std::mem::take);
         let mut names = names.into_iter();
         let drops = all.into_values().map(move |child| {
+            // One name goes with each child, or the last turn would free all names.
             names.next();
             // A supervisor may take its own table with it.
             1 + child.actor.child_table().map_or(0, |table| table.size())
@@ -143,9 +156,10 @@ impl ChildTable {
                     None => ChildName::from(spec.name),
                     Some(_) => ChildName::from(format!("{}[{index}]", spec.name)),
                 };
-                table.add(*spec, Some(name), Origin::Declared(index), true);
+                table.add(*spec, Some(name), Origin::Declared(index));
             }
         }
+        table.list_all();
         Arc::new(table)
     }
 
@@ -174,7 +188,6 @@ impl ChildTable {
         spec: ChildSpec,
         name: Option<ChildName>,
         origin: Origin,
-        listed: bool,
     ) -> Option<(Key, ChildName)> {
         let children = self.supervision().children;
         let declaration = match origin {
@@ -202,7 +215,6 @@ impl ChildTable {
             name: name.clone(),
             is_passing: !matches!(origin, Origin::Declared(_)),
             spec,
-            listed,
             origin: Some(origin),
             actor,
             start: 0,
@@ -306,7 +318,7 @@ impl ChildTable {
         self.record(key, |child| child.actor = Arc::clone(&actor))?;
         past.add(&old.stats());
         drop(past);
-        self.changed();
+        self.invalidate_list(key);
         old.release();
         Some(actor)
     }
@@ -319,7 +331,7 @@ impl ChildTable {
             past.add(&worker.actor.stats());
         }
         drop(past);
-        self.changed();
+        self.invalidate_list(key);
         drop(gone);
     }
 
@@ -337,7 +349,7 @@ impl ChildTable {
                 return true;
             };
             if child.is_passing {
-                // It waits for the command that starts it, as do the others of its declaration.
+                // All children of this declaration wait for the commands that start them.
                 keys.start = (key + 1).next_multiple_of(KEYS_OF_DECLARATION);
                 continue;
             }

@@ -19,8 +19,9 @@ pub(crate) fn end_turn(cx: &Context<'_>) -> Poll<()> {
     Poll::Pending
 }
 
-/// Drops a few values at once, and many in a background task. Only their memory may depend on the
-/// time of their drop.
+/// Drops a few values at once, and many in a background task. That task may run after the end of
+/// the values' owner, so no caller may wait for their drop. The drop may be a user's, such as that of
+/// the error in an exit reason: call this without a lock.
 pub(crate) fn drop_in_turns(
     executor: &Arc<dyn Executor>,
     values: impl ExactSizeIterator + Send + 'static,

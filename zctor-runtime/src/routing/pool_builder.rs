@@ -310,8 +310,8 @@ where
         let (system, name) = (Arc::clone(system.inner()), self.name.clone());
         let cell = Cell::supervising(system, name, Mailbox::unbounded(), supervision);
         if let Some(child_table) = cell.child_table() {
-            child_table.add_workers(self.pool.size - 1, true);
-            child_table.changed();
+            child_table.add_workers(self.pool.size - 1);
+            child_table.list_all();
         }
         cell
     }

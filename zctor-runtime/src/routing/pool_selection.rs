@@ -2,15 +2,16 @@
 
 use std::hash::{Hash, Hasher};
 use std::sync::atomic::AtomicUsize;
-use std::sync::{PoisonError, RwLock};
+use std::sync::{Arc, PoisonError, RwLock};
 
 use crate::cell::Cell;
-use crate::children::table::ChildTable;
+use crate::children::table::{ChildTable, Listing};
+use crate::children::turns::drop_in_turns;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 
 /// A copy of the worker list in the supervisor's table of children, shared by all handles of the
-/// pool. It is made anew after a change, so a choice usually reads only this.
+/// pool. It is updated after a change, so a choice usually reads only this.
 pub(crate) struct PoolWorkers<P: Protocol> {
     /// The number of choices in turn.
     pub(crate) turns: AtomicUsize,
@@ -22,6 +23,7 @@ pub(crate) struct PoolWorkers<P: Protocol> {
 struct List<P: Protocol> {
     /// The number of changes of the table when this was read. 0 before that.
     changes: u64,
+    listing: Listing,
     workers: Vec<Handle<P>>,
 }
 
@@ -32,6 +34,7 @@ impl<P: Protocol> Default for PoolWorkers<P> {
             ties: AtomicUsize::new(0),
             list: RwLock::new(List {
                 changes: 0,
+                listing: Listing::default(),
                 workers: Vec::new(),
             }),
         }
@@ -52,21 +55,34 @@ impl<P: Protocol> PoolWorkers<P> {
                 return read(&list.workers);
             }
         }
-        let actors = child_table.listed().into_iter();
-        let workers = actors
-            .filter_map(|actor| actor.downcast::<Cell<P>>().ok())
-            .map(|cell| Handle::new(&cell))
-            .collect();
         let mut list = self.list.write().unwrap_or_else(PoisonError::into_inner);
-        let mut old = List { changes, workers };
-        // Another thread may have stored a newer list meanwhile.
-        if list.changes < changes {
-            std::mem::swap(&mut *list, &mut old);
+        // Under the lock, as an update fits only the state of the list that it was made for.
+        list.changes = child_table.changes();
+        let update = child_table.list_update(&mut list.listing);
+        let old = update.replaces.then(|| std::mem::take(&mut list.workers));
+        for actor in update.workers {
+            if let Ok(cell) = actor.downcast::<Cell<P>>() {
+                list.workers.push(Handle::new(&cell));
+            }
         }
         let result = read(&list.workers);
         drop(list);
-        drop(old);
+        drop_workers(old.unwrap_or_default());
         result
+    }
+}
+
+impl<P: Protocol> Drop for List<P> {
+    fn drop(&mut self) {
+        drop_workers(std::mem::take(&mut self.workers));
+    }
+}
+
+/// Drops a list in turns, since it may have the last handles of many workers.
+fn drop_workers<P: Protocol>(workers: Vec<Handle<P>>) {
+    if let Some(first) = workers.first() {
+        let executor = Arc::clone(&first.cell().system.executor);
+        drop_in_turns(&executor, workers.into_iter());
     }
 }
 

@@ -135,6 +135,7 @@ impl Engine {
     }
 
     pub(crate) fn start_failed(&mut self, child: Key) {
+        self.table.set_grows_to(None);
         self.plan(Event::StartFailed(child));
     }
 
@@ -156,14 +157,13 @@ impl Engine {
 
     /// Ends the actor of a child for good that has ended and is not restarted for now.
     fn release(&mut self, child: Key) {
-        // The record is read now, as it may be forgotten before the stop begins.
         let entry = self.table.record(child, |child| {
             child.state = ChildState::Stopped;
             (!child.actor.has_ended()).then(|| child.entry(false))
         });
         if let Some(entry) = entry.flatten() {
-            let order = std::iter::once(Next::Together(entry));
-            self.step = Step::Stop(StopChildren::new(Box::new(order), &self.table.system));
+            // A supervisor that ends after this turn would not find a forgotten child.
+            self.step = Step::Stop(StopChildren::begin_one(entry, &self.table.system));
         }
     }
 

@@ -130,7 +130,7 @@ impl Engine {
     }
 
     /// Does the work of one turn at most. Ready when the supervisor is to end. After a full turn the
-    /// supervisor keeps two of its `messages_left`, since each message would bring another turn.
+    /// supervisor keeps one of its `messages_left`, since each message would bring another turn.
     pub(crate) fn run(
         supervisor: &Core,
         factories: &mut dyn Factories,
@@ -140,9 +140,8 @@ impl Engine {
             return Poll::Pending;
         };
         let mut cx = supervisor.task_context();
-        if engine.work(supervisor, factories, &mut cx) {
-            // With the hook `ready` it takes two to get a message.
-            *messages_left = 2.min(*messages_left);
+        if !engine.work(supervisor, factories, &mut cx) {
+            *messages_left = 1.min(*messages_left);
             cx.waker().wake_by_ref();
         }
         let waits = matches!(engine.step, Step::Start { .. } | Step::Stop(_));
@@ -194,8 +193,8 @@ impl Engine {
         engine
     }
 
-    /// Works until it has to wait, or until the supervisor is to end. Returns true if its turn is
-    /// over before that.
+    /// Works until it has to wait, or until the supervisor is to end. Returns true if all that
+    /// work is done, and false if the turn is over first.
     fn work(
         &mut self,
         supervisor: &Core,
@@ -215,7 +214,7 @@ impl Engine {
             }
             self.take_retries(&mut left, cx);
             if left == 0 {
-                return true;
+                return false;
             }
             left -= 1;
             match &mut self.step {
@@ -224,7 +223,7 @@ impl Engine {
                     if let Some(event) = preparation.advance(&self.table, &mut self.planner) {
                         self.plan(event);
                     }
-                    return true;
+                    return false;
                 }
                 &mut Step::Start { child, start } => {
                     let has_started = |child: &ChildRecord| {
@@ -232,14 +231,14 @@ impl Engine {
                         link.and_then(|link| link.phase(start)) == Some(Phase::Started)
                     };
                     if !self.end_start(child, supervisor, has_started) {
-                        return false;
+                        return true;
                     }
                 }
                 Step::Stop(children) => loop {
                     match children.poll_step(cx) {
-                        Poll::Pending => return false,
+                        Poll::Pending => return true,
                         Poll::Ready(true) => break,
-                        Poll::Ready(false) if left == 0 => return true,
+                        Poll::Ready(false) if left == 0 => return false,
                         Poll::Ready(false) => left -= 1,
                     }
                 },
@@ -249,36 +248,34 @@ impl Engine {
                 self.act(action, supervisor, factories);
             } else if self.planner.has_more() {
                 self.plan = self.planner.next_piece().into_iter();
-                return true;
+                return false;
             } else if let Some(input) = self.inputs.pop_front() {
                 self.begin_plan(input, supervisor);
             } else {
                 break;
             }
         }
-        false
+        true
     }
 
     /// Ends the step that starts a child, if the child `has_started`. Returns false otherwise.
     fn end_start(
         &mut self,
-        child: Key,
+        key: Key,
         supervisor: &Core,
         has_started: impl FnOnce(&ChildRecord) -> bool,
     ) -> bool {
-        let started = self.table.record(child, |child| {
+        let started = self.table.record(key, |child| {
             has_started(child).then(|| {
-                let listed = std::mem::replace(&mut child.listed, true);
                 let sets = EventKinds::of_child_start(child.restarts);
-                (listed, sets, child.name.clone(), child.actor.label())
+                (sets, child.name.clone(), child.actor.label())
             })
         });
-        let Some((listed, sets, child, actor)) = started.flatten() else {
+        let Some((sets, child, actor)) = started.flatten() else {
             return false;
         };
-        if !listed {
-            self.table.changed();
-        }
+        // The workers of a pool start in the order of their keys.
+        self.table.list_below(key + 1);
         self.step = Step::Next;
         supervisor.record(sets, || EventKind::ChildStarted { child, actor });
         true
@@ -308,7 +305,7 @@ impl Engine {
             self.last = Some(last);
             self.start_failed(child);
         } else if self.planner.runs(child, start) {
-            // Otherwise the plan stops the child, or has stopped it.
+            // No plan has stopped the child, so its end needs a plan of its own.
             self.inputs.push_back(Input::Exited { child, start, last });
         }
     }
@@ -378,6 +375,7 @@ impl Engine {
             Request::Terminate => child().map(Event::Terminate),
             Request::Delete => child().map(Event::Delete),
             &Request::Resize(size) => {
+                table.set_grows_to((size > table.size()).then_some(size));
                 self.command = Some(command);
                 return self.prepare(Preparation::resize(table.size(), size));
             }
@@ -418,14 +416,16 @@ impl Drop for Engine {
     /// A start that was begun is answered like one that waits.
     fn drop(&mut self) {
         let mut commands = Vec::new();
-        commands.extend(self.command.take().filter(Command::is_start));
-        let is_command = |input: &Input| matches!(input, Input::Command(_));
-        let last = self.inputs.iter().rposition(is_command);
-        for input in self.inputs.drain(..last.map_or(0, |last| last + 1)) {
-            if let Input::Command(command) = input {
+        // The other inputs stay, in any order, to be dropped in turns.
+        for place in (0..self.inputs.len()).rev() {
+            if matches!(self.inputs[place], Input::Command(_))
+                && let Some(Input::Command(command)) = self.inputs.swap_remove_back(place)
+            {
                 commands.push(command);
             }
         }
+        commands.extend(self.command.take().filter(Command::is_start));
+        commands.reverse();
         self.table.detach_engine(commands);
         let executor = &self.table.system.executor;
         drop_in_turns(executor, take(&mut self.inputs).into_iter());

@@ -118,7 +118,7 @@ where
 {
     let handle = ctx.cell().child_table().and_then(|table| {
         let spec = *table.spec(name)?;
-        let (key, name) = table.add(spec, None, Origin::Dynamic(arguments), true)?;
+        let (key, name) = table.add(spec, None, Origin::Dynamic(arguments))?;
         let actor = table.record(key, |child| Arc::clone(&child.actor))?;
         let command = Command {
             request: Request::Start(key),

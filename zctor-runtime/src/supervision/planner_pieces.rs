@@ -87,7 +87,7 @@ impl Planner {
                     start: child.start,
                 })
             }
-            Part::StopGroup { keys, ended, batch } => self.stop_last(keys, ended, batch),
+            Part::StopGroup { keys, ended, batch } => self.batch_last_child(keys, ended, batch),
             Part::StopAll(mut keys, mut children) => {
                 let Some((key, child)) = self.children.next_in(&mut keys) else {
                     let keep = false;
@@ -110,7 +110,7 @@ impl Planner {
     }
 
     /// Adds the last child of a group to the batch. Returns the stop of a batch that is complete.
-    fn stop_last(
+    fn batch_last_child(
         &mut self,
         mut keys: Range<Key>,
         ended: Key,

@@ -13,7 +13,7 @@ pub(crate) enum Preparation {
     Declare(Range<Key>),
     /// Adds `count` more workers to a pool. `first` is the first that was added.
     Grow { count: usize, first: Option<Key> },
-    /// Takes the last `count` of the `listed` workers off the list of a pool.
+    /// Finds the last `count` of the `listed` workers of a pool, then unlists them in one step.
     Shrink { count: usize, listed: Range<Key> },
 }
 
@@ -38,7 +38,7 @@ impl Preparation {
                 })
                 .then_some(Event::Start),
             Preparation::Grow { count, first } => {
-                let new = table.add_workers(take_turn(count), false);
+                let new = table.add_workers(take_turn(count));
                 let (from, to) = (*first.get_or_insert(new.start), new.end);
                 (*count == 0).then(|| match table.record(from, |child| child.spec.rules) {
                     Some(rules) => Event::AddAll { from, to, rules },
@@ -47,9 +47,9 @@ impl Preparation {
                 })
             }
             Preparation::Shrink { count, listed } => {
-                table.unlist_last(take_turn(count), listed);
+                table.skip_last(take_turn(count), listed);
                 (*count == 0).then(|| {
-                    table.changed();
+                    table.unlist_from(listed.end);
                     Event::RemoveFrom(listed.end)
                 })
             }

@@ -134,6 +134,7 @@ impl<K: Key, V> OrderedMap<K, V> {
 
     /// Returns the values in any order, and frees the map bit by bit.
     pub(crate) fn into_values(self) -> impl ExactSizeIterator<Item = V> {
+        // One position goes with each value, or the iterator would free the whole tree at once.
         let entries = self.values.into_iter().zip(self.positions);
         entries.map(|((_, value), _)| value)
     }
