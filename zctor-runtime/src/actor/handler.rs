@@ -1,7 +1,7 @@
 //! The traits that link a protocol with a state, and handlers with their results.
 
 use std::fmt;
-use std::future::{Future, ready};
+use std::future::{Future, poll_fn, ready};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{self, Poll};
@@ -73,8 +73,8 @@ pub trait HandledBy<S>: Protocol {
         _batch: Self::Batch,
         _ctx: &'a mut Context<Self>,
     ) -> impl Future<Output = Result<(), Failure>> + Send + 'a {
-        // A future without drop glue, which would run after each message.
-        hook(ready(()))
+        // Without size and drop glue, as this future shares an enum with that of each message.
+        poll_fn(|_| Poll::Ready(Ok(())))
     }
 
     /// Calls the handler for an envelope. One without `async` runs in this call.

@@ -11,7 +11,7 @@ use std::task::{self, Poll, ready};
 
 use pin_project_lite::pin_project;
 
-use crate::actor::batching::{Collecting, Collects, Origin, Work};
+use crate::actor::batching::{Batched, Collecting, Collects, Origin, Work};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::handler::Counters;
@@ -23,6 +23,7 @@ use crate::exit::{ExitKind, Place, ShutdownReason};
 use crate::failure::Failure;
 use crate::lifecycle::state::{End, MessageLoop};
 use crate::mailbox::Lane;
+use crate::mailbox::queue::fill;
 use crate::mailbox::receiver::{Inbox, Next};
 use crate::mailbox::selective_receive::{Refusals, Source, offer};
 use crate::mailbox::stash::Place as At;
@@ -111,14 +112,26 @@ where
                 'idle: {
                     // In a scope of its own, and the wait is behind it: a message that is in scope
                     // at an `await` takes room in every actor.
-                    let work = {
-                        match turn.next(&mut *state, &mut ctx) {
-                            Poll::Ready(Some(work)) => work,
-                            Poll::Ready(None) => break 'messages,
+                    let handled = {
+                        let mut message = None;
+                        let batch = match turn.next(&mut *state, &mut ctx, &mut message) {
+                            Poll::Ready(batch) => batch,
                             Poll::Pending => break 'idle,
+                        };
+                        if let Some(envelope) = &message {
+                            turn.begin::<S>(envelope, &cell);
                         }
-                    };
-                    let handled = handle(work, &mut *state, &mut ctx, &cell, &mut turn).await;
+                        if let Some(envelope) = message {
+                            let one = state.dispatch(envelope, &mut ctx, Counters(&cell));
+                            Handling::One { one }
+                        } else if let Some(batch) = batch {
+                            let batch = state.dispatch_batch(batch, &mut ctx);
+                            Handling::Batch { batch }
+                        } else {
+                            break 'messages;
+                        }
+                    }
+                    .await;
                     if let Some(meter) = turn.meter {
                         meter.end();
                     }
@@ -192,49 +205,6 @@ const fn takes_mail_in_order<P: Protocol, S: Behavior<P>>() -> bool {
     !S::HOLDS && !used_options(P::VARIANTS).high && !used_options(P::VARIANTS).latest
 }
 
-/// Begins to handle a message or a batch. (A function, so that the message is not in scope where its
-/// future is awaited.)
-#[inline]
-fn handle<'a, P, S>(
-    work: Work<P>,
-    state: &'a mut S,
-    ctx: &'a mut Context<P>,
-    cell: &'a Cell<P>,
-    turn: &mut Turn<'_, P>,
-) -> Handling<
-    impl Future<Output = Result<(), Failure>> + Send + use<'a, P, S>,
-    impl Future<Output = Result<(), Failure>> + Send + use<'a, P, S>,
->
-where
-    P: Protocol,
-    S: Behavior<P>,
-{
-    match work {
-        Work::One(envelope) => {
-            let kind = P::kind(&envelope);
-            cell.at_message(kind);
-            if let Some(meter) = turn.meter {
-                let own = turn.from == Origin::Local;
-                meter.begin(kind.index(), !own && !const { collects::<P, S>() });
-                if message_hooks::is_on() {
-                    // Others may come between any two messages.
-                    turn.left = 0;
-                    cell.observe_message(&envelope, own);
-                }
-            }
-            let one = state.dispatch(envelope, ctx, Counters(cell));
-            Handling::One { one }
-        }
-        Work::Batch(batch) => {
-            if message_hooks::is_on() {
-                turn.left = 0;
-            }
-            let batch = state.dispatch_batch(batch, ctx);
-            Handling::Batch { batch }
-        }
-    }
-}
-
 pin_project! {
     /// The future of a handler. It is one type for messages and batches, so that it is stored once.
     #[project = HandlingNow]
@@ -281,10 +251,15 @@ struct Turn<'a, P: Protocol> {
 }
 
 impl<P: Protocol> Turn<'_, P> {
-    /// Returns the next message or batch. None when the actor is to stop and has handled everything.
-    /// Pending when the task is to wait until it is woken.
+    /// Puts the next message into `message`, or returns the next batch. Neither if the actor is to stop
+    /// and has handled everything. Pending when the task is to wait until it is woken.
     #[inline]
-    fn next<S>(&mut self, state: &mut S, ctx: &mut Context<P>) -> Poll<Option<Work<P>>>
+    fn next<S>(
+        &mut self,
+        state: &mut S,
+        ctx: &mut Context<P>,
+        message: &mut Option<P::Envelope>,
+    ) -> Poll<Option<Batched<P>>>
     where
         S: Behavior<P>,
     {
@@ -296,10 +271,35 @@ impl<P: Protocol> Turn<'_, P> {
         {
             let next = self.next_batched(batches.all(), state, ctx);
             self.batches = Some(batches);
-            return next;
+            match ready!(next) {
+                Some(Work::One(envelope)) => *message = Some(envelope),
+                Some(Work::Batch(batch)) => {
+                    if message_hooks::is_on() {
+                        self.left = 0;
+                    }
+                    return Poll::Ready(Some(batch));
+                }
+                None => {}
+            }
+            return Poll::Ready(None);
         }
-        self.next_message(state, ctx)
-            .map(|next| next.map(Work::One))
+        self.next_message(state, ctx, message).map(|()| None)
+    }
+
+    /// Records that the handler of a message begins.
+    #[inline]
+    fn begin<S: Behavior<P>>(&mut self, envelope: &P::Envelope, cell: &Cell<P>) {
+        let kind = P::kind(envelope);
+        cell.at_message(kind);
+        if let Some(meter) = self.meter {
+            let own = self.from == Origin::Local;
+            meter.begin(kind.index(), !own && !const { collects::<P, S>() });
+            if message_hooks::is_on() {
+                // Others may come between any two messages.
+                self.left = 0;
+                cell.observe_message(envelope, own);
+            }
+        }
     }
 
     /// Schedules the task behind all others.
@@ -349,7 +349,11 @@ impl<P: Protocol> Turn<'_, P> {
                     return self.yield_now(ctx);
                 }
                 self.collecting = batches.is_open();
-                match self.next_message(state, ctx) {
+                let mut message = None;
+                match self
+                    .next_message(state, ctx, &mut message)
+                    .map(|()| message)
+                {
                     Poll::Ready(Some(envelope)) => {
                         if self.from != Origin::Local {
                             let kind = P::kind(&envelope);
@@ -395,19 +399,25 @@ impl<P: Protocol> Turn<'_, P> {
         }
     }
 
-    /// Returns the next message: the actor's own, or from the mailbox.
+    /// Puts the next message into `message`: the actor's own, or from the mailbox. Ready without one
+    /// if the actor is to stop.
     #[inline]
-    fn next_message<S>(&mut self, state: &mut S, ctx: &mut Context<P>) -> Poll<Option<P::Envelope>>
+    fn next_message<S>(
+        &mut self,
+        state: &mut S,
+        ctx: &mut Context<P>,
+        message: &mut Option<P::Envelope>,
+    ) -> Poll<()>
     where
         S: Behavior<P>,
     {
         if const { P::SUPERVISES.is_some() }
             && Engine::run(ctx.cell(), &mut (&mut *state, ctx.cell()), &mut self.left).is_ready()
         {
-            return Poll::Ready(None);
+            return Poll::Ready(());
         }
         if ctx.cell().is_interrupted() && ready!(must_end(state, ctx.cell())) {
-            return Poll::Ready(None);
+            return Poll::Ready(());
         }
         if const { P::SUPERVISES.is_some() } && ctx.cell().starts_before_stop() {
             // It is too early to look whether it is to stop.
@@ -421,32 +431,29 @@ impl<P: Protocol> Turn<'_, P> {
         // In a burst, most messages take this short way.
         if const { takes_mail_in_order::<P, S>() } && !ctx.has_own() && self.inbox.has_drained() {
             self.from = Origin::Mail;
-            return Poll::Ready(self.inbox.next_drained());
+            fill(message, self.inbox.next_drained());
+            return Poll::Ready(());
         }
         // After a message of the actor's own the mailbox has a turn: an actor that keeps itself
         // busy cannot starve it.
-        if ctx.has_own() && self.from != Origin::Local {
-            // Not taken apart: without optimization each binding of a message has
-            // room of its own on the stack, and messages may be large.
-            let own = self.own(state, ctx, false);
-            if own.is_some() {
-                return Poll::Ready(own);
-            }
+        if ctx.has_own() && self.from != Origin::Local && fill(message, self.own(state, ctx, false))
+        {
+            return Poll::Ready(());
         }
         let mut was_held = true;
         loop {
-            match self.mail(state, ctx) {
-                Next::Item(mail) => {
+            match self.mail(state, ctx, message) {
+                Next::Item(()) => {
                     // What is collected is counted when it is handed over.
                     if !const { collects::<P, S>() } && ctx.has_own() {
                         ctx.count_mail(1);
                     }
-                    return Poll::Ready(Some(match const { used_options(P::VARIANTS).latest } {
-                        true => ctx.cell().newest(mail),
-                        false => mail,
-                    }));
+                    if const { used_options(P::VARIANTS).latest } {
+                        *message = message.take().map(|mail| ctx.cell().newest(mail));
+                    }
+                    return Poll::Ready(());
                 }
-                Next::Closed => return self.after_last_mail(state, ctx),
+                Next::Closed => return self.after_last_mail(state, ctx, message),
                 Next::Behind => {
                     cold_path();
                     if self.inbox.take_back_off() {
@@ -456,11 +463,8 @@ impl<P: Protocol> Turn<'_, P> {
                 }
                 Next::Nothing => {}
             }
-            if ctx.has_own() {
-                let own = self.own(state, ctx, true);
-                if own.is_some() {
-                    return Poll::Ready(own);
-                }
+            if ctx.has_own() && fill(message, self.own(state, ctx, true)) {
+                return Poll::Ready(());
             }
             if !ctx.cell().is_held() {
                 // The last handle may have sent a message since the look above, whose handler may
@@ -494,7 +498,8 @@ impl<P: Protocol> Turn<'_, P> {
         &mut self,
         state: &mut S,
         ctx: &mut Context<P>,
-    ) -> Poll<Option<P::Envelope>>
+        message: &mut Option<P::Envelope>,
+    ) -> Poll<()>
     where
         S: Behavior<P>,
     {
@@ -502,9 +507,10 @@ impl<P: Protocol> Turn<'_, P> {
             // The kill has closed it since the actor looked at its flags.
             Poll::Pending
         } else if const { S::RELAYS } && self.inbox.ahead() > 0 {
-            state.poll_stalled(ctx.cell()).map(|()| None)
+            state.poll_stalled(ctx.cell())
         } else {
-            Poll::Ready(self.own(state, ctx, true))
+            fill(message, self.own(state, ctx, true));
+            Poll::Ready(())
         }
     }
 
@@ -544,13 +550,22 @@ impl<P: Protocol> Turn<'_, P> {
         Some(envelope)
     }
 
-    /// Returns the next message from the mailbox: of those that are ready, one of high priority
+    /// Takes the next message from the mailbox: of those that are ready, one of high priority
     /// first.
     #[inline]
-    fn mail<S>(&mut self, state: &S, ctx: &Context<P>) -> Next<P::Envelope>
+    fn mail<S>(
+        &mut self,
+        state: &S,
+        ctx: &Context<P>,
+        message: &mut Option<P::Envelope>,
+    ) -> Next<()>
     where
         S: Behavior<P>,
     {
+        let keep = |mail| {
+            fill(message, Some(mail));
+            Next::Item(())
+        };
         if const { used_options(P::VARIANTS).high } {
             self.from = Origin::High;
             let next = if S::HOLDS {
@@ -560,14 +575,14 @@ impl<P: Protocol> Turn<'_, P> {
             };
             match next {
                 Next::Nothing => {}
-                next => return next,
+                next => return next.and_then(keep),
             }
         }
         self.from = Origin::Mail;
         if S::HOLDS {
-            self.ready_mail(Lane::Ordinary, state, ctx)
+            self.ready_mail(Lane::Ordinary, state, ctx).and_then(keep)
         } else {
-            self.inbox.next()
+            self.inbox.next_into(message)
         }
     }
 
@@ -661,16 +676,11 @@ impl<P: Protocol> Source<P::Kind, P::Envelope> for Mail<'_, '_, P> {
             return Next::Behind;
         }
         self.left -= 1;
-        match self.inbox.fetch(self.lane) {
-            Next::Item(envelope) => {
-                let kind = P::kind(&envelope);
-                self.inbox.hold(self.lane, kind.index(), envelope);
-                Next::Item(kind)
-            }
-            Next::Nothing => Next::Nothing,
-            Next::Behind => Next::Behind,
-            Next::Closed => Next::Closed,
-        }
+        self.inbox.fetch(self.lane).and_then(|envelope| {
+            let kind = P::kind(&envelope);
+            self.inbox.hold(self.lane, kind.index(), envelope);
+            Next::Item(kind)
+        })
     }
 }
 

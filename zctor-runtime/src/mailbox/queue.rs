@@ -48,6 +48,12 @@ pub trait MailQueue<T>: Send + Sync {
 
     fn pop(&self) -> Option<T>;
 
+    /// Like [`pop`](MailQueue::pop), with the result in an empty `place`.
+    #[inline]
+    fn pop_into(&self, place: &mut Option<T>) {
+        fill(place, self.pop());
+    }
+
     fn len(&self) -> usize;
 
     /// Takes all messages with their memory. `None` if they have to be taken one by
@@ -55,6 +61,14 @@ pub trait MailQueue<T>: Send + Sync {
     fn drain(&self) -> Option<Drain<'_, T>> {
         None
     }
+}
+
+/// Writes to an empty place, without the code to drop a value there. Returns true if it is full now.
+#[cfg_attr(not(debug_assertions), inline(always))]
+pub(crate) fn fill<T>(place: &mut Option<T>, item: Option<T>) -> bool {
+    debug_assert!(place.is_none());
+    std::mem::forget(std::mem::replace(place, item));
+    place.is_some()
 }
 
 /// An unbounded flume channel, with a place for one message before it.
@@ -105,12 +119,19 @@ impl<T: Send> MailQueue<T> for FlumeQueue<T> {
         }
     }
 
-    #[cfg_attr(not(debug_assertions), inline(always))]
     fn pop(&self) -> Option<T> {
+        let mut item = None;
+        self.pop_into(&mut item);
+        item
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn pop_into(&self, place: &mut Option<T>) {
         let mut first = spin_lock(&self.first);
-        match first.is_some() {
-            true => first.take(),
-            false => self.channel.get()?.1.try_recv().ok(),
+        if first.is_some() {
+            fill(place, first.take());
+        } else if let Some((_, receiver)) = self.channel.get() {
+            fill(place, receiver.try_recv().ok());
         }
     }
 

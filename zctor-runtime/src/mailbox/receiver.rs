@@ -2,7 +2,7 @@
 
 use flume::Drain;
 
-use crate::mailbox::queue::MailQueue;
+use crate::mailbox::queue::{MailQueue, fill};
 use crate::mailbox::stash::Place;
 use crate::mailbox::state::View;
 use crate::mailbox::{Lane, Mailbox};
@@ -60,6 +60,18 @@ pub(crate) enum Next<T> {
     Closed,
 }
 
+impl<T> Next<T> {
+    #[inline]
+    pub(crate) fn and_then<U>(self, then: impl FnOnce(T) -> Next<U>) -> Next<U> {
+        match self {
+            Next::Item(item) => then(item),
+            Next::Nothing => Next::Nothing,
+            Next::Behind => Next::Behind,
+            Next::Closed => Next::Closed,
+        }
+    }
+}
+
 impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     pub(crate) fn new(mailbox: &'a Mailbox<T, Q>) -> Inbox<'a, T, Q> {
         let longest = match mailbox.room {
@@ -79,28 +91,36 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     }
 
     /// Returns the next ordinary message, for a handler.
-    #[inline]
     pub(crate) fn next(&mut self) -> Next<T> {
+        let mut item = None;
+        let next = self.next_into(&mut item);
+        next.and_then(|()| item.map_or(Next::Behind, Next::Item))
+    }
+
+    /// Like [`next`](Inbox::next), with the message in an empty `place`. Each enum that a message is
+    /// returned in costs a copy, which waits for the one before.
+    #[inline]
+    pub(crate) fn next_into(&mut self, place: &mut Option<T>) -> Next<()> {
         if let Some(room) = &self.mailbox.room {
-            return match self.pop_bounded() {
-                Some(item) => {
+            return match self.pop_bounded(place) {
+                true => {
                     let counted = self.mailbox.state.take();
                     self.longest = self.longest.max(counted);
                     if counted <= self.longest / shrink::SPARSE {
                         self.free_memory(counted);
                     }
                     room.offer();
-                    Next::Item(item)
+                    Next::Item(())
                 }
-                None => match self.mailbox.state.look_at_both() {
+                false => match self.mailbox.state.look_at_both() {
                     View { counted: 0, closed } => nothing(View { counted: 0, closed }),
                     _ => Next::Behind,
                 },
             };
         }
         if let Some(drained) = &mut self.drained {
-            if let Some(item) = drained.next() {
-                return Next::Item(item);
+            if fill(place, drained.next()) {
+                return Next::Item(());
             }
             self.drained = None;
         }
@@ -119,7 +139,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
                 }
                 if shrink::is_large::<T>(view.counted) {
                     match self.mailbox.drain() {
-                        Some(drained) => return self.receive_all(drained),
+                        Some(drained) => return self.receive_all(drained, place),
                         // The queue is drained after the messages that stand before it.
                         None => in_sight = self.mailbox.returned(),
                     }
@@ -127,13 +147,13 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             }
             self.in_sight = in_sight.min(SIGHT.into()) as u8;
         }
-        match self.mailbox.pop() {
-            Some(item) => {
+        match self.mailbox.pop_into(place) {
+            true => {
                 self.unsettled += 1;
-                Next::Item(item)
+                Next::Item(())
             }
             // Some are counted and not pushed yet, or were taken from outside.
-            None => {
+            false => {
                 self.in_sight = 0;
                 Next::Behind
             }
@@ -194,21 +214,22 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         yields
     }
 
-    fn receive_all(&mut self, mut drained: Drain<'a, T>) -> Next<T> {
+    fn receive_all(&mut self, drained: Drain<'a, T>, place: &mut Option<T>) -> Next<()> {
         self.unsettled += drained.len();
-        let first = drained.next();
-        self.drained = Some(Box::new(drained));
-        first.map_or(Next::Behind, Next::Item)
+        match fill(place, self.drained.insert(Box::new(drained)).next()) {
+            true => Next::Item(()),
+            false => Next::Behind,
+        }
     }
 
-    /// Takes a message out of the queue of a bounded mailbox. It is still counted.
+    /// Takes a message out of the queue of a bounded mailbox, if there is one. It is still counted.
     #[inline]
-    fn pop_bounded(&mut self) -> Option<T> {
-        let item = self.mailbox.pop();
-        if item.is_none() && shrink::is_large::<T>(self.longest) {
+    fn pop_bounded(&mut self, place: &mut Option<T>) -> bool {
+        let popped = self.mailbox.pop_into(place);
+        if !popped && shrink::is_large::<T>(self.longest) {
             self.free_memory(0);
         }
-        item
+        popped
     }
 
     /// Frees the memory of a bounded queue that was long, and has `left` messages now. They go back
@@ -243,22 +264,26 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
                 None => Next::Nothing,
             },
             (Lane::Ordinary, None) => self.next(),
-            (Lane::Ordinary, Some(_)) => match self.pop_bounded() {
-                Some(item) => {
-                    self.longest = self.longest.max(self.mailbox.state.len_of_both());
-                    Next::Item(item)
-                }
-                // A sender that takes the place of a held message does it under
-                // the same lock, before it pushes its own.
-                None => {
-                    let held = self.mailbox.lock_held();
-                    let view = self.mailbox.state.look_at_both();
-                    match view.counted == held.map_or(0, |held| held.len()) {
-                        true => nothing(view),
-                        false => Next::Behind,
+            (Lane::Ordinary, Some(_)) => {
+                let mut item = None;
+                self.pop_bounded(&mut item);
+                match item {
+                    Some(item) => {
+                        self.longest = self.longest.max(self.mailbox.state.len_of_both());
+                        Next::Item(item)
+                    }
+                    // A sender that takes the place of a held message does it under
+                    // the same lock, before it pushes its own.
+                    None => {
+                        let held = self.mailbox.lock_held();
+                        let view = self.mailbox.state.look_at_both();
+                        match view.counted == held.map_or(0, |held| held.len()) {
+                            true => nothing(view),
+                            false => Next::Behind,
+                        }
                     }
                 }
-            },
+            }
         }
     }
 
@@ -311,15 +336,23 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
 
 impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     /// Takes the next message out of the queue. It is still counted in.
+    pub(super) fn pop(&self) -> Option<T> {
+        let mut item = None;
+        self.pop_into(&mut item);
+        item
+    }
+
+    /// Like [`pop`](Mailbox::pop). Returns true if `place` has a message now.
     // Each message passes here, and the compiler would not inline it by itself.
     #[inline(always)]
-    pub(super) fn pop(&self) -> Option<T> {
+    fn pop_into(&self, place: &mut Option<T>) -> bool {
         if let Some(rare) = self.rare.get()
-            && let Some(item) = rare.returned.pop()
+            && fill(place, rare.returned.pop())
         {
-            return Some(item);
+            return true;
         }
-        self.queue.pop()
+        self.queue.pop_into(place);
+        place.is_some()
     }
 
     /// Takes all messages out of the queue, with its memory. `None` if they have to
