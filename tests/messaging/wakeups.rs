@@ -127,7 +127,7 @@ fn neighbours_of_a_flooded_actor_are_answered_before_its_queue_is_empty() {
         let throttled = messages_before_reply(&handled, || bounded.ping().wait().unwrap());
         over.store(true, SeqCst);
         floods.into_iter().for_each(|flood| flood.join().unwrap());
-        // An ask waits for one turn of 128 messages, and for the thread that sends it.
+        // An ask waits for up to two turns of 128 messages, and for the thread that sends it.
         assert!(free.max(throttled) < 5_000, "{free} and {throttled}");
         flooded.kill();
         system.shutdown().wait().unwrap();

@@ -44,6 +44,8 @@ use crate::util::lock::lock;
 const SEARCHING: usize = 1 << 16;
 const ASLEEP: usize = 1;
 const BACK_OFF_SPINS: u32 = 64;
+/// The shared queue goes first after so many other tasks, and after a yield.
+pub(super) const SHARED_FIRST: u32 = 60;
 
 pub(crate) struct RunQueue {
     /// Tasks from threads that are no workers, and of blocked workers.
@@ -328,7 +330,7 @@ impl LocalQueue {
             deque,
             parker,
             streak: Cell::new(0),
-            until_shared: Cell::new(0),
+            until_shared: Cell::new(SHARED_FIRST),
         }
     }
 
@@ -363,8 +365,9 @@ impl LocalQueue {
     #[inline(never)]
     fn push_back(&self, task: Runnable, yielded: bool) {
         if yielded {
-            // Its turn was long, and tasks from other threads have waited for it.
-            self.until_shared.set(0);
+            // Tasks from other threads have waited for a long turn. They never go first twice in a row.
+            let went_first = self.until_shared.get() == SHARED_FIRST;
+            self.until_shared.set(went_first.into());
         }
         let others_wait = !yielded || !self.deque.is_empty();
         self.deque.push(task);

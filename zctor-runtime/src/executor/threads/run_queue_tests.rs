@@ -160,10 +160,24 @@ fn pause_does_not_cover_a_worker_with_a_low_rate() {
 #[test]
 fn task_of_another_thread_is_the_next_after_a_yield() {
     let (queue, [worker]) = queue();
-    (1..=500).for_each(|number| worker.push(task(number), true));
+    (1..=500).for_each(|number| worker.push_back(task(number), false));
     let running = next(&worker).unwrap();
     queue.schedule(task(1000), false);
     worker.push(running, true);
     let order = std::iter::from_fn(|| Some(next(&worker)?.metadata().number()));
     assert!(order.eq([1000].into_iter().chain(2..=500).chain([1])));
+}
+
+#[test]
+fn shared_tasks_that_yield_leave_turns_to_local_ones() {
+    let (queue, [worker]) = queue();
+    (0..100).for_each(|_| worker.push_back(task(1), false));
+    let is_local = |_: &u32| {
+        queue.schedule(task(2), false);
+        let running = next(&worker).unwrap();
+        let number = running.metadata().number();
+        worker.push(running, true);
+        number == 1
+    };
+    assert_eq!((0..100).filter(is_local).count(), 50);
 }

@@ -7,14 +7,12 @@ use std::sync::Arc;
 use crate::executor::block_on::mark_worker_thread;
 use crate::executor::load::{handled, set_worker_index};
 use crate::executor::task::Runnable;
-use crate::executor::threads::run_queue::{LocalQueue, RunQueue};
+use crate::executor::threads::run_queue::{LocalQueue, RunQueue, SHARED_FIRST};
 use crate::executor::threads::search::wait_for_task;
 use crate::executor::threads::search_budget::SearchBudget;
 use crate::executor::threads::stall_detector::Progress;
 use crate::util::catch_panic;
 
-/// The shared queue goes first after so many other tasks, and after a yield.
-const SHARED_FIRST: u32 = 60;
 /// The most tasks in a row that are taken from the slot while others wait. With 16, 100 actors that
 /// send to each other are 4 % faster, but the slowest asks among them take a quarter longer or more.
 const SLOT_STREAK: u32 = 7;
