@@ -201,6 +201,7 @@ async fn restart_pool(system: System, from: usize, to: usize) {
         pass_turns(10 * SIZE).await;
         // A shrink counts from the moment at which handles see it.
         let size = to.max(before.len());
+        assert!(turns < 300 || size == to, "the resize has begun");
         assert_eq!(pool.which_children().len(), size, "{turns} turns");
         assert_eq!((pool.len(), system.actor_count()), (size, 3 + size));
         assert!(pool.workers().take(before.len()).eq(before));
@@ -222,13 +223,17 @@ fn pool_killed_during_shrink_restarts_with_its_listed_workers() {
 #[test]
 fn first_look_at_a_shrinking_pool_shows_the_old_or_new_size() {
     async fn test(system: System) {
-        for turns in 0..6 {
+        let mut sizes = Vec::new();
+        for turns in 0..10 {
             let pool = Member::pool(&system, SIZE, Starts::default().factory());
             pool.started().await.unwrap();
             order(pool.resize(10));
             pass_turns(turns).await;
-            assert!(matches!(pool.len(), SIZE | 10), "{}", pool.len());
+            sizes.push(pool.len());
         }
+        sizes.sort_unstable();
+        sizes.dedup();
+        assert_eq!(sizes, [10, SIZE]);
     }
     drive(|system| Box::pin(test(system)));
 }
@@ -236,12 +241,15 @@ fn first_look_at_a_shrinking_pool_shows_the_old_or_new_size() {
 #[test]
 fn first_look_at_a_starting_pool_shows_one_worker_or_all() {
     async fn test(system: System) {
-        for turns in 0..6 {
+        let mut sizes = Vec::new();
+        for turns in 0..10 {
             let firm = Firm::spawn(&system, Staffing(SIZE));
             pass_turns(turns).await;
-            let size = firm.staff().len();
-            assert!(matches!(size, 1 | SIZE), "{size}");
+            sizes.push(firm.staff().len());
         }
+        sizes.sort_unstable();
+        sizes.dedup();
+        assert_eq!(sizes, [1, SIZE]);
     }
     drive(|system| Box::pin(test(system)));
 }
@@ -286,8 +294,7 @@ impl MemberActor for Failing {
 #[test]
 fn child_forgotten_in_the_last_turn_of_its_supervisor_ends() {
     async fn test(system: System) {
-        // A turn has 128 steps.
-        for commands in 110..140 {
+        for commands in 0..SIZE {
             let inn = Inn::start(&system, Keeper).await.unwrap();
             order(inn.start_guest(commands));
             let guest = inn.guests().remove(0);

@@ -193,8 +193,8 @@ impl Engine {
         engine
     }
 
-    /// Works until it has to wait, or until the supervisor is to end. Returns true if all that
-    /// work is done, and false if the turn is over first.
+    /// Works until it has to wait, or until the supervisor is to end. Returns false if the turn is
+    /// over first.
     fn work(
         &mut self,
         supervisor: &Core,
