@@ -138,7 +138,9 @@ where
                     if let Err(failure) = handled {
                         break 'life End::failed(cell.place(), failure);
                     }
-                    continue 'messages;
+                    if !(const { takes_singles::<P, S>() } && turn.rest_after_single(&ctx)) {
+                        continue 'messages;
+                    }
                 }
                 woken().await;
             }
@@ -205,6 +207,14 @@ const fn takes_mail_in_order<P: Protocol, S: Behavior<P>>() -> bool {
     !S::HOLDS && !used_options(P::VARIANTS).high && !used_options(P::VARIANTS).latest
 }
 
+/// Returns true if a message that wakes the actor may take the short way, past the checks of
+/// [`next_message`](Turn::next_message).
+const fn takes_singles<P: Protocol, S: Behavior<P>>() -> bool {
+    let is_unbounded = P::MAILBOX.capacity().is_none();
+    let only_handles = !collects::<P, S>() && !S::RELAYS && P::SUPERVISES.is_none();
+    is_unbounded && only_handles && takes_mail_in_order::<P, S>()
+}
+
 pin_project! {
     /// The future of a handler. It is one type for messages and batches, so that it is stored once.
     #[project = HandlingNow]
@@ -240,7 +250,7 @@ struct Turn<'a, P: Protocol> {
     refusals: Refusals<P::Kind>,
     /// Messages until other actors have a turn.
     left: u8,
-    /// The actor is idle, and the next sender wakes it.
+    /// The actor is idle, and the next sender wakes it. It stays set during a single message.
     rested: bool,
     /// There is a batch that is not handed over yet.
     collecting: bool,
@@ -263,6 +273,13 @@ impl<P: Protocol> Turn<'_, P> {
     where
         S: Behavior<P>,
     {
+        // Most messages between actors find their receiver idle, and leave it idle.
+        if const { takes_singles::<P, S>() } && self.rested {
+            if has_only_mail(ctx) && self.inbox.next_single(message) {
+                return Poll::Ready(None);
+            }
+            self.rested = false;
+        }
         if self.left == 0 {
             return self.yield_now(ctx);
         }
@@ -284,6 +301,19 @@ impl<P: Protocol> Turn<'_, P> {
             return Poll::Ready(None);
         }
         self.next_message(state, ctx, message).map(|()| None)
+    }
+
+    /// Goes idle after a single message. Returns false if there was none, or more is to be done.
+    #[inline]
+    fn rest_after_single(&mut self, ctx: &Context<P>) -> bool {
+        if !self.rested {
+            return false;
+        }
+        self.rested = self.left > 0
+            && has_only_mail(ctx)
+            && self.inbox.rest_after_single()
+            && ctx.cell().is_held();
+        self.rested
     }
 
     /// Records that the handler of a message begins.
@@ -504,7 +534,7 @@ impl<P: Protocol> Turn<'_, P> {
         S: Behavior<P>,
     {
         if ctx.cell().is_killed() {
-            // The kill has closed it since the actor looked at its flags.
+            // The kill has closed the mailbox since the actor looked at its flags.
             Poll::Pending
         } else if const { S::RELAYS } && self.inbox.ahead() > 0 {
             state.poll_stalled(ctx.cell())
@@ -621,6 +651,12 @@ impl<P: Protocol> Turn<'_, P> {
             self.inbox.rest()
         }
     }
+}
+
+/// Returns true if the actor has neither events of its own, nor a flag to act on.
+#[inline]
+fn has_only_mail<P: Protocol>(ctx: &Context<P>) -> bool {
+    !ctx.has_own() && !ctx.cell().is_interrupted()
 }
 
 /// Acts on the flags of an interrupted actor. Ready with true if its incarnation is over, and with

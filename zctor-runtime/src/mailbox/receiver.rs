@@ -160,6 +160,31 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         }
     }
 
+    /// Like [`next_into`](Inbox::next_into) right after a rest, but only takes a message that is
+    /// alone in an unbounded mailbox.
+    #[inline]
+    pub(crate) fn next_single(&mut self, place: &mut Option<T>) -> bool {
+        let mailbox = self.mailbox;
+        let is_single = mailbox.room.is_none() && mailbox.state.has_one();
+        if is_single && mailbox.pop_into(place) {
+            self.unsettled = 1;
+        }
+        place.is_some()
+    }
+
+    /// Goes idle after [`next_single`](Inbox::next_single). Returns false, and has no effect, if a
+    /// message came meanwhile or the mailbox was closed.
+    #[inline]
+    pub(crate) fn rest_after_single(&mut self) -> bool {
+        // With a branch: Rust 1.95 miscompiles `unsettled = usize::from(!rests); rests` if the caller
+        // branches on the result (the MIR pass `SimplifyComparisonIntegral` drops the comparison).
+        if !self.mailbox.state.settle_one() {
+            return false;
+        }
+        self.unsettled = 0;
+        true
+    }
+
     /// Called once after [`Next::Behind`]. Returns true if a sender seems to be at work right now.
     pub(crate) fn take_back_off(&mut self) -> bool {
         !std::mem::take(&mut self.woke_to_queue)
@@ -443,6 +468,8 @@ mod tests {
         actor_with_held_messages_goes_idle,
         high_priority_messages_are_counted,
         taken_message_frees_its_place,
+        single_message_is_counted_out_by_its_rest,
+        message_behind_a_single_one_prevents_the_rest,
     }
 
     /// The two steps of a sender.
@@ -550,6 +577,36 @@ mod tests {
         let mut inbox = Inbox::new(&mailbox);
         (0..FEW - 1).for_each(|n| drop(mailbox.push(n)));
         assert!(matches!(inbox.next(), Next::Item(0)));
+    }
+
+    fn single_message_is_counted_out_by_its_rest<Q: MailQueue<usize>>() {
+        let mailbox = Mailbox::<_, Q>::new(None);
+        let mut inbox = Inbox::new(&mailbox);
+        for n in 0..3 {
+            let mut place = None;
+            assert!(!inbox.next_single(&mut place));
+            assert!(matches!(mailbox.push(n), Ok(true)), "it was idle");
+            assert!(inbox.next_single(&mut place) && place == Some(n));
+            assert!(inbox.rest_after_single());
+        }
+        drop(inbox);
+        assert_eq!(mailbox.len(), 0);
+    }
+
+    fn message_behind_a_single_one_prevents_the_rest<Q: MailQueue<usize>>() {
+        let mailbox = Mailbox::<_, Q>::new(None);
+        let mut inbox = Inbox::new(&mailbox);
+        let _ = mailbox.push(0);
+        assert!(inbox.next_single(&mut None));
+        assert!(matches!(mailbox.push(1), Ok(false)), "it is at work");
+        assert!(!inbox.rest_after_single());
+        assert!(matches!(inbox.next(), Next::Item(1)));
+        assert!(matches!(inbox.next(), Next::Nothing));
+        let _ = mailbox.push(2);
+        assert!(inbox.next_single(&mut None));
+        mailbox.close();
+        assert!(!inbox.rest_after_single());
+        assert!(matches!(inbox.next(), Next::Closed));
     }
 
     fn withdrawn_message_is_not_waited_for<Q: MailQueue<usize>>() {

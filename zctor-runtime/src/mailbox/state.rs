@@ -200,6 +200,18 @@ impl MailboxState {
         view(self.0.fetch_sub(handled, SeqCst) - handled)
     }
 
+    /// Returns true if an unbounded mailbox is open, and has exactly one message.
+    #[inline]
+    pub(crate) fn has_one(&self) -> bool {
+        self.0.load(Acquire) == 1
+    }
+
+    /// Counts out the message of [`has_one`](MailboxState::has_one), if that is still true.
+    #[inline]
+    pub(crate) fn settle_one(&self) -> bool {
+        self.0.compare_exchange(1, 0, SeqCst, Relaxed).is_ok()
+    }
+
     /// Closes the mailbox. Returns true if it was open.
     pub(crate) fn close(&self) -> bool {
         !self.is_closed() && self.0.fetch_or(CLOSED, SeqCst) & CLOSED == 0
