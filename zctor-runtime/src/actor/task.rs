@@ -217,6 +217,7 @@ fn poll_incarnation(
     if !core.is_plain() {
         return poll_signalled(actor, incarnation, cx);
     }
+    tracker::set_plain_poll(core.system_address());
     poll_message_loop(actor, core, incarnation, cx)
 }
 
@@ -257,7 +258,7 @@ fn poll_message_loop(
     load::count_handled(core.handled.load(Relaxed).wrapping_sub(handled));
     match polled {
         Ok(Poll::Pending) => {
-            let waits = tracker::end_poll(&**actor, &|| Arc::clone(actor) as _);
+            let waits = tracker::end_poll(|| core.mark_waiting(), || Arc::clone(actor) as _);
             if waits != core.rests_waiting() {
                 core.set_rests_waiting(waits);
             }

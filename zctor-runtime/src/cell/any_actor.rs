@@ -4,12 +4,12 @@
 use std::any::Any;
 use std::ops::Deref;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::{AcqRel, SeqCst};
+use std::sync::atomic::Ordering::AcqRel;
 use std::time::{Duration, Instant};
 
 use crate::cell::Cell;
 use crate::cell::core::Core;
-use crate::cell::flags::{ENDING, GIVEN_UP, KILLED, KILLED_BELOW, SHUTDOWN, WAITED};
+use crate::cell::flags::{ENDING, GIVEN_UP, KILLED, KILLED_BELOW, SHUTDOWN};
 use crate::cell::parent_link::ParentLink;
 use crate::deadlock::cycle::WaitCycle;
 use crate::deadlock::{Wait, Waiter, Waits};
@@ -36,14 +36,11 @@ impl<P: Protocol> Waiter for Cell<P> {
     }
 
     fn has_waited(&self) -> bool {
-        self.signals.load(SeqCst) & WAITED != 0
+        Core::has_waited(self)
     }
 
     fn mark_waiting(&self) -> &Waits {
-        if !self.has_waited() {
-            self.signals.fetch_or(WAITED, SeqCst);
-        }
-        Core::waits(self)
+        Core::mark_waiting(self)
     }
 
     fn wake(&self) {

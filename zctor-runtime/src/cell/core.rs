@@ -139,6 +139,12 @@ impl Core {
         &self.system.executor
     }
 
+    /// Returns a number that tells its system from all others that exist.
+    #[inline]
+    pub(crate) fn system_address(&self) -> usize {
+        Arc::as_ptr(&self.system).addr()
+    }
+
     pub(crate) fn id(&self) -> ActorId {
         self.id
     }

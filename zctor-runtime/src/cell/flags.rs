@@ -1,8 +1,9 @@
 //! The flags of an actor, which its task checks at each poll.
 
-use std::sync::atomic::Ordering::{AcqRel, Acquire};
+use std::sync::atomic::Ordering::{AcqRel, Acquire, SeqCst};
 
 use crate::cell::core::Core;
+use crate::deadlock::Waits;
 use crate::system::registry::Refusal;
 
 /// The actor was killed, and ends before its next message.
@@ -96,6 +97,20 @@ impl Core {
         if !self.has_signal(ENDING) {
             self.signal(ENDING);
         }
+    }
+
+    #[inline]
+    pub(crate) fn has_waited(&self) -> bool {
+        self.signals.load(SeqCst) & WAITED != 0
+    }
+
+    /// Returns its waits, and makes [`has_waited`](Core::has_waited) true.
+    #[inline]
+    pub(crate) fn mark_waiting(&self) -> &Waits {
+        if !self.has_waited() {
+            self.signals.fetch_or(WAITED, SeqCst);
+        }
+        self.waits()
     }
 
     /// Ends the actor after the current handler, as by a crash.

@@ -323,7 +323,7 @@ fn may_be_resting(waiter: &dyn Waiter) -> bool {
 impl Waits {
     /// Publishes waits, and gives the caller those of the last time to drop. Returns whether an
     /// awaited actor is not waiting itself; if not, the caller searches for a cycle.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn publish(
         &self,
         waits: &mut Vec<Wait>,

@@ -16,8 +16,10 @@ use crate::util::ordered_map::OrderedMap;
 thread_local! {
     /// The address of the waker that the current actor is polled with; 0 outside of actors.
     static ACTOR: Cell<usize> = const { Cell::new(0) };
-    /// `RECORDS` is not empty: to be read at the cost of a plain load.
-    static RECORDED: Cell<bool> = const { Cell::new(false) };
+    /// The address of the current actor's system; 0 unless it is [a plain poll](set_plain_poll).
+    static PLAIN_POLL: Cell<usize> = const { Cell::new(0) };
+    /// The parts of `RECORDS` that are not empty: to be read at the cost of a plain load.
+    static RECORDED: Cell<u8> = const { Cell::new(0) };
     static RECORDS: RefCell<Records> = const {
         RefCell::new(Records {
             waits: Vec::new(),
@@ -34,6 +36,10 @@ thread_local! {
     static LEAVING: Cell<bool> = const { Cell::new(false) };
 }
 
+/// The bits of `RECORDED`: there are `waits`; there are other records.
+const WAITS: u8 = 1;
+const OTHERS: u8 = 2;
+
 struct Records {
     waits: Vec<Wait>,
     /// These stay with the actor from poll to poll.
@@ -45,25 +51,35 @@ struct Records {
 }
 
 impl Records {
-    fn is_empty(&self) -> bool {
-        self.waits.is_empty()
-            && self.subtasks.is_none()
-            && !self.limited
-            && self.verdict.is_none()
-            && self.errors.is_empty()
+    fn parts(&self) -> u8 {
+        let others = self.subtasks.is_some()
+            || self.limited
+            || self.verdict.is_some()
+            || !self.errors.is_empty();
+        u8::from(!self.waits.is_empty()) * WAITS + u8::from(others) * OTHERS
     }
+}
+
+#[inline]
+fn has_records() -> bool {
+    RECORDED.get() != 0
 }
 
 /// Changes the records of this thread. None at the very end of a thread, when they are gone. What
 /// `change` takes out is dropped by the caller, since the drop may get here again.
 #[inline]
 fn update<T>(change: impl FnOnce(&mut Records) -> T) -> Option<T> {
-    let result = RECORDS.try_with(|records| {
-        let mut records = records.try_borrow_mut().ok()?;
-        let result = change(&mut records);
-        RECORDED.set(!records.is_empty());
-        Some(result)
-    });
+    with_records(|records| {
+        let result = change(records);
+        RECORDED.set(records.parts());
+        result
+    })
+}
+
+/// Like [`update`], but `change` sets `RECORDED` itself.
+#[inline]
+fn with_records<T>(change: impl FnOnce(&mut Records) -> T) -> Option<T> {
+    let result = RECORDS.try_with(|records| Some(change(&mut *records.try_borrow_mut().ok()?)));
     result.ok().flatten()
 }
 
@@ -110,8 +126,11 @@ impl Note {
             subtask: None,
         };
         if actor == address(cx) {
-            // Made in its place: to copy it right after it was written stalls the processor.
-            update(|records| records.waits.extend(std::iter::once_with(wait)));
+            with_records(|records| {
+                // The `Wait` is built in the vector: a copy right after its writes stalls the processor.
+                records.waits.extend(std::iter::once_with(wait));
+                RECORDED.set(RECORDED.get() | WAITS);
+            });
         } else {
             add_subtask(wait(), cx);
         }
@@ -125,16 +144,18 @@ impl Note {
     /// Removes the record: the future is ready, or waits for something else.
     #[inline]
     pub(crate) fn clear(&mut self) {
-        let id = std::mem::take(&mut self.0);
-        if id != 0 && RECORDED.get() {
-            remove(id);
+        if self.0 != 0 {
+            let id = std::mem::take(&mut self.0);
+            if has_records() {
+                remove(id);
+            }
         }
     }
 
     /// Takes the deadlock that this wait is part of, if one was found.
     #[inline]
     pub(crate) fn verdict(&self) -> Option<WaitCycle> {
-        if self.0 == 0 || !RECORDED.get() {
+        if self.0 == 0 || !has_records() {
             return None;
         }
         let own = |verdict: &mut Verdict| verdict.wait == self.0;
@@ -231,6 +252,19 @@ pub(crate) fn set_leaving(leaving: bool) {
     LEAVING.set(leaving);
 }
 
+/// Marks the poll that begins as that of an actor which is neither leaving nor on a thread of its
+/// own. The mark lasts until the end of the poll.
+#[inline]
+pub(crate) fn set_plain_poll(system: usize) {
+    PLAIN_POLL.set(system);
+}
+
+/// Returns true in [a plain poll](set_plain_poll) of an actor of this system.
+#[inline]
+pub(crate) fn is_plain_poll_in(system: usize) -> bool {
+    PLAIN_POLL.get() == system
+}
+
 /// Begins the poll of an actor, and withdraws the waits that it came to rest with, if any.
 #[inline]
 pub(crate) fn begin_poll(waits: Option<&Waits>, cx: &Context<'_>) {
@@ -253,14 +287,47 @@ fn withdraw(waits: &Waits) {
 }
 
 /// Ends a poll that left the actor pending. Returns whether it waits for other actors. `shared`
-/// returns the actor itself, for a search.
-#[inline]
-pub(crate) fn end_poll(actor: &dyn Waiter, shared: &dyn Fn() -> Arc<dyn Waiter>) -> bool {
-    ACTOR.set(0);
-    RECORDED.get() && publish(actor, shared)
+/// returns the actor itself, for a search, and `waits` is its [`Waiter::mark_waiting`].
+#[inline(always)]
+pub(crate) fn end_poll<'a>(
+    waits: impl FnOnce() -> &'a Waits,
+    shared: impl Fn() -> Arc<dyn Waiter>,
+) -> bool {
+    leave_actor();
+    match RECORDED.get() {
+        0 => false,
+        WAITS => {
+            if !publish_waits(waits()) {
+                examine(shared());
+            }
+            true
+        }
+        _ => publish(&shared),
+    }
 }
 
-fn publish(actor: &dyn Waiter, shared: &dyn Fn() -> Arc<dyn Waiter>) -> bool {
+#[inline]
+fn leave_actor() {
+    ACTOR.set(0);
+    PLAIN_POLL.set(0);
+}
+
+/// Like [`publish`], if there are no other records. Returns false if the caller has to search.
+#[inline(never)]
+fn publish_waits(published: &Waits) -> bool {
+    let goes_on = with_records(|records| {
+        let goes_on = published.publish(&mut records.waits, &mut records.subtasks, false);
+        records.waits.clear();
+        RECORDED.set(u8::from(records.subtasks.is_some()) * OTHERS);
+        goes_on
+    });
+    goes_on != Some(false)
+}
+
+/// Publishes the waits, and drops all other records. Returns true if there were waits.
+#[inline(never)]
+fn publish(shared: &dyn Fn() -> Arc<dyn Waiter>) -> bool {
+    let actor = shared();
     let mut goes_on = None;
     update(|records| {
         if !records.waits.is_empty() || records.subtasks.is_some() {
@@ -276,12 +343,12 @@ fn publish(actor: &dyn Waiter, shared: &dyn Fn() -> Arc<dyn Waiter>) -> bool {
         // is over, so a drop that calls `update` has nothing to record.
         records.waits.clear();
     });
-    if RECORDED.get() {
+    if has_records() {
         drop(clear());
     }
     // Most of the time an awaited actor is at work, and there is nothing to search for.
     if goes_on == Some(false) {
-        examine(shared());
+        examine(actor);
     }
     goes_on.is_some()
 }
@@ -302,8 +369,8 @@ fn clear() -> PollErrors {
 
 /// Ends the last poll of an actor, and returns its errors.
 pub(crate) fn end_last_poll() -> PollErrors {
-    ACTOR.set(0);
-    let errors = if RECORDED.get() {
+    leave_actor();
+    let errors = if has_records() {
         clear()
     } else {
         PollErrors::new()
@@ -344,9 +411,9 @@ pub(crate) fn block(waker: &Waker) -> Option<Blocked> {
 impl Blocked {
     /// Called when the future stays pending, before the thread sleeps until `waker` wakes it.
     pub(crate) fn pause(&mut self, waker: &Waker) {
-        if RECORDED.get() {
+        if has_records() {
             self.owner.waits().set_waker(Some(waker.clone()));
-            self.waits = publish(&*self.owner, &|| Arc::clone(&self.owner));
+            self.waits = publish(&|| Arc::clone(&self.owner));
         }
     }
 

@@ -21,6 +21,7 @@ use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::protocol::{Kind, Overflow, Protocol};
 use crate::system::forward_order::Route;
 use crate::system::registry::AnyActor;
+use crate::util::cold_option::ColdOption;
 
 /// Future of a message that has a reply. Handle methods of variants with
 /// `#[reply(T)]` return it.
@@ -63,7 +64,7 @@ pub struct Ask<P: Protocol, T, E = Infallible> {
     delivery: Delivery<P>,
     answer: Answer<T, E>,
     /// Its circuit breaker and its rate limit.
-    guard: Option<Box<Guard<E>>>,
+    guard: ColdOption<Box<Guard<E>>>,
 }
 
 // Nothing in it is pinned.
@@ -80,7 +81,7 @@ pub fn ask<P: Protocol, T, E>(
     Ask {
         delivery: Delivery::new(handle, envelope),
         answer,
-        guard: None,
+        guard: ColdOption::NONE,
     }
 }
 
@@ -96,7 +97,7 @@ pub fn guard<P: Protocol, T, E>(
     let limiter = cell.limiter(kind);
     let throttle = limiter.map(|limiter| Throttle::new(limiter, waits));
     let guard = Guard::new(cell.breaker(kind), ignores, throttle);
-    ask.guard = Some(Box::new(guard));
+    *ask.guard = Some(Box::new(guard));
     ask
 }
 
@@ -262,7 +263,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// Queues the message now. Pending if it must wait, which it does when this is polled.
     pub(crate) fn hand_over(&mut self) -> Poll<Result<(), AskError<E>>> {
         self.answer.begin(&mut self.delivery)?;
-        if let Some(guard) = &mut self.guard {
+        if let Some(guard) = &mut *self.guard {
             // If this is pending, a task with a waker polls the ask again.
             let cx = &mut Context::from_waker(Waker::noop());
             ready!(pass(guard, &mut self.delivery, &mut self.answer, cx))?;
@@ -281,16 +282,17 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     #[cold]
     #[inline(never)]
     fn poll_guarded(&mut self, cx: &mut Context<'_>) -> Poll<Result<T, AskError<E>>> {
-        if let Some(guard) = &mut self.guard {
+        if let Some(guard) = &mut *self.guard {
             ready!(pass(guard, &mut self.delivery, &mut self.answer, cx))?;
         }
         let result = ready!(self.poll_answer(cx));
-        if let Some(guard) = &mut self.guard {
+        if let Some(guard) = &mut *self.guard {
             guard.report(&result);
         }
         Poll::Ready(result)
     }
 
+    #[inline(never)]
     fn poll_answer(&mut self, cx: &mut Context<'_>) -> Poll<Result<T, AskError<E>>> {
         // Most asks have no time limit, and their actors no bounded mailbox.
         if self.delivery.is_pending()
@@ -343,13 +345,17 @@ fn queue_now<T, E>(
 impl<P: Protocol, T, E> Future for Ask<P, T, E> {
     type Output = Result<T, AskError<E>>;
 
+    #[inline]
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.get_mut();
         // Most asks have none, and pay only for this check.
         if this.guard.is_some() {
             return this.poll_guarded(cx);
         }
-        this.poll_answer(cx)
+        match this.answer.take_value() {
+            Some(value) => Poll::Ready(Ok(value)),
+            None => this.poll_answer(cx),
+        }
     }
 }
 
@@ -372,7 +378,7 @@ impl<P: Protocol, T, E> fmt::Debug for Ask<P, T, E> {
 #[must_use = "dropping it withdraws the ask; await it, or wait for it with `.wait()`"]
 pub struct Sent<T, E = Infallible> {
     answer: Answer<T, E>,
-    guard: Option<Box<Guard<E>>>,
+    guard: ColdOption<Box<Guard<E>>>,
     actor: Arc<dyn AnyActor>,
     refused: Option<AskError<E>>,
 }
@@ -409,8 +415,11 @@ impl<T, E> Future for Sent<T, E> {
             return Poll::Ready(Err(error));
         }
         let actor = &this.actor;
-        let polled = this.answer.poll(&**actor, &|| Arc::clone(actor), cx);
-        if let (Poll::Ready(result), Some(guard)) = (&polled, &mut this.guard) {
+        let polled = match this.answer.take_value() {
+            Some(value) => Poll::Ready(Ok(value)),
+            None => this.answer.poll(&**actor, &|| Arc::clone(actor), cx),
+        };
+        if let (Poll::Ready(result), Some(guard)) = (&polled, &mut *this.guard) {
             guard.report(result);
         }
         polled

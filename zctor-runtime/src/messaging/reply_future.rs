@@ -19,22 +19,23 @@ use crate::messaging::reply_slot::Receiver;
 use crate::messaging::send::AnyDelivery;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
+use crate::util::cold_option::ColdOption;
 use crate::util::wait_queue::Ticket;
 
 /// The waiting side of an ask. It does not depend on the protocol: the message is in a
 /// [`Delivery`](crate::messaging::send::Delivery) until it is queued.
 pub(crate) struct Answer<T, E> {
     reply: Receiver<Outcome<T, E>>,
-    rare: Option<Box<Rare>>,
+    rare: ColdOption<Box<Rare>>,
     pub(crate) message: &'static str,
     pub(crate) limit: Option<Duration>,
     /// None until the time begins to count.
-    deadline: Option<Deadline>,
+    deadline: ColdOption<Deadline>,
     note: Note,
     /// Set only for an ask with a deferred reply.
-    handed_over: Option<HandedOver>,
+    handed_over: ColdOption<HandedOver>,
     /// Wakes this task if the actor is abandoned while it owns the reply channel.
-    watch: Option<EndWatch>,
+    watch: ColdOption<EndWatch>,
 }
 
 /// The state that few asks have.
@@ -93,13 +94,13 @@ impl<T, E> Answer<T, E> {
         let AwaitedReply { reply, handed_over } = awaited;
         Answer {
             reply,
-            rare: None,
+            rare: ColdOption::NONE,
             message,
             limit,
-            deadline: None,
+            deadline: ColdOption::NONE,
             note: Note::default(),
-            handed_over,
-            watch: None,
+            handed_over: ColdOption::new(handed_over),
+            watch: ColdOption::NONE,
         }
     }
 
@@ -173,6 +174,24 @@ impl<T, E> Answer<T, E> {
         AskError::refused(refused, delivery.actor(), self.message)
     }
 
+    /// Returns true if the reply is all that this ask waits for, as with most asks between actors.
+    #[inline]
+    fn is_plain(&self) -> bool {
+        self.deadline.is_none() && self.rare.is_none() && self.watch.is_none()
+    }
+
+    /// Takes the value if it has come, and nothing else is left to do. It is a short way before
+    /// [`poll`](Answer::poll), which handles all cases.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(crate) fn take_value(&mut self) -> Option<T> {
+        if !self.reply.is_sent() || !self.is_plain() {
+            return None;
+        }
+        let value = self.reply.take_if(Result::is_ok)?.ok();
+        self.note.clear();
+        value
+    }
+
     /// Polls for the reply. While it stays pending, the deadlock detector knows the wait.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn poll(
@@ -181,14 +200,8 @@ impl<T, E> Answer<T, E> {
         hold: &dyn Fn() -> Arc<dyn AnyActor>,
         cx: &mut Context<'_>,
     ) -> Poll<Result<T, AskError<E>>> {
-        // Most asks between actors are pending once, and then have their value.
-        let is_plain = self.deadline.is_none() && self.rare.is_none() && self.watch.is_none();
         match self.reply.poll(cx) {
-            Poll::Ready(Some(Ok(value))) if is_plain => {
-                self.note.clear();
-                return Poll::Ready(Ok(value));
-            }
-            Poll::Pending if is_plain && self.note.is_none() && only_waits(actor) => {}
+            Poll::Pending if self.is_plain() && self.note.is_none() && only_waits(actor) => {}
             reply => {
                 let polled = self.poll_reply(reply, actor, hold, cx);
                 if polled.is_ready() {
@@ -234,7 +247,7 @@ impl<T, E> Answer<T, E> {
         if let Some(Err(NoReply::Crashed(reason))) = reply {
             self.note.clear();
             let reason = reason.into_inner().unwrap_or_else(PoisonError::into_inner);
-            self.rare = Some(Box::new(Rare::Crashed(Crashed::new(reason, actor))));
+            *self.rare = Some(Box::new(Rare::Crashed(Crashed::new(reason, actor))));
             return self.poll_crashed(actor, cx);
         }
         self.finish();
@@ -300,7 +313,7 @@ impl<T, E> Answer<T, E> {
 
     #[inline]
     fn poll_deadline(&mut self, actor: &dyn AnyActor, cx: &mut Context<'_>) -> Poll<AskError<E>> {
-        match self.deadline {
+        match *self.deadline {
             Some(_) => self.poll_limited(actor, cx),
             None => Poll::Pending,
         }
@@ -308,13 +321,13 @@ impl<T, E> Answer<T, E> {
 
     #[inline(never)]
     fn poll_limited(&mut self, actor: &dyn AnyActor, cx: &mut Context<'_>) -> Poll<AskError<E>> {
-        let Some(deadline) = &mut self.deadline else {
+        let Some(deadline) = &mut *self.deadline else {
             return Poll::Pending;
         };
         ready!(deadline.poll_passed(cx));
         // The actor sees the closed channel, and skips the message.
         self.reply.close();
-        self.rare = None;
+        self.rare.clear();
         self.note.clear();
         Poll::Ready(match actor.executor().is_terminated() {
             // The clock has stopped, and all actors with it.
@@ -334,13 +347,9 @@ impl<T, E> Answer<T, E> {
     /// Closes the reply channel, and ends all waits.
     fn finish(&mut self) {
         self.reply.close();
-        if self.rare.is_some() {
-            self.rare = None;
-        }
-        if self.deadline.is_some() {
-            self.deadline = None;
-        }
-        self.watch = None;
+        self.rare.clear();
+        self.deadline.clear();
+        self.watch.clear();
         self.note.clear();
     }
 }
@@ -348,7 +357,7 @@ impl<T, E> Answer<T, E> {
 /// Returns true if a new ask to this actor needs no other wake-up than that of its reply.
 #[inline]
 fn only_waits(actor: &Core) -> bool {
-    !tracker::is_leaving() && !actor.is_given_up() && actor.executor().in_actor_task()
+    tracker::is_plain_poll_in(actor.system_address()) && !actor.is_given_up()
 }
 
 /// Drops a message that was not queued, and counts it as returned.

@@ -34,7 +34,7 @@ const SENT: u8 = 1;
 const CLOSED: u8 = 2;
 
 struct Slot<V> {
-    /// Changed under the lock.
+    /// Changed under the lock while there is a sender.
     state: AtomicU8,
     content: SpinMutex<Content<V>>,
     /// [`cache`], whose bound the receiver does not have.
@@ -86,6 +86,9 @@ fn cache<V: 'static>(slot: Arc<Slot<V>>) {
 fn with_cached<V: 'static, R>(change: impl FnOnce(&mut EmptySlots<V>) -> R) -> Option<R> {
     let changed = CACHE.try_with(|cache| {
         let mut cache = cache.borrow_mut();
+        if let Some(slots) = cache.first_mut()?.1.downcast_mut() {
+            return Some(change(slots));
+        }
         find(&mut cache, TypeId::of::<V>())?
             .downcast_mut()
             .map(change)
@@ -93,13 +96,15 @@ fn with_cached<V: 'static, R>(change: impl FnOnce(&mut EmptySlots<V>) -> R) -> O
     changed.ok().flatten()
 }
 
-#[inline]
+/// Returns the list for a type, and makes it the first one.
+#[inline(never)]
 fn find(cache: &mut Cache, value: TypeId) -> Option<&mut dyn Any> {
-    let (_, slots) = cache.iter_mut().find(|(cached, _)| *cached == value)?;
-    Some(&mut **slots)
+    let place = cache.iter().position(|(cached, _)| *cached == value)?;
+    cache.swap(0, place);
+    Some(&mut *cache[0].1)
 }
 
-/// Gives this thread a list for a type, if need be in place of the oldest.
+/// Gives this thread a list for a type, if need be in place of the last.
 fn add_type(value: TypeId, list: fn() -> Box<dyn Any>) {
     let _ = CACHE.try_with(|cache| {
         let mut cache = cache.borrow_mut();
@@ -143,17 +148,30 @@ impl<V> Receiver<V> {
         self.0.is_none()
     }
 
+    /// Returns true if the sender has finished, and its result is not taken yet.
+    #[inline]
+    pub(crate) fn is_sent(&self) -> bool {
+        self.0.as_ref().is_some_and(|slot| slot.is_sent())
+    }
+
+    /// Takes the value if it has come and is `wanted`. The test runs under the lock.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(crate) fn take_if(&mut self, wanted: impl FnOnce(&V) -> bool) -> Option<V> {
+        let value = spin_lock(&self.0.as_ref()?.content)
+            .value
+            .take_if(|value| wanted(value))?;
+        self.0.take()?.recycle();
+        Some(value)
+    }
+
     /// Ready with the value, or with None if the sender had none.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn poll(&mut self, cx: &Context<'_>) -> Poll<Option<V>> {
         let Some(slot) = self.0.take_if(|slot| slot.is_sent() || !slot.register(cx)) else {
             return Poll::Pending;
         };
-        let mut content = spin_lock(&slot.content);
-        let value = content.value.take();
-        slot.state.store(OPEN, Release);
-        drop(content);
-        (slot.cache)(slot);
+        let value = spin_lock(&slot.content).value.take();
+        slot.recycle();
         Poll::Ready(value)
     }
 
@@ -193,6 +211,13 @@ impl<V> Slot<V> {
         is_open
     }
 
+    /// Leaves an empty slot in the cache. Its sender has finished, so the state needs no lock.
+    #[inline]
+    fn recycle(self: Arc<Self>) {
+        self.state.store(OPEN, Release);
+        (self.cache)(self);
+    }
+
     #[cold]
     fn close(self: Arc<Self>) {
         let mut content = spin_lock(&self.content);
@@ -228,6 +253,20 @@ mod tests {
         assert_eq!(poll(&mut receiver), Poll::Pending);
         drop(receiver);
         assert_eq!(poll(&mut next), Poll::Ready(None));
+    }
+
+    #[test]
+    fn unwanted_value_stays_for_the_poll() {
+        let (sender, mut receiver) = channel();
+        assert_eq!(receiver.take_if(|_| true), None);
+        sender.send(Some(1_u8));
+        assert_eq!(receiver.take_if(|&value| value == 2), None);
+        assert_eq!(poll(&mut receiver), Poll::Ready(Some(1)));
+        let (sender, mut receiver) = channel();
+        sender.send(Some(2_u8));
+        assert_eq!(receiver.take_if(|&value| value == 2), Some(2));
+        assert!(receiver.is_done());
+        assert_eq!(poll(&mut channel::<u8>().1), Poll::Pending);
     }
 
     #[test]

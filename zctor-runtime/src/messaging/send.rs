@@ -13,13 +13,14 @@ use crate::mailbox::send_waiters::SendWaiters;
 use crate::messaging::handle::Handle;
 use crate::protocol::{AskDeadline, Kind, Overflow, Protocol};
 use crate::system::registry::AnyActor;
+use crate::util::cold_option::ColdOption;
 use crate::util::wait_queue::Ticket;
 
 /// A message that is to be queued, and the handle that keeps its actor alive meanwhile.
 pub(crate) struct Delivery<P: Protocol> {
     handle: Handle<P>,
     /// None once it was queued or taken back.
-    envelope: Option<P::Envelope>,
+    envelope: ColdOption<P::Envelope>,
     place: Place,
 }
 
@@ -46,7 +47,7 @@ impl<P: Protocol> Delivery<P> {
     pub(crate) fn new(handle: &Handle<P>, envelope: P::Envelope) -> Delivery<P> {
         Delivery {
             handle: handle.clone(),
-            envelope: Some(envelope),
+            envelope: ColdOption::new(Some(envelope)),
             place: Place::default(),
         }
     }
@@ -79,7 +80,7 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
     }
 
     fn parts(&mut self) -> (&Core, &mut dyn Any) {
-        (self.handle.cell(), &mut self.envelope)
+        (self.handle.cell(), &mut *self.envelope)
     }
 
     fn set_deadline(&mut self, at: AskDeadline) {
@@ -89,7 +90,7 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
     }
 
     fn withdraw(&mut self) {
-        self.envelope = None;
+        self.envelope.clear();
     }
 
     fn queue_now(&mut self) -> Result<(), Refused> {

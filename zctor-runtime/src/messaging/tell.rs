@@ -14,6 +14,7 @@ use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::Protocol;
 use crate::resilience::rate_limiter::RateLimiter;
+use crate::util::cold_option::ColdOption;
 
 /// Future of a message to an actor with a bounded mailbox and the policy `wait`.
 /// The message is queued when this is awaited, waited for or tried.
@@ -50,7 +51,7 @@ use crate::resilience::rate_limiter::RateLimiter;
 pub struct Tell<P: Protocol> {
     delivery: Delivery<P>,
     /// Its rate limit, which it passes first.
-    throttle: Option<Box<Throttle>>,
+    throttle: ColdOption<Box<Throttle>>,
 }
 
 // Nothing in it is pinned.
@@ -76,7 +77,7 @@ pub fn tell_limited<P: Protocol>(
 pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell<P> {
     Tell {
         delivery: Delivery::new(handle, envelope),
-        throttle: None,
+        throttle: ColdOption::NONE,
     }
 }
 
@@ -84,7 +85,7 @@ pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell
 /// `waits`.
 pub fn limit<P: Protocol>(mut tell: Tell<P>, kind: P::Kind, waits: bool) -> Tell<P> {
     let limiter = tell.delivery.handle().cell().limiter(kind);
-    tell.throttle = limiter.map(|limiter| Box::new(Throttle::new(limiter, waits)));
+    *tell.throttle = limiter.map(|limiter| Box::new(Throttle::new(limiter, waits)));
     tell
 }
 
@@ -126,7 +127,7 @@ impl<P: Protocol> Tell<P> {
     /// If there is none, or no permit of a rate limit, or the actor has ended
     /// or was stopped: the message is given back.
     pub fn try_now(mut self) -> Result<(), TellError<P>> {
-        let permitted = match &mut self.throttle {
+        let permitted = match &mut *self.throttle {
             Some(throttle) => throttle.try_now().map_err(Refused::Limited),
             None => Ok(()),
         };
@@ -139,7 +140,7 @@ impl<P: Protocol> Future for Tell<P> {
     type Output = Result<(), TellError<P>>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let permitted = match &mut self.throttle {
+        let permitted = match &mut *self.throttle {
             Some(throttle) => ready!(throttle.poll(cx)).map_err(Refused::Limited),
             None => Ok(()),
         };

@@ -2,6 +2,7 @@
 //! queues of wakers. All other folders may use them, and they use no other folder.
 
 pub(crate) mod catch_panic;
+pub(crate) mod cold_option;
 pub(crate) mod line_limit;
 pub(crate) mod lock;
 pub(crate) mod ordered_map;
