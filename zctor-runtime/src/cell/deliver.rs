@@ -160,7 +160,7 @@ impl<P: Protocol> Cell<P> {
         Ok(was_idle)
     }
 
-    /// Pushes a message that was counted in. With `is_first` it may overtake others.
+    /// Pushes a message that was counted in. With `is_first` it may overtake those of other senders.
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn push_ordinary(&self, envelope: P::Envelope, is_first: bool) {
         // Not with batches: a flush counts the messages before it, which this one may overtake.

@@ -22,7 +22,7 @@ use crate::util::lock::lock;
 
 /// The workers that a copy of the list lacks.
 pub(crate) struct ListUpdate {
-    /// The workers replace those of the copy. Otherwise they follow them.
+    /// True if `workers` replaces the copy, false if it extends the copy.
     pub(crate) replaces: bool,
     /// In the order of their indices.
     pub(crate) workers: Vec<Arc<dyn Any + Send + Sync>>,
@@ -123,7 +123,7 @@ impl ChildTable {
         });
     }
 
-    /// Has the handles read the whole list again, if a worker that was replaced or removed is on it.
+    /// Invalidates the handles' copies of the list, if a replaced or removed worker is on the list.
     pub(super) fn invalidate_list(&self, worker: Key) {
         self.records(|records| {
             if worker < records.listing.below {

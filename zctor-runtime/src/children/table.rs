@@ -62,7 +62,7 @@ pub(crate) trait AnyEngine: Any + Send {
 #[derive(Default)]
 pub(crate) struct Records {
     pub(crate) all: OrderedMap<Key, ChildRecord>,
-    /// Not a hash table, which moves all entries in one step when it grows or shrinks.
+    /// The keys by name. A hash table would move all entries in one step when it grows or shrinks.
     names: BTreeMap<Arc<str>, Key>,
     /// The number of children that there have been.
     pub(super) made: u64,

@@ -129,8 +129,8 @@ impl Engine {
         }
     }
 
-    /// Does the work of one turn at most. Ready when the supervisor is to end. After a full turn the
-    /// supervisor keeps one of its `messages_left`, since each message would bring another turn.
+    /// Does the work of one turn at most. Ready when the supervisor is to end. After a full turn it
+    /// lowers `messages_left` to 1, since each message would bring another turn.
     pub(crate) fn run(
         supervisor: &Core,
         factories: &mut dyn Factories,

@@ -133,7 +133,7 @@ impl Planner {
             Event::Delete(child) => self.command_delete(child),
         }
         self.down = matches!(self.parts.back(), Some(Part::Action(Action::Down(_))));
-        self.fill(Vec::new())
+        self.extend_piece(Vec::new())
     }
 
     pub(crate) fn push(&mut self, action: Action) {

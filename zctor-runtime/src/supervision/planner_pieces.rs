@@ -51,11 +51,11 @@ impl Planner {
     /// Returns the next actions of the plan, after the ones before were carried out. A piece may be
     /// empty although more follow.
     pub(crate) fn next_piece(&mut self) -> Vec<Action> {
-        self.fill(Vec::with_capacity(self.piece_steps))
+        self.extend_piece(Vec::with_capacity(self.piece_steps))
     }
 
     /// Appends the next piece to an empty list.
-    pub(crate) fn fill(&mut self, mut piece: Vec<Action>) -> Vec<Action> {
+    pub(crate) fn extend_piece(&mut self, mut piece: Vec<Action>) -> Vec<Action> {
         self.starts.clear();
         for _ in 0..self.piece_steps {
             let Some(part) = self.parts.pop_front() else {

@@ -28,7 +28,7 @@ pub(crate) const DEFAULT_GRACE: Duration = Duration::from_millis(500);
 pub(crate) struct SystemInner {
     pub(crate) name: Box<str>,
     pub(crate) executor: Arc<dyn Executor>,
-    /// Written by each spawn, and so apart from `executor`, which each wake reads.
+    /// The living actors. Padded, since each spawn writes here and each wake reads `executor`.
     pub(crate) registry: CachePadded<Registry>,
     pub(crate) shutdown_limit: Duration,
     /// The time after which a killed actor that blocks its thread counts as ended.

@@ -54,7 +54,7 @@ pub(crate) struct RunQueue {
     /// The number of searching workers, and of those that sleep.
     idle: AtomicUsize,
     sleepers: Mutex<Vec<WorkerRef>>,
-    /// A worker pauses, and searches after it has cleared this.
+    /// True while a thief waits for the end of a pause. It searches after it has cleared this flag.
     paused: AtomicBool,
     pub(crate) steal_backoff: CachePadded<Mutex<StealBackoff>>,
     closed: AtomicBool,
