@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use crate::libraries::{LIBRARIES, Library};
 use crate::machine;
 use crate::rows::{self, GROUPS, Row};
+use crate::valgrind::Event;
 use crate::work::{Trial, Unit};
 
 const USAGE: &str = "\
@@ -19,6 +20,8 @@ usage: zctor-benches [options]
   --libraries name,...  some libraries; ratios need zctor
   --instructions        instructions in place of time; needs valgrind. They include
                         the spinning of idle workers, so one worker is the most exact
+  --atomics             like --instructions, but only atomic read-modify-writes
+  --cache-misses        like --instructions, but misses of a data cache of 32 KiB
   --wakes               voluntary context switches for each 1000 repetitions
   --cache-line min,max  measures only while the round trip of a cache line takes so many ns;
                         for a virtual machine with two cores
@@ -37,7 +40,7 @@ pub enum Command {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Measure {
     Time,
-    Instructions,
+    Count(Event),
     Wakes,
 }
 
@@ -104,10 +107,14 @@ pub fn parse(mut arguments: impl Iterator<Item = String>) -> Result<Command, Str
             },
             "--only" => plan.rows = each(&value()?, group)?.concat(),
             "--libraries" => plan.libraries = each(&value()?, library)?,
-            "--instructions" | "--wakes" if plan.measure != Measure::Time => {
-                return Err("give only one of `--instructions` and `--wakes`".into());
+            "--instructions" | "--atomics" | "--cache-misses" | "--wakes"
+                if plan.measure != Measure::Time =>
+            {
+                return Err(format!("`{argument}` is a second thing to count; give one"));
             }
-            "--instructions" => plan.measure = Measure::Instructions,
+            "--instructions" => plan.measure = Measure::Count(Event::Instruction),
+            "--atomics" => plan.measure = Measure::Count(Event::Atomic),
+            "--cache-misses" => plan.measure = Measure::Count(Event::CacheMiss),
             "--wakes" if machine::wakes().is_none() => return Err("`--wakes` needs Unix".into()),
             "--wakes" => plan.measure = Measure::Wakes,
             "--one" => {
@@ -122,17 +129,18 @@ pub fn parse(mut arguments: impl Iterator<Item = String>) -> Result<Command, Str
         // Erlang runs in another process, which is not counted.
         plan.libraries.retain(|library| library.name != "erlang");
         if plan.rows.is_empty() || one.is_some_and(|library| library.name == "erlang") {
-            return Err("instructions and wakes are only for mean times of Rust libraries".into());
+            return Err("counts and wakes are only for mean times of Rust libraries".into());
         }
     }
-    if plan.cache_line.is_some() && (one.is_some() || plan.measure == Measure::Instructions) {
-        return Err("`--cache-line` goes with neither `--one` nor `--instructions`".into());
+    let in_valgrind = matches!(plan.measure, Measure::Count(_));
+    if plan.cache_line.is_some() && (one.is_some() || in_valgrind) {
+        return Err("`--cache-line` goes with neither `--one` nor a count by valgrind".into());
     }
     let Some(library) = one else {
         return Ok(Command::All(plan));
     };
-    if plan.measure == Measure::Instructions {
-        return Err("with `--instructions`, select by `--only` and `--libraries`".into());
+    if in_valgrind {
+        return Err("for a count by valgrind, select by `--only` and `--libraries`".into());
     }
     let (&[row], &[workers]) = (&*plan.rows, &*plan.workers) else {
         return Err("`--one` takes one row and one number of workers".into());

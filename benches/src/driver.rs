@@ -7,7 +7,7 @@ use crate::arguments::{Measure, Plan};
 use crate::figures::Figures;
 use crate::rows::Row;
 use crate::work::{Trial, Unit};
-use crate::{instructions, machine, table, targets};
+use crate::{machine, table, targets, valgrind};
 
 pub fn run(plan: &Plan) -> ExitCode {
     match print_tables(plan) {
@@ -79,7 +79,7 @@ fn measure(plan: &Plan, row: &'static Row, workers: usize) -> Result<Figures, St
             let command = |times| command(name, row, &Trial { times, ..trial });
             let once = || command(trial.times).and_then(alone);
             let figure = match (plan.measure, &plan.cache_line) {
-                (Measure::Instructions, _) => instructions::per_repetition(trial.times, command),
+                (Measure::Count(event), _) => valgrind::per_repetition(event, trial.times, command),
                 (_, Some(wanted)) if !row.unit.is_memory() => {
                     machine::while_cache_line(wanted, once)
                 }

@@ -7,12 +7,12 @@ mod arguments;
 mod driver;
 mod figures;
 pub mod heap;
-mod instructions;
 mod libraries;
 mod machine;
 mod rows;
 mod table;
 mod targets;
+mod valgrind;
 mod work;
 
 use std::process::ExitCode;

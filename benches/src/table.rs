@@ -2,13 +2,16 @@
 
 use crate::arguments::{Measure, Plan};
 use crate::figures::{Figures, median};
+use crate::valgrind::Event;
 
 pub fn print(all: &[Figures], plan: &Plan, workers: usize) {
     let Some(first) = all.first() else { return };
     let rounds = plan.rounds;
     let unit = match plan.measure {
         Measure::Time => "ns",
-        Measure::Instructions => "instr.",
+        Measure::Count(Event::Instruction) => "instr.",
+        Measure::Count(Event::Atomic) => "atomics",
+        Measure::Count(Event::CacheMiss) => "misses",
         Measure::Wakes => "wakes",
     };
     println!("\nworkers: {workers} (actix: 1; arbiters: actix on {workers})");

@@ -181,6 +181,9 @@ macro_rules! workloads {
                     for counter in &idle {
                         if !queued {
                             counter.add(1).expect("the counter lives");
+                            while counter.queued() > 0 {
+                                std::thread::yield_now();
+                            }
                         }
                         // The ask is sent by another actor: from a plain thread, it would also monitor the
                         // actor's end, and allocate memory for this.
