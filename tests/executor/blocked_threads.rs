@@ -195,7 +195,8 @@ fn kill_of_blocked_actor_ends_queued_asks_of_actors() {
     });
 }
 
-/// The ask is already in its handler, and the asking actor does not monitor it.
+/// The ask is already in its handler, and the asking actor, of the same system or another, does not
+/// monitor it.
 #[test]
 fn kill_of_blocked_actor_ends_the_ask_in_its_handler() {
     #[actor]
@@ -211,15 +212,18 @@ fn kill_of_blocked_actor_ends_the_ask_in_its_handler() {
         }
     }
     within(30, || {
-        let system = inn(2);
-        let gate = Gate::default();
-        let guest = blocker(&system, &gate);
-        let asked = Asker::spawn(&system, Asks).ask(guest.clone()).send();
-        gate.await_arrival();
-        guest.kill();
-        assert!(asked.wait().unwrap().is_stopped());
-        gate.open();
+        let (system, other_system) = (inn(2), inn(1));
+        for home in [&system, &other_system] {
+            let gate = Gate::default();
+            let guest = blocker(&system, &gate);
+            let asked = Asker::spawn(home, Asks).ask(guest.clone()).send();
+            gate.await_arrival();
+            guest.kill();
+            assert!(asked.wait().unwrap().is_stopped());
+            gate.open();
+        }
         system.shutdown().wait().unwrap();
+        other_system.shutdown().wait().unwrap();
     });
 }
 

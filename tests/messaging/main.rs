@@ -21,6 +21,7 @@ mod order;
 mod order_of_forwarding;
 mod pipes;
 mod recipients;
+mod single_messages;
 mod stats;
 mod topics;
 mod wakeups;
