@@ -13,9 +13,9 @@ use crate::executor::threads::search_budget::SearchBudget;
 use crate::executor::threads::stall_detector::Progress;
 use crate::util::catch_panic;
 
-/// The most tasks in a row that are taken from the slot while others wait. With 16, 100 actors that
-/// send to each other are 4 % faster, but the slowest asks among them take a quarter longer or more.
-const SLOT_STREAK: u32 = 7;
+/// The most tasks in a row that are taken from the slot while others wait. Under load the slowest
+/// asks wait for one round of the worker's queue, whose time grows with this number.
+const SLOT_STREAK: u32 = 5;
 
 /// Starts the thread of a worker.
 pub(crate) fn start_worker(local: LocalQueue) -> io::Result<()> {
