@@ -35,7 +35,7 @@ const fn takes_mail_in_order<P: Protocol, S: Behavior<P>>() -> bool {
     !S::HOLDS && !used_options(P::VARIANTS).high && !used_options(P::VARIANTS).latest
 }
 
-/// Returns true if a single message takes the short way, past the checks of
+/// Returns true if a single message takes the fast path, past the checks of
 /// [`next_message`](Turn::next_message).
 const fn takes_singles<P: Protocol, S: Behavior<P>>() -> bool {
     let is_unbounded = P::MAILBOX.capacity().is_none();
@@ -43,7 +43,7 @@ const fn takes_singles<P: Protocol, S: Behavior<P>>() -> bool {
     is_unbounded && only_handles && takes_mail_in_order::<P, S>()
 }
 
-/// The place of an incarnation in its messages.
+/// The state of the message loop between two messages.
 pub(super) struct Turn<'a, P: Protocol> {
     inbox: Inbox<'a, P::Envelope, QueueOf<P>>,
     /// The actor's meter. The cell's pointer shares a cache line with the senders' counter.
@@ -54,7 +54,7 @@ pub(super) struct Turn<'a, P: Protocol> {
     refusals: Refusals<P::Kind>,
     /// Messages until other actors have a turn.
     left: u8,
-    /// The actor is idle, and the next sender wakes it. It stays set during a single message.
+    /// True while the actor is idle, or handles a single message.
     rested: bool,
     /// There is a batch that is not handed over yet.
     collecting: bool,

@@ -139,7 +139,7 @@ impl Core {
         &self.system.executor
     }
 
-    /// Returns a number that tells its system from all others that exist.
+    /// Returns the address of the actor's system.
     #[inline]
     pub(crate) fn system_address(&self) -> usize {
         Arc::as_ptr(&self.system).addr()

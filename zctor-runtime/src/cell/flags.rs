@@ -104,7 +104,7 @@ impl Core {
         self.signals.load(SeqCst) & WAITED != 0
     }
 
-    /// Returns its waits, and makes [`has_waited`](Core::has_waited) true.
+    /// Returns the actor's waits, and makes [`has_waited`](Core::has_waited) true.
     #[inline]
     pub(crate) fn mark_waiting(&self) -> &Waits {
         if !self.has_waited() {

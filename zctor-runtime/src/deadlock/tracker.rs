@@ -287,17 +287,17 @@ fn withdraw(waits: &Waits) {
 }
 
 /// Ends a poll that left the actor pending. Returns whether it waits for other actors. `shared`
-/// returns the actor itself, for a search, and `waits` is its [`Waiter::mark_waiting`].
+/// returns the actor itself, for a search, and `mark_waiting` is like [`Waiter::mark_waiting`].
 #[inline(always)]
 pub(crate) fn end_poll<'a>(
-    waits: impl FnOnce() -> &'a Waits,
+    mark_waiting: impl FnOnce() -> &'a Waits,
     shared: impl Fn() -> Arc<dyn Waiter>,
 ) -> bool {
     leave_actor();
     match RECORDED.get() {
         0 => false,
         WAITS => {
-            if !publish_waits(waits()) {
+            if !publish_waits(mark_waiting()) {
                 examine(shared());
             }
             true
@@ -318,7 +318,9 @@ fn publish_waits(published: &Waits) -> bool {
     let goes_on = with_records(|records| {
         let goes_on = published.publish(&mut records.waits, &mut records.subtasks, false);
         records.waits.clear();
-        RECORDED.set(u8::from(records.subtasks.is_some()) * OTHERS);
+        // Earlier subtasks were withdrawn at the start of the poll, so none come back.
+        debug_assert!(records.subtasks.is_none());
+        RECORDED.set(0);
         goes_on
     });
     goes_on != Some(false)

@@ -177,7 +177,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     #[inline]
     pub(crate) fn rest_after_single(&mut self) -> bool {
         // With a branch: Rust 1.95 miscompiles `unsettled = usize::from(!rests); rests` if the caller
-        // branches on the result (the MIR pass `SimplifyComparisonIntegral` drops the comparison).
+        // branches on the result: https://github.com/rust-lang/rust/issues/158206
         if !self.mailbox.state.settle_one() {
             return false;
         }

@@ -206,7 +206,7 @@ impl MailboxState {
         self.0.load(Acquire) == 1
     }
 
-    /// Counts out the message of [`has_one`](MailboxState::has_one), if that is still true.
+    /// Counts out the only message. Returns false if another was counted in, or the mailbox closed.
     #[inline]
     pub(crate) fn settle_one(&self) -> bool {
         self.0.compare_exchange(1, 0, SeqCst, Relaxed).is_ok()

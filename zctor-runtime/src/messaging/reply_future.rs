@@ -180,7 +180,7 @@ impl<T, E> Answer<T, E> {
         self.deadline.is_none() && self.rare.is_none() && self.watch.is_none()
     }
 
-    /// Takes the value if it has come, and nothing else is left to do. It is a short way before
+    /// Takes the value if it has come, and nothing else is left to do. It is the fast path before
     /// [`poll`](Answer::poll), which handles all cases.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn take_value(&mut self) -> Option<T> {

@@ -104,7 +104,7 @@ fn find(cache: &mut Cache, value: TypeId) -> Option<&mut dyn Any> {
     Some(&mut *cache[0].1)
 }
 
-/// Gives this thread a list for a type, if need be in place of the last.
+/// Gives this thread a list for a type, if need be in place of the last list.
 fn add_type(value: TypeId, list: fn() -> Box<dyn Any>) {
     let _ = CACHE.try_with(|cache| {
         let mut cache = cache.borrow_mut();
