@@ -98,11 +98,17 @@ pub fn print(all: &[Figures]) {
         };
         let Some(figure) = figure else { continue };
         let verdict = verdict(figure <= target.at_most);
-        let rival = target
-            .rival
-            .map_or(String::new(), |rival| format!(" of {rival}'s"));
+        let detail = match target.rival {
+            Some(rival) => format!(" of {rival}'s"),
+            // Unlike a ratio, a time grows while the machine's host is busy.
+            None => {
+                let rounds = figures.of("zctor").into_iter().flatten();
+                let best = rounds.copied().fold(f64::INFINITY, f64::min);
+                format!(" (best round: {best:.2})")
+            }
+        };
         let Target { row, at_most, .. } = target;
-        println!("{verdict} {row}: {figure:.2}{rival}, wanted: at most {at_most}");
+        println!("{verdict} {row}: {figure:.2}{detail}, wanted: at most {at_most}");
     }
     let tell = all.iter().find(|figures| figures.row.name == "tell-1");
     if let Some(speed) = tell.and_then(|figures| figures.ratio("sampled")) {

@@ -181,6 +181,7 @@ macro_rules! workloads {
                     for counter in &idle {
                         if !queued {
                             counter.add(1).expect("the counter lives");
+                            // Otherwise the ask may queue behind the tell, which is the other row.
                             while counter.queued() > 0 {
                                 std::thread::yield_now();
                             }
