@@ -13,8 +13,8 @@
 // 573,000.
 //
 // A message generates a declaration, a handler, a method of the handle and a check of the parameter
-// names: some seventy bodies for an actor with ten messages. The largest is `dispatch`, which
-// `expand::dispatch` splits.
+// names: some seventy bodies for an actor with ten messages. The largest is `call_handler`, which
+// `expand::handler_match` splits.
 
 #![forbid(unsafe_code)]
 #![deny(
