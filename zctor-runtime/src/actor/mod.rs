@@ -31,6 +31,7 @@ pub(crate) mod spawn;
 pub(crate) mod spawn_child;
 pub(crate) mod spawn_error;
 pub(crate) mod state_source;
+mod stop_order;
 pub(crate) mod task;
 pub(crate) mod timers;
 mod turn;

@@ -31,10 +31,11 @@ use std::task::{Context, Poll, ready};
 
 use async_task::{ScheduleInfo, WithInfo};
 
+use crate::actor::stop_order::stop_order;
 use crate::cell::Core;
 use crate::cell::flags::WAITED;
 use crate::children::ending::Cleanup;
-use crate::children::stop::{Next, StopChildren};
+use crate::children::stop::StopChildren;
 use crate::children::turns::end_turn;
 use crate::deadlock::Waiter;
 use crate::deadlock::tracker;
@@ -338,23 +339,8 @@ impl Drop for ActorTask {
 #[cold]
 fn stop_children(actor: &Arc<dyn AnyActor>, reason: ExitReason, goes_on: bool) -> State {
     let core = actor.core();
-    let mut supervised = None;
-    if let Some(table) = core.child_table() {
-        // The engine of a supervisor that was killed or has crashed.
-        let engine = lock(&table.engine).take();
-        drop(engine);
-        if goes_on {
-            table.pause();
-        }
-        supervised = Some(Arc::clone(table).stop_order(goes_on));
-    }
-    let parent = Arc::clone(actor);
-    let spawned = std::iter::from_fn(move || lock(&parent.links().children).take_last());
-    let order = spawned
-        .map(Next::Afterwards)
-        .chain(supervised.into_iter().flatten());
     State::StoppingChildren(Box::new(Stopping {
-        children: StopChildren::new(Box::new(order), &core.system),
+        children: StopChildren::new(stop_order(actor, goes_on), &core.system),
         cleanup: Cleanup::new(goes_on),
         reason,
         goes_on,
