@@ -15,6 +15,7 @@ use crate::driver::Driver;
 use crate::error::ClusterError;
 use crate::events::ClusterEvent;
 use crate::guard::plain;
+use crate::keeper;
 use crate::names::directory::{Directory, Title, check_name};
 use crate::names::kinds::factory;
 use crate::names::sessions::Sessions;
@@ -59,15 +60,6 @@ pub struct Cluster {
     killed: Predecessors,
 }
 
-/// Closes the directory when the node has left, or the system ends and drops its task.
-struct Keeper(Arc<Directory>);
-
-impl Drop for Keeper {
-    fn drop(&mut self) {
-        self.0.close();
-    }
-}
-
 impl Cluster {
     /// Makes `system` a node. It is ready when the node listens and, if it has seeds, one of them
     /// has answered. Other nodes may follow a moment later.
@@ -81,16 +73,13 @@ impl Cluster {
             queue: config.queue_limit,
         };
         let directory = Directory::new(system, &config.name, limits);
+        let says_goodbye = config.leaves_at_shutdown;
         Pending::named(system, call, async move {
             let system = directory.host.system.clone();
             let sessions = Arc::new(Sessions(Arc::clone(&directory)));
             let driver = Driver::start(&system, config, sessions).await;
             let driver = Arc::new(driver.map_err(ClusterError::Join)?);
-            let (keeper, left) = (Keeper(Arc::clone(&directory)), driver.left());
-            system.spawn(async move {
-                left.await;
-                drop(keeper);
-            });
+            keeper::start(&directory, &driver, says_goodbye);
             Ok(Cluster {
                 directory,
                 driver,
@@ -100,7 +89,8 @@ impl Cluster {
     }
 
     /// Sends what is queued, and leaves the cluster. Remote handles end, and names and groups no
-    /// longer keep their actors alive.
+    /// longer keep their actors alive. [`Config::leave_at_shutdown`] has the shutdown call this when
+    /// the actors need the cluster no more.
     pub fn leave(&self) -> Pending<()> {
         self.call("leaving".to_owned(), |cluster| async move {
             cluster.driver.leave().await;

@@ -29,6 +29,7 @@ pub struct Config {
     join_timeout: Option<Duration>,
     pub(crate) message_limit: usize,
     pub(crate) queue_limit: usize,
+    pub(crate) leaves_at_shutdown: bool,
 }
 
 impl Config {
@@ -45,6 +46,7 @@ impl Config {
             join_timeout: None,
             message_limit: 16 << 20,
             queue_limit: 64 << 20,
+            leaves_at_shutdown: false,
         }
     }
 
@@ -90,6 +92,15 @@ impl Config {
     /// Sets the number of bytes that may wait to be sent to one node: 64 MiB by default.
     pub fn queue_limit(mut self, bytes: usize) -> Self {
         self.queue_limit = bytes;
+        self
+    }
+
+    /// Makes the shutdown of the system end with [`leave`](crate::Cluster::leave), after the actors
+    /// and the replicas have stopped. Use it for a node that is stopped on purpose, such as a pod.
+    ///
+    /// Without it a shutdown says no goodbye, and the other nodes see a node that has died.
+    pub fn leave_at_shutdown(mut self) -> Self {
+        self.leaves_at_shutdown = true;
         self
     }
 

@@ -4,7 +4,8 @@ use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
 use std::sync::Mutex;
 
-use zctor::{OrDrop, Recipient, WeakRecipient};
+use zctor::__private::LogEntry;
+use zctor::{OrDrop, Recipient, System, WeakRecipient};
 
 use crate::Node;
 use crate::guard::{catch, lock};
@@ -78,7 +79,10 @@ impl fmt::Display for ClusterEvent {
 
 /// Delivers events in one order and under no lock: the thread that finds no other at work delivers
 /// all that are queued.
-pub(crate) struct Subscribers(Mutex<Queue>);
+pub(crate) struct Subscribers {
+    queue: Mutex<Queue>,
+    system: System,
+}
 
 struct Queue {
     steps: VecDeque<Step>,
@@ -97,17 +101,30 @@ struct Audience {
     nodes: BTreeSet<Node>,
 }
 
-impl Default for Subscribers {
-    fn default() -> Subscribers {
-        Subscribers(Mutex::new(Queue {
-            steps: VecDeque::new(),
-            audience: Some(Audience::default()),
-        }))
-    }
-}
-
 impl Subscribers {
+    pub(crate) fn new(system: &System) -> Subscribers {
+        Subscribers {
+            queue: Mutex::new(Queue {
+                steps: VecDeque::new(),
+                audience: Some(Audience::default()),
+            }),
+            system: system.unowned(),
+        }
+    }
+
+    /// Gives an event to the subscribers, and to `tracing`.
     pub(crate) fn publish(&self, event: ClusterEvent) {
+        let entry = match &event {
+            ClusterEvent::Joined { node } => LogEntry::info("node_joined").node(node.name()),
+            ClusterEvent::Left { node, .. } => LogEntry::warn("node_left").node(node.name()),
+            ClusterEvent::Lost { node, .. } => LogEntry::warn("tells_lost").node(node.name()),
+            ClusterEvent::NameConflict { name, node } => {
+                LogEntry::warn("name_conflict").node(node.name()).name(name)
+            }
+            ClusterEvent::Problem { .. } => LogEntry::warn("link"),
+        };
+        self.system
+            .report(entry.only_traced(), format_args!("{event}"));
         self.run(Step::Publish(event));
     }
 
@@ -116,7 +133,7 @@ impl Subscribers {
     }
 
     fn run(&self, step: Step) {
-        let mut queue = lock(&self.0);
+        let mut queue = lock(&self.queue);
         queue.steps.push_back(step);
         let Some(mut audience) = queue.audience.take() else {
             return;
@@ -124,7 +141,7 @@ impl Subscribers {
         while let Some(step) = queue.steps.pop_front() {
             drop(queue);
             audience.apply(step);
-            queue = lock(&self.0);
+            queue = lock(&self.queue);
         }
         queue.audience = Some(audience);
     }

@@ -22,6 +22,7 @@ mod events;
 mod guard;
 #[cfg(feature = "inspector")]
 mod inspector;
+mod keeper;
 pub mod link;
 mod names;
 mod pending;

@@ -58,7 +58,8 @@ impl<T: 'static, E: CallError> Pending<T, E> {
     ) -> Self {
         Pending {
             future: Box::pin(future),
-            system: system.unowned(),
+            // Other nodes answer in real time, even if a test has paused tokio's clock.
+            system: system.for_services(),
             call,
         }
     }

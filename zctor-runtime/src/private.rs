@@ -73,6 +73,8 @@ pub use crate::supervision::generated::{child, children, start_child, start_chil
 pub use crate::supervision::handle_calls::StartChild;
 pub use crate::supervision::supervisor::Supervisor;
 pub use crate::system::System;
+pub use crate::system::log_entry::LogEntry;
+pub use crate::system::phases::{Phase, ShutdownHook};
 pub use crate::testing::doubles::{Double, Script, Verify};
 pub use crate::trace::Trace;
 pub use crate::util::ready::{Holds, Inspect, Ready, inspect_by_debug, ready, ready_with};

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use zctor::System;
 
-use crate::actors::tables::{Exports, Host, Limits, Peer};
+use crate::actors::tables::{Exports, Host, Limits, Peer, Tables};
 use crate::events::Subscribers;
 use crate::guard::lock;
 
@@ -23,10 +23,11 @@ impl Host {
     ) -> Arc<Host> {
         Arc::new(Host {
             system: system.unowned(),
+            services: system.for_services(),
             name: name.to_owned(),
             limits,
             exports: Exports::default(),
-            events: Subscribers::default(),
+            events: Subscribers::new(system),
             peers: Mutex::default(),
             at_end: Box::new(at_end),
             starts: Arc::new(Semaphore::new(MAX_STARTS)),
@@ -42,6 +43,13 @@ impl Host {
     /// Returns the sessions, by the names of their nodes.
     pub(crate) fn peers(&self) -> Vec<Arc<Peer>> {
         lock(&self.peers).values().cloned().collect()
+    }
+
+    /// Returns true if all messages and replies are sent, and all tells are confirmed.
+    pub(crate) fn has_delivered_all(&self) -> bool {
+        let is_done = |tables: &mut Tables| tables.outbox.bytes() == 0 && tables.tells.runs() == 0;
+        let peers = self.peers();
+        peers.iter().all(|peer| peer.with(is_done) != Some(false))
     }
 
     /// Returns a time as records have it.

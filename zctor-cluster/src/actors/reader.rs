@@ -297,7 +297,7 @@ impl Reader {
             if self.tick.is_some() || !has_relayed && self.confirmed == self.tells {
                 return Poll::Pending;
             }
-            self.tick = Some(host.system.sleep(TICK));
+            self.tick = Some(host.services.sleep(TICK));
             if is_due {
                 // No loop: in a system that has ended, each sleep is over at once.
                 cx.waker().wake_by_ref();

@@ -32,6 +32,8 @@ pub(crate) struct Limits {
 /// This node, as all its sessions share it.
 pub(crate) struct Host {
     pub(crate) system: System,
+    /// The system for the timers of the node itself, which go by real time.
+    pub(crate) services: System,
     pub(crate) name: String,
     pub(crate) limits: Limits,
     pub(crate) exports: Exports,

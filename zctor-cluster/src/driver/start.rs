@@ -30,7 +30,7 @@ impl Driver {
         config: Config,
         upper: Arc<dyn Upper>,
     ) -> impl Future<Output = Result<Self, JoinError>> + Send + use<> {
-        Self::join(system.unowned(), config, upper)
+        Self::join(system.for_services(), config, upper)
     }
 
     async fn join(

@@ -191,7 +191,7 @@ impl Directory {
             {
                 return Ok(handle);
             }
-            self.host.system.sleep(RETRY).await;
+            self.host.services.sleep(RETRY).await;
         }
     }
 }

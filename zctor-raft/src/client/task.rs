@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use zctor::__private::remote::{Actor, Ending, Problem, Unanswered};
+use zctor::__private::{LogEntry, Phase as ShutdownPhase, ShutdownHook};
 use zctor::{Sleep, System};
 use zctor_cluster::__private::plain;
 use zctor_cluster::Cluster;
@@ -44,6 +45,9 @@ struct Client {
     calls: Vec<OpenCall>,
     timer: Option<(Instant, Sleep)>,
     ending: Ending,
+    hook: ShutdownHook,
+    /// The queue was closed for the shutdown.
+    has_closed: bool,
 }
 
 pub(super) fn start(
@@ -54,7 +58,9 @@ pub(super) fn start(
     queue: Arc<Queue>,
     actor: Actor,
 ) {
-    let system = cluster.system().unowned();
+    let system = cluster.system().for_services();
+    let work = format!("the commands to {}", actor.label());
+    let hook = system.shutdown_hook(ShutdownPhase::Clients, work);
     let (home, limit) = (cluster.name(), cluster.message_limit());
     let lane = |access| Lane::new(access, protocol, home, max_bytes, limit, system.now());
     let mut client = Client {
@@ -69,8 +75,10 @@ pub(super) fn start(
         calls: Vec::new(),
         timer: None,
         ending: Ending::Shutdown,
+        hook,
+        has_closed: false,
     };
-    cluster.system().spawn(async move {
+    system.clone().spawn(async move {
         let mut left = pin!(client.peers.cluster().left());
         client.ending = poll_fn(|cx| match client.poll(cx) {
             Poll::Pending => left.as_mut().poll(cx).map(|()| Ending::NodeLeft {
@@ -92,6 +100,10 @@ pub(super) fn start(
 impl Client {
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Ending> {
         let now = self.system.now();
+        let shuts_down = self.hook.poll_due(cx).is_ready();
+        if shuts_down && !std::mem::replace(&mut self.has_closed, true) {
+            self.queue.close(Phase::Stopping);
+        }
         let phase = self.take_updates(cx.waker(), now);
         if phase == Phase::Killed {
             return Poll::Ready(Ending::Killed);
@@ -109,7 +121,11 @@ impl Client {
         let has_result = self.receive(polled, cx, now);
         self.answer();
         if phase == Phase::Stopping && self.messages.is_empty() {
-            return Poll::Ready(Ending::Normal);
+            return Poll::Ready(if shuts_down {
+                Ending::Shutdown
+            } else {
+                Ending::Normal
+            });
         }
         if has_result || self.poll_timer(cx, now) {
             cx.waker().wake_by_ref();
@@ -202,14 +218,15 @@ impl Client {
         }
     }
 
-    /// Writes the error of a tell's handler to stderr, ever more rarely.
+    /// Reports the error of a tell's handler, ever more rarely.
     fn report_rejected(&mut self, name: &str, error: &str) {
         self.rejected += 1;
         let (count, actor) = (self.rejected, self.actor.label());
         if count <= 8 || count.is_power_of_two() {
-            self.system.report(format_args!(
-                "the tell `{name}` failed in {actor} ({count} so far): {error}"
-            ));
+            self.system.report(
+                LogEntry::warn("tell_rejected").actor(&actor),
+                format_args!("the tell `{name}` failed in {actor} ({count} so far): {error}"),
+            );
         }
     }
 

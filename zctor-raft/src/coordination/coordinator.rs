@@ -38,6 +38,8 @@ use crate::{Config, Replica};
 pub struct Coordinator {
     pub(super) cluster: Cluster,
     pub(super) table: LeasesHandle,
+    /// The system for services: a lease is renewed in real time, and ahead of all actors.
+    system: System,
 }
 
 /// The holder of a lease, as the group knows it.
@@ -61,7 +63,7 @@ impl Coordinator {
         config: Config,
     ) -> crate::Pending<Replica<Leases>> {
         let start = Leases::replicate(cluster, group, config, Table::default());
-        let system = cluster.system().unowned();
+        let system = cluster.system().for_services();
         let (node, group) = (cluster.clone(), group.to_owned());
         crate::Pending::new(cluster.system(), async move {
             let replica = start.await?;
@@ -78,6 +80,7 @@ impl Coordinator {
         Coordinator {
             cluster: cluster.clone(),
             table: Leases::connect(cluster, group),
+            system: cluster.system().for_services(),
         }
     }
 
@@ -93,7 +96,7 @@ impl Coordinator {
     }
 
     pub(super) fn system(&self) -> &System {
-        self.cluster.system()
+        &self.system
     }
 
     pub(super) fn call<T: 'static, F>(

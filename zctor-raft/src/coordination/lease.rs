@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::select;
 use tokio::sync::Notify;
+use zctor::__private::LogEntry;
 use zctor_cluster::__private::lock;
 
 use super::table::Grant;
@@ -59,8 +60,10 @@ impl Coordinator {
                 match this.try_acquire(&name, duration).await {
                     Err(error @ LeaseError::Unavailable(_)) if !has_reported => {
                         has_reported = true;
-                        this.system()
-                            .report(format_args!("still waiting for {name:?}: {error}"));
+                        this.system().report(
+                            LogEntry::warn("lease").name(&name),
+                            format_args!("still waiting for {name:?}: {error}"),
+                        );
                     }
                     Err(LeaseError::Held { .. } | LeaseError::Unavailable(_)) => {}
                     result => return result,

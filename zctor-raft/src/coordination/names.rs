@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
+use zctor::__private::Phase;
 use zctor::Handle;
 use zctor_cluster::{ClusterError, Remote};
 
@@ -38,12 +39,15 @@ impl Coordinator {
                 .register(&alias, &actor)
                 .map_err(LeaseError::from_cluster)?;
             let (claim, lost, stopped) = (Arc::clone(&lease.claim), lease.lost(), actor.stopped());
+            let work = format!("the name {name:?} to be released");
+            let releasing = this.system().shutdown_hook(Phase::Leases, work);
             this.system().spawn(async move {
                 let has_stopped = matches!(select(lost, pin!(stopped)).await, Either::Right(_));
                 claim.coordinator.cluster.unregister(&alias);
                 if has_stopped {
                     claim.release_in_background();
                 }
+                drop(releasing);
             });
             Ok(lease)
         })

@@ -1,6 +1,7 @@
 //! [`Singleton`]: an actor that runs while its node holds a lease.
 
 use std::fmt;
+use std::future::pending;
 use std::marker::PhantomData;
 use std::pin::pin;
 use std::sync::Arc;
@@ -8,6 +9,7 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use tokio::sync::Semaphore;
+use zctor::__private::{LogEntry, Phase};
 use zctor::{ExitReason, Handle, System};
 use zctor_cluster::__private::{catch, dispose};
 use zctor_cluster::Remote;
@@ -22,7 +24,8 @@ const RESTART_DELAY: Duration = Duration::from_secs(1);
 
 /// This node's candidacy to run the one instance of an actor, from [`Coordinator::singleton`].
 ///
-/// It lasts until [`stop`](Singleton::stop) or the end of its node, also if this is dropped.
+/// It lasts until [`stop`](Singleton::stop) or the end of its node, also if this is dropped. A
+/// shutdown of the system stops it, and releases the lease.
 pub struct Singleton<P> {
     candidate: Arc<Candidate>,
     protocol: PhantomData<fn() -> P>,
@@ -77,10 +80,18 @@ impl Coordinator {
             stopped: Semaphore::new(0),
         });
         let running = Running(Arc::clone(&candidate));
+        let work = format!("the singleton {name:?} to release its lease");
+        let mut actors_stop = self.system().shutdown_hook(Phase::Actors, work.clone());
+        let releasing = self.system().shutdown_hook(Phase::Leases, work);
         self.system().spawn(async move {
-            running.0.run::<P>(&mut spawn).await;
+            let stop_at_shutdown = async {
+                actors_stop.due().await;
+                running.0.stopping.close();
+                pending::<()>().await;
+            };
+            unless(stop_at_shutdown, running.0.run::<P>(&mut spawn)).await;
             dispose(spawn);
-            drop(running);
+            drop((running, releasing));
         });
         Ok(Singleton {
             candidate,
@@ -124,7 +135,9 @@ impl Candidate {
                 Some(Err(error @ LeaseError::WrongGroup(_))) => return self.report(&error),
                 Some(Err(error)) => self.report(&error),
                 Some(Ok(lease)) => {
-                    match catch(|| Handle::<P>::clone(&spawn(system, lease.token()))) {
+                    match catch(|| {
+                        Handle::<P>::clone(&spawn(self.coordinator.cluster.system(), lease.token()))
+                    }) {
                         Ok(actor) => self.host(lease, actor).await,
                         Err(panic) => {
                             self.report(&panic);
@@ -168,9 +181,10 @@ impl Candidate {
 
     fn report(&self, problem: &dyn fmt::Display) {
         let (name, system) = (&self.name, self.coordinator.system());
-        system.report(format_args!(
-            "the singleton {name:?} has not started: {problem}"
-        ));
+        system.report(
+            LogEntry::warn("singleton").name(name),
+            format_args!("the singleton {name:?} has not started: {problem}"),
+        );
     }
 }
 

@@ -129,6 +129,7 @@ impl Peers {
             drop(routes);
             self.cluster()
                 .system()
+                .for_services()
                 .spawn(self.clone().look_up(node.to_owned()));
         }
         Either::Right(later)

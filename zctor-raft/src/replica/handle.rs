@@ -21,7 +21,8 @@ use crate::typed::Replicated;
 /// This node's replica of a replicated actor.
 ///
 /// A clone is cheap. The replica runs until [`stop`](Replica::stop), a failure, or the end of its
-/// node, also without a `Replica`. zctor's `docs/replication-operations.md` has examples.
+/// node, also without a `Replica`. A shutdown of its system stops it after the actors, as `stop` does.
+/// zctor's `docs/replication-operations.md` has examples.
 ///
 /// Changes of the members and of the leader work on any member and under load. They need a
 /// majority, and are tried until [`Config::change_timeout`] ends them with
@@ -226,10 +227,7 @@ impl Control {
         let (member, stopped) = (self.running.member.clone(), self.stopped());
         Pending::new(self.cluster.system(), async move {
             if let Some(member) = member.upgrade() {
-                member.scope.clone().spawn(async move {
-                    member.transfer_to_best().await;
-                    member.stop(Ok(()));
-                });
+                member.hand_over_and_stop();
             }
             stopped.await
         })

@@ -1,12 +1,15 @@
 //! The task that opens, runs and closes a replica.
 
+use std::pin::pin;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
+use futures_util::future::{Either, select};
 use openraft_rt::{Instant, WatchReceiver, WatchSender};
 use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore, mpsc, oneshot};
-use zctor::Spawn;
+use zctor::__private::remote::spawn_service;
+use zctor::__private::{LogEntry, Phase, ShutdownHook};
 use zctor_cluster::{Cluster, ClusterError};
 
 use super::endpoint::Endpoint;
@@ -67,7 +70,9 @@ pub(super) async fn launch(
     machine: Machine,
 ) -> Result<Running, ReplicaError> {
     config.check(cluster, name)?;
-    let scope = Scope::new(cluster.system(), config.election_timeout / 2);
+    let system = cluster.system().for_services();
+    let hook = system.shutdown_hook(Phase::Replicas, format!("the replica {name:?} to stop"));
+    let scope = Scope::new(&system, config.election_timeout / 2);
     let launch = Launch {
         name: name.to_owned(),
         config,
@@ -76,19 +81,26 @@ pub(super) async fn launch(
         scope: scope.clone(),
     };
     let (started, result) = oneshot::channel();
-    cluster.system().spawn(scope.run(launch.run(started)));
+    system.spawn(scope.run(launch.run(started, hook)));
     let mut unclaimed = result.await.unwrap_or(Err(ReplicaError::Stopped))?;
     unclaimed.0.take().ok_or(ReplicaError::Stopped)
 }
 
 impl Launch {
-    async fn run(self, started: oneshot::Sender<Result<Unclaimed, ReplicaError>>) {
+    async fn run(
+        self,
+        started: oneshot::Sender<Result<Unclaimed, ReplicaError>>,
+        mut hook: ShutdownHook,
+    ) {
         let (stopper, mut stop) = mpsc::channel(1);
         let (member, backup) = match self.open(stopper).await {
             Ok(opened) => opened,
             Err(error) => return drop(started.send(Err(error))),
         };
-        let endpoint = RaftEndpoint::spawn(member.system(), Endpoint(Arc::clone(&member)));
+        let endpoint = RaftEndpointHandle::from(spawn_service(
+            member.system(),
+            Endpoint(Arc::clone(&member)),
+        ));
         if let Err(error) = member.start(&endpoint, backup).await {
             let error = stop.try_recv().ok().and_then(Result::err).unwrap_or(error);
             member.close(endpoint).await;
@@ -100,9 +112,22 @@ impl Launch {
             end,
         };
         drop(started.send(Ok(Unclaimed(Some(running)))));
-        let reason = stop.recv().await.unwrap_or(Ok(()));
+        let reason = {
+            let mut stopped = pin!(stop.recv());
+            match select(stopped.as_mut(), pin!(hook.due())).await {
+                Either::Left((reason, _)) => reason,
+                Either::Right(_) => {
+                    member.hand_over_and_stop();
+                    stopped.await
+                }
+            }
+        };
+        let reason = reason.unwrap_or(Ok(()));
         if let Err(error) = &reason {
-            member.report(&format!("stopped: {error}"));
+            member.report(
+                LogEntry::error("replica_stopped"),
+                &format!("stopped: {error}"),
+            );
         }
         let status = Status {
             role: Role::Stopped,
@@ -308,6 +333,15 @@ impl Member {
             }
         }
         Ok(())
+    }
+
+    /// Stops the replica. A leader first tries to hand over.
+    pub(super) fn hand_over_and_stop(self: &Arc<Self>) {
+        let member = Arc::clone(self);
+        self.scope.spawn(async move {
+            member.transfer_to_best().await;
+            member.stop(Ok(()));
+        });
     }
 
     /// Frees the name, the tasks, the state and the files. To the group this is a crash.

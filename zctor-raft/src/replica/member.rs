@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use openraft::RaftMetrics;
 use openraft_rt::WatchReceiver;
 use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore};
+use zctor::__private::LogEntry;
 use zctor::System;
 
 use super::heartbeats::Throttle;
@@ -124,14 +125,16 @@ impl Member {
         };
         let before = self.warnings().insert(topic, text.clone());
         if before.as_ref() != Some(&text) {
-            self.report(&text);
+            self.report(LogEntry::warn("replica"), &text);
         }
     }
 
-    pub(super) fn report(&self, text: &str) {
+    pub(super) fn report(&self, entry: LogEntry<'_>, text: &str) {
         let (name, node) = (&self.name, self.node());
-        self.system()
-            .report(format_args!("replica {name:?} on {node:?}: {text}"));
+        self.system().report(
+            entry.node(node).name(name),
+            format_args!("replica {name:?} on {node:?}: {text}"),
+        );
     }
 
     pub(super) fn stop(&self, reason: Result<(), ReplicaError>) {

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use futures_util::future::{Either, select};
 use openraft::{ChangeMembers, Precondition, RaftMetrics, ReadPolicy};
+use zctor::__private::LogEntry;
 
 use super::ReplicaError;
 use super::config::{MAX_MEMBERS, check_node_name};
@@ -156,7 +157,10 @@ impl Member {
             .get(self.node())
             .is_some_and(|it| *it < status.committed);
         if lags && self.store.is_backlogged() {
-            self.report("the disk is too slow for a leader: handing over");
+            self.report(
+                LogEntry::warn("replica"),
+                "the disk is too slow for a leader: handing over",
+            );
             let limit = self.config.election_timeout * 2;
             self.system()
                 .timeout(limit, self.transfer_to_best())

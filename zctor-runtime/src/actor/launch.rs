@@ -32,6 +32,15 @@ pub(crate) fn spawn_with<P: Protocol>(
     first: impl FnOnce(&Arc<Cell<P>>) -> MessageLoop,
 ) -> Handle<P> {
     let cell = Cell::<P>::new(Arc::clone(system.inner()), None, P::MAILBOX);
+    start(cell, first)
+}
+
+/// Registers a new cell, and starts its task.
+#[inline]
+pub(crate) fn start<P: Protocol>(
+    cell: Arc<Cell<P>>,
+    first: impl FnOnce(&Arc<Cell<P>>) -> MessageLoop,
+) -> Handle<P> {
     let actor = Arc::clone(&cell) as Arc<dyn AnyActor>;
     match actor.register() {
         Ok(()) => task::start(actor, first(&cell)),

@@ -13,7 +13,7 @@ use crate::actor::context::Context;
 use crate::actor::handler::Counters;
 use crate::actor::turn::Turn;
 use crate::cell::parent_link::ParentLink;
-use crate::cell::{Cell, Core};
+use crate::cell::{Cell, Core, in_own_frame, is_large};
 use crate::children::queue::Stage;
 use crate::exit::{ExitKind, Place, ShutdownReason};
 use crate::failure::Failure;
@@ -38,6 +38,9 @@ where
     P: Protocol,
     S: Behavior<P>,
 {
+    if const { is_large::<P>() } {
+        return in_own_frame(|| Box::pin(run::<P, S>(state, Arc::clone(cell))));
+    }
     Box::pin(run::<P, S>(state, Arc::clone(cell)))
 }
 

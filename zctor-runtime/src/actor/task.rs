@@ -78,36 +78,42 @@ struct Stopping {
 /// Starts the task of an actor with its first incarnation.
 pub(crate) fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
     let core = actor.core();
-    let system = Arc::clone(&core.system);
-    let schedule = move |task, info: ScheduleInfo| {
-        system.executor.schedule(task, info.woken_while_running);
+    let executor = match core.is_service() {
+        true => &core.system.services,
+        false => &core.system.executor,
     };
     let mut task = ActorTask {
         actor: Arc::clone(&actor),
         state: State::Running(first),
     };
     let builder = async_task::Builder::new().metadata(TaskTag::of(core.id, core.is_dedicated()));
-    // A task of its own type measures the waits for a thread, so that others pay nothing for it.
-    let (runnable, task) = match core.meter.clone() {
-        None => builder.spawn(|_| task, WithInfo(schedule)),
-        Some(meter) => {
-            let polled = Arc::clone(&meter);
-            let task = poll_fn(move |cx| {
-                polled.polled();
-                Pin::new(&mut task).poll(cx)
-            });
-            let schedule = move |task, info| {
+    // Actors with metrics and services have a task of another type, so that the others pay nothing
+    // for them.
+    let (runnable, task) = if core.meter.is_none() && !core.is_service() {
+        let system = Arc::clone(&core.system);
+        let schedule = move |task, info: ScheduleInfo| {
+            system.executor.schedule(task, info.woken_while_running);
+        };
+        builder.spawn(|_| task, WithInfo(schedule))
+    } else {
+        let task = poll_fn(move |cx| {
+            task.actor.measure(ActorMeter::polled);
+            Pin::new(&mut task).poll(cx)
+        });
+        let (executor, meter) = (Arc::clone(executor), core.meter.clone());
+        let schedule = move |task, info: ScheduleInfo| {
+            if let Some(meter) = &meter {
                 meter.scheduled();
-                schedule(task, info);
-            };
-            builder.spawn(|_| task, WithInfo(schedule))
-        }
+            }
+            executor.schedule(task, info.woken_while_running);
+        };
+        builder.spawn(|_| task, WithInfo(schedule))
     };
     task.detach();
     core.set_waker(runnable.waker());
     // Not by `Runnable::schedule`, which clones and drops a waker.
     core.measure(ActorMeter::scheduled);
-    core.system.executor.schedule(runnable, false);
+    executor.schedule(runnable, false);
 }
 
 impl Future for ActorTask {
@@ -253,6 +259,7 @@ fn poll_message_loop(
     incarnation: &mut MessageLoop,
     cx: &mut Context<'_>,
 ) -> Poll<ExitReason> {
+    core.system.ticker.begin_poll();
     tracker::begin_poll(core.rests_waiting().then(|| core.waits()), cx);
     let handled = core.handled.load(Relaxed);
     let polled = catch_unwind(AssertUnwindSafe(|| incarnation.as_mut().poll(cx)));

@@ -10,7 +10,7 @@ use std::task::{Poll, ready};
 use crate::actor::batching::{Batched, Collecting, Collects, Origin, Work};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
-use crate::cell::Cell;
+use crate::cell::{Cell, Core};
 use crate::executor::message_hooks;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::fill;
@@ -22,7 +22,7 @@ use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol, QueueOf};
 use crate::supervision::engine::Engine;
 
-/// The number of messages that an actor handles before it yields.
+/// The most messages that an actor handles before it yields. A tick ends its turn earlier.
 const TURN: u8 = 128;
 
 /// Returns true if messages are collected into batches.
@@ -103,7 +103,8 @@ impl<'a, P: Protocol> Turn<'a, P> {
             }
             self.rested = false;
         }
-        if self.left == 0 {
+        let cell = ctx.cell();
+        if self.left == 0 || !cell.system.ticker.poll_is_in_time() && is_overdue(cell, self.left) {
             return self.yield_now(ctx);
         }
         if const { collects::<P, S>() }
@@ -482,6 +483,21 @@ impl<'a, P: Protocol> Turn<'a, P> {
             self.inbox.rest()
         }
     }
+}
+
+/// Returns true if a tick has ended the turn of an actor that has `left` messages to go.
+#[cold]
+fn is_overdue(core: &Core, left: u8) -> bool {
+    let (ticker, handled) = (&core.system.ticker, TURN.saturating_sub(left));
+    if core.is_dedicated() {
+        // No other actor waits for its thread.
+        return false;
+    }
+    // A single message is no backlog, and not worth waking the monitor thread for.
+    if handled > 1 {
+        ticker.demand();
+    }
+    handled > 0 && ticker.poll_has_expired()
 }
 
 /// Returns true if the actor has neither events of its own, nor a flag to act on.

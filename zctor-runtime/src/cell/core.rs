@@ -66,6 +66,8 @@ pub(crate) struct Core {
 pub(crate) struct Rare {
     pub(crate) name: OnceLock<Arc<str>>,
     pub(crate) tally: Tally,
+    /// The actor belongs to a service: see `system/phases.rs`.
+    is_service: AtomicBool,
     pub(crate) links: Links,
     pub(crate) waits: Waits,
     pub(crate) inspection: Mutex<Option<Box<Inspection>>>,
@@ -175,6 +177,17 @@ impl Core {
     /// Returns the number of the current incarnation, from 1.
     pub(crate) fn incarnation(&self) -> u64 {
         self.parent_link().map_or(1, ParentLink::incarnation)
+    }
+
+    /// Makes this the actor of a service. Called before it is registered.
+    pub(crate) fn set_service(&self) {
+        self.rare().is_service.store(true, Relaxed);
+    }
+
+    pub(crate) fn is_service(&self) -> bool {
+        self.rare
+            .get()
+            .is_some_and(|it| it.is_service.load(Relaxed))
     }
 
     pub(crate) fn parent_link(&self) -> Option<&ParentLink> {

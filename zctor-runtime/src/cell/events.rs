@@ -8,6 +8,7 @@ use crate::deadlock::cycle::WaitCycle;
 use crate::exit::ExitReason;
 use crate::lifecycle::event::{EventKind, Source};
 use crate::lifecycle::event_kinds::EventKinds;
+use crate::system::log_entry::LogEntry;
 
 impl Core {
     /// Records an event of this actor, if one of its `sets` is read. There is none after the end.
@@ -27,6 +28,10 @@ impl Core {
     }
 
     pub(crate) fn record_deadlock(&self, cycle: &WaitCycle) {
+        // The actors get an error, so stderr has a line only if one of them crashes with it.
+        let (entry, actor) = (LogEntry::warn("deadlock").only_traced(), self.label());
+        self.system
+            .report(entry.actor(&actor), format_args!("deadlock: {cycle}"));
         self.record(EventKinds::DEADLOCKS, || EventKind::Deadlock {
             cycle: cycle.clone(),
         });

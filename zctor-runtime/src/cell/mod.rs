@@ -42,11 +42,24 @@ use crate::mailbox::Mailbox;
 use crate::protocol::{Protocol, QueueOf, Thread};
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
+use crate::system::stacks::ALWAYS_FITS;
 
 #[repr(C)]
 pub(crate) struct Cell<P: Protocol> {
     core: Core,
     pub(crate) mailbox: Mailbox<P::Envelope, QueueOf<P>>,
+}
+
+/// Returns true if the messages of a protocol may be too large for a stack.
+pub(crate) const fn is_large<P: Protocol>() -> bool {
+    size_of::<P::Envelope>() > ALWAYS_FITS
+}
+
+/// Keeps the stack that `work` needs out of its caller's frame. Otherwise the caller could overflow
+/// the stack before it has warned of that.
+#[inline(never)]
+pub(crate) fn in_own_frame<T>(work: impl FnOnce() -> T) -> T {
+    work()
 }
 
 impl<P: Protocol> Deref for Cell<P> {
@@ -61,6 +74,20 @@ impl<P: Protocol> Deref for Cell<P> {
 impl<P: Protocol> Cell<P> {
     /// Returns a cell with one holder. The capacity of a pool is that of each of its workers.
     pub(crate) fn new(
+        system: Arc<SystemInner>,
+        name: Option<Arc<str>>,
+        mailbox: crate::protocol::Mailbox,
+    ) -> Arc<Cell<P>> {
+        if const { is_large::<P>() } {
+            let dedicated = matches!(P::THREAD, Thread::Dedicated);
+            let bytes = size_of::<P::Envelope>();
+            system.check_message_size(TypeId::of::<P>(), P::NAME, bytes, dedicated);
+            return in_own_frame(|| Cell::of_enum(system, name, mailbox));
+        }
+        Cell::of_enum(system, name, mailbox)
+    }
+
+    fn of_enum(
         system: Arc<SystemInner>,
         name: Option<Arc<str>>,
         mailbox: crate::protocol::Mailbox,

@@ -37,6 +37,12 @@ impl Core {
     pub(crate) fn end_reason(&self) -> Option<ExitReason> {
         let reason = self.stage.reason();
         if let None | Some(ExitReason::Shutdown) = reason
+            && self.executor().has_lost_runtime()
+        {
+            let why = ShutdownReason::Said("the tokio runtime of its system was dropped".into());
+            return Some(ExitReason::ShutdownFor(Box::new(why)));
+        }
+        if let None | Some(ExitReason::Shutdown) = reason
             && let Some(link) = self.parent_link()
             && let Some(supervisor) = link.dropped_supervisor.get()
         {

@@ -55,7 +55,7 @@ pub(crate) fn on_actor_thread() -> bool {
 }
 
 /// Runs `work` on this thread as on a worker thread, where a wait is refused.
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
+#[inline]
 pub(crate) fn as_worker<T>(work: impl FnOnce() -> T) -> T {
     let _before = scopeguard::guard(ROLE.replace(Role::Worker), |before| ROLE.set(before));
     work()
@@ -192,12 +192,30 @@ pub(crate) fn poll_until(limit: Duration, mut condition: impl FnMut() -> bool) -
 pub fn wait<F: Future>(future: F) -> Result<F::Output, WaitInHandler> {
     #[cfg(feature = "tokio")]
     if !on_worker_thread()
-        && crate::executor::tokio_context::on_single_thread()
-        && simulations().is_empty()
+        && let Some(refusal) = refusal_by_tokio()
     {
-        return Err(WaitInHandler(Refusal::Runtime));
+        return Err(WaitInHandler(refusal));
     }
     wait_unless_worker(future).ok_or(WaitInHandler(Refusal::Worker))
+}
+
+/// Returns the reason why this thread must not block, if a system needs it for a tokio runtime.
+#[cfg(feature = "tokio")]
+fn refusal_by_tokio() -> Option<Refusal> {
+    if !crate::executor::tokio_context::on_needed_thread() {
+        let stalls = crate::executor::on_tokio::would_stall_a_host();
+        return (stalls && simulations().is_empty()).then_some(Refusal::Undriven);
+    }
+    let workers = tokio::runtime::Handle::try_current()
+        .ok()?
+        .metrics()
+        .num_workers();
+    let refusal = if workers == 1 {
+        Refusal::Runtime
+    } else {
+        Refusal::TokioWorker
+    };
+    simulations().is_empty().then_some(refusal)
 }
 
 /// Like [`wait`], but not refused on the only thread of a tokio runtime. Returns None on a worker
@@ -288,7 +306,11 @@ fn simulate_until_woken(waker: &ThreadWaker, simulations: &[Rc<dyn Simulation>])
 /// - in a handler that runs on a shared worker thread, since the wait would block other actors;
 /// - with the feature `tokio`, in async code on the only thread of a tokio runtime in which the
 ///   handlers of a system run, since no tokio future that they await would ever be ready. While
-///   such a system lives, every wait there is refused, also one that has nothing to do with it.
+///   such a system lives, every wait there is refused, also one that has nothing to do with it;
+/// - with `System::on_tokio`, in a task on any worker of that runtime, since the actor may be queued
+///   for the same worker;
+/// - with `System::on_tokio` on a current-thread runtime, after its `block_on` has returned, since no
+///   thread would run the actor. It takes a second to find that out.
 ///
 /// ```
 /// # use zctor::prelude::*;
@@ -319,19 +341,25 @@ enum Refusal {
     /// The tokio runtime of the handlers needs it.
     #[cfg_attr(not(feature = "tokio"), allow(dead_code))]
     Runtime,
+    /// It is one of several workers of the tokio runtime that runs the actors.
+    #[cfg_attr(not(feature = "tokio"), allow(dead_code))]
+    TokioWorker,
+    /// It has left the `block_on` of the tokio runtime that runs the actors.
+    #[cfg_attr(not(feature = "tokio"), allow(dead_code))]
+    Undriven,
 }
 
 impl WaitInHandler {
-    /// Returns true if the thread belongs to a tokio runtime, and not to the actors.
+    /// Returns true if the thread is the only one of a tokio runtime.
     pub(crate) fn is_in_runtime(self) -> bool {
-        self.0 == Refusal::Runtime
+        matches!(self.0, Refusal::Runtime | Refusal::Undriven)
     }
 
     pub(crate) const RUNTIME_TEXT: &str = "`.wait()` was called in async code on the only thread of the \
          tokio runtime that the handlers run in, which would stand still; `.await` instead";
-    pub(crate) const TEXT: &str = "`.wait()` was called in a handler on a thread that other actors \
-         need, too; make the handler an `async fn` and `.await` instead, or give the actor a thread \
-         of its own with `#[actor(thread = dedicated)]` (a simulation has one thread for all)";
+    pub(crate) const TEXT: &str = "`.wait()` was called in a handler or a tokio task, on a thread that \
+         other actors need, too; make the handler an `async fn` and `.await` instead, or give the actor \
+         a thread of its own with `#[actor(thread = dedicated)]` (a simulation has one thread for all)";
 }
 
 impl fmt::Display for WaitInHandler {
@@ -339,6 +367,14 @@ impl fmt::Display for WaitInHandler {
         f.write_str(match self.0 {
             Refusal::Worker => Self::TEXT,
             Refusal::Runtime => Self::RUNTIME_TEXT,
+            Refusal::TokioWorker => {
+                "`.wait()` was called on a worker of the tokio runtime that runs the actors, which \
+                 may need this very thread; `.await` instead"
+            }
+            Refusal::Undriven => {
+                "`.wait()` was called while no thread drives the tokio runtime that runs the actors; \
+                 `.await` instead, inside its `block_on`"
+            }
         })
     }
 }

@@ -25,6 +25,7 @@ pub(crate) fn worker_index() -> usize {
     WORKER.get()
 }
 
+#[inline]
 pub(crate) fn set_worker_index(index: usize) {
     WORKER.set(index);
 }
@@ -42,9 +43,11 @@ pub(crate) struct Measuring {
 pub struct WorkerMetrics {
     /// The number of the worker, from 0.
     pub index: usize,
-    /// The real time in which it had a task, also while a handler blocked it.
+    /// The real time in which it had a task, also while a handler blocked it. For a worker of
+    /// tokio this includes all of tokio's tasks, and grows only between two of them.
     pub busy: Duration,
-    /// The number of times that it took tasks from the queue of another worker.
+    /// The number of times that it took tasks from the queue of another worker. Always 0 for a
+    /// worker of tokio.
     pub steals: u64,
 }
 

@@ -1,15 +1,17 @@
 //! The executor runs the tasks of a system, and is its only source of time, timers, threads and
 //! random numbers.
 //!
-//! Two types implement the trait [`Executor`]: `threads::executor` with worker threads and the
-//! monotonic clock, and the simulation (`testing::sim`) with a single thread, virtual time and a
-//! schedule drawn from a seed. A simulation reproduces a run only if everything that could differ
-//! between two runs goes through this trait. So outside of these two and of `block_on` no code
+//! Three types implement the trait [`Executor`]: `threads::executor` with worker threads and the
+//! monotonic clock, `on_tokio::executor` with the workers and the clock of a tokio runtime, and the
+//! simulation (`testing::sim`) with a single thread, virtual time and a schedule drawn from a seed.
+//! A simulation reproduces a run only if everything that could differ
+//! between two runs goes through this trait. So outside of these three and of `block_on` no code
 //! reads a clock, draws a random number, or starts, parks or blocks a thread, and no code iterates
 //! a `HashMap` where the order could be observed. (One exception: an actor that ends yields its
 //! thread while a sender is between counting its message and pushing it.)
 //!
-//! Tasks have no priorities. Messages have one: `#[priority(high)]`.
+//! Actors have no priorities; their messages have one, `#[priority(high)]`. The tasks that keep a
+//! system alive go before all actors: see [`Executor::for_services`].
 //!
 //! Begin with the trait, then read `threads/run_queue.rs` and `threads/worker.rs`. The folder uses
 //! `util`, `id` and `deadlock`.
@@ -20,8 +22,11 @@ pub(crate) mod coarse_clock;
 pub(crate) mod deadline;
 pub(crate) mod load;
 pub(crate) mod message_hooks;
+#[cfg(feature = "tokio")]
+pub(crate) mod on_tokio;
 pub(crate) mod task;
 pub(crate) mod threads;
+pub(crate) mod ticker;
 pub(crate) mod timer_queue;
 pub(crate) mod tokio_context;
 
@@ -33,6 +38,7 @@ use crate::executor::coarse_clock::CoarseClock;
 use crate::executor::load::WorkerMetrics;
 use crate::executor::message_hooks::{MessageHooks, NoHooks};
 use crate::executor::task::{Runnable, TaskTag};
+use crate::executor::ticker::Ticker;
 use crate::executor::timer_queue::{TimerAction, TimerId};
 use crate::executor::tokio_context::TokioContext;
 use crate::id::{ActorId, ActorLabel};
@@ -97,6 +103,17 @@ pub(crate) trait Executor: Send + Sync {
     /// thread.
     fn check_killed(&self) {}
 
+    /// Returns the executor for *services*: heartbeats, elections, leases and the shutdown. Their
+    /// tasks never wait behind a backlog of messages. None in a simulation, where no task takes time.
+    fn for_services(&self) -> Option<Arc<dyn Executor>> {
+        None
+    }
+
+    /// Returns the ticker that ends long turns.
+    fn ticker(&self) -> Arc<Ticker> {
+        Arc::new(Ticker::new(None))
+    }
+
     /// Returns the coarse clock, if this executor advances one.
     fn coarse_clock(&self) -> Option<Arc<CoarseClock>> {
         None
@@ -136,6 +153,25 @@ pub(crate) trait Executor: Send + Sync {
         None
     }
 
+    /// Returns true if the clock is tokio's and paused: it jumps to the next timer whenever the
+    /// runtime is idle, although our own threads may be at work.
+    fn clock_jumps(&self) -> bool {
+        false
+    }
+
+    /// Returns true if handlers may not make progress while the calling thread blocks.
+    fn needs_this_thread(&self) -> bool {
+        self.context().needs_this_thread()
+    }
+
+    /// Runs the actors on our own threads from now on, if they run on those of tokio.
+    fn leave_runtime(&self) {}
+
+    /// Returns true if the actors ran on a tokio runtime that was dropped before their system.
+    fn has_lost_runtime(&self) -> bool {
+        false
+    }
+
     /// Returns the context in which handlers and other user code run.
     fn context(&self) -> &TokioContext {
         static NONE: LazyLock<TokioContext> = LazyLock::new(TokioContext::default);
@@ -152,7 +188,7 @@ pub(crate) fn virtual_time(elapsed: Duration) -> SystemTime {
 /// Blocking work.
 pub(crate) type Job = Box<dyn FnOnce() + Send>;
 
-/// The system, as its monitor thread asks and tells it about actors that block threads.
+/// The system, as its executor asks and tells it about actors that cannot make progress.
 pub(crate) trait StallHandler: Send + Sync {
     fn is_killed(&self, actor: ActorId) -> bool;
 
@@ -164,6 +200,10 @@ pub(crate) trait StallHandler: Send + Sync {
 
     /// Reports that a task has blocked its worker thread for `so_long`.
     fn thread_blocked(&self, task: TaskTag, so_long: Duration, replacement: &Replacement);
+
+    /// Shuts down, because the tokio runtime on which the actors ran is being dropped.
+    #[cfg(feature = "tokio")]
+    fn runtime_dropped(self: Arc<Self>);
 }
 
 /// The outcome of replacing a blocked worker thread.
@@ -175,6 +215,8 @@ pub(crate) enum Replacement {
     NoMore(usize),
     /// The operating system gives no thread.
     Refused(io::Error),
+    /// The thread is a worker of tokio.
+    NotOurs,
 }
 
 /// Returns the executor whose clock limits a wait of a test: the test could not advance a manual

@@ -3,14 +3,14 @@
 //! While the only thread of a tokio runtime blocks, its timers, sockets and tasks make no progress.
 //! A handler that awaits one of them never ends then, and a wait for that handler on that thread
 //! would last for ever. So this module also knows whether a thread is the only one of a runtime
-//! that handlers run in.
+//! that handlers run in, or any worker of a runtime that runs the actors themselves.
 //!
-//! Handlers are not polled within tokio's budget for its tasks. The only public way to do so is
+//! On our own workers, handlers are not polled within tokio's budget for its tasks. The only public way to do so is
 //! `Handle::block_on` around each poll of an actor, and then no handler could call `block_on` itself,
 //! which handlers on a dedicated thread may do.
 
 #[cfg(feature = "tokio")]
-pub(crate) use self::with_tokio::{TokioContext, on_single_thread};
+pub(crate) use self::with_tokio::{TokioContext, on_needed_thread, within};
 #[cfg(not(feature = "tokio"))]
 pub(crate) use self::without_tokio::TokioContext;
 
@@ -71,7 +71,7 @@ mod with_tokio {
         for_stop: Option<Handle>,
         /// The runtimes that end with the system.
         own: Vec<Runtime>,
-        single_thread: Option<SingleThread>,
+        needed: Option<NeededThreads>,
     }
 
     /// Returns None at the very end of a thread, where tokio's own storage is gone and `enter`
@@ -80,6 +80,15 @@ mod with_tokio {
         let here = Handle::try_current();
         let is_over = here.is_err_and(|error| error.is_thread_local_destroyed());
         (!is_over).then(|| handle.enter())
+    }
+
+    /// Runs `work` in the context of a runtime. None at the very end of a thread.
+    pub(crate) fn within<T>(handle: &Handle, work: impl FnOnce() -> T) -> Option<T> {
+        // Tokio cannot enter a context while it spawns in one, as when it drops a refused task.
+        if Handle::try_current().is_ok_and(|here| here.id() == handle.id()) {
+            return Some(work());
+        }
+        enter(handle).map(|_entered| work())
     }
 
     fn runtime(name: &str, threads: usize) -> io::Result<Runtime> {
@@ -93,17 +102,25 @@ mod with_tokio {
     impl TokioContext {
         /// Returns the context of a runtime that the program owns.
         pub(crate) fn of(name: &str, handle: Handle) -> TokioContext {
-            let single_thread = SingleThread::new(&handle);
+            let needed = NeededThreads::if_single(&handle);
             TokioContext {
                 name: name.to_owned(),
-                borrows_thread: single_thread.is_some(),
+                borrows_thread: needed.is_some(),
                 state: Mutex::new(State {
                     handle: Some(handle),
-                    single_thread,
+                    needed,
                     ..State::default()
                 }),
                 replaced: AtomicBool::new(false),
             }
+        }
+
+        /// Returns the context of a runtime of the program whose workers run the actors.
+        pub(crate) fn of_host(name: &str, handle: Handle) -> TokioContext {
+            let mut context = TokioContext::of(name, handle.clone());
+            context.borrows_thread = false;
+            lock(&context.state).needed = Some(NeededThreads::of(&handle));
+            context
         }
 
         /// Returns the context of a new runtime, which ends with the system.
@@ -152,13 +169,10 @@ mod with_tokio {
         }
 
         /// Returns true if the runtime makes no progress while the calling thread blocks, since
-        /// that is its only thread.
+        /// that is its only thread, or if the calling thread is a worker that runs actors.
         pub(crate) fn needs_this_thread(&self) -> bool {
             let state = lock(&self.state);
-            state
-                .single_thread
-                .as_ref()
-                .is_some_and(SingleThread::is_here)
+            state.needed.as_ref().is_some_and(NeededThreads::is_here)
         }
 
         /// Replaces the runtime by the one for stop hooks, unless the operating system gives no
@@ -166,7 +180,7 @@ mod with_tokio {
         pub(crate) fn replace(&self) {
             let mut state = lock(&self.state);
             if let Some(handle) = self.handle_to_stop(&mut state) {
-                state.single_thread = SingleThread::new(&handle);
+                state.needed = NeededThreads::if_single(&handle);
                 state.handle = Some(handle);
                 self.replaced.store(true, Release);
             }
@@ -182,7 +196,7 @@ mod with_tokio {
         /// in async code.
         pub(crate) fn end(&self) {
             let mut state = lock(&self.state);
-            state.single_thread = None;
+            state.needed = None;
             let own = std::mem::take(&mut state.own);
             drop(state);
             for runtime in own {
@@ -198,31 +212,32 @@ mod with_tokio {
         }
     }
 
-    /// The runtimes of one thread that systems use. A `.wait()` does not know for which system it
+    /// The runtimes whose threads systems need. A `.wait()` does not know for which system it
     /// waits, so the list is global.
     static IN_USE: Mutex<Vec<Id>> = Mutex::new(Vec::new());
 
-    /// A runtime of one thread, in use by a system until this is dropped.
+    /// A runtime whose threads must not wait for an actor, until this is dropped.
     #[derive(Debug)]
-    pub(crate) struct SingleThread(Id);
+    pub(crate) struct NeededThreads(Id);
 
-    impl SingleThread {
-        /// Returns None if the runtime has several threads.
-        pub(crate) fn new(runtime: &Handle) -> Option<SingleThread> {
-            if runtime.metrics().num_workers() != 1 {
-                return None;
-            }
+    impl NeededThreads {
+        fn of(runtime: &Handle) -> NeededThreads {
             lock(&IN_USE).push(runtime.id());
-            Some(SingleThread(runtime.id()))
+            NeededThreads(runtime.id())
         }
 
-        /// Returns true if the caller runs on the runtime's thread.
+        /// Returns None if the runtime has several threads.
+        pub(crate) fn if_single(runtime: &Handle) -> Option<NeededThreads> {
+            (runtime.metrics().num_workers() == 1).then(|| NeededThreads::of(runtime))
+        }
+
+        /// Returns true if the caller runs on a thread of the runtime.
         pub(crate) fn is_here(&self) -> bool {
             Handle::try_current().is_ok_and(|here| here.id() == self.0) && drives_runtime()
         }
     }
 
-    impl Drop for SingleThread {
+    impl Drop for NeededThreads {
         fn drop(&mut self) {
             let mut all = lock(&IN_USE);
             if let Some(place) = all.iter().position(|&id| id == self.0) {
@@ -231,8 +246,8 @@ mod with_tokio {
         }
     }
 
-    /// Returns true if the caller runs on the only thread of any runtime in use.
-    pub(crate) fn on_single_thread() -> bool {
+    /// Returns true if the caller runs on a thread that any system needs.
+    pub(crate) fn on_needed_thread() -> bool {
         let here = Handle::try_current();
         here.is_ok_and(|here| lock(&IN_USE).contains(&here.id())) && drives_runtime()
     }
@@ -269,26 +284,26 @@ mod tests {
     #[test]
     fn only_the_thread_that_drives_the_runtime_is_here() {
         let runtime = current_thread();
-        let single = SingleThread::new(runtime.handle()).unwrap();
-        assert!(!single.is_here() && !on_single_thread());
+        let single = NeededThreads::if_single(runtime.handle()).unwrap();
+        assert!(!single.is_here() && !on_needed_thread());
         let entered = runtime.enter();
         assert!(
-            !single.is_here() && !on_single_thread(),
+            !single.is_here() && !on_needed_thread(),
             "it has only entered"
         );
         drop(entered);
-        assert!(runtime.block_on(async { single.is_here() && on_single_thread() }));
-        let task = runtime.spawn(async { on_single_thread() });
+        assert!(runtime.block_on(async { single.is_here() && on_needed_thread() }));
+        let task = runtime.spawn(async { on_needed_thread() });
         assert!(runtime.block_on(task).unwrap());
-        let blocking = runtime.spawn_blocking(on_single_thread);
+        let blocking = runtime.spawn_blocking(on_needed_thread);
         assert!(!runtime.block_on(blocking).unwrap());
         assert!(
-            !current_thread().block_on(async { on_single_thread() }),
+            !current_thread().block_on(async { on_needed_thread() }),
             "another"
         );
         drop(single);
         assert!(
-            !runtime.block_on(async { on_single_thread() }),
+            !runtime.block_on(async { on_needed_thread() }),
             "nobody uses it"
         );
     }
@@ -299,17 +314,17 @@ mod tests {
             let mut builder = Builder::new_multi_thread();
             builder.worker_threads(threads).build().unwrap()
         };
-        assert!(SingleThread::new(build(2).handle()).is_none());
+        assert!(NeededThreads::if_single(build(2).handle()).is_none());
         let runtime = build(1);
-        let _single = SingleThread::new(runtime.handle()).unwrap();
+        let _single = NeededThreads::if_single(runtime.handle()).unwrap();
         assert!(
-            !runtime.block_on(async { on_single_thread() }),
+            !runtime.block_on(async { on_needed_thread() }),
             "others drive it"
         );
         let task = runtime.spawn(async {
             (
-                on_single_thread(),
-                tokio::task::block_in_place(on_single_thread),
+                on_needed_thread(),
+                tokio::task::block_in_place(on_needed_thread),
             )
         });
         assert_eq!(runtime.block_on(task).unwrap(), (true, false));

@@ -16,6 +16,7 @@ pub(crate) mod credit;
 pub(crate) mod inbound;
 pub(crate) mod predecessors;
 pub(crate) mod relay;
+pub(crate) mod service;
 
 pub use crate::cell::route::{Caller, Command, Route};
 pub use crate::cell::watchers::Observer;
@@ -26,3 +27,4 @@ pub use crate::remote::applier::Applier;
 pub use crate::remote::inbound::{Inlet, Outcome, PendingReply, is_awaited, no_caller, settle};
 pub use crate::remote::predecessors::Predecessors;
 pub use crate::remote::relay::{child, pool};
+pub use crate::remote::service::spawn_service;

@@ -1,25 +1,19 @@
 //! The settings of a system.
 
-use std::ops::RangeInclusive;
 use std::sync::{Arc, Weak};
 use std::thread::available_parallelism;
 use std::time::Duration;
 
-use crate::executor::StallHandler;
 use crate::executor::load::Measuring;
 use crate::executor::threads::{self, ManualClock, StallLimits};
 use crate::executor::tokio_context::TokioContext;
+use crate::executor::{Executor, StallHandler};
 use crate::failure::Failure;
 use crate::metrics::Metrics;
 use crate::system::inner::{DEFAULT_GRACE, SystemInner};
+use crate::system::stacks::{self, Stacks};
 use crate::system::{DEFAULT_LIMIT, System};
 
-const STACK_SIZE: usize = if cfg!(target_pointer_width = "64") {
-    16 << 20
-} else {
-    2 << 20
-};
-const STACK_SIZES: RangeInclusive<usize> = 64 << 10..=1 << 30;
 const BLOCKED_AFTER: Duration = Duration::from_secs(1);
 
 impl System {
@@ -48,6 +42,7 @@ impl System {
             census: false,
             #[cfg(feature = "tokio")]
             tokio: Tokio::Own { as_workers: false },
+            on_tokio: false,
         }
     }
 }
@@ -83,13 +78,15 @@ pub struct SystemBuilder {
     /// All actors are remembered, also after their end.
     pub(crate) census: bool,
     #[cfg(feature = "tokio")]
-    tokio: Tokio,
+    pub(super) tokio: Tokio,
+    /// The actors run on the workers of a tokio runtime.
+    pub(super) on_tokio: bool,
 }
 
 /// The tokio runtime that handlers run in.
 #[cfg(feature = "tokio")]
 #[derive(Debug, Clone)]
-enum Tokio {
+pub(super) enum Tokio {
     /// A runtime that is made for the system, with one thread or as many as there are workers.
     Own {
         as_workers: bool,
@@ -247,105 +244,37 @@ impl SystemBuilder {
         self
     }
 
-    /// Gives the system's own tokio runtime as many threads as the system has workers, in place of
-    /// one. These threads run the tasks of `tokio::spawn`; handlers run on the workers in any case.
-    /// So this is for systems whose handlers spawn tasks that need much CPU time.
-    ///
-    /// See [`System`](System#with-tokio) for what a system has without it. Needs the
-    /// feature `tokio` of zctor.
-    ///
-    /// ```
-    /// use zctor::prelude::*;
-    ///
-    /// #[actor] enum Adder { #[reply(u64)] Sum(u64) }
-    /// struct Parts;
-    /// #[handlers] impl AdderActor for Parts {
-    ///     async fn sum(&mut self, value: u64) -> Result<u64, Failure> {
-    ///         let half = value / 2;
-    ///         let low = tokio::spawn(async move { (0..half).sum::<u64>() });
-    ///         let high = tokio::spawn(async move { (half..value).sum::<u64>() });
-    ///         Ok(low.await? + high.await?)
-    ///     }
-    /// }
-    /// # fn main() -> zctor::Result<()> {
-    /// let system = System::builder().tokio().build()?;
-    /// assert_eq!(Adder::spawn(&system, Parts).sum(10).wait()?, 45);
-    /// # system.shutdown().wait() }
-    /// ```
-    #[cfg(feature = "tokio")]
-    pub fn tokio(mut self) -> Self {
-        self.tokio = Tokio::Own { as_workers: true };
-        self
-    }
-
-    /// Runs handlers inside the context of an existing tokio runtime, in place of the system's own.
-    /// This is for handlers that share sockets, or other values bound to a runtime, with the rest
-    /// of the program. The runtime must outlive the system's actors.
-    ///
-    /// Needs the feature `tokio` of zctor.
-    ///
-    /// # A runtime of one thread
-    /// `#[tokio::test]` and `flavor = "current_thread"` make one. While that
-    /// thread blocks, handlers that await anything of tokio cannot go on. So
-    /// `.wait()` is [refused](crate::WaitInHandler) there, and `.await` is right;
-    /// a thread that has only called [`enter`](tokio::runtime::Handle::enter) may
-    /// wait.
-    ///
-    /// End with `system.shutdown().await`. The last [`System`] may be dropped on that
-    /// thread as well, as where a test returns: the hook `on_stop` always runs inside
-    /// another runtime, which is made for it, and the drop waits until all actors have
-    /// stopped. But a handler that waits for the shared runtime can go on only after
-    /// the drop, which therefore returns after the [`grace`](SystemBuilder::grace) at
-    /// the latest, and leaves the rest to the threads of the system.
-    ///
-    /// ```
-    /// use zctor::prelude::*;
-    ///
-    /// #[actor] enum Egg { #[reply(u32)] Boil }
-    /// struct Pot;
-    /// #[handlers] impl EggActor for Pot {
-    ///     async fn boil(&mut self) -> Result<u32, Failure> {
-    ///         Ok(tokio::spawn(async { 1 }).await?)
-    ///     }
-    /// }
-    /// #[tokio::main]
-    /// async fn main() -> zctor::Result<()> {
-    ///     let handle = tokio::runtime::Handle::current();
-    ///     let system = System::builder().tokio_handle(handle).build()?;
-    ///     assert_eq!(Egg::spawn(&system, Pot).boil().await?, 1);
-    ///     system.shutdown().await
-    /// }
-    /// ```
-    #[cfg(feature = "tokio")]
-    pub fn tokio_handle(mut self, handle: tokio::runtime::Handle) -> Self {
-        self.tokio = Tokio::Borrowed(handle);
-        self
-    }
-
-    #[cfg(feature = "tokio")]
-    fn tokio_context(&self, workers: usize) -> std::io::Result<TokioContext> {
-        match &self.tokio {
-            Tokio::Own { as_workers } => {
-                TokioContext::new(&self.name, if *as_workers { workers } else { 1 })
+    /// Starts the executor, with `workers` workers of our own.
+    fn executor(
+        &self,
+        workers: usize,
+        stack_size: Option<usize>,
+    ) -> Result<Arc<dyn Executor>, Failure> {
+        let measuring = Measuring {
+            load: self.metrics != Metrics::Off,
+            coarse_clock: self.metrics == Metrics::Sampled && self.clock.is_none(),
+        };
+        let (name, limits, clock) = (&self.name, self.threads, self.clock.clone());
+        let start =
+            |context| threads::start(name, workers, limits, stack_size, context, clock, measuring);
+        #[cfg(not(feature = "tokio"))]
+        let context = TokioContext::default();
+        #[cfg(feature = "tokio")]
+        let context = match &self.tokio {
+            _ if self.on_tokio => {
+                let host = self.host()?;
+                let own = start(TokioContext::of_host(name, host.clone()))?;
+                return crate::executor::on_tokio::start(&host, own).ok_or_else(|| {
+                    Failure::msg(format!(
+                        "the tokio runtime for the system `{name}` has shut down"
+                    ))
+                });
             }
-            Tokio::Borrowed(handle) => Ok(TokioContext::of(&self.name, handle.clone())),
-        }
-    }
-
-    #[cfg(not(feature = "tokio"))]
-    fn tokio_context(&self, _workers: usize) -> std::io::Result<TokioContext> {
-        Ok(TokioContext::default())
-    }
-
-    /// Returns the stack size, or None to leave it to the standard library.
-    fn checked_stack_size(&self) -> Result<Option<usize>, Failure> {
-        match self.stack_size {
-            Some(bytes) if !STACK_SIZES.contains(&bytes) => Err(Failure::msg(format!(
-                "the stack of a thread has 64 KiB to 1 GiB, not {bytes} bytes"
-            ))),
-            None if std::env::var_os("RUST_MIN_STACK").is_none() => Ok(Some(STACK_SIZE)),
-            set => Ok(set),
-        }
+            Tokio::Own { as_workers: true } => TokioContext::new(name, workers)?,
+            Tokio::Own { as_workers: false } => TokioContext::new(name, 1)?,
+            Tokio::Borrowed(handle) => TokioContext::of(name, handle.clone()),
+        };
+        Ok(Arc::new(start(context)?))
     }
 
     /// Starts the system.
@@ -353,11 +282,13 @@ impl SystemBuilder {
     /// # Errors
     /// If there are to be no workers, or more than 1024, the name contains a
     /// zero byte, the [`stack_size`](SystemBuilder::stack_size) is out of range, or
-    /// the operating system cannot start the threads.
+    /// the operating system cannot start the threads. With `on_tokio`, also if there is no tokio
+    /// runtime, or the system is to have the clock of a test.
     pub fn build(self) -> Result<System, Failure> {
-        let workers = self
-            .workers
-            .unwrap_or_else(|| available_parallelism().map_or(1, |n| n.get().min(1024)));
+        let workers = self.workers.unwrap_or_else(|| match self.on_tokio {
+            true => 1,
+            false => available_parallelism().map_or(1, |n| n.get().min(1024)),
+        });
         if !(1..=1024).contains(&workers) {
             let text = format!("a system has 1 to 1024 workers, not {workers}");
             return Err(Failure::msg(text));
@@ -366,20 +297,13 @@ impl SystemBuilder {
             let text = format!("the name {:?} of a system contains a zero byte", self.name);
             return Err(Failure::msg(text));
         }
-        let stack_size = self.checked_stack_size()?;
-        let limits = self.threads;
-        let context = self.tokio_context(workers)?;
-        let measuring = Measuring {
-            load: self.metrics != Metrics::Off,
-            coarse_clock: self.metrics == Metrics::Sampled && self.clock.is_none(),
-        };
-        let executor = threads::start(
-            &self.name, workers, limits, stack_size, context, self.clock, measuring,
-        )?;
+        let stack_size = stacks::checked_size(self.stack_size)?;
+        let executor = self.executor(workers, stack_size)?;
         let system = SystemInner {
-            grace: limits.grace,
-            quiet: self.quiet,
-            ..SystemInner::new(&self.name, executor, self.limit).with_metrics(self.metrics)
+            grace: self.threads.grace,
+            stacks: Stacks::new(stack_size, self.on_tokio),
+            ..SystemInner::new(&self.name, executor, self.limit, self.quiet)
+                .with_metrics(self.metrics)
         };
         if self.census {
             system.registry.remember_actors();

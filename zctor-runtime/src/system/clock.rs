@@ -49,14 +49,14 @@ impl System {
     /// Returns the time by the clock of this system: in a simulation that is virtual time.
     #[must_use]
     pub fn now(&self) -> Instant {
-        self.inner().executor.now()
+        self.executor().now()
     }
 
     /// Returns the time of day. Unlike [`now`](System::now) it can be stored and sent, and it can
     /// jump. In a simulation and on a test clock it starts on 1 January 2000, 00:00 UTC.
     #[must_use]
     pub fn time(&self) -> SystemTime {
-        self.inner().executor.time()
+        self.executor().time()
     }
 
     /// Waits for `duration`, by the clock of this system: in a simulation that
@@ -87,7 +87,7 @@ impl System {
     /// # system.shutdown().wait() }
     /// ```
     pub fn sleep(&self, duration: Duration) -> Sleep {
-        let executor = &self.inner().executor;
+        let executor = self.executor();
         let at = executor.now().checked_add(duration);
         Sleep(Deadline::new(executor.clone(), at))
     }

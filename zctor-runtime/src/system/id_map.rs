@@ -47,10 +47,6 @@ impl<V: Clone> IdMap<V> {
         self.len
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
-        self.len == 0
-    }
-
     /// Returns the highest number that was ever inserted.
     pub(crate) fn highest(&self) -> u64 {
         self.newest.highest
@@ -236,7 +232,7 @@ mod tests {
                 assert_eq!(map.get(id), Some(number));
                 assert_eq!((map.remove(id), map.remove(id)), (Some(*number), None));
             }
-            assert!(map.is_empty() && map.older.capacity() == 0);
+            assert!(map.len() == 0 && map.older.capacity() == 0);
         }
     }
 

@@ -8,32 +8,37 @@ use std::time::Duration;
 
 use crossbeam_utils::CachePadded;
 
-use crate::executor::background::spawn_detached;
-use crate::executor::task::TaskTag;
-use crate::executor::{Executor, Replacement, StallHandler};
+use crate::executor::Executor;
+use crate::executor::ticker::Ticker;
 use crate::id::ActorId;
 use crate::lifecycle::event_log::EventLog;
 use crate::metrics::Metrics;
 use crate::metrics::clock::MeterClock;
 use crate::metrics::system::SystemMeter;
 use crate::system::forward_order::ForwardQueues;
-use crate::system::registry::{AnyActor, Registry};
+use crate::system::log::Log;
+use crate::system::phases::Phases;
+use crate::system::registry::Registry;
 use crate::system::shutdown_result::ShutdownState;
+use crate::system::stacks::Stacks;
 use crate::system::tasks::Tasks;
 use crate::system::topic_names::Names;
-use crate::util::line_limit::LineLimit;
 
 pub(crate) const DEFAULT_GRACE: Duration = Duration::from_millis(500);
 
 pub(crate) struct SystemInner {
     pub(crate) name: Box<str>,
     pub(crate) executor: Arc<dyn Executor>,
+    /// The executor [for services](Executor::for_services).
+    pub(crate) services: Arc<dyn Executor>,
+    pub(crate) ticker: Arc<Ticker>,
     /// The living actors. Padded, since each spawn writes here and each wake reads `executor`.
     pub(crate) registry: CachePadded<Registry>,
     pub(crate) shutdown_limit: Duration,
     /// The time after which a killed actor that blocks its thread counts as ended.
     pub(crate) grace: Duration,
     pub(crate) shutdown: ShutdownState,
+    pub(crate) phases: Arc<Phases>,
     pub(crate) events: Arc<EventLog>,
     pub(crate) meter: Option<SystemMeter>,
     pub(crate) topics: Arc<Names>,
@@ -46,9 +51,8 @@ pub(crate) struct SystemInner {
     pub(crate) flows: crate::trace::flow_tables::FlowTables,
     #[cfg(feature = "tracing")]
     pub(crate) follows: Arc<crate::trace::follow_logs::FollowLogs>,
-    /// Nothing is written to stderr.
-    pub(crate) quiet: bool,
-    pub(crate) stderr_limit: LineLimit,
+    pub(crate) log: Arc<Log>,
+    pub(crate) stacks: Stacks,
     /// The number of the latest actor. The nodes of a simulation share it.
     pub(crate) spawned: Arc<AtomicU64>,
 }
@@ -58,12 +62,19 @@ impl SystemInner {
         name: &str,
         executor: Arc<dyn Executor>,
         shutdown_limit: Duration,
+        quiet: bool,
     ) -> SystemInner {
         SystemInner {
             name: name.into(),
             events: Arc::new(EventLog::new(Arc::clone(&executor))),
+            log: Log::new(name, &executor, quiet),
+            services: executor
+                .for_services()
+                .unwrap_or_else(|| Arc::clone(&executor)),
+            ticker: executor.ticker(),
             executor,
             shutdown: ShutdownState::default(),
+            phases: Arc::default(),
             registry: CachePadded::default(),
             meter: None,
             topics: Arc::default(),
@@ -76,8 +87,7 @@ impl SystemInner {
             follows: Arc::default(),
             shutdown_limit,
             grace: DEFAULT_GRACE,
-            quiet: false,
-            stderr_limit: LineLimit::default(),
+            stacks: Stacks::default(),
             spawned: Arc::default(),
         }
     }
@@ -93,48 +103,4 @@ impl SystemInner {
     pub(crate) fn next_id(&self) -> ActorId {
         ActorId::new(self.spawned.fetch_add(1, Relaxed) + 1)
     }
-}
-
-impl StallHandler for SystemInner {
-    fn is_killed(&self, actor: ActorId) -> bool {
-        let actor = self.registry.find(actor);
-        actor.is_some_and(|actor| actor.is_killed())
-    }
-
-    fn abandon(&self, actor: ActorId) {
-        let Some(actor) = self.registry.find(actor) else {
-            return;
-        };
-        if self.must_report() {
-            self.report(format_args!(
-                "actor {} was killed, but blocks its thread {}: it counts as dead",
-                actor.label(),
-                actor.place()
-            ));
-        }
-        // That drops values of the user's, which may block as well.
-        spawn_detached(Arc::clone(&self.executor), async move { actor.give_up() });
-    }
-
-    fn describe(&self, actor: ActorId) -> Option<String> {
-        Some(describe(&*self.registry.find(actor)?))
-    }
-
-    fn thread_blocked(&self, task: TaskTag, so_long: Duration, relief: &Replacement) {
-        let actor = task.actor().and_then(|actor| self.registry.find(actor));
-        if let Some(actor) = &actor {
-            actor.record_blocked(so_long);
-        }
-        if self.must_report() {
-            let holder = match actor {
-                Some(actor) => describe(&*actor),
-                None => "an actor that has ended".to_owned(),
-            };
-            self.report_blocked(&holder, so_long, relief);
-        }
-    }
-}
-
-fn describe(actor: &dyn AnyActor) -> String {
-    format!("actor {} {}", actor.label(), actor.place())
 }

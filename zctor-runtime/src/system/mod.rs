@@ -10,11 +10,20 @@ pub(crate) mod clock;
 pub(crate) mod events;
 pub(crate) mod forward_order;
 pub(crate) mod id_map;
+pub(crate) mod implicit_shutdown;
 pub(crate) mod inner;
+pub(crate) mod log;
+pub(crate) mod log_entry;
+#[cfg(feature = "tokio")]
+mod on_tokio;
+pub(crate) mod phases;
 pub(crate) mod registry;
+mod reports;
+mod services;
 pub(crate) mod shutdown;
 pub(crate) mod shutdown_result;
-pub(crate) mod stderr_reports;
+pub(crate) mod stacks;
+mod stalls;
 pub(crate) mod tasks;
 pub(crate) mod topic_names;
 
@@ -22,13 +31,14 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::executor::Executor;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::system::actor_list::{ActorInfo, Actors};
 use crate::system::blocking::Blocking;
 use crate::system::events::Events;
+use crate::system::implicit_shutdown::shut_down_unowned;
 use crate::system::inner::SystemInner;
-use crate::system::shutdown::{Shutdown, shut_down_unowned};
-use crate::util::lock::lock;
+use crate::system::shutdown::Shutdown;
 
 pub(crate) const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 
@@ -92,6 +102,8 @@ pub(crate) const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 pub struct System {
     inner: Arc<SystemInner>,
     owner: Option<Arc<Owner>>,
+    /// Its tasks, timers and blocking work are those of services: see `services.rs`.
+    serves: bool,
 }
 
 /// Shuts the system down when the last owned [`System`] is dropped.
@@ -103,6 +115,7 @@ impl System {
         System {
             owner: Some(Arc::new(Owner(Arc::clone(&inner)))),
             inner,
+            serves: false,
         }
     }
 
@@ -111,11 +124,19 @@ impl System {
         System {
             inner: Arc::clone(inner),
             owner: None,
+            serves: false,
         }
     }
 
     pub(crate) fn inner(&self) -> &Arc<SystemInner> {
         &self.inner
+    }
+
+    fn executor(&self) -> &Arc<dyn Executor> {
+        match self.serves {
+            true => &self.inner.services,
+            false => &self.inner.executor,
+        }
     }
 
     /// Returns the number of clones, this one included.
@@ -144,7 +165,7 @@ impl System {
     /// # Ok(()) }
     /// ```
     pub fn spawn(&self, future: impl Future<Output = ()> + Send + 'static) {
-        let executor = Arc::clone(&self.inner.executor);
+        let executor = Arc::clone(self.executor());
         self.inner.tasks.spawn(executor, Box::pin(future));
     }
 
@@ -152,23 +173,6 @@ impl System {
     #[must_use]
     pub fn random(&self) -> u64 {
         self.inner.executor.random()
-    }
-
-    /// Writes a line of zctor-raft to stderr, unless the system is quiet.
-    #[doc(hidden)]
-    pub fn report(&self, line: fmt::Arguments<'_>) {
-        self.inner.report(line);
-    }
-
-    /// Reserves `name` for a node of zctor-cluster until the result is dropped. None if this system
-    /// has such a node already.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn reserve_node_name(&self, name: &str) -> Option<Box<dyn Send>> {
-        let (inner, name) = (Arc::clone(&self.inner), name.to_owned());
-        let is_free = lock(&inner.node_names).insert(name.clone());
-        let release = move |()| _ = lock(&inner.node_names).remove(&name);
-        is_free.then(|| Box::new(scopeguard::guard((), release)) as _)
     }
 
     /// Returns the name of the system.
@@ -209,7 +213,10 @@ impl System {
     /// ```
     #[must_use]
     pub fn unowned(&self) -> System {
-        System::of(&self.inner)
+        System {
+            serves: self.serves,
+            ..System::of(&self.inner)
+        }
     }
 
     /// Returns true if the shutdown of the system is complete, and its last event recorded.
@@ -253,7 +260,7 @@ impl System {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Blocking<T> {
-        Blocking::start(&*self.inner.executor, work)
+        Blocking::start(&**self.executor(), work)
     }
 
     /// Returns a reader of the events of this system from now on. All readers get them in the same

@@ -61,12 +61,19 @@ struct Members {
     /// Indexed when a message is first sent by protocol. Until then a spawn only looks whether
     /// this is empty.
     protocols: Vec<ProtocolIndex>,
-    await_empty: WaitQueue,
+    /// The number of actors that belong to services.
+    services: usize,
+    /// The callers of a shutdown, which wait until all other actors have ended.
+    shutdowns: WaitQueue,
     /// All actors whose memory is not free, if they are remembered.
     census: Option<Vec<Weak<dyn AnyActor>>>,
 }
 
 impl Members {
+    fn has_only_services(&self) -> bool {
+        self.actors.len() == self.services
+    }
+
     fn remember(&mut self, actor: &Arc<dyn AnyActor>) {
         let Some(census) = &mut self.census else {
             return;
@@ -151,6 +158,7 @@ impl Registry {
         if let Some(index) = members.index_of(&*actor) {
             index.actors.insert(id.get(), ());
         }
+        members.services += usize::from(core.is_service());
         members.remember(&actor);
         members.actors.insert(id, actor);
         Ok(())
@@ -165,9 +173,11 @@ impl Registry {
                 index.actors.remove(&id.get());
             }
             name.map(|name| members.names.remove(name));
+            members.services -= usize::from(actor.is_service());
         }
-        let is_empty = members.actors.is_empty();
-        let waiters = is_empty.then(|| members.await_empty.take_all());
+        let waiters = members
+            .has_only_services()
+            .then(|| members.shutdowns.take_all());
         drop(members);
         drop(removed);
         if let Some(waiters) = waiters {
@@ -263,14 +273,18 @@ impl Registry {
         }
     }
 
-    /// Ready when there is no actor.
-    pub(crate) fn poll_empty(&self, ticket: &mut Option<Ticket>, cx: &Context<'_>) -> Poll<()> {
+    /// Ready when there are no actors but those of services.
+    pub(crate) fn poll_only_services(
+        &self,
+        ticket: &mut Option<Ticket>,
+        cx: &Context<'_>,
+    ) -> Poll<()> {
         let waker = cx.waker().clone();
         let mut members = lock(&self.0);
-        if members.actors.is_empty() {
+        if members.has_only_services() {
             return Poll::Ready(());
         }
-        let replaced = members.await_empty.register(ticket, waker);
+        let replaced = members.shutdowns.register(ticket, waker);
         drop(members);
         drop(replaced);
         Poll::Pending

@@ -1,27 +1,31 @@
 //! The shutdown of a system.
 //!
-//! All actors are stopped at once rather than in some order: one that blocks cannot keep the
-//! others from their stop hooks. Supervisors stop their own children in order, so the system
-//! leaves those to them.
+//! All of the users' actors are stopped at once rather than in some order: one that blocks cannot
+//! keep the others from their stop hooks. Supervisors stop their own children in order, so the system
+//! leaves those to them. The services that the actors may still need follow, phase by phase
+//! (`phases.rs`).
 
 use std::fmt;
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
-use std::time::Duration;
+use std::time::Instant;
 
 use crate::deadlock::Waits;
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::Note;
 use crate::executor::background::spawn_detached;
-use crate::executor::block_on::{on_actor_thread, wait, wait_unless_worker};
+use crate::executor::block_on::{on_actor_thread, wait};
 use crate::executor::deadline::Deadline;
 use crate::executor::{Executor, in_real_time};
 use crate::failure::Failure;
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::system::inner::SystemInner;
+use crate::system::log_entry::LogEntry;
+use crate::system::phases::Phase;
+use crate::system::registry::AnyActor;
 use crate::system::shutdown_result::ShutdownError;
 
 /// Waits until a system has shut down: see
@@ -119,33 +123,31 @@ impl fmt::Debug for Shutdown {
     }
 }
 
-/// Stops all actors at once, waits for them within the limit, kills the rest,
-/// and ends the threads. All callers get the same result.
+/// Stops the users' actors, then the services, and ends the threads. All callers get the same result.
 pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
     if let Some(result) = system.shutdown.result() {
         return Ok(result?);
     }
-    system.registry.close();
-    for actor in system.registry.all() {
-        actor.shut_down();
-    }
-    let limit = system.shutdown_limit;
-    // Where a test stops the clock, the limit passes by that clock or in real time, whichever
-    // is first, so that a shutdown always ends.
-    let real = system.executor.real_time();
-    let mut deadlines = vec![within(&system.executor, limit)];
-    deadlines.extend(real.as_ref().map(|real| within(real, limit)));
-    let mut in_time = empty_before(&system, deadlines).await;
+    let real = in_real_time(&system.executor);
+    let mut end = real.now().checked_add(system.shutdown_limit);
+    let mut in_time = stop_actors(&system).await;
     if !in_time {
-        let late = system.registry.all();
-        system.shutdown.add_killed(&late);
-        late.iter().for_each(|actor| actor.kill());
         // An actor that blocks a thread is given up after the grace. Only then do the actors
         // that waited for that thread get another, and their own grace.
-        let graces = system.grace.saturating_mul(2);
-        let graces = within(real.as_ref().unwrap_or(&system.executor), graces);
-        in_time = empty_before(&system, vec![graces]).await;
+        end = real.now().checked_add(system.grace.saturating_mul(2));
+        let late = users_actors(&system);
+        system.shutdown.add_killed(&late);
+        late.iter().for_each(|actor| actor.kill());
+        // Tokio does not replace a blocked worker.
+        system.executor.leave_runtime();
+        in_time = actors_end_before(&system, vec![Deadline::new(Arc::clone(&real), end)]).await;
     }
+    for phase in Phase::OF_SERVICES {
+        finish_phase(&system, phase, &real, end).await;
+    }
+    // These are left if their service has run out of time.
+    let actors = system.registry.all().into_iter();
+    actors.filter(|it| it.is_service()).for_each(|it| it.kill());
     // A thread that is blocked cannot be joined.
     system.executor.terminate(in_time);
     // That ended the actors that only waited for a thread. The others have one, perhaps only
@@ -164,6 +166,54 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
     Ok(report(&system)?)
 }
 
+/// Stops the users' actors. Returns false if some have not ended within the limit.
+async fn stop_actors(system: &Arc<SystemInner>) -> bool {
+    system.registry.close();
+    system.phases.begin(Phase::Actors);
+    let mut has_own_threads = system.phases.has_hooks_after(Phase::Actors);
+    for actor in users_actors(system) {
+        has_own_threads |= actor.is_dedicated();
+        actor.shut_down();
+    }
+    // Where a test stops the clock, the limit passes by that clock or in real time, whichever is
+    // first, so that a shutdown always ends. Tokio's paused clock would not wait for our threads.
+    let mut clocks = Vec::from_iter(system.executor.real_time());
+    if !(has_own_threads && system.executor.clock_jumps()) {
+        clocks.push(Arc::clone(&system.executor));
+    }
+    let deadline = |clock| Deadline::after(clock, system.shutdown_limit);
+    actors_end_before(system, clocks.iter().map(deadline).collect()).await
+}
+
+fn users_actors(system: &SystemInner) -> Vec<Arc<dyn AnyActor>> {
+    let mut actors = system.registry.all();
+    actors.retain(|actor| !actor.is_service());
+    actors
+}
+
+/// Lets the services of a phase finish their work, by `end` at the latest.
+async fn finish_phase(
+    system: &SystemInner,
+    phase: Phase,
+    clock: &Arc<dyn Executor>,
+    mut end: Option<Instant>,
+) {
+    system.phases.begin(phase);
+    if system.phases.has_hooks_after(phase) {
+        // A service that cannot finish, say without a majority, leaves time to the later ones.
+        let now = clock.now();
+        end = end.map(|end| now + end.saturating_duration_since(now) / 2);
+    }
+    let mut ticket = None;
+    let done = |cx: &Context<'_>| system.phases.poll_done(phase, &mut ticket, cx);
+    if !ready_before(done, vec![Deadline::new(Arc::clone(clock), end)]).await {
+        for work in system.phases.give_up(phase) {
+            let text = format_args!("the shutdown waits no longer for {work}");
+            system.report(LogEntry::warn("shutdown"), text);
+        }
+    }
+}
+
 /// Returns the result of a shutdown that is over. The first caller records it as the last event.
 fn report(system: &SystemInner) -> Result<(), ShutdownError> {
     let (result, first) = system.shutdown.finish(&system.name, system.shutdown_limit);
@@ -176,50 +226,10 @@ fn report(system: &SystemInner) -> Result<(), ShutdownError> {
             };
             system.events.record(EventKinds::BLOCKED, None, failed);
         }
-        system.report_left_out(system.stderr_limit.take_left_out());
         system.events.close();
     }
+    system.log.flush();
     result
-}
-
-/// Shuts down and waits for the end. On the only thread of the tokio runtime that handlers run
-/// in, they get another one.
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
-pub(crate) fn shut_down_here(system: &Arc<SystemInner>) -> Result<(), Failure> {
-    if system.executor.context().needs_this_thread() {
-        system.executor.context().replace();
-    }
-    wait_unless_worker(shut_down(Arc::clone(system))).unwrap_or(Ok(()))
-}
-
-/// Shuts down when the last owned system is dropped, and waits on this thread for the end, as
-/// far as it can come meanwhile.
-pub(crate) fn shut_down_unowned(system: Arc<SystemInner>) {
-    if on_actor_thread() {
-        drop(in_background(system));
-        return;
-    }
-    if !system.executor.context().needs_this_thread() {
-        if let Some(Err(failure)) = wait_unless_worker(shut_down(Arc::clone(&system))) {
-            system.report_failure(&failure);
-        }
-        return;
-    }
-    // The handlers' tokio runtime stands still until this returns. What begins
-    // now, such as the stop hooks, finds another. What waits for the old one
-    // already can only go on afterwards, so that is not waited for.
-    system.executor.context().replace();
-    let mut patience = within(&in_real_time(&system.executor), system.grace);
-    let mut result = in_background(Arc::clone(&system));
-    let known = wait_unless_worker(poll_fn(|cx| match Pin::new(&mut result).poll(cx) {
-        Poll::Ready(result) => Poll::Ready(result.ok()),
-        // The result is about to come.
-        Poll::Pending if system.executor.is_terminated() => Poll::Pending,
-        Poll::Pending => patience.poll_passed(cx).map(|()| None),
-    }));
-    if let Some(Some(Err(failure))) = known {
-        system.report_failure(&failure);
-    }
 }
 
 /// Shuts down in a task of its own, for callers that may not wait or may not live to see the
@@ -228,8 +238,7 @@ pub(crate) fn in_background(
     system: Arc<SystemInner>,
 ) -> oneshot::AsyncReceiver<Result<(), Failure>> {
     let (sender, receiver) = oneshot::async_channel();
-    let executor = Arc::clone(&system.executor);
-    spawn_detached(executor, async move {
+    spawn_detached(Arc::clone(&system.services), async move {
         let result = shut_down(Arc::clone(&system)).await;
         if let Err(unsent) = sender.send(result)
             && let Err(failure) = unsent.into_inner()
@@ -240,21 +249,26 @@ pub(crate) fn in_background(
     receiver
 }
 
-fn within(executor: &Arc<dyn Executor>, limit: Duration) -> Deadline {
-    Deadline::new(Arc::clone(executor), executor.now().checked_add(limit))
+/// Returns whether the users' actors end before the first of these deadlines.
+async fn actors_end_before(system: &SystemInner, deadlines: Vec<Deadline>) -> bool {
+    let mut ticket = None;
+    let ended = |cx: &Context<'_>| system.registry.poll_only_services(&mut ticket, cx);
+    ready_before(ended, deadlines).await
 }
 
-/// Returns whether all actors end before the first of these deadlines.
-async fn empty_before(system: &Arc<SystemInner>, mut deadlines: Vec<Deadline>) -> bool {
-    let mut ticket = None;
-    poll_fn(|cx| match system.registry.poll_empty(&mut ticket, cx) {
-        Poll::Ready(()) => Poll::Ready(true),
-        Poll::Pending => {
-            let passed = |deadline: &mut Deadline| deadline.poll_passed(cx).is_ready();
-            match deadlines.iter_mut().any(passed) {
-                true => Poll::Ready(false),
-                false => Poll::Pending,
-            }
+/// Returns whether `poll` is ready before the first of these deadlines.
+async fn ready_before(
+    mut poll: impl FnMut(&Context<'_>) -> Poll<()>,
+    mut deadlines: Vec<Deadline>,
+) -> bool {
+    poll_fn(|cx| {
+        if poll(cx).is_ready() {
+            return Poll::Ready(true);
+        }
+        let passed = |deadline: &mut Deadline| deadline.poll_passed(cx).is_ready();
+        match deadlines.iter_mut().any(passed) {
+            true => Poll::Ready(false),
+            false => Poll::Pending,
         }
     })
     .await

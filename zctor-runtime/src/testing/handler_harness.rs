@@ -36,10 +36,8 @@ impl<P: Protocol> HandlerHarness<P> {
     pub(crate) fn new() -> HandlerHarness<P> {
         // With seed 0, so that handlers draw the same random numbers each time.
         let executor = SimExecutor::new(Setup::default());
-        let system = Arc::new(SystemInner {
-            quiet: true,
-            ..SystemInner::new("test", Arc::clone(&executor) as _, DEFAULT_LIMIT)
-        });
+        let system = SystemInner::new("test", Arc::clone(&executor) as _, DEFAULT_LIMIT, true);
+        let system = Arc::new(system);
         let cell = Cell::<P>::new(system, None, P::MAILBOX);
         HandlerHarness {
             called: executor.now(),

@@ -15,6 +15,8 @@ const MAX_THREADS: usize = 512;
 /// A pool that starts a thread when a job finds none idle, and ends a thread that was idle for
 /// long.
 pub(crate) struct BlockingPool {
+    /// The word in the names of its threads.
+    role: &'static str,
     state: Mutex<State>,
     changed: Condvar,
     /// How long an idle thread lives.
@@ -31,8 +33,9 @@ struct State {
 }
 
 impl BlockingPool {
-    pub(crate) fn new(idle_limit: Duration) -> BlockingPool {
+    pub(crate) fn new(role: &'static str, idle_limit: Duration) -> BlockingPool {
         BlockingPool {
+            role,
             state: Mutex::default(),
             changed: Condvar::new(),
             idle_limit,
@@ -57,7 +60,7 @@ impl BlockingPool {
             return;
         }
         state.threads += 1;
-        let role = format!("blocking-{}", state.threads);
+        let role = format!("{}-{}", self.role, state.threads);
         drop(state);
         let (pool, context) = (Arc::clone(self), Arc::clone(threads));
         let work = move || {
@@ -120,7 +123,7 @@ mod tests {
     #[test]
     fn pool_grows_on_demand_and_shrinks_when_idle() {
         let threads = Arc::new(ThreadSet::new("test", None, TokioContext::default()));
-        let pool = Arc::new(BlockingPool::new(Duration::from_millis(20)));
+        let pool = Arc::new(BlockingPool::new("blocking", Duration::from_millis(20)));
         let (open, gate) = mpsc::channel::<()>();
         let gate = Arc::new(Mutex::new(gate));
         let (arrived, arrivals) = mpsc::channel();
@@ -148,7 +151,7 @@ mod tests {
     #[test]
     fn idle_thread_is_used_again_after_a_panic() {
         let threads = Arc::new(ThreadSet::new("test", None, TokioContext::default()));
-        let pool = Arc::new(BlockingPool::new(Duration::from_secs(100)));
+        let pool = Arc::new(BlockingPool::new("blocking", Duration::from_secs(100)));
         for _ in 0..100 {
             pool.run(Box::new(|| panic!("in a job")), &threads);
             let is_idle = || {

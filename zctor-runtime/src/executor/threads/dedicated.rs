@@ -110,9 +110,7 @@ fn run_tasks(tasks: &Receiver<Option<Runnable>>, progress: &Progress, run_queue:
         match next {
             Some(Some(task)) => {
                 progress.count_turn();
-                if run_queue.coarse_clock.is_some() {
-                    run_queue.wake_monitor();
-                }
+                run_queue.ticker.notice_task();
                 run(task, progress, run_queue);
                 progress.rest();
                 if progress.take_replaced() {

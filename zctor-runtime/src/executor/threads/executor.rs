@@ -18,8 +18,11 @@ use crate::executor::threads::manual_clock::{ManualClock, SystemClock};
 use crate::executor::threads::monitor::Monitor;
 use crate::executor::threads::run_queue::RunQueue;
 use crate::executor::threads::stall_detector::StallLimits;
+use crate::executor::threads::standby::Standby;
+use crate::executor::threads::thread_checks::ThreadChecks;
 use crate::executor::threads::thread_set::ThreadSet;
 use crate::executor::threads::worker::start_worker;
+use crate::executor::ticker::Ticker;
 use crate::executor::timer_queue::{TimerAction, TimerId};
 use crate::executor::tokio_context::TokioContext;
 use crate::executor::{Executor, Job, StallHandler};
@@ -29,10 +32,14 @@ use crate::id::{ActorId, ActorLabel};
 const IDLE_LIMIT: Duration = Duration::from_secs(10);
 
 #[derive(Clone)]
-struct ThreadExecutor {
+pub(crate) struct ThreadExecutor {
     queue: Arc<RunQueue>,
     dedicated: Arc<DedicatedThreads>,
     blocking: Arc<BlockingPool>,
+    /// The threads for the blocking work of services, which must not wait for that of users.
+    service_pool: Arc<BlockingPool>,
+    /// This is the executor [for services](Executor::for_services).
+    serves: bool,
     monitor: Arc<Monitor>,
     grace: Duration,
     /// The clock of a test, if the system has one.
@@ -48,7 +55,7 @@ pub(crate) fn start(
     context: TokioContext,
     clock: Option<Arc<ManualClock>>,
     measuring: Measuring,
-) -> io::Result<Arc<dyn Executor>> {
+) -> io::Result<ThreadExecutor> {
     let clock = clock.map(|clock| clock.join(limits.blocked_after));
     let activity = clock.as_ref().map(|clock| clock.activity.clone());
     let threads = Arc::new(ThreadSet::new(name, stack_size, context));
@@ -57,16 +64,21 @@ pub(crate) fn start(
     let (queue, locals) =
         RunQueue::new(workers, unparker, Arc::clone(&threads), activity, measuring);
     let dedicated = Arc::new(DedicatedThreads::default());
-    let monitor = Arc::new(Monitor::new(&queue, &dedicated, limits));
+    let checks = ThreadChecks::new(&queue, &dedicated, limits);
+    let monitor = Arc::new(Monitor::new(&queue, checks));
+    let service_pool = Arc::new(BlockingPool::new("service", IDLE_LIMIT));
+    let standby = Standby::new(Arc::clone(&service_pool));
     let executor = ThreadExecutor {
         queue,
         dedicated,
-        blocking: Arc::new(BlockingPool::new(IDLE_LIMIT)),
+        blocking: Arc::new(BlockingPool::new("blocking", IDLE_LIMIT)),
+        service_pool,
+        serves: false,
         monitor: Arc::clone(&monitor),
         grace: limits.grace,
         clock,
     };
-    let mut started = threads.start("driver", Box::new(move || monitor.run(&parker)));
+    let mut started = threads.start("driver", Box::new(move || monitor.run(&parker, standby)));
     for local in locals {
         started = started.and_then(|()| start_worker(local));
     }
@@ -75,17 +87,26 @@ pub(crate) fn start(
         threads.context.end();
         return Err(error);
     }
-    Ok(Arc::new(executor))
+    Ok(executor)
 }
 
 impl ThreadExecutor {
-    /// Schedules a task of a dedicated thread, or of a system with the clock of a test.
-    #[cold]
+    /// Has the monitor thread check these threads as well.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn watch(&self, threads: Weak<dyn super::BorrowedThreads>) {
+        // It is set once.
+        let _ = self.monitor.checks.borrowed.set(threads);
+    }
+
+    /// Schedules a task of a service, of a dedicated thread, or of a system with the clock of a test.
+    #[inline(never)]
     fn schedule_special(&self, task: Runnable, yielded: bool) {
         if let Some(activity) = &self.queue.activity {
             activity.queued();
         }
-        if !task.metadata().is_dedicated() || self.queue.is_closed() {
+        if self.serves {
+            self.queue.schedule_service(task);
+        } else if !task.metadata().is_dedicated() || self.queue.is_closed() {
             self.queue.schedule(task, yielded);
         } else if let Some(task) = self.dedicated.schedule(task) {
             self.queue.schedule(task, false);
@@ -112,7 +133,7 @@ impl Executor for ThreadExecutor {
     }
 
     fn schedule(&self, task: Runnable, yielded: bool) {
-        if task.metadata().is_dedicated() || self.queue.activity.is_some() {
+        if self.serves || task.metadata().is_dedicated() || self.queue.activity.is_some() {
             return self.schedule_special(task, yielded);
         }
         self.queue.schedule(task, yielded);
@@ -150,6 +171,7 @@ impl Executor for ThreadExecutor {
             self.queue.close();
             self.dedicated.end_all();
             self.blocking.close();
+            self.service_pool.close();
             // Futures that wait for a time see that the clock has stopped.
             for (id, action) in self.clock.iter().flat_map(SystemClock::leave) {
                 action.fire(id);
@@ -182,8 +204,13 @@ impl Executor for ThreadExecutor {
     }
 
     fn run_blocking(&self, job: Job) {
+        let pool = if self.serves {
+            &self.service_pool
+        } else {
+            &self.blocking
+        };
         let Some(activity) = self.queue.activity.clone() else {
-            return self.blocking.run(job, &self.queue.threads);
+            return pool.run(job, &self.queue.threads);
         };
         activity.queued();
         // It counts as queued until it begins or is dropped.
@@ -192,7 +219,7 @@ impl Executor for ThreadExecutor {
             let _running = scopeguard::ScopeGuard::into_inner(queued).begin(None);
             job();
         };
-        self.blocking.run(Box::new(counted), &self.queue.threads);
+        pool.run(Box::new(counted), &self.queue.threads);
     }
 
     fn check_killed(&self) {
@@ -203,7 +230,8 @@ impl Executor for ThreadExecutor {
         if let Some(activity) = &self.queue.activity {
             activity.set_stall_handler(Weak::clone(&stall_handler));
         }
-        self.monitor.set_stall_handler(stall_handler);
+        // It is set once.
+        let _ = self.monitor.checks.stall_handler.set(stall_handler);
     }
 
     fn back_off(&self) {
@@ -223,6 +251,16 @@ impl Executor for ThreadExecutor {
         let mut real = self.clone();
         real.clock = None;
         Some(Arc::new(real))
+    }
+
+    fn for_services(&self) -> Option<Arc<dyn Executor>> {
+        let mut services = self.clone();
+        services.serves = true;
+        Some(Arc::new(services))
+    }
+
+    fn ticker(&self) -> Arc<Ticker> {
+        Arc::clone(&self.queue.ticker)
     }
 
     fn coarse_clock(&self) -> Option<Arc<CoarseClock>> {

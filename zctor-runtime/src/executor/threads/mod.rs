@@ -10,12 +10,17 @@ mod executor;
 #[cfg_attr(not(feature = "test"), allow(dead_code))]
 mod manual_clock;
 mod monitor;
+mod outlet;
+mod pace;
 mod quiescence;
 mod run_queue;
 mod search;
 mod search_budget;
+mod service_queue;
 mod stall_detector;
+mod standby;
 mod steal_backoff;
+mod thread_checks;
 mod thread_set;
 mod worker;
 mod workers;
@@ -24,4 +29,9 @@ pub(crate) use self::executor::start;
 pub(crate) use self::manual_clock::ManualClock;
 #[cfg(feature = "test")]
 pub(crate) use self::manual_clock::{FURTHEST, SETTLE_LIMIT};
+pub(crate) use self::outlet::Outlet;
 pub(crate) use self::stall_detector::StallLimits;
+#[cfg(feature = "tokio")]
+pub(crate) use self::{
+    executor::ThreadExecutor, stall_detector::Progress, thread_checks::BorrowedThreads,
+};

@@ -1,42 +1,34 @@
-//! The monitor thread: it fires timers, replaces workers that are blocked, and advances the coarse
-//! clock.
+//! The monitor thread: it fires timers, ticks, and has the other threads checked.
 
+use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
-use std::sync::atomic::fence;
-use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use crossbeam_utils::sync::Parker;
 
 use crate::executor::block_on::mark_worker_thread;
-use crate::executor::coarse_clock::TICK;
-use crate::executor::threads::dedicated::DedicatedThreads;
+use crate::executor::coarse_clock;
+use crate::executor::threads::pace::{Findings, Pace, Sleep};
 use crate::executor::threads::run_queue::RunQueue;
-use crate::executor::threads::stall_detector::{Observation, Progress, StallCheck, StallLimits};
-use crate::executor::threads::worker::start_worker;
-use crate::executor::threads::workers::MAX_SPARES;
+use crate::executor::threads::standby::Standby;
+use crate::executor::threads::thread_checks::ThreadChecks;
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerQueue};
-use crate::executor::{Replacement, StallHandler};
-use crate::util::catch_panic;
 use crate::util::lock::lock;
 
-/// How often the threads are checked while a worker is awake.
-const CHECK_INTERVAL: Duration = Duration::from_millis(2);
-/// After so many checks with all workers asleep the monitor thread rests until it is woken, so that
-/// an idle system uses no processor time at all.
-const IDLE_CHECKS: u32 = 50;
-/// The number of those checks in which the coarse clock goes on. Workers that keep up with a fast
-/// sender often sleep for a moment, and with a stopped clock each message is timed.
-const IDLE_TICKS: u32 = 4;
+/// The time between two checks of a busy system, and so the longest turn of an actor.
+const TICK: Duration = Duration::from_millis(2);
+/// The longest time between two checks of a system that has little to do.
+const DOZE: Duration = Duration::from_millis(250);
 /// The most time that a check counts for, however late it comes: if the process was stopped for a
 /// while, its actors did not block their threads.
 const MAX_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(crate) struct Monitor {
     queue: Arc<RunQueue>,
-    dedicated: Arc<DedicatedThreads>,
-    limits: StallLimits,
-    stall_handler: OnceLock<Weak<dyn StallHandler>>,
+    pub(super) checks: ThreadChecks,
+    /// An actor was killed since the last check.
+    has_kill: AtomicBool,
     timers: Mutex<Timers>,
 }
 
@@ -49,30 +41,19 @@ struct Timers {
 }
 
 impl Monitor {
-    pub(crate) fn new(
-        queue: &Arc<RunQueue>,
-        dedicated: &Arc<DedicatedThreads>,
-        limits: StallLimits,
-    ) -> Monitor {
+    pub(super) fn new(queue: &Arc<RunQueue>, checks: ThreadChecks) -> Monitor {
         Monitor {
             queue: Arc::clone(queue),
-            dedicated: Arc::clone(dedicated),
-            limits,
-            stall_handler: OnceLock::new(),
+            checks,
+            has_kill: AtomicBool::new(false),
             timers: Mutex::default(),
         }
     }
 
-    pub(crate) fn set_stall_handler(&self, stall_handler: Weak<dyn StallHandler>) {
-        // It is set once.
-        let _ = self.stall_handler.set(stall_handler);
-    }
-
     /// Has the threads checked soon, since an actor was killed and may block one.
     pub(crate) fn check_killed(&self) {
-        // The monitor thread must see the kill before it rests.
-        fence(SeqCst);
-        self.queue.wake_monitor();
+        self.has_kill.store(true, SeqCst);
+        self.queue.ticker.demand();
     }
 
     pub(crate) fn set_timer(&self, at: Instant, action: TimerAction) -> TimerId {
@@ -81,7 +62,7 @@ impl Monitor {
         let too_late = timers.asleep && timers.wakes_at.is_none_or(|wakes_at| at < wakes_at);
         drop(timers);
         if too_late {
-            self.queue.monitor.unpark();
+            self.queue.ticker.wake_monitor();
         }
         if self.queue.is_closed() {
             // The monitor thread may have fired the last timers already.
@@ -100,22 +81,34 @@ impl Monitor {
     }
 
     /// Runs the monitor thread.
-    pub(crate) fn run(&self, parker: &Parker) {
+    pub(super) fn run(&self, parker: &Parker, mut standby: Standby) {
         // A timer may drop anything, also a system, and that must not block this thread.
         mark_worker_thread();
-        let mut idle_checks = 0;
-        let mut last_check = Instant::now();
+        let tick = match self.queue.coarse_clock {
+            Some(_) => coarse_clock::TICK,
+            None => TICK,
+        };
+        let doze = (self.checks.limits.blocked_after / 4).clamp(TICK, DOZE);
+        let mut pace = Pace::new(tick, doze);
+        let (mut last_check, mut last_tick) = (Instant::now(), Instant::now());
         while !self.queue.is_closed() {
             let now = Instant::now();
-            self.fire_timers(now);
-            let passed = now.saturating_duration_since(last_check).min(MAX_INTERVAL);
-            last_check = now;
-            let busy = self.check_threads(passed);
-            idle_checks = if busy { 0 } else { idle_checks + 1 };
-            if let Some(clock) = &self.queue.coarse_clock {
-                clock.tick(Instant::now(), idle_checks <= IDLE_TICKS);
+            // Timers wake this thread more often than it ticks. After a doze the first tick is a
+            // whole one, so that the turn which has demanded it is not cut short.
+            if pace.sleep() != Sleep::Tick {
+                last_tick = now;
+            } else if now.saturating_duration_since(last_tick) >= tick {
+                self.queue.ticker.tick();
+                last_tick = now;
             }
-            self.sleep(parker, idle_checks > IDLE_CHECKS);
+            let passed = now.saturating_duration_since(std::mem::replace(&mut last_check, now));
+            // Before the timers: their tasks would look like a busy system.
+            self.check(&mut pace, &mut standby, passed);
+            if let Some(clock) = &self.queue.coarse_clock {
+                clock.tick(Instant::now(), pace.sleep() == Sleep::Tick);
+            }
+            self.fire_timers(now);
+            self.sleep(parker, pace.interval().map(|time| last_tick + time));
         }
         // Futures that wait for a time see that the clock has stopped.
         let left = lock(&self.timers).queue.clear();
@@ -135,106 +128,52 @@ impl Monitor {
         }
     }
 
-    /// Checks every thread. Returns true if they must be checked again soon.
-    fn check_threads(&self, passed: Duration) -> bool {
-        let mut killed = false;
-        self.queue.workers.for_each(|worker| {
-            let verdict = self.check(&worker.progress, true, passed);
-            if verdict.no_progress {
-                self.queue.rescue(worker);
-            }
-            killed |= verdict.killed;
+    /// Checks all threads, and decides when to check them again.
+    fn check(&self, pace: &mut Pace, standby: &mut Standby, passed: Duration) {
+        let (ticker, before) = (&self.queue.ticker, pace.sleep());
+        let mut look = |blocked_for| {
+            let mut found = self.checks.check_all(blocked_for);
+            found.busy |= standby.check(&self.queue);
+            found.kill = self.has_kill.swap(false, SeqCst);
+            found
+        };
+        let was_ticking = ticker.is_ticking();
+        let mut found = look(match before {
+            Sleep::Tick => passed.min(MAX_INTERVAL),
+            // The task that a thread has now may have begun at any time of a long sleep.
+            _ => Duration::ZERO,
         });
-        let mut ticks = false;
-        for progress in self.dedicated.progress() {
-            ticks |= self.queue.coarse_clock.is_some() && progress.task().is_some();
-            killed |= self.check(&progress, false, passed).killed;
-        }
-        killed || ticks || self.queue.is_awake()
-    }
-
-    /// Checks a thread, and replaces it or abandons its actor if need be. A worker is `shared` by
-    /// actors.
-    fn check(&self, progress: &Progress, shared: bool, passed: Duration) -> StallCheck {
-        let task = progress.task();
-        let handler = self.stall_handler.get().and_then(Weak::upgrade);
-        // The actor that the thread runs, as the system knows it.
-        let actor = handler.as_ref().zip(task.and_then(|task| task.actor()));
-        let mut detector = lock(&progress.detector);
-        let thread = Observation {
-            turns: progress.turns(),
-            running: task.is_some(),
-            shared,
-            killed: &|| actor.is_some_and(|(handler, actor)| handler.is_killed(actor)),
-            cpu_time: &|| progress.cpu_time.read(),
+        let was_woken = match before {
+            Sleep::Tick => false,
+            Sleep::Doze => was_ticking,
+            Sleep::LastLook | Sleep::Deep => was_ticking || !ticker.is_asleep(),
         };
-        let verdict = detector.check(&thread, passed, &self.limits);
-        let blocked = detector.blocked();
-        drop(detector);
-        if shared && (!verdict.no_progress || task.is_none()) && progress.take_replaced() {
-            // It made progress at the moment when it was replaced.
-            self.queue.worker_back();
-        }
-        if verdict.replace
-            && let Some(task) = task
-        {
-            let replacement = self.replace(progress, shared);
-            let replaced = matches!(replacement, Replacement::Replaced);
-            if !replaced {
-                let pause = self.limits.blocked_after.max(MAX_INTERVAL);
-                lock(&progress.detector).retry_after(pause);
-            }
-            // Reported once, however often it is tried.
-            if let Some(handler) = &handler
-                && shared
-                && (replaced || !verdict.retried)
-            {
-                handler.thread_blocked(task, blocked, &replacement);
+        found.tasks += usize::from(was_woken);
+        pace.update(found, passed);
+        if was_ticking && pace.sleep() != Sleep::Tick {
+            // A thread that needs ticks is either seen in this second look, or sees that they have
+            // stopped and demands them.
+            ticker.set_ticking(false);
+            let Findings { busy, kill, .. } = look(Duration::ZERO);
+            if busy || kill {
+                let tasks = 0;
+                pace.update(Findings { busy, kill, tasks }, Duration::ZERO);
             }
         }
-        if verdict.abandon
-            && let Some((handler, actor)) = actor
-        {
-            catch_panic::catch(|| handler.abandon(actor));
+        match pace.sleep() {
+            Sleep::Tick if !ticker.is_ticking() => ticker.set_ticking(true),
+            _ => {}
         }
-        verdict
+        let sleeps = |sleep| matches!(sleep, Sleep::LastLook | Sleep::Deep);
+        if sleeps(before) != sleeps(pace.sleep()) {
+            ticker.set_asleep(sleeps(pace.sleep()));
+        }
     }
 
-    /// Starts a spare worker in place of a blocked one. A dedicated thread needs none.
-    fn replace(&self, progress: &Progress, shared: bool) -> Replacement {
-        if shared {
-            if !self.queue.workers.take_surplus() {
-                let Some(spare) = self.queue.add_spare() else {
-                    return Replacement::NoMore(MAX_SPARES);
-                };
-                if let Err(error) = start_worker(spare) {
-                    return Replacement::Refused(error);
-                }
-            }
-            self.queue.workers.worker_blocked();
-        }
-        self.queue.threads.thread_blocked();
-        if !progress.set_replaced() && shared && progress.take_replaced() {
-            self.queue.worker_back();
-        }
-        Replacement::Replaced
-    }
-
-    fn sleep(&self, parker: &Parker, rest: bool) {
-        // It rests only after another check: a worker that wakes either is seen in that check, or
-        // sees the flag and wakes this thread.
-        let rests = &self.queue.monitor_rests;
-        rests.store(rest, SeqCst);
-        let rest = rest && !self.check_threads(Duration::ZERO);
-        let ticks = self.queue.coarse_clock.is_some();
-        let next_check = Instant::now() + if ticks { TICK } else { CHECK_INTERVAL };
+    /// Sleeps until the next check or the next timer, whichever is first.
+    fn sleep(&self, parker: &Parker, next_check: Option<Instant>) {
         let mut timers = lock(&self.timers);
-        let next_timer = timers.queue.next();
-        let wakes_at = if rest {
-            next_timer
-        } else {
-            Some(next_timer.map_or(next_check, |at| at.min(next_check)))
-        };
+        let wakes_at = next_check.into_iter().chain(timers.queue.next()).min();
         timers.wakes_at = wakes_at;
         timers.asleep = true;
         drop(timers);
@@ -242,6 +181,5 @@ impl Monitor {
             None => parker.park(),
             Some(wakes_at) => parker.park_deadline(wakes_at),
         }
-        rests.store(false, SeqCst);
     }
 }

@@ -19,7 +19,10 @@
 //! searches after it. Meanwhile the tasks of a worker with a high message rate wake no other.
 //!
 //! Other workers do not steal from a slot. If the worker is blocked, the monitor thread gives them
-//! the task in its slot; it checks every 2 ms while any worker is busy.
+//! the task in its slot. It checks at each tick, so a worker that keeps a task from the others
+//! demands ticks (`ticker.rs`).
+//!
+//! The tasks of services have a queue of their own, which goes first (`service_queue.rs`).
 
 use std::cell::{Cell, OnceCell};
 use std::sync::atomic::Ordering::{Acquire, SeqCst};
@@ -35,9 +38,11 @@ use crate::executor::coarse_clock::CoarseClock;
 use crate::executor::load::Measuring;
 use crate::executor::task::Runnable;
 use crate::executor::threads::quiescence::Activity;
+use crate::executor::threads::service_queue::ServiceQueue;
 use crate::executor::threads::steal_backoff::StealBackoff;
 use crate::executor::threads::thread_set::ThreadSet;
 use crate::executor::threads::workers::{OwnParts, Worker, WorkerRef, Workers};
+use crate::executor::ticker::Ticker;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 
@@ -50,6 +55,7 @@ pub(super) const SHARED_FIRST: u32 = 60;
 pub(crate) struct RunQueue {
     /// Tasks from threads that are no workers, and of blocked workers.
     shared: Injector<Runnable>,
+    pub(crate) services: CachePadded<ServiceQueue>,
     pub(crate) workers: Workers,
     /// The number of searching workers, and of those that sleep.
     idle: AtomicUsize,
@@ -58,9 +64,7 @@ pub(crate) struct RunQueue {
     paused: AtomicBool,
     pub(crate) steal_backoff: CachePadded<Mutex<StealBackoff>>,
     closed: AtomicBool,
-    pub(crate) monitor: Unparker,
-    /// The monitor thread sleeps until it is woken, since no worker was awake.
-    pub(crate) monitor_rests: AtomicBool,
+    pub(crate) ticker: Arc<Ticker>,
     pub(crate) threads: Arc<ThreadSet>,
     /// Counts the tasks for the clock of a test.
     pub(crate) activity: Option<Activity>,
@@ -80,14 +84,14 @@ impl RunQueue {
         let coarse_clock = || Arc::new(CoarseClock::new(Instant::now()));
         let queue = Arc::new(RunQueue {
             shared: Injector::new(),
+            services: CachePadded::default(),
             workers,
             idle: AtomicUsize::new(0),
             sleepers: Mutex::default(),
             paused: AtomicBool::new(false),
             steal_backoff: Mutex::new(StealBackoff::new(Instant::now())).into(),
             closed: AtomicBool::new(false),
-            monitor,
-            monitor_rests: AtomicBool::new(false),
+            ticker: Arc::new(Ticker::new(Some(monitor))),
             threads,
             activity,
             measures_load: measuring.load,
@@ -114,6 +118,21 @@ impl RunQueue {
         });
         if let Some(task) = task {
             self.push_shared(task);
+        }
+    }
+
+    /// Queues the task of a service.
+    pub(crate) fn schedule_service(&self, task: Runnable) {
+        // A worker takes a single task itself, which is faster than to wake another worker for it.
+        let stays_here = self.services.push(task) && self.on_worker();
+        if !stays_here {
+            self.wake_worker();
+        }
+        if stays_here || self.idle.load(SeqCst) == 0 {
+            self.ticker.demand();
+        }
+        if self.closed.load(SeqCst) {
+            self.drop_tasks();
         }
     }
 
@@ -152,14 +171,6 @@ impl RunQueue {
         self.idle.fetch_add(SEARCHING - ASLEEP, SeqCst);
         drop(sleepers);
         worker.unparker.unpark();
-        self.wake_monitor();
-    }
-
-    /// Wakes the monitor thread if it rests, since a worker is awake again.
-    pub(crate) fn wake_monitor(&self) {
-        if self.monitor_rests.load(SeqCst) {
-            self.monitor.unpark();
-        }
     }
 
     pub(crate) fn start_searching(&self) {
@@ -216,8 +227,6 @@ impl RunQueue {
         if let Some(place) = sleepers.iter().position(place) {
             sleepers.swap_remove(place);
             self.idle.fetch_add(SEARCHING - ASLEEP, SeqCst);
-            drop(sleepers);
-            self.wake_monitor();
         }
     }
 
@@ -230,12 +239,9 @@ impl RunQueue {
     fn has_tasks(&self) -> bool {
         let queued =
             |it: &Worker| (!it.stealer.is_empty() && !self.keeps_its_tasks(it)).then_some(());
-        !self.shared.is_empty() || self.workers.find_map(0, queued).is_some()
-    }
-
-    /// Returns true if a worker is awake and not blocked.
-    pub(crate) fn is_awake(&self) -> bool {
-        self.idle.load(SeqCst) % SEARCHING < self.workers.available()
+        !self.shared.is_empty()
+            || self.services.has_tasks()
+            || self.workers.find_map(0, queued).is_some()
     }
 
     /// Spins for about a microsecond, unless the current worker has other tasks.
@@ -285,7 +291,7 @@ impl RunQueue {
     pub(crate) fn close(&self) {
         self.closed.store(true, SeqCst);
         self.workers.for_each(|worker| worker.unparker.unpark());
-        self.monitor.unpark();
+        self.ticker.wake_monitor();
     }
 
     /// Drops the queued tasks, also those of blocked workers.
@@ -299,6 +305,9 @@ impl RunQueue {
             }
         });
         while let Some(task) = retry(|| self.shared.steal()) {
+            drop(task);
+        }
+        while let Some(task) = self.services.pop() {
             drop(task);
         }
     }
@@ -360,6 +369,7 @@ impl LocalQueue {
         if let Some(task) = queued {
             self.push_back(task, yielded);
         }
+        self.queue.ticker.demand();
     }
 
     #[inline(never)]

@@ -42,8 +42,9 @@ pub(super) enum Found {
 /// Looks at all queues, as often as the budget allows.
 fn search(local: &LocalQueue, budget: &mut SearchBudget) -> Found {
     for round in 0..budget.rounds() {
-        match local
-            .take_shared()
+        let service = local.queue.services.pop();
+        match service
+            .or_else(|| local.take_shared())
             .map_or_else(|| steal(local), Found::Task)
         {
             Found::Nothing => (0..round).for_each(|_| std::hint::spin_loop()),

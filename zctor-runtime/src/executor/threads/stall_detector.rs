@@ -65,6 +65,13 @@ impl Progress {
         TaskTag::from_number(self.task.load(Relaxed))
     }
 
+    /// Returns true if the monitor thread has found the thread blocked by its current task.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn is_blocked(&self) -> bool {
+        let detector = crate::util::lock::lock(&self.detector);
+        detector.replaced && detector.turns == self.turns() && self.task().is_some()
+    }
+
     /// Marks the thread as replaced. Returns false if it has no task any more: it may have ended
     /// without seeing the mark.
     pub(crate) fn set_replaced(&self) -> bool {
@@ -123,6 +130,10 @@ pub(crate) struct Observation<'a> {
 pub(crate) struct StallCheck {
     /// The thread has looked for no task since the last check.
     pub(crate) no_progress: bool,
+    /// The number of times that it has looked for one.
+    pub(crate) turns: usize,
+    /// The thread has a task, and has not been found blocked by it yet.
+    pub(crate) watched: bool,
     /// The task's actor was killed, and will be abandoned if it goes on blocking the thread.
     pub(crate) killed: bool,
     /// The actor has to be abandoned now.
@@ -141,7 +152,8 @@ impl StallDetector {
         passed: Duration,
         limits: &StallLimits,
     ) -> StallCheck {
-        let no_progress = self.turns == thread.turns;
+        let turns = thread.turns.wrapping_sub(self.turns);
+        let no_progress = turns == 0;
         if !no_progress || !thread.running {
             *self = StallDetector {
                 turns: thread.turns,
@@ -149,6 +161,8 @@ impl StallDetector {
             };
             return StallCheck {
                 no_progress,
+                turns,
+                watched: thread.running,
                 ..StallCheck::default()
             };
         }
@@ -178,6 +192,8 @@ impl StallDetector {
         self.replaced |= replace;
         StallCheck {
             no_progress,
+            turns,
+            watched: !self.replaced,
             killed: killed && !abandon,
             abandon,
             replace,
@@ -259,7 +275,11 @@ mod tests {
         for turns in 1..100 {
             assert_eq!(
                 check(&mut detector, turns, true, true),
-                StallCheck::default()
+                StallCheck {
+                    turns: 1,
+                    watched: true,
+                    ..StallCheck::default()
+                }
             );
         }
         for _ in 0..100 {

@@ -36,6 +36,9 @@ fn work(local: &LocalQueue) {
         let Some(task) = next(local).or_else(|| wait_for_task(local, &mut budget)) else {
             break;
         };
+        if !queue.ticker.is_ticking() {
+            announce_task(local);
+        }
         run(task, progress, queue);
         worker.rate.set_handled(handled());
         if progress.take_replaced() {
@@ -52,10 +55,28 @@ fn work(local: &LocalQueue) {
     }
 }
 
-/// Takes a task of this worker's own, or of the shared queue.
+/// Tells a monitor thread that does not tick of a task, which may block this worker.
+#[cold]
+fn announce_task(local: &LocalQueue) {
+    let queue = &local.queue;
+    queue.ticker.notice_task();
+    if !local.deque.is_empty() || queue.services.has_tasks() {
+        queue.ticker.demand();
+    }
+}
+
+/// Takes a task of a service, of this worker's own, or of the shared queue.
 #[inline]
 pub(super) fn next(local: &LocalQueue) -> Option<Runnable> {
     local.worker.progress.count_turn();
+    let queue = &*local.queue;
+    // In every second tick the actors go first, so that a flood from other nodes cannot starve them.
+    if queue.services.has_tasks()
+        && queue.ticker.count().is_multiple_of(2)
+        && let Some(task) = queue.services.pop()
+    {
+        return Some(task);
+    }
     let left = local.until_shared.get().checked_sub(1);
     local.until_shared.set(left.unwrap_or(SHARED_FIRST));
     if left.is_none()
@@ -75,7 +96,8 @@ pub(super) fn next(local: &LocalQueue) -> Option<Runnable> {
         local.deque.push(task);
     }
     local.streak.set(0);
-    local.deque.pop().or_else(|| local.take_shared())
+    let task = local.deque.pop().or_else(|| local.take_shared());
+    task.or_else(|| queue.services.pop())
 }
 
 /// Runs a task on this thread, in the context that handlers have by now.

@@ -146,12 +146,6 @@ impl Workers {
         lock(&self.spares).clone()
     }
 
-    /// Returns the number of workers that are not blocked.
-    pub(crate) fn available(&self) -> usize {
-        let count = self.initial.len() + self.spare_count.load(SeqCst);
-        count.saturating_sub(self.blocked.load(SeqCst))
-    }
-
     pub(crate) fn blocked(&self) -> usize {
         self.blocked.load(SeqCst)
     }
@@ -195,7 +189,7 @@ mod tests {
         assert!(!workers.take_surplus());
         workers.worker_back();
         assert!(workers.take_surplus() && !workers.take_surplus());
-        assert_eq!(workers.available(), 2);
+        assert_eq!(workers.blocked(), 1);
     }
 
     #[test]

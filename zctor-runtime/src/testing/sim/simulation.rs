@@ -161,11 +161,8 @@ impl Sim {
     pub(crate) fn of(setup: Setup) -> Sim {
         let quiet = setup.quiet || setup.traces;
         let executor = SimExecutor::new(setup);
-        let system = Arc::new(SystemInner {
-            quiet,
-            ..SystemInner::new("sim", Arc::clone(&executor) as _, DEFAULT_LIMIT)
-                .with_metrics(Metrics::Exact)
-        });
+        let system = SystemInner::new("sim", Arc::clone(&executor) as _, DEFAULT_LIMIT, quiet);
+        let system = Arc::new(system.with_metrics(Metrics::Exact));
         executor.set_system(&system);
         let driver = Rc::new(Driver(Arc::clone(&executor)));
         Sim {

@@ -69,10 +69,12 @@ impl SimExecutor {
     /// Starts the process `id`, with a new system that `executor` runs.
     pub(crate) fn start_process(&self, id: ProcessId, executor: Arc<dyn Executor>) -> System {
         let name = self.node_name(id.node);
+        let root = self.system();
+        let quiet = root.as_ref().is_some_and(|root| root.log.is_quiet());
         let mut inner =
-            SystemInner::new(&name, executor, DEFAULT_LIMIT).with_metrics(Metrics::Exact);
-        if let Some(root) = self.system() {
-            (inner.quiet, inner.spawned) = (root.quiet, Arc::clone(&root.spawned));
+            SystemInner::new(&name, executor, DEFAULT_LIMIT, quiet).with_metrics(Metrics::Exact);
+        if let Some(root) = root {
+            inner.spawned = Arc::clone(&root.spawned);
         }
         let inner = Arc::new(inner);
         let system = System::of(&inner);

@@ -1,0 +1,268 @@
+//! Gives the ready tasks of a system to runners, and polls them there.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::sync::atomic::Ordering::{Relaxed, SeqCst};
+use std::sync::atomic::fence;
+use std::task::{Context, Poll};
+
+use tokio::runtime::Handle;
+use tokio::task::coop;
+
+use crate::executor::Executor;
+use crate::executor::block_on::as_worker;
+use crate::executor::load::{set_worker_index, worker_index};
+use crate::executor::on_tokio::runners::{Runner, Runners};
+use crate::executor::on_tokio::seat::{Local, Seat, Seats};
+use crate::executor::task::Runnable;
+use crate::executor::threads::{BorrowedThreads, Progress, ThreadExecutor};
+use crate::executor::ticker::Ticker;
+use crate::util::catch_panic;
+
+/// The most idle runners that a thread keeps. Others end, and are spawned again for the next burst.
+const IDLE_RUNNERS: usize = 64;
+
+/// The tokio runtime of a system, with the runners that the system has on it.
+pub(super) struct Host {
+    pub(super) seats: Arc<Seats>,
+    runners: Runners,
+    ticker: Arc<Ticker>,
+    pub(super) own: ThreadExecutor,
+}
+
+impl Host {
+    pub(super) fn new(runtime: Handle, own: ThreadExecutor) -> Host {
+        Host {
+            seats: Seats::new(runtime),
+            runners: Runners::default(),
+            ticker: own.ticker(),
+            own,
+        }
+    }
+
+    /// Has a task polled: next by the runner of the current task, or else by another runner.
+    #[inline]
+    pub(super) fn schedule(self: &Arc<Host>, task: Runnable, yielded: bool) {
+        if self.seats.is_closed() {
+            return self.own.schedule(task, yielded);
+        }
+        let Some(local) = self.seats.local() else {
+            return self.spawn_runner(self.runners.add(task));
+        };
+        if !local.is_running.get() {
+            self.hand_over(&local, task);
+        } else if yielded {
+            local.yielded.set(Some(task));
+        } else {
+            local.has_filled_slot.set(true);
+            if let Some(earlier) = local.seat.slot.swap(Some(task)) {
+                let runner = self.hand_over(&local, earlier);
+                local.seat.woken_runner.store(runner, Relaxed);
+            }
+            // The current task may block this thread, and then only the monitor thread can help.
+            if !self.seats.has_one_thread {
+                self.ticker.demand();
+            }
+        }
+    }
+
+    /// Gives a task to an idle runner of this thread, or to a new one. Returns the runner's number.
+    #[inline]
+    fn hand_over(self: &Arc<Host>, local: &Local, task: Runnable) -> u64 {
+        let idle = local.idle_runners.borrow_mut().pop();
+        let Some(runner) = idle else {
+            let runner = self.runners.add(task);
+            let number = runner.number;
+            self.spawn_runner(runner);
+            return number;
+        };
+        self.put(&runner, task);
+        runner.wake();
+        runner.number
+    }
+
+    /// Puts a task into the empty hand of a runner, unless the system leaves the host just now.
+    #[inline]
+    fn put(&self, runner: &Runner, task: Runnable) {
+        // Either `leave` finds the task, or this finds the seats closed. Both swap the same cell, so
+        // the later swap sees all that came before the earlier one.
+        runner.hand.swap(Some(task));
+        if self.seats.is_closed() {
+            self.take_home(runner.hand.take());
+        }
+    }
+
+    #[cold]
+    fn spawn_runner(self: &Arc<Host>, runner: Arc<Runner>) {
+        let task = RunnerTask {
+            host: Arc::clone(self),
+            runner,
+            has_finished: false,
+        };
+        // Otherwise the drop of `task` takes care of its hand.
+        if !self.seats.is_closed() {
+            self.seats.runtime.spawn(task);
+        }
+    }
+
+    fn take_home(&self, task: Option<Runnable>) {
+        if let Some(task) = task {
+            self.own.schedule(task, false);
+        }
+    }
+
+    /// Moves all tasks to our own threads, and ends the runners.
+    pub(super) fn leave(&self) {
+        if !self.seats.close() {
+            return;
+        }
+        fence(SeqCst);
+        for (_, runner) in self.runners.take_all() {
+            self.take_home(runner.hand.take());
+            runner.retire();
+        }
+        for seat in self.seats.all() {
+            self.take_home(seat.slot.take());
+        }
+    }
+
+    /// Like [`leave`](Host::leave), because tokio drops its tasks. Handlers get another runtime.
+    pub(super) fn leave_dropped_runtime(&self) {
+        if !self.seats.is_closed() {
+            self.own.context().replace();
+            self.leave();
+        }
+    }
+
+    /// Polls a task, and then the tasks that it schedules one after another. Returns the next task
+    /// if the runner has to yield to tokio before it.
+    #[inline]
+    fn run(
+        self: &Arc<Host>,
+        local: &Local,
+        mut task: Runnable,
+        cx: &mut Context<'_>,
+    ) -> Option<Runnable> {
+        let began = self.ticker.count();
+        loop {
+            self.poll_task(local, task);
+            let next = match local.has_filled_slot.take() {
+                true => local.seat.slot.take(),
+                false => None,
+            };
+            if let Some(yielded) = local.yielded.take() {
+                if let Some(next) = next {
+                    self.hand_over(local, next);
+                }
+                return Some(yielded);
+            }
+            task = next?;
+            if self.ticker.count() != began || !coop::has_budget_remaining() {
+                return Some(task);
+            }
+            if let Poll::Ready(budget) = coop::poll_proceed(cx) {
+                budget.made_progress();
+            }
+        }
+    }
+
+    #[inline]
+    fn poll_task(&self, local: &Local, task: Runnable) {
+        let seat = &**local.seat;
+        seat.progress.count_turn();
+        seat.progress.begin(*task.metadata());
+        self.ticker.notice_task();
+        local.is_running.set(true);
+        // An actor catches its own panics. This is for those that it cannot catch.
+        if let Err(panic) = catch_unwind(AssertUnwindSafe(|| task.run())) {
+            catch_panic::dispose(panic);
+        }
+        local.is_running.set(false);
+        seat.progress.rest();
+    }
+
+    /// Gives other workers the tasks that wait for a thread which makes no progress.
+    fn rescue(self: &Arc<Host>, seat: &Seat) {
+        let woken = self.runners.rob(seat.woken_runner.swap(0, Relaxed));
+        for task in woken.into_iter().chain(seat.slot.take()) {
+            self.spawn_runner(self.runners.add(task));
+        }
+    }
+}
+
+impl BorrowedThreads for Host {
+    fn check(self: Arc<Self>, is_stalled: &mut dyn FnMut(&Progress) -> bool) {
+        for seat in self.seats.all() {
+            let is_stalled = is_stalled(&seat.progress) && seat.progress.task().is_some();
+            // With one thread a rescue gains nothing, and a paused clock could jump meanwhile.
+            if is_stalled && !self.seats.has_one_thread {
+                self.rescue(&seat);
+                // The stalled worker may be the one that waited for sockets and timers, and then
+                // the others sleep until they get a task.
+                let turns = seat.progress.turns();
+                if seat.nudged_at.swap(turns, Relaxed) != turns {
+                    self.seats.runtime.spawn(async {});
+                }
+            }
+        }
+    }
+}
+
+/// The future of a runner.
+struct RunnerTask {
+    host: Arc<Host>,
+    runner: Arc<Runner>,
+    has_finished: bool,
+}
+
+impl RunnerTask {
+    /// Polls the task in the runner's hand. Returns false if the runner is needed no more.
+    #[inline]
+    fn work(&self, cx: &mut Context<'_>) -> bool {
+        let RunnerTask { host, runner, .. } = self;
+        runner.begin(cx.waker());
+        let Some(task) = runner.hand.take() else {
+            return !runner.is_retired();
+        };
+        let local = host.seats.sit();
+        let outer = worker_index();
+        set_worker_index(local.seat.row);
+        let next = as_worker(|| host.run(&local, task, cx));
+        set_worker_index(outer);
+        if let Some(next) = next {
+            host.put(runner, next);
+            // Unlike a plain wake, this lets tokio poll its sockets and timers first.
+            let _ = pin!(tokio::task::yield_now()).poll(cx);
+            return true;
+        }
+        let mut idle = local.idle_runners.borrow_mut();
+        let stays = idle.len() < IDLE_RUNNERS && !host.seats.is_closed();
+        if stays {
+            idle.push(Arc::clone(runner));
+        }
+        stays
+    }
+}
+
+impl Future for RunnerTask {
+    type Output = ();
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
+        if self.work(cx) {
+            return Poll::Pending;
+        }
+        self.has_finished = true;
+        Poll::Ready(())
+    }
+}
+
+impl Drop for RunnerTask {
+    fn drop(&mut self) {
+        if !self.has_finished {
+            self.host.leave_dropped_runtime();
+        }
+        self.host.runners.remove(&self.runner);
+        self.host.take_home(self.runner.hand.take());
+    }
+}

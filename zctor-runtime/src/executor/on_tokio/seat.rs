@@ -1,0 +1,181 @@
+//! The state that a system keeps for each thread on which its runners are polled.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
+use std::sync::{Arc, Mutex, mpsc};
+use std::time::Duration;
+
+use crossbeam_utils::CachePadded;
+use crossbeam_utils::atomic::AtomicCell;
+use tokio::runtime::{Handle, RuntimeFlavor};
+
+use crate::executor::on_tokio::runners::Runner;
+use crate::executor::task::Runnable;
+use crate::executor::threads::Progress;
+use crate::util::lock::lock;
+
+/// A runtime that polls no new task for so long has no thread that drives it.
+const UNDRIVEN_AFTER: Duration = Duration::from_secs(1);
+
+thread_local! {
+    static LOCALS: RefCell<Vec<Rc<Local>>> = const { RefCell::new(Vec::new()) };
+}
+
+/// A thread of the host, as the monitor thread sees it.
+#[derive(Default)]
+pub(super) struct Seat {
+    pub(super) progress: Progress,
+    /// The task that the current task has scheduled last. The same runner polls it next.
+    pub(super) slot: AtomicCell<Option<Runnable>>,
+    /// The number of the runner that the current task has woken last, or 0. Tokio keeps that runner
+    /// for this thread, where no other worker can steal it.
+    pub(super) woken_runner: AtomicU64,
+    /// The turn of `progress` in which the monitor thread has last woken another worker.
+    pub(super) nudged_at: AtomicUsize,
+    /// The row of this thread in the counters of the metrics, or `usize::MAX`.
+    pub(super) row: usize,
+}
+
+pub(super) type SeatRef = Arc<CachePadded<Seat>>;
+
+/// A seat, with the parts that only its own thread uses.
+pub(super) struct Local {
+    seats: Arc<Seats>,
+    pub(super) seat: SeatRef,
+    pub(super) idle_runners: RefCell<Vec<Arc<Runner>>>,
+    /// A runner is polling a task on this thread.
+    pub(super) is_running: Cell<bool>,
+    /// The slot was filled during the current task. It saves an atomic swap after most tasks.
+    pub(super) has_filled_slot: Cell<bool>,
+    /// The current task, if it was woken while it ran.
+    pub(super) yielded: Cell<Option<Runnable>>,
+}
+
+impl Drop for Local {
+    fn drop(&mut self) {
+        self.idle_runners.take().iter().for_each(|it| it.retire());
+    }
+}
+
+/// The threads that run, or have run, the tasks of one system.
+pub(super) struct Seats {
+    pub(super) runtime: Handle,
+    pub(super) has_one_thread: bool,
+    /// In the order in which the threads came.
+    all: Mutex<Vec<SeatRef>>,
+    /// The tasks run on our own threads from now on.
+    is_closed: AtomicBool,
+}
+
+impl Seats {
+    pub(super) fn new(runtime: Handle) -> Arc<Seats> {
+        Arc::new(Seats {
+            has_one_thread: runtime.runtime_flavor() == RuntimeFlavor::CurrentThread,
+            runtime,
+            all: Mutex::default(),
+            is_closed: AtomicBool::new(false),
+        })
+    }
+
+    /// Returns the seat of this thread, if it has one. It takes no lock, and does not panic.
+    #[inline]
+    pub(super) fn local(self: &Arc<Seats>) -> Option<Rc<Local>> {
+        let find = |locals: &RefCell<Vec<Rc<Local>>>| {
+            let locals = locals.try_borrow().ok()?;
+            let local = locals.iter().find(|it| Arc::ptr_eq(&it.seats, self));
+            local.cloned()
+        };
+        LOCALS.try_with(find).ok().flatten()
+    }
+
+    /// Returns the seat of this thread, which is made if there is none.
+    #[inline]
+    pub(super) fn sit(self: &Arc<Seats>) -> Rc<Local> {
+        self.local().unwrap_or_else(|| self.add())
+    }
+
+    #[cold]
+    fn add(self: &Arc<Seats>) -> Rc<Local> {
+        let mut all = lock(&self.all);
+        all.retain(|seat| Arc::strong_count(seat) > 1);
+        let is_free = |row: &usize| all.iter().all(|seat| seat.row != *row);
+        let row = (0..self.runtime.metrics().num_workers()).find(is_free);
+        let seat = Arc::new(CachePadded::new(Seat {
+            row: row.unwrap_or(usize::MAX),
+            ..Seat::default()
+        }));
+        seat.progress.cpu_time.begin();
+        all.push(Arc::clone(&seat));
+        drop(all);
+        let local = Rc::new(Local {
+            seats: Arc::clone(self),
+            seat,
+            idle_runners: RefCell::default(),
+            is_running: Cell::new(false),
+            has_filled_slot: Cell::new(false),
+            yielded: Cell::new(None),
+        });
+        forget_closed();
+        // At the very end of a thread its storage is gone, and the seat lasts for one poll.
+        let _ = LOCALS.try_with(|locals| locals.borrow_mut().push(Rc::clone(&local)));
+        local
+    }
+
+    pub(super) fn all(&self) -> Vec<SeatRef> {
+        lock(&self.all).clone()
+    }
+
+    /// Marks the seats as unused. Returns false if that was done before.
+    pub(super) fn close(&self) -> bool {
+        let was_open = !self.is_closed.swap(true, SeqCst);
+        forget_closed();
+        was_open
+    }
+
+    #[inline]
+    pub(super) fn is_closed(&self) -> bool {
+        self.is_closed.load(SeqCst)
+    }
+
+    /// Returns true if the runtime has no thread of its own, and this thread was the last one to
+    /// begin driving it, or has built the system before any did.
+    pub(super) fn has_this_driver(self: &Arc<Seats>) -> bool {
+        let is_last = |local: Rc<Local>| {
+            let all = lock(&self.all);
+            all.last().is_some_and(|it| Arc::ptr_eq(it, &local.seat))
+        };
+        self.has_one_thread && !self.is_closed() && self.local().is_some_and(is_last)
+    }
+
+    /// Returns true if another thread polls a task of the runtime while this one waits.
+    fn is_driven(self: &Arc<Seats>) -> bool {
+        let (polled, answer) = mpsc::channel();
+        let seats = Arc::clone(self);
+        self.runtime.spawn(async move {
+            seats.sit();
+            polled.send(())
+        });
+        answer.recv_timeout(UNDRIVEN_AFTER) != Err(mpsc::RecvTimeoutError::Timeout)
+    }
+}
+
+/// Drops this thread's seats of systems that have left their hosts.
+fn forget_closed() {
+    let closed = LOCALS.try_with(|locals| {
+        let mut locals = locals.borrow_mut();
+        let closed = locals.extract_if(.., |local| local.seats.is_closed());
+        closed.collect::<Vec<_>>()
+    });
+    // Dropped without the borrow, since it wakes tasks.
+    drop(closed);
+}
+
+/// Returns true if this thread has left the `block_on` of a current-thread runtime that hosts a
+/// system, and no other thread drives that runtime. A wait for one of its actors would never end.
+pub(crate) fn would_stall_a_host() -> bool {
+    let locals = LOCALS.try_with(|locals| locals.borrow().clone());
+    let is_stalled = |local: &Rc<Local>| local.seats.has_this_driver() && !local.seats.is_driven();
+    locals.is_ok_and(|locals| locals.iter().any(is_stalled))
+}

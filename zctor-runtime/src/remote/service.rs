@@ -1,0 +1,22 @@
+//! Actors that belong to a service, such as the endpoint of a replica.
+
+use crate::actor::behavior::Plain;
+use crate::actor::handler::HandledBy;
+use crate::actor::launch::start;
+use crate::actor::message_loop::boxed;
+use crate::cell::Cell;
+use crate::messaging::handle::Handle;
+use crate::protocol::Protocol;
+use crate::system::System;
+
+/// Spawns an actor that runs with the tasks of services. A shutdown does not stop it with the users'
+/// actors, so its service has to, in its own phase.
+pub fn spawn_service<P, S>(system: &System, state: S) -> Handle<P>
+where
+    P: Protocol + HandledBy<S>,
+    S: Send + 'static,
+{
+    let cell = Cell::<P>::new(system.inner().clone(), None, P::MAILBOX);
+    cell.set_service();
+    start(cell, |cell| boxed(cell, Plain(state)))
+}

@@ -1,0 +1,81 @@
+//! Shutdowns that the program does not await: at the drop of the system or of its tokio runtime.
+
+use std::future::{Future, poll_fn};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::Poll;
+
+use crate::executor::block_on::{on_actor_thread, wait_unless_worker};
+use crate::executor::deadline::Deadline;
+use crate::executor::in_real_time;
+use crate::failure::Failure;
+use crate::system::inner::SystemInner;
+use crate::system::log_entry::LogEntry;
+use crate::system::shutdown::{in_background, shut_down};
+
+/// Shuts down and waits for the end, even on a thread that the handlers need.
+#[cfg_attr(not(feature = "test"), allow(dead_code))]
+pub(crate) fn shut_down_here(system: &Arc<SystemInner>) -> Result<(), Failure> {
+    free_this_thread(system);
+    wait_unless_worker(shut_down(Arc::clone(system))).unwrap_or(Ok(()))
+}
+
+/// Shuts down when the last owned system is dropped, and waits on this thread for the end, as
+/// far as it can come meanwhile.
+pub(crate) fn shut_down_unowned(system: Arc<SystemInner>) {
+    if on_actor_thread() {
+        drop(in_background(system));
+    } else if free_this_thread(&system) {
+        shut_down_within_grace(&system);
+    } else if let Some(Err(failure)) = wait_unless_worker(shut_down(Arc::clone(&system))) {
+        system.report_failure(&failure);
+    }
+}
+
+/// Returns true if the handlers' tokio runtime needs this thread, which is about to block. Then the
+/// actors leave that runtime, and what begins from now on, such as the stop hooks, finds another.
+fn free_this_thread(system: &SystemInner) -> bool {
+    let is_needed = system.executor.needs_this_thread();
+    if is_needed {
+        system.executor.context().replace();
+        system.executor.leave_runtime();
+    }
+    is_needed
+}
+
+/// Shuts down on our own threads, and waits for the grace at most: a handler that waits for the old
+/// runtime already can only continue when this thread does.
+pub(crate) fn shut_down_within_grace(system: &Arc<SystemInner>) {
+    let mut patience = Deadline::after(&in_real_time(&system.executor), system.grace);
+    let mut result = in_background(Arc::clone(system));
+    let known = wait_unless_worker(poll_fn(|cx| match Pin::new(&mut result).poll(cx) {
+        Poll::Ready(result) => Poll::Ready(result.ok()),
+        // The result is about to come.
+        Poll::Pending if system.executor.is_terminated() => Poll::Pending,
+        Poll::Pending => patience.poll_passed(cx).map(|()| None),
+    }));
+    match known.flatten() {
+        Some(Ok(())) => {}
+        Some(Err(failure)) => system.report_failure(&failure),
+        None => report_unfinished(system),
+    }
+}
+
+/// Reports the work that is lost if the process exits now, as it often does after such a drop.
+fn report_unfinished(system: &SystemInner) {
+    let actors = system.registry.all();
+    if let Some(first) = actors.first().map(|actor| actor.label()) {
+        let queued: usize = actors.iter().map(|actor| actor.queued()).sum();
+        system.report(
+            LogEntry::warn("shutdown").actor(&first),
+            format_args!(
+                "{} actors, {first} among them, have not stopped within {:?}; they continue in the \
+                 background, and their {queued} queued messages are lost if the process exits \
+                 first; end with `system.shutdown().await`",
+                actors.len(),
+                system.grace,
+            ),
+        );
+    }
+    system.log.flush();
+}

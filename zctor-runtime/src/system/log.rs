@@ -1,0 +1,215 @@
+//! Writes the reports of a system to stderr, and with the feature `tracing` as events.
+//!
+//! A report is formatted by the thread that makes it, and written by the thread of an [`Outlet`]. At
+//! most [`PER_SECOND`] reports of a kind are written in a second, and the others are counted.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::io::{self, Write};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use crate::executor::threads::Outlet;
+use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
+use crate::executor::{Executor, Job, in_real_time};
+use crate::system::log_entry::{Level, LogEntry, printable};
+use crate::util::catch_panic;
+use crate::util::line_limit::LineLimit;
+use crate::util::lock::lock;
+
+/// The most reports of one kind in a second. Each kind has its own allowance, so that a flood of
+/// crashes cannot hide the supervisor that gives up because of them.
+const PER_SECOND: u32 = 100;
+/// The allowance for children, of which thousands may be killed at once.
+const CHILDREN_PER_SECOND: u32 = 20;
+/// The longest wait for the write of an error. Without a wait, a program that calls `exit` as soon
+/// as it learns of a crash would not show the reason.
+const CATCH_UP: Duration = Duration::from_millis(25);
+/// The longest wait for each destination at the end of a system.
+const FLUSH: Duration = Duration::from_millis(250);
+
+pub(crate) struct Log {
+    system: Arc<str>,
+    /// A clock that no test stops, unless it is that of a simulation.
+    clock: Arc<dyn Executor>,
+    began: Instant,
+    /// None in a quiet system.
+    stderr: Option<Destination>,
+    #[cfg(feature = "tracing")]
+    tracing: Destination,
+    limits: Mutex<BTreeMap<&'static str, LineLimit>>,
+    /// A timer is set that writes the numbers of the reports that were left out.
+    has_timer: AtomicBool,
+}
+
+struct Destination {
+    /// None in a simulation, which writes at once.
+    outlet: Option<Arc<Outlet>>,
+    /// The reports that found the outlet full.
+    refused: AtomicU64,
+}
+
+impl Destination {
+    /// Writes a report, after the number of those that were refused before it. Returns false if
+    /// that number is still to be written.
+    fn write(&self, report: Option<Job>, count: impl FnOnce(u64) -> Job) -> bool {
+        let Some(outlet) = &self.outlet else {
+            report.map(catch_panic::catch);
+            return true;
+        };
+        let mut refused = self.refused.swap(0, Relaxed);
+        if refused > 0 && outlet.push(count(refused)) {
+            refused = 0;
+        }
+        refused += u64::from(report.is_some_and(|report| !outlet.push(report)));
+        self.refused.fetch_add(refused, Relaxed) + refused == 0
+    }
+}
+
+impl Log {
+    pub(crate) fn new(system: &str, executor: &Arc<dyn Executor>, quiet: bool) -> Arc<Log> {
+        let has_threads = executor.for_services().is_some();
+        let destination = |name| Destination {
+            outlet: has_threads.then(|| Outlet::new(format!("{system}-{name}"))),
+            refused: AtomicU64::new(0),
+        };
+        let clock = in_real_time(executor);
+        Arc::new(Log {
+            system: system.into(),
+            began: clock.now(),
+            clock,
+            stderr: (!quiet).then(|| destination("stderr")),
+            #[cfg(feature = "tracing")]
+            tracing: destination("tracing"),
+            limits: Mutex::default(),
+            has_timer: AtomicBool::new(false),
+        })
+    }
+
+    #[cfg_attr(not(feature = "test"), allow(dead_code))]
+    pub(crate) fn is_quiet(&self) -> bool {
+        self.stderr.is_none()
+    }
+
+    /// Reports `text`, unless its kind has used up its allowance. It never blocks for long.
+    pub(crate) fn report(self: &Arc<Log>, entry: LogEntry<'_>, text: &dyn fmt::Display) {
+        let is_read = self.stderr.is_some() && entry.on_stderr;
+        #[cfg(feature = "tracing")]
+        let is_read = is_read || entry.is_traced();
+        if !is_read {
+            return;
+        }
+        let second = self
+            .clock
+            .now()
+            .saturating_duration_since(self.began)
+            .as_secs();
+        let allowance = match entry.kind {
+            "child" => CHILDREN_PER_SECOND,
+            _ => PER_SECOND,
+        };
+        let mut limits = lock(&self.limits);
+        let limit = limits.entry(entry.kind).or_default();
+        limit.on_stderr = entry.on_stderr;
+        let admitted = limit.admit(second, allowance);
+        drop(limits);
+        let Some(left_out) = admitted else {
+            return self.count_later();
+        };
+        self.write_left_out(entry.kind, entry.on_stderr, left_out);
+        self.write(entry, Some(printable(text)));
+        if entry.level == Level::Error {
+            self.outlets().for_each(|outlet| outlet.catch_up(CATCH_UP));
+        }
+    }
+
+    /// Writes the numbers of the reports that were left out, and waits until all is written.
+    pub(crate) fn flush(self: &Arc<Log>) {
+        self.write_counts();
+        self.outlets().for_each(|outlet| outlet.flush(FLUSH));
+    }
+
+    fn outlets(&self) -> impl Iterator<Item = &Arc<Outlet>> {
+        let all = self.stderr.iter();
+        #[cfg(feature = "tracing")]
+        let all = all.chain([&self.tracing]);
+        all.filter_map(|destination| destination.outlet.as_ref())
+    }
+
+    fn write_counts(self: &Arc<Log>) {
+        let mut counts = Vec::new();
+        for (kind, limit) in &mut *lock(&self.limits) {
+            counts.push((*kind, limit.on_stderr, limit.take_left_out()));
+        }
+        for (kind, on_stderr, count) in counts {
+            self.write_left_out(kind, on_stderr, count);
+        }
+        self.write(LogEntry::warn("left_out"), None);
+    }
+
+    fn write_left_out(self: &Arc<Log>, kind: &'static str, on_stderr: bool, count: u64) {
+        if count > 0 {
+            let entry = LogEntry {
+                on_stderr,
+                left_out: Some(count),
+                ..LogEntry::warn(kind)
+            };
+            self.write(entry, Some(left_out(count)));
+        }
+    }
+
+    /// Gives a report to each destination; without a `text`, only the count of refused reports.
+    fn write(self: &Arc<Log>, entry: LogEntry<'_>, text: Option<String>) {
+        let mut is_complete = true;
+        if let Some(stderr) = self.stderr.as_ref().filter(|_| entry.on_stderr) {
+            let line = |text: &str| -> Job {
+                let system = printable(&self.system);
+                let line = format!("zctor: system `{system}`: {text}\n");
+                Box::new(move || drop(io::stderr().write_all(line.as_bytes())))
+            };
+            is_complete &= stderr.write(text.as_deref().map(line), |it| line(&left_out(it)));
+        }
+        #[cfg(feature = "tracing")]
+        if entry.is_traced() {
+            let count = |count| {
+                let entry = LogEntry {
+                    left_out: Some(count),
+                    ..LogEntry::warn("left_out")
+                };
+                entry.event(&self.system, left_out(count))
+            };
+            let event = text.map(|text| entry.event(&self.system, text));
+            is_complete &= self.tracing.write(event, count);
+        }
+        if !is_complete {
+            self.count_later();
+        }
+    }
+
+    /// Has the counts written in a second, in case that no later report brings them along.
+    fn count_later(self: &Arc<Log>) {
+        // In a simulation a timer would make the run depend on whether it is quiet.
+        let has_timers = self.outlets().next().is_some() && !self.clock.is_terminated();
+        if has_timers && !self.has_timer.swap(true, Relaxed) {
+            let at = self.clock.now() + Duration::from_secs(1);
+            let counts = Arc::new(Counts(Arc::clone(self)));
+            self.clock.set_timer(at, TimerAction::Notify(counts));
+        }
+    }
+}
+
+fn left_out(count: u64) -> String {
+    format!("{count} more such reports were left out")
+}
+
+/// The timer that writes the counts of a log.
+struct Counts(Arc<Log>);
+
+impl TimerTarget for Counts {
+    fn timer_fired(&self, _timer: TimerId) {
+        self.0.has_timer.store(false, Relaxed);
+        self.0.write_counts();
+    }
+}

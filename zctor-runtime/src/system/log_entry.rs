@@ -1,0 +1,179 @@
+//! The level and the fields of a report, and its forms as a line and as an event of `tracing`.
+
+use std::fmt::{self, Write};
+
+use crate::id::ActorLabel;
+use crate::util::catch_panic;
+
+/// The most bytes of a report's text. The rest is cut off.
+const MAX_TEXT: usize = 64 << 10;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Level {
+    Error,
+    Warn,
+    Info,
+}
+
+/// The level and the fields of a report.
+#[derive(Debug, Clone, Copy)]
+#[must_use]
+#[cfg_attr(not(feature = "tracing"), allow(dead_code))]
+pub struct LogEntry<'a> {
+    pub(crate) level: Level,
+    /// The word by which programs filter, and by which reports are limited.
+    pub(crate) kind: &'static str,
+    pub(crate) on_stderr: bool,
+    pub(crate) actor: Option<&'a ActorLabel>,
+    pub(crate) node: Option<&'a str>,
+    pub(crate) name: Option<&'a str>,
+    pub(crate) left_out: Option<u64>,
+}
+
+impl<'a> LogEntry<'a> {
+    /// Returns the entry of a failure. Its thread waits a moment for it to be written, so timers
+    /// must not report one.
+    pub fn error(kind: &'static str) -> Self {
+        LogEntry {
+            level: Level::Error,
+            kind,
+            on_stderr: true,
+            actor: None,
+            node: None,
+            name: None,
+            left_out: None,
+        }
+    }
+
+    /// Returns the entry of a problem in spite of which the work continues.
+    pub fn warn(kind: &'static str) -> Self {
+        let level = Level::Warn;
+        LogEntry {
+            level,
+            ..LogEntry::error(kind)
+        }
+    }
+
+    /// Returns the entry of an ordinary change, which stderr does not get.
+    pub fn info(kind: &'static str) -> Self {
+        let level = Level::Info;
+        LogEntry {
+            level,
+            ..LogEntry::error(kind)
+        }
+        .only_traced()
+    }
+
+    /// Keeps the report from stderr, because the program learns of it in another way.
+    pub fn only_traced(mut self) -> Self {
+        self.on_stderr = false;
+        self
+    }
+
+    /// Names the actor that the report is about.
+    pub fn actor(mut self, actor: &'a ActorLabel) -> Self {
+        self.actor = Some(actor);
+        self
+    }
+
+    /// Names the node that the report is about.
+    pub fn node(mut self, node: &'a str) -> Self {
+        self.node = Some(node);
+        self
+    }
+
+    /// Names the replicated group, lease or protocol that the report is about.
+    pub fn name(mut self, name: &'a str) -> Self {
+        self.name = Some(name);
+        self
+    }
+}
+
+#[cfg(feature = "tracing")]
+impl LogEntry<'_> {
+    /// Returns true if this thread has a subscriber that may want the event.
+    pub(crate) fn is_traced(&self) -> bool {
+        use tracing::subscriber::NoSubscriber;
+        let level = match self.level {
+            Level::Error => tracing::Level::ERROR,
+            Level::Warn => tracing::Level::WARN,
+            Level::Info => tracing::Level::INFO,
+        };
+        tracing::level_enabled!(level)
+            && !tracing::dispatcher::get_default(|it| it.is::<NoSubscriber>())
+    }
+
+    /// Returns a job that gives the event to this thread's subscriber.
+    pub(crate) fn event(&self, system: &std::sync::Arc<str>, text: String) -> crate::executor::Job {
+        let subscriber = tracing::dispatcher::get_default(Clone::clone);
+        let (system, level, kind, left_out) =
+            (system.clone(), self.level, self.kind, self.left_out);
+        let (actor, protocol) = self.actor.map(|it| (it.to_string(), it.protocol())).unzip();
+        let (node, name) = (self.node.map(str::to_owned), self.name.map(str::to_owned));
+        macro_rules! event {
+            ($level:ident) => {
+                tracing::event!(
+                    target: "zctor",
+                    parent: None,
+                    tracing::Level::$level,
+                    system = &*system, kind, actor, protocol, node, name, left_out,
+                    "{text}"
+                )
+            };
+        }
+        Box::new(move || {
+            tracing::dispatcher::with_default(&subscriber, || match level {
+                Level::Error => event!(ERROR),
+                Level::Warn => event!(WARN),
+                Level::Info => event!(INFO),
+            });
+        })
+    }
+}
+
+/// Returns a text of bounded length, with control characters escaped and further lines indented: the
+/// text of an error may come from anywhere, and must neither command a terminal nor pass for
+/// another report.
+pub(crate) fn printable(text: &dyn fmt::Display) -> String {
+    let mut line = Line(String::new());
+    // `Display` of an error is the user's code, and may panic as well.
+    match catch_panic::catch(|| write!(line, "{text}")) {
+        Some(Ok(())) => {}
+        Some(Err(_)) => line.0.push('…'),
+        None => line.0.push_str("… (the rest cannot be shown)"),
+    }
+    line.0
+}
+
+struct Line(String);
+
+impl Write for Line {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        for letter in text.chars() {
+            match letter {
+                _ if self.0.len() >= MAX_TEXT => return Err(fmt::Error),
+                '\n' => self.0.push_str("\n  "),
+                _ if letter.is_control() => self.0.extend(letter.escape_debug()),
+                _ => self.0.push(letter),
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn control_characters_in_a_report_are_escaped() {
+        let line = printable(&"é\x1b[2J\r\nzctor: `a`");
+        assert_eq!(line, "é\\u{1b}[2J\\r\n  zctor: `a`");
+    }
+
+    #[test]
+    fn long_text_is_cut_off() {
+        let line = printable(&"x".repeat(10 * MAX_TEXT));
+        assert_eq!(line, "x".repeat(MAX_TEXT) + "…");
+    }
+}

@@ -1,0 +1,163 @@
+//! The settings of a system that concern tokio.
+
+use tokio::runtime::Handle;
+
+use crate::failure::Failure;
+use crate::system::System;
+use crate::system::builder::{SystemBuilder, Tokio};
+
+impl System {
+    /// Starts a system whose actors run on the workers of the current tokio runtime. Needs the
+    /// feature `tokio` of zctor.
+    ///
+    /// Use it in a program that calls actors from tokio tasks, or does tokio's I/O in handlers: no
+    /// call has to cross to another thread. It works on both kinds of runtime, and the timers of
+    /// actors follow a paused clock. End with `system.shutdown().await` while the runtime runs. The
+    /// guide's page on tokio lists what differs from [`System::new`].
+    ///
+    /// # Errors
+    /// If it is called outside a tokio runtime, or the operating system cannot start a thread.
+    ///
+    /// # Examples
+    /// ```
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor]
+    /// enum Counter { #[reply(u64)] Next }
+    /// struct CounterState(u64);
+    /// #[handlers]
+    /// impl CounterActor for CounterState {
+    ///     fn next(&mut self) -> u64 { self.0 += 1; self.0 }
+    /// }
+    ///
+    /// #[tokio::main]
+    /// async fn main() -> zctor::Result<()> {
+    ///     let system = System::on_tokio()?;
+    ///     let counter = Counter::spawn(&system, CounterState(0));
+    ///     assert_eq!(counter.next().await?, 1);
+    ///     system.shutdown().await
+    /// }
+    /// ```
+    pub fn on_tokio() -> Result<System, Failure> {
+        System::builder().on_tokio().build()
+    }
+}
+
+impl SystemBuilder {
+    /// Runs the actors on the workers of a tokio runtime, like [`System::on_tokio`]. That is the
+    /// runtime of [`tokio_handle`](SystemBuilder::tokio_handle), or else the one in which
+    /// [`build`](SystemBuilder::build) is called. Needs the feature `tokio` of zctor.
+    ///
+    /// [`workers`](SystemBuilder::workers) then sets the number of threads for clusters and
+    /// replicas, one unless set, and [`stack_size`](SystemBuilder::stack_size) has no effect on
+    /// tokio's workers.
+    ///
+    /// # Examples
+    /// ```
+    /// use zctor::System;
+    ///
+    /// # fn main() -> zctor::Result<()> {
+    /// let runtime = tokio::runtime::Runtime::new()?;
+    /// let builder = System::builder().name("shop").on_tokio();
+    /// assert!(builder.clone().build().is_err(), "this thread is in no runtime");
+    /// let system = builder.tokio_handle(runtime.handle().clone()).build()?;
+    /// runtime.block_on(system.shutdown())
+    /// # }
+    /// ```
+    pub fn on_tokio(mut self) -> Self {
+        self.on_tokio = true;
+        self
+    }
+
+    /// Gives the system's own tokio runtime as many threads as the system has workers, in place of
+    /// one. These threads run the tasks of `tokio::spawn`; handlers run on the workers in any case.
+    /// So this is for systems whose handlers spawn tasks that need much CPU time.
+    ///
+    /// See [`System`](System#with-tokio) for what a system has without it. Needs the
+    /// feature `tokio` of zctor.
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor] enum Adder { #[reply(u64)] Sum(u64) }
+    /// struct Parts;
+    /// #[handlers] impl AdderActor for Parts {
+    ///     async fn sum(&mut self, value: u64) -> Result<u64, Failure> {
+    ///         let half = value / 2;
+    ///         let low = tokio::spawn(async move { (0..half).sum::<u64>() });
+    ///         let high = tokio::spawn(async move { (half..value).sum::<u64>() });
+    ///         Ok(low.await? + high.await?)
+    ///     }
+    /// }
+    /// # fn main() -> zctor::Result<()> {
+    /// let system = System::builder().tokio().build()?;
+    /// assert_eq!(Adder::spawn(&system, Parts).sum(10).wait()?, 45);
+    /// # system.shutdown().wait() }
+    /// ```
+    pub fn tokio(mut self) -> Self {
+        self.tokio = Tokio::Own { as_workers: true };
+        self
+    }
+
+    /// Runs handlers inside the context of an existing tokio runtime, in place of the system's own.
+    /// This is for handlers that share sockets, or other values bound to a runtime, with the rest
+    /// of the program. The runtime must outlive the system's actors.
+    ///
+    /// Needs the feature `tokio` of zctor.
+    ///
+    /// # A runtime of one thread
+    /// `#[tokio::test]` and `flavor = "current_thread"` make one. While that
+    /// thread blocks, handlers that await anything of tokio cannot go on. So
+    /// `.wait()` is [refused](crate::WaitInHandler) there, and `.await` is right;
+    /// a thread that has only called [`enter`](tokio::runtime::Handle::enter) may
+    /// wait.
+    ///
+    /// End with `system.shutdown().await`. The last [`System`] may be dropped on that
+    /// thread as well, as where a test returns: the hook `on_stop` always runs inside
+    /// another runtime, which is made for it, and the drop waits until all actors have
+    /// stopped. But a handler that waits for the shared runtime can go on only after
+    /// the drop, which therefore returns after the [`grace`](SystemBuilder::grace) at
+    /// the latest, and leaves the rest to the threads of the system.
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor] enum Egg { #[reply(u32)] Boil }
+    /// struct Pot;
+    /// #[handlers] impl EggActor for Pot {
+    ///     async fn boil(&mut self) -> Result<u32, Failure> {
+    ///         Ok(tokio::spawn(async { 1 }).await?)
+    ///     }
+    /// }
+    /// #[tokio::main]
+    /// async fn main() -> zctor::Result<()> {
+    ///     let handle = tokio::runtime::Handle::current();
+    ///     let system = System::builder().tokio_handle(handle).build()?;
+    ///     assert_eq!(Egg::spawn(&system, Pot).boil().await?, 1);
+    ///     system.shutdown().await
+    /// }
+    /// ```
+    pub fn tokio_handle(mut self, handle: Handle) -> Self {
+        self.tokio = Tokio::Borrowed(handle);
+        self
+    }
+
+    /// Returns the runtime whose workers are to run the actors.
+    pub(super) fn host(&self) -> Result<Handle, Failure> {
+        if self.clock.is_some() {
+            return Err(Failure::msg(
+                "a system on tokio follows tokio's clock, and cannot have a `TestClock`; use \
+                 `#[tokio::test(start_paused = true)]`, or leave out `on_tokio`",
+            ));
+        }
+        match &self.tokio {
+            Tokio::Borrowed(handle) => Ok(handle.clone()),
+            Tokio::Own { .. } => Handle::try_current().map_err(|_| {
+                Failure::msg(
+                    "`on_tokio` was called outside a tokio runtime; call it in `#[tokio::main]` or \
+                     `block_on`, name a runtime with `.tokio_handle(…)`, or use `System::new()`",
+                )
+            }),
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! The phases of a shutdown, and the hooks by which services take part in them.
+//!
+//! A *service* is what actors need in order to work: a client of a replicated actor, a replica, the
+//! node of a cluster. Its tasks run on the executor [for services](crate::executor::Executor::for_services).
+//! It keeps a [`ShutdownHook`], waits until that is due, finishes its work and drops the hook.
+
+use std::collections::BTreeMap;
+use std::future::poll_fn;
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Waker};
+
+use crate::util::catch_panic;
+use crate::util::lock::lock;
+use crate::util::wait_queue::{Ticket, WaitQueue};
+
+/// A phase of a shutdown. Each one may use the services of those that follow it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Phase {
+    /// The users' actors handle their queued messages, and run `on_stop`. No hook is waited for.
+    Actors,
+    /// The leases of those actors are released.
+    Leases,
+    /// Clients deliver the commands that they have queued.
+    Clients,
+    /// Replicas hand over, and close their files.
+    Replicas,
+    /// The node sends what it has queued, and says goodbye if it is set to.
+    Cluster,
+}
+
+impl Phase {
+    /// The phases whose hooks are waited for, in their order.
+    pub(crate) const OF_SERVICES: [Phase; 4] = [
+        Phase::Leases,
+        Phase::Clients,
+        Phase::Replicas,
+        Phase::Cluster,
+    ];
+}
+
+#[derive(Default)]
+pub(crate) struct Phases(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    /// None before the shutdown.
+    current: Option<Phase>,
+    hooks: BTreeMap<(Phase, u64), Entry>,
+    made: u64,
+    /// The callers of the shutdown, which wait for the drop of hooks.
+    waiters: WaitQueue,
+}
+
+struct Entry {
+    work: String,
+    waker: Option<Waker>,
+}
+
+impl State {
+    fn hooks_of(&mut self, phase: Phase) -> impl Iterator<Item = &mut Entry> {
+        let hooks = self.hooks.range_mut((phase, 0)..=(phase, u64::MAX));
+        hooks.map(|(_, entry)| entry)
+    }
+}
+
+impl Phases {
+    pub(crate) fn hook(self: &Arc<Phases>, phase: Phase, work: String) -> ShutdownHook {
+        let mut state = lock(&self.0);
+        state.made += 1;
+        let key = (phase, state.made);
+        state.hooks.insert(key, Entry { work, waker: None });
+        ShutdownHook {
+            phases: Arc::clone(self),
+            key,
+        }
+    }
+
+    pub(crate) fn has_hooks_after(&self, phase: Phase) -> bool {
+        let state = lock(&self.0);
+        state
+            .hooks
+            .keys()
+            .next_back()
+            .is_some_and(|key| key.0 > phase)
+    }
+
+    /// Makes the hooks of a phase due, unless another caller of the shutdown has done so.
+    pub(crate) fn begin(&self, phase: Phase) {
+        let mut state = lock(&self.0);
+        state.current = state.current.max(Some(phase));
+        let wakers = state
+            .hooks_of(phase)
+            .filter_map(|it| it.waker.take())
+            .collect();
+        drop(state);
+        catch_panic::wake_all(wakers);
+    }
+
+    /// Ready when all hooks of a phase are dropped or given up.
+    pub(crate) fn poll_done(
+        &self,
+        phase: Phase,
+        ticket: &mut Option<Ticket>,
+        cx: &Context<'_>,
+    ) -> Poll<()> {
+        let waker = cx.waker().clone();
+        let mut state = lock(&self.0);
+        if state.hooks_of(phase).next().is_none() {
+            return Poll::Ready(());
+        }
+        let replaced = state.waiters.register(ticket, waker);
+        drop(state);
+        drop(replaced);
+        Poll::Pending
+    }
+
+    /// Waits no longer for the hooks of a phase. Returns the work that they have not finished.
+    pub(crate) fn give_up(&self, phase: Phase) -> Vec<String> {
+        let mut state = lock(&self.0);
+        let late = state.hooks.extract_if(.., |key, _| key.0 == phase);
+        let late: Vec<_> = late.collect();
+        let waiters = state.waiters.take_all();
+        drop(state);
+        waiters.wake();
+        late.into_iter().map(|(_, entry)| entry.work).collect()
+    }
+}
+
+/// The part of a service in the shutdown of its system. The next phase begins when all hooks of this
+/// one are dropped, or their time is over.
+#[must_use = "the shutdown waits only for a hook that is kept"]
+pub struct ShutdownHook {
+    phases: Arc<Phases>,
+    key: (Phase, u64),
+}
+
+impl ShutdownHook {
+    /// Waits until the phase of this hook has begun.
+    pub async fn due(&mut self) {
+        poll_fn(|cx| self.poll_due(cx)).await;
+    }
+
+    /// Returns true if the shutdown waits for this hook no more, since its time is over.
+    pub fn is_given_up(&self) -> bool {
+        !lock(&self.phases.0).hooks.contains_key(&self.key)
+    }
+
+    /// Ready when the phase of this hook has begun.
+    pub fn poll_due(&mut self, cx: &Context<'_>) -> Poll<()> {
+        let waker = cx.waker().clone();
+        let mut state = lock(&self.phases.0);
+        if state.current >= Some(self.key.0) {
+            return Poll::Ready(());
+        }
+        let entry = state.hooks.get_mut(&self.key);
+        let replaced = entry.and_then(|entry| entry.waker.replace(waker));
+        drop(state);
+        drop(replaced);
+        Poll::Pending
+    }
+}
+
+impl Drop for ShutdownHook {
+    fn drop(&mut self) {
+        let mut state = lock(&self.phases.0);
+        let (entry, waiters) = (state.hooks.remove(&self.key), state.waiters.take_all());
+        drop(state);
+        drop(entry);
+        waiters.wake();
+    }
+}
+
+impl std::fmt::Debug for ShutdownHook {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("ShutdownHook").field(&self.key.0).finish()
+    }
+}

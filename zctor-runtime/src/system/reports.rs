@@ -1,0 +1,96 @@
+//! The reports of the runtime: their kinds, levels and texts. They do not depend on readers of the
+//! events. `log.rs` writes them.
+
+use std::any::TypeId;
+use std::fmt;
+use std::time::Duration;
+
+use crate::executor::Replacement;
+use crate::exit::ShutdownReason;
+use crate::exit::crash::Crash;
+use crate::failure::Failure;
+use crate::id::ActorLabel;
+use crate::system::inner::SystemInner;
+use crate::system::log_entry::LogEntry;
+use crate::util::catch_panic;
+
+impl SystemInner {
+    pub(crate) fn report(&self, entry: LogEntry<'_>, text: fmt::Arguments<'_>) {
+        self.log.report(entry, &text);
+    }
+
+    pub(crate) fn report_crash(&self, crash: &Crash) {
+        let actor = crash.actor();
+        let text = or_else(crash, "with an error that cannot be shown");
+        let entry = LogEntry::error("crash").actor(actor);
+        self.report(entry, format_args!("actor {actor} crashed {text}"));
+    }
+
+    pub(crate) fn report_gave_up(&self, supervisor: &ActorLabel, why: &ShutdownReason) {
+        let (entry, text) = (LogEntry::error("gave_up"), or_else(why, "gave up"));
+        self.report(
+            entry.actor(supervisor),
+            format_args!("supervisor {supervisor} {text}"),
+        );
+    }
+
+    /// Reports a worker thread that `holder` blocks.
+    pub(crate) fn report_blocked(
+        &self,
+        actor: Option<&ActorLabel>,
+        holder: &str,
+        so_long: Duration,
+        relief: &Replacement,
+    ) {
+        let then = match relief {
+            Replacement::Replaced => "another thread does its work now".to_owned(),
+            Replacement::NoMore(most) => format!("it is not replaced, as {most} are already"),
+            Replacement::Refused(error) => format!("it cannot be replaced: {error}"),
+            Replacement::NotOurs => "it belongs to tokio, and cannot be replaced; use \
+                 `ctx.spawn_blocking` or `#[actor(thread = dedicated)]`"
+                .to_owned(),
+        };
+        let (entry, millis) = (LogEntry::warn("blocked"), so_long.as_millis());
+        self.report(
+            LogEntry { actor, ..entry },
+            format_args!("a worker is held up for {millis} ms by {holder}; {then}"),
+        );
+    }
+
+    /// Returns whether a blocked thread has to be reported: not after the shutdown, whose error
+    /// names the actors that are left behind.
+    pub(crate) fn must_report(&self) -> bool {
+        !self.executor.is_terminated()
+    }
+
+    /// Reports a shutdown that failed, and waits until that is written.
+    pub(crate) fn report_failure(&self, failure: &Failure) {
+        self.report(LogEntry::error("shutdown"), format_args!("{failure}"));
+        self.log.flush();
+    }
+
+    /// Warns if the messages of a protocol may overflow the stack. The abort may follow at once, so
+    /// this waits until the warning is written.
+    pub(crate) fn check_message_size(&self, id: TypeId, name: &str, bytes: usize, dedicated: bool) {
+        if let Some(problem) = self.stacks.check(id, bytes, dedicated) {
+            let entry = LogEntry::warn("message_size").name(name);
+            self.report(entry, format_args!("each message of `{name}` {problem}"));
+            self.log.flush();
+        }
+    }
+
+    /// Reports a child that was killed, or did not start or stop.
+    #[cold]
+    pub(crate) fn report_child(&self, line: impl Fn() -> String) {
+        let text = fmt::from_fn(|f| f.write_str(&line()));
+        self.log.report(LogEntry::warn("child"), &text);
+    }
+}
+
+/// Displays `value`, or `instead` if that panics: `Display` of an error is the user's code.
+fn or_else(value: &impl fmt::Display, instead: &str) -> impl fmt::Display {
+    fmt::from_fn(move |f| {
+        let text = catch_panic::catch(|| value.to_string());
+        f.write_str(text.as_deref().unwrap_or(instead))
+    })
+}

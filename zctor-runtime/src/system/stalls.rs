@@ -1,0 +1,74 @@
+//! The system's answers to its executor, when actors block their threads or lose their runtime.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::executor::background::spawn_detached;
+use crate::executor::task::TaskTag;
+use crate::executor::{Replacement, StallHandler};
+use crate::id::ActorId;
+use crate::system::inner::SystemInner;
+use crate::system::log_entry::LogEntry;
+use crate::system::registry::AnyActor;
+
+impl StallHandler for SystemInner {
+    fn is_killed(&self, actor: ActorId) -> bool {
+        let actor = self.registry.find(actor);
+        actor.is_some_and(|actor| actor.is_killed())
+    }
+
+    fn abandon(&self, actor: ActorId) {
+        let Some(actor) = self.registry.find(actor) else {
+            return;
+        };
+        if self.must_report() {
+            let (label, place) = (actor.label(), actor.place());
+            self.report(
+                LogEntry::warn("blocked").actor(&label),
+                format_args!(
+                    "actor {label} was killed, but blocks its thread {place}: it counts as dead"
+                ),
+            );
+        }
+        // That drops values of the user's, which may block as well.
+        spawn_detached(Arc::clone(&self.services), async move { actor.give_up() });
+    }
+
+    fn describe(&self, actor: ActorId) -> Option<String> {
+        Some(describe(&*self.registry.find(actor)?))
+    }
+
+    fn thread_blocked(&self, task: TaskTag, so_long: Duration, relief: &Replacement) {
+        let actor = task.actor().and_then(|actor| self.registry.find(actor));
+        if let Some(actor) = &actor {
+            actor.record_blocked(so_long);
+        }
+        if self.must_report() {
+            let holder = match (&actor, task.actor()) {
+                (Some(actor), _) => describe(&**actor),
+                (None, Some(_)) => "an actor that has ended".to_owned(),
+                (None, None) => "a piped future or another task".to_owned(),
+            };
+            let label = actor.map(|actor| actor.label());
+            self.report_blocked(label.as_ref(), &holder, so_long, relief);
+        }
+    }
+
+    #[cfg(feature = "tokio")]
+    fn runtime_dropped(self: Arc<Self>) {
+        if self.registry.len() > 0 {
+            self.report(
+                LogEntry::error("shutdown"),
+                format_args!(
+                    "its tokio runtime was dropped, so it shuts down; end with \
+                     `system.shutdown().await` while the runtime runs"
+                ),
+            );
+        }
+        crate::system::implicit_shutdown::shut_down_within_grace(&self);
+    }
+}
+
+fn describe(actor: &dyn AnyActor) -> String {
+    format!("actor {} {}", actor.label(), actor.place())
+}
