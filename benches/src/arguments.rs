@@ -15,9 +15,9 @@ usage: zctor-benches [options]
   --quick               a tenth of the work
   --times n             repetitions, in place of each row's own number
   --workers n,...       worker threads, with a table for each number (2)
-  --only name,...       rows, or groups: basic, programs (the default is these two),
-                        curve, latency, supervisor (for one worker), all
-  --libraries name,...  some libraries; ratios need zctor
+  --only name,...       rows, or groups: tokio, basic, programs (the default is these
+                        three), curve, latency, supervisor (for one worker), all
+  --libraries name,...  some libraries; ratios compare the first with the others
   --instructions        instructions in place of time; needs valgrind. They include
                         the spinning of idle workers, so one worker is the most exact
   --atomics             like --instructions, but only atomic read-modify-writes
@@ -82,7 +82,7 @@ pub fn parse(mut arguments: impl Iterator<Item = String>) -> Result<Command, Str
         workers: vec![2],
         measure: Measure::Time,
         cache_line: None,
-        rows: each("basic,programs", group)?.concat(),
+        rows: each("tokio,basic,programs", group)?.concat(),
         libraries: LIBRARIES.iter().collect(),
     };
     let mut one = None;

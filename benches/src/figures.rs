@@ -20,9 +20,9 @@ impl Figures {
         found.map(|(_, figures)| &**figures)
     }
 
-    /// Returns the median over all rounds of zctor's value, relative to that of the other library.
-    pub fn ratio(&self, rival: &str) -> Option<f64> {
-        let (ours, theirs) = (self.of("zctor")?, self.of(rival)?);
+    /// Returns the median over all rounds of one library's value, relative to the other library's.
+    pub fn ratio(&self, library: &str, rival: &str) -> Option<f64> {
+        let (ours, theirs) = (self.of(library)?, self.of(rival)?);
         let ratios: Vec<_> = ours
             .iter()
             .zip(theirs)

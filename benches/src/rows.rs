@@ -1,10 +1,10 @@
 //! The rows of the table, in groups.
 
-use crate::work::Unit::{self, Allocations, Bytes, Nanoseconds, Quantile};
+use crate::work::Unit::{self, Allocations, Bytes, Nanoseconds, Quantile, WakesPerSecond};
 use crate::work::Work::{
-    self, AllToAll, Ask, Bounded, Idle, LoadedAsk, Neighbour, Panic, Ring, Spawn, Tell,
+    self, AllToAll, Ask, Bounded, FromTokio, Idle, LoadedAsk, Neighbour, Panic, Ring, Spawn, Tell,
 };
-use crate::work::{Caller, Phase, Program};
+use crate::work::{Call, Caller, Phase, Program};
 
 /// A row of the table.
 pub struct Row {
@@ -30,6 +30,7 @@ const fn tokens(active: usize, alive: usize) -> Work {
 }
 
 pub const GROUPS: &[(&str, &[Row])] = &[
+    ("tokio", TOKIO),
     ("basic", BASIC),
     ("programs", PROGRAMS),
     ("curve", CURVE),
@@ -40,6 +41,58 @@ pub const GROUPS: &[(&str, &[Row])] = &[
 pub fn all() -> impl Iterator<Item = &'static Row> {
     GROUPS.iter().flat_map(|(_, rows)| *rows)
 }
+
+const TOKIO: &[Row] = &[
+    row(
+        "task-ask",
+        "a task asks, ns",
+        FromTokio(Call::Ask, 1),
+        Nanoseconds,
+        1_000_000,
+    ),
+    row(
+        "task-ask-64",
+        "64 tasks ask, ns",
+        FromTokio(Call::Ask, 64),
+        Nanoseconds,
+        4_000_000,
+    ),
+    row(
+        "task-io",
+        "a task asks, socket I/O, ns",
+        FromTokio(Call::Socket, 1),
+        Nanoseconds,
+        200_000,
+    ),
+    row(
+        "task-io-64",
+        "64 tasks ask, socket I/O, ns",
+        FromTokio(Call::Socket, 64),
+        Nanoseconds,
+        320_000,
+    ),
+    row(
+        "task-http",
+        "axum asks, 1 client, ns",
+        FromTokio(Call::Http, 1),
+        Nanoseconds,
+        200_000,
+    ),
+    row(
+        "task-http-64",
+        "axum asks, 64 clients, ns",
+        FromTokio(Call::Http, 64),
+        Nanoseconds,
+        320_000,
+    ),
+    row(
+        "trickle",
+        "wakes a second at 10 messages",
+        Work::Trickle,
+        WakesPerSecond,
+        200,
+    ),
+];
 
 const BASIC: &[Row] = &[
     row(

@@ -6,7 +6,7 @@ use crate::valgrind::Event;
 
 pub fn print(all: &[Figures], plan: &Plan, workers: usize) {
     let Some(first) = all.first() else { return };
-    let rounds = plan.rounds;
+    let (rounds, subject) = (plan.rounds, plan.libraries[0].name);
     let unit = match plan.measure {
         Measure::Time => "ns",
         Measure::Count(Event::Instruction) => "instr.",
@@ -18,7 +18,7 @@ pub fn print(all: &[Figures], plan: &Plan, workers: usize) {
     if plan.measure == Measure::Wakes {
         println!("voluntary context switches for each 1000 repetitions");
     }
-    println!("medians of {rounds} rounds in turn; behind it, zctor's part of a rival's\n");
+    println!("medians of {rounds} rounds in turn; behind it, {subject}'s part of a rival's\n");
     print!("| {:<34} |", "work");
     first
         .of
@@ -33,7 +33,9 @@ pub fn print(all: &[Figures], plan: &Plan, workers: usize) {
             figures.row.what.replace(", ns", &format!(", {unit}"))
         );
         for (library, of) in &figures.of {
-            let ratio = figures.ratio(library).filter(|_| *library != "zctor");
+            let ratio = figures
+                .ratio(subject, library)
+                .filter(|_| *library != subject);
             let ratio = ratio.map_or(String::new(), |ratio| format!("{ratio:.2}"));
             print!(
                 " {:>8} {ratio:>5} |",

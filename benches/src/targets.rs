@@ -6,6 +6,7 @@ use crate::rows::{CURVE, LATENCY, PROGRAMS};
 /// The largest allowed value, relative to another library, or absolute.
 #[derive(Clone, Copy)]
 struct Target {
+    library: &'static str,
     row: &'static str,
     rival: Option<&'static str>,
     at_most: f64,
@@ -13,6 +14,7 @@ struct Target {
 
 const fn part(row: &'static str, rival: &'static str, at_most: f64) -> Target {
     Target {
+        library: "zctor",
         row,
         rival: Some(rival),
         at_most,
@@ -21,13 +23,37 @@ const fn part(row: &'static str, rival: &'static str, at_most: f64) -> Target {
 
 const fn much(row: &'static str, at_most: f64) -> Target {
     Target {
+        library: "zctor",
         row,
         rival: None,
         at_most,
     }
 }
 
+const fn on_tokio(row: &'static str, rival: &'static str, at_most: f64) -> Target {
+    Target {
+        library: "on_tokio",
+        ..part(row, rival, at_most)
+    }
+}
+
 const TARGETS: &[Target] = &[
+    on_tokio("task-ask", "kameo", 0.55),
+    on_tokio("task-ask", "mpsc", 1.3),
+    on_tokio("task-ask-64", "kameo", 0.55),
+    on_tokio("task-ask-64", "mpsc", 1.3),
+    on_tokio("task-io", "mpsc", 1.05),
+    on_tokio("task-io-64", "mpsc", 1.05),
+    on_tokio("task-http", "mpsc", 1.05),
+    on_tokio("task-http-64", "mpsc", 1.05),
+    on_tokio("ask", "kameo", 0.5),
+    on_tokio("ask", "ractor", 0.5),
+    on_tokio("ping-pong", "kameo", 0.5),
+    on_tokio("ping-pong", "ractor", 0.5),
+    on_tokio("ring", "kameo", 0.5),
+    on_tokio("ring", "ractor", 0.5),
+    on_tokio("trickle", "mpsc", 1.5),
+    part("trickle", "mpsc", 1.5),
     part("tell-1", "flume", 1.2),
     part("tell-1", "kameo", 0.125),
     part("tell-1", "ractor", 0.125),
@@ -93,8 +119,8 @@ pub fn print(all: &[Figures]) {
             continue;
         };
         let figure = match target.rival {
-            Some(rival) => figures.ratio(rival),
-            None => figures.of("zctor").and_then(median),
+            Some(rival) => figures.ratio(target.library, rival),
+            None => figures.of(target.library).and_then(median),
         };
         let Some(figure) = figure else { continue };
         let verdict = verdict(figure <= target.at_most);
@@ -102,16 +128,21 @@ pub fn print(all: &[Figures]) {
             Some(rival) => format!(" of {rival}'s"),
             // Unlike a ratio, a time grows while the machine's host is busy.
             None => {
-                let rounds = figures.of("zctor").into_iter().flatten();
+                let rounds = figures.of(target.library).into_iter().flatten();
                 let best = rounds.copied().fold(f64::INFINITY, f64::min);
                 format!(" (best round: {best:.2})")
             }
         };
-        let Target { row, at_most, .. } = target;
-        println!("{verdict} {row}: {figure:.2}{detail}, wanted: at most {at_most}");
+        let Target {
+            library,
+            row,
+            at_most,
+            ..
+        } = target;
+        println!("{verdict} {row}, {library}: {figure:.2}{detail}, wanted: at most {at_most}");
     }
     let tell = all.iter().find(|figures| figures.row.name == "tell-1");
-    if let Some(speed) = tell.and_then(|figures| figures.ratio("sampled")) {
+    if let Some(speed) = tell.and_then(|figures| figures.ratio("zctor", "sampled")) {
         let verdict = verdict(speed >= SAMPLED_SPEED);
         println!(
             "{verdict} tell-1, sampled: {speed:.2} of the speed, wanted: at least {SAMPLED_SPEED}"

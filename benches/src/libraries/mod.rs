@@ -13,7 +13,6 @@ mod kameo;
 mod mpsc;
 #[cfg(feature = "rivals")]
 mod ractor;
-#[cfg(feature = "rivals")]
 mod tokio;
 mod zctor;
 
@@ -30,6 +29,10 @@ pub const LIBRARIES: &[Library] = &[
     Library {
         name: "zctor",
         measure: zctor::measure,
+    },
+    Library {
+        name: "on_tokio",
+        measure: zctor::measure_on_tokio,
     },
     Library {
         name: "lock_free",

@@ -8,8 +8,9 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{mpsc, oneshot};
 
 use super::tokio::{run, start};
+use crate::work::calls::{self, Callee, Service};
 use crate::work::{
-    CROWD, Caller, PAIRS, Pings, Trial, Work, figure, from_threads, latency, uncounted,
+    CROWD, Caller, PAIRS, Pings, Trial, Work, figure, from_threads, latency, trickle, uncounted,
 };
 
 enum Counter {
@@ -121,6 +122,26 @@ fn ring(runtime: &Runtime, actors: u64) -> (UnboundedSender<u64>, Receiver<()>) 
     (first, finished)
 }
 
+type Server = UnboundedSender<oneshot::Sender<u64>>;
+
+impl Callee for Server {
+    async fn call(&self) -> u64 {
+        let (reply, answer) = oneshot::channel();
+        assert!(self.send(reply).is_ok());
+        answer.await.expect("it answers")
+    }
+}
+
+async fn server(mut service: Service) -> Server {
+    let (server, mut inbox): (Server, _) = unbounded_channel();
+    tokio::spawn(async move {
+        while let Some(reply) = inbox.recv().await {
+            assert!(reply.send(service.serve().await).is_ok());
+        }
+    });
+    server
+}
+
 pub fn measure(trial: &Trial) -> Option<f64> {
     let runtime = start(trial);
     let counter = || {
@@ -129,6 +150,11 @@ pub fn measure(trial: &Trial) -> Option<f64> {
         counter
     };
     Some(match trial.work {
+        Work::FromTokio(call, tasks) => calls::measure(&runtime, trial, (call, tasks), server),
+        Work::Trickle => {
+            let counter = counter();
+            trickle(trial, || assert!(counter.send(Counter::Add(1)).is_ok()))
+        }
         Work::Tell { senders } => figure(trial, |times| {
             let counter = counter();
             from_threads(senders, times, || {

@@ -11,7 +11,7 @@ use crate::work::Trial;
 pub fn start(trial: &Trial) -> ManuallyDrop<Runtime> {
     let runtime = Builder::new_multi_thread()
         .worker_threads(trial.workers)
-        .enable_time()
+        .enable_all()
         .build();
     ManuallyDrop::new(runtime.expect("tokio starts"))
 }

@@ -1,12 +1,13 @@
 //! The measured workloads, and the parts of them that all libraries share.
 
+pub mod calls;
 pub mod latency;
 pub mod savina;
 pub mod tokens;
 
 use std::sync::{Arc, Barrier};
 use std::thread;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use crate::{heap, machine};
 
@@ -37,6 +38,19 @@ pub enum Work {
     LoadedAsk(Caller),
     /// A plain thread asks an actor while a supervisor works on 100,000 other actors.
     Neighbour(Phase),
+    /// This many tokio tasks each call an actor of their own.
+    FromTokio(Call, u64),
+    /// A plain thread sends ten messages a second.
+    Trickle,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Call {
+    Ask,
+    /// The handler exchanges a byte with an echo server.
+    Socket,
+    /// The task sends a request to an axum server, whose handler asks.
+    Http,
 }
 
 /// The first four are from the Savina suite: see [`savina`].
@@ -94,6 +108,7 @@ pub enum Unit {
     Bytes,
     /// Voluntary context switches of the process for each 1000 repetitions.
     Wakes,
+    WakesPerSecond,
     /// A quantile of single times, in nanoseconds.
     Quantile {
         per_mille: usize,
@@ -141,10 +156,23 @@ pub fn figure<T>(trial: &Trial, mut round: impl FnMut(u64) -> T) -> f64 {
         Unit::Allocations => (after.allocations - before.allocations) as f64,
         Unit::Bytes => (after.bytes - before.bytes) as f64,
         Unit::Wakes => (machine::wakes().unwrap_or(0) - wakes) as f64 * 1000.0,
+        Unit::WakesPerSecond => {
+            return (machine::wakes().unwrap_or(0) - wakes) as f64 / taken.as_secs_f64();
+        }
         Unit::Quantile { .. } => unreachable!("a quantile needs single times"),
     };
     drop(kept);
     figure / times as f64
+}
+
+/// Measures [`Work::Trickle`].
+pub fn trickle(trial: &Trial, mut send: impl FnMut()) -> f64 {
+    figure(trial, |times| {
+        for _ in 0..times {
+            send();
+            thread::sleep(Duration::from_millis(100));
+        }
+    })
 }
 
 /// Returns an empty list for this many handles, whose own memory is not counted for an idle actor.

@@ -11,7 +11,8 @@ use kameo::prelude::*;
 use kameo::supervision::RestartPolicy;
 
 use super::tokio::{run, start};
-use crate::work::{CROWD, Pings, Trial, Work, figure, from_threads, uncounted};
+use crate::work::calls::{self, Callee, Service};
+use crate::work::{CROWD, Pings, Trial, Work, figure, from_threads, trickle, uncounted};
 
 #[derive(Clone)]
 struct Tally(u64);
@@ -143,6 +144,24 @@ impl Message<Asks> for Supervisor {
     }
 }
 
+#[derive(Actor)]
+struct Server(Service);
+
+struct Request;
+
+impl Message<Request> for Server {
+    type Reply = u64;
+    async fn handle(&mut self, _: Request, _: &mut Context<Self, u64>) -> u64 {
+        self.0.serve().await
+    }
+}
+
+impl Callee for ActorRef<Server> {
+    async fn call(&self) -> u64 {
+        self.ask(Request).await.expect("it answers")
+    }
+}
+
 fn unbounded() -> ActorRef<Tally> {
     Tally::spawn_with_mailbox(Tally(0), mailbox::unbounded())
 }
@@ -151,6 +170,14 @@ pub fn measure(trial: &Trial) -> Option<f64> {
     let runtime = start(trial);
     let _context = runtime.enter();
     Some(match trial.work {
+        Work::FromTokio(call, tasks) => {
+            let spawn = async |service| Server::spawn(Server(service));
+            calls::measure(&runtime, trial, (call, tasks), spawn)
+        }
+        Work::Trickle => {
+            let counter = unbounded();
+            trickle(trial, || counter.tell(Add(1)).try_send().expect("it lives"))
+        }
         Work::Tell { senders } => figure(trial, |times| {
             let counter = unbounded();
             from_threads(senders, times, || {

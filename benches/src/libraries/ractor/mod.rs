@@ -9,7 +9,8 @@ use ractor::{Actor, ActorProcessingErr, ActorRef, RpcReplyPort, SupervisionEvent
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 
 use super::tokio::{run, start};
-use crate::work::{CROWD, Pings, Trial, Work, figure, from_threads, uncounted};
+use crate::work::calls::{self, Callee, Service};
+use crate::work::{CROWD, Pings, Trial, Work, figure, from_threads, trickle, uncounted};
 
 type Done = Result<(), ActorProcessingErr>;
 
@@ -167,6 +168,34 @@ async fn counter() -> ActorRef<Count> {
     Actor::spawn(None, Counter, ()).await.expect("it starts").0
 }
 
+struct Server;
+
+struct Request(RpcReplyPort<u64>);
+
+impl Actor for Server {
+    type Msg = Request;
+    type State = Service;
+    type Arguments = Service;
+
+    async fn pre_start(
+        &self,
+        _: ActorRef<Request>,
+        service: Service,
+    ) -> Result<Service, ActorProcessingErr> {
+        Ok(service)
+    }
+
+    async fn handle(&self, _: ActorRef<Request>, request: Request, service: &mut Service) -> Done {
+        Ok(request.0.send(service.serve().await)?)
+    }
+}
+
+impl Callee for ActorRef<Request> {
+    async fn call(&self) -> u64 {
+        call!(self, Request).expect("it answers")
+    }
+}
+
 pub fn measure(trial: &Trial) -> Option<f64> {
     let runtime = start(trial);
     let driver = || {
@@ -175,6 +204,21 @@ pub fn measure(trial: &Trial) -> Option<f64> {
         (driver.expect("it starts").0, children)
     };
     Some(match trial.work {
+        Work::FromTokio(call, tasks) => {
+            let spawn = async |service| {
+                Actor::spawn(None, Server, service)
+                    .await
+                    .expect("it starts")
+                    .0
+            };
+            calls::measure(&runtime, trial, (call, tasks), spawn)
+        }
+        Work::Trickle => {
+            let counter = run(&runtime, counter());
+            trickle(trial, || {
+                assert!(counter.send_message(Count::Add(1)).is_ok())
+            })
+        }
         Work::Tell { senders } => figure(trial, |times| {
             let counter = run(&runtime, counter());
             from_threads(senders, times, || {

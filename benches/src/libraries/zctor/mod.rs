@@ -9,11 +9,12 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
-use zctor::Metrics;
 use zctor::prelude::*;
+use zctor::{Metrics, SystemBuilder};
 
 use self::mailboxes::default::{Counter, CounterHandle, Tally, ring};
-use crate::work::{CROWD, Caller, PAIRS, Pings, Trial, Work, figure, latency};
+use crate::work::calls::{self, Callee, Service};
+use crate::work::{CROWD, Caller, PAIRS, Pings, Trial, Work, figure, latency, trickle};
 
 #[actor]
 enum Bomb {
@@ -29,6 +30,25 @@ impl BombActor for Tally {
     }
     fn total(&self) -> u64 {
         self.0
+    }
+}
+
+#[actor]
+enum Server {
+    #[reply(u64)]
+    Request,
+}
+
+#[handlers]
+impl ServerActor for Service {
+    async fn request(&mut self) -> u64 {
+        self.serve().await
+    }
+}
+
+impl Callee for ServerHandle {
+    async fn call(&self) -> u64 {
+        self.request().await.expect("it answers")
     }
 }
 
@@ -136,7 +156,10 @@ fn start_crowd(system: &System, times: u64) -> (Arc<Vec<PeerHandle>>, Receiver<(
 
 /// Starts a system that ends with the process, so that no run waits for the end of its actors.
 fn start(metrics: Metrics, trial: &Trial) -> ManuallyDrop<System> {
-    let builder = System::builder().workers(trial.workers).metrics(metrics);
+    build(System::builder().workers(trial.workers).metrics(metrics))
+}
+
+fn build(builder: SystemBuilder) -> ManuallyDrop<System> {
     // The other libraries print no line for a crash either.
     ManuallyDrop::new(builder.quiet().build().expect("the system starts"))
 }
@@ -150,20 +173,45 @@ pub fn measure(trial: &Trial) -> Option<f64> {
 }
 
 pub fn measure_with(metrics: Metrics, trial: &Trial) -> Option<f64> {
-    let system = start(metrics, trial);
-    let counter = || Counter::spawn(&system, Tally(0));
-    let driver = Driver::spawn(&system, Wheel);
+    let Work::FromTokio(call, tasks) = trial.work else {
+        return measure_in(&start(metrics, trial), trial);
+    };
+    // The sockets belong to the program's runtime, so the handlers share it.
+    let runtime = super::tokio::start(trial);
+    let builder = System::builder().workers(trial.workers).metrics(metrics);
+    let system = build(builder.tokio_handle(runtime.handle().clone()));
+    let spawn = async |service| Server::spawn(&system, service);
+    Some(calls::measure(&runtime, trial, (call, tasks), spawn))
+}
+
+pub fn measure_on_tokio(trial: &Trial) -> Option<f64> {
+    let runtime = super::tokio::start(trial);
+    let system = runtime.block_on(async { build(System::builder().on_tokio()) });
+    let Work::FromTokio(call, tasks) = trial.work else {
+        return measure_in(&system, trial);
+    };
+    let spawn = async |service| Server::spawn(&system, service);
+    Some(calls::measure(&runtime, trial, (call, tasks), spawn))
+}
+
+fn measure_in(system: &System, trial: &Trial) -> Option<f64> {
+    let counter = || Counter::spawn(system, Tally(0));
+    let driver = Driver::spawn(system, Wheel);
     Some(match trial.work {
+        Work::Trickle => {
+            let counter = counter();
+            trickle(trial, || counter.add(1).expect("the counter lives"))
+        }
         Work::AllToAll => figure(trial, |times| {
-            let (peers, finished) = start_crowd(&system, times);
+            let (peers, finished) = start_crowd(system, times);
             (0..CROWD).for_each(|_| finished.recv().expect("all pings are answered"));
             peers.iter().for_each(|peer| peer.stop());
         }),
-        Work::Program(program) => programs::measure(&system, program, trial),
+        Work::Program(program) => programs::measure(system, program, trial),
         Work::LoadedAsk(caller) => {
-            let (peers, _) = start_crowd(&system, u64::MAX);
+            let (peers, _) = start_crowd(system, u64::MAX);
             for _ in 0..PAIRS * trial.workers {
-                ring(&system, 2).0[0]
+                ring(system, 2).0[0]
                     .token(u64::MAX)
                     .expect("the node lives");
             }
@@ -185,17 +233,17 @@ pub fn measure_with(metrics: Metrics, trial: &Trial) -> Option<f64> {
         Work::Neighbour(phase) => {
             let counter = counter();
             let ask = || counter.total().wait().expect("it answers");
-            latency::quantile(trial, neighbour::times(&system, phase, ask))
+            latency::quantile(trial, neighbour::times(system, phase, ask))
         }
         Work::Panic => {
             std::panic::set_hook(Box::new(|_| {}));
-            let family = Family::start(&system, Home).wait().expect("it starts");
+            let family = Family::start(system, Home).wait().expect("it starts");
             let child = family.child();
             figure(trial, |times| {
                 let crashed = driver.crash(BombHandle::clone(&child), times).wait();
                 crashed.expect("it is there again each time");
             })
         }
-        _ => return mailboxes::default::measure(&system, trial),
+        _ => return mailboxes::default::measure(system, trial),
     })
 }
