@@ -1,12 +1,18 @@
 //! Threads: workers, blocking handlers, dedicated threads, and other executors beside them, tokio among them.
 
+#[path = "../support/executors.rs"]
+mod executors;
 #[path = "../support/mod.rs"]
 mod support;
 
+mod backlog;
 mod blocked_threads;
 mod dedicated_threads;
 mod fairness;
 mod foreign_executors;
+mod large_messages;
+#[cfg(feature = "tokio")]
+mod on_tokio;
 mod spawn_blocking;
 mod stack_size;
 #[cfg(feature = "tokio")]

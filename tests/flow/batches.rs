@@ -1,6 +1,7 @@
 //! `#[batch]`: messages of a kind are handled many at a time, in order. No message is lost, and no
 //! batch is empty.
 
+use crate::executors;
 use crate::support::{Gate, eventually, rounds, within};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -169,7 +170,7 @@ impl MachineChildren for Hall {
 #[test]
 fn batches_have_at_most_the_maximum_size() {
     within(60, || {
-        let (system, platter) = (System::new().unwrap(), Platter::default());
+        let (system, platter) = (executors::system(), Platter::default());
         let disk = Disk::spawn(&system, platter.clone());
         // Longer than a busy machine delays the test.
         disk.configure_write(100, 500 * MS).unwrap();
@@ -529,7 +530,7 @@ impl NarrowActor for Slot {
 #[test]
 fn batch_may_be_larger_than_the_mailbox() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let narrow = Narrow::spawn(&system, Slot::default());
         for n in 0..1_000 {
             narrow.write(n).wait().unwrap();
@@ -542,7 +543,7 @@ fn batch_may_be_larger_than_the_mailbox() {
 #[test]
 fn batches_of_many_senders_lose_no_message() {
     within(120, || {
-        let (system, platter) = (System::new().unwrap(), Platter::default());
+        let (system, platter) = (executors::system(), Platter::default());
         let disk = Disk::spawn(&system, platter.clone());
         let threads: Vec<_> = (0..4)
             .map(|thread| {

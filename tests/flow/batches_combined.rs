@@ -1,6 +1,7 @@
 //! Batches combined with other features: `ready`, restarts of groups, monitors, timers and panics
 //! in user code.
 
+use crate::executors;
 use crate::support::{rounds, within};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -420,7 +421,7 @@ fn flush_survives_a_restart() {
 #[test]
 fn flush_reaches_a_busy_actor() {
     within(60, || {
-        let (system, log) = (System::new().unwrap(), Log::default());
+        let (system, log) = (executors::system(), Log::default());
         let two = Two::spawn(&system, log.clone());
         two.one(1).unwrap();
         two.flush_one().unwrap();
@@ -688,7 +689,7 @@ fn timer_messages_do_not_close_a_batch() {
 #[test]
 fn batch_is_handled_in_time_while_the_actor_is_busy() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (busy, log) = Ant::spawn(&system);
         busy.configure_write(100, 200 * MS).unwrap();
         busy.write(1).unwrap();

@@ -1,5 +1,6 @@
 //! `#[breaker]`: asks of a variant that keeps failing are refused at the handle.
 
+use crate::executors;
 use crate::support::{Gate, eventually, rounds, within};
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
@@ -271,7 +272,7 @@ fn leaked_trial_of_a_standalone_breaker_expires() {
 #[test]
 fn crashes_open_the_breaker_which_survives_a_restart() {
     within(60, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let site = Site::start(&system, Ground).wait().unwrap();
         let upstream = site.upstream();
         for _ in 0..5 {
@@ -290,7 +291,7 @@ fn crashes_open_the_breaker_which_survives_a_restart() {
 #[test]
 fn ask_of_an_ended_actor_is_no_failure() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let upstream = Upstream::spawn(&system, Server::default());
         upstream.stop();
         upstream.stopped().wait().unwrap();
@@ -304,7 +305,7 @@ fn ask_of_an_ended_actor_is_no_failure() {
 #[test]
 fn concurrent_calls_keep_the_counts_of_the_breaker() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let upstream = Upstream::spawn(&system, Server::default());
         let breaker = upstream.breaker(UpstreamKind::Fetch).unwrap();
         let gate = Gate::default();
@@ -351,7 +352,7 @@ fn concurrent_calls_keep_the_counts_of_the_breaker() {
 #[test]
 fn panic_of_the_caller_is_no_failure() {
     within(20, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let upstream = Upstream::spawn(&system, Server::default());
         let breaker = upstream.breaker(UpstreamKind::Crash).unwrap();
         for _ in 0..9 {
@@ -394,7 +395,7 @@ impl CarelessActor for Server {
 #[test]
 fn panicking_predicate_counts_the_error_as_failure() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let careless = Careless::spawn(&system, Server::default());
         let error = careless.fetch().wait().unwrap_err();
         assert!(matches!(error, AskError::Failed(Trouble::Down)));
@@ -464,7 +465,7 @@ impl ClientActor for Caller {
 #[test]
 fn open_breaker_refuses_asks_of_handlers() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let upstream = Upstream::spawn(&system, Server::default());
         let client = Client::spawn(&system, Caller(upstream));
         let turned: Vec<bool> = (0..5).map(|_| client.r#try().wait().unwrap()).collect();

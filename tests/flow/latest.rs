@@ -1,5 +1,6 @@
 //! `#[latest]`: a newer message replaces a queued one with the same key, and both are counted.
 
+use crate::executors;
 use crate::support::{Gate, rounds, within};
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
@@ -165,7 +166,7 @@ fn latest_works_with_priorities_and_batches() {
 #[test]
 fn message_in_the_received_batch_is_replaced() {
     within(60, || {
-        let (system, pixels) = (System::new().unwrap(), Pixels::default());
+        let (system, pixels) = (executors::system(), Pixels::default());
         let screen = Screen::spawn(&system, pixels.clone());
         // One batch that the actor takes out of its queue.
         screen.key('a').unwrap();
@@ -273,7 +274,7 @@ macro_rules! bounded {
             fn each_message_is_handled_or_dropped_once() {
                 within(120, || {
                     for round in 0..20 {
-                        let system = System::new().unwrap();
+                        let system = executors::system();
                         let alive = Arc::new(AtomicUsize::new(0));
                         let last = Last::default();
                         let numbers = Arc::clone(&last.numbers);
@@ -434,7 +435,7 @@ impl TinyActor for Cell {
 #[test]
 fn recipients_and_senders_of_latest_messages_do_not_deadlock() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let handled = Arc::new(AtomicUsize::new(0));
         let tiny = Tiny::spawn(&system, Cell(Arc::clone(&handled)));
         let recipient = tiny.recipient(|value| Tiny::Value(1, value));
@@ -549,7 +550,7 @@ impl FourActor for Count {
 #[test]
 fn two_messages_with_the_same_new_key_evict_one() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         for _ in 0..rounds(5_000) {
             let (gate, barrier) = (Gate::default(), std::sync::Barrier::new(2));
             let four = Four::spawn(&system, Count(0));

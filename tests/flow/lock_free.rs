@@ -9,6 +9,7 @@ use std::task::Poll;
 use std::thread;
 use std::time::Duration;
 
+use crate::executors;
 use crate::support::{Gate, eventually, rounds, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
@@ -161,7 +162,7 @@ fn assert_counts(stats: Stats, sent: u64, handled: u64, returned: u64) {
 fn lock_free_mailbox_delivers_each_message_once() {
     macro_rules! check {
         ($name:ident, |$tell:ident| $told:expr) => {{
-            let system = System::new().unwrap();
+            let system = executors::system();
             let (seen, drops) = (Arc::<Mutex<Seen>>::default(), Arc::default());
             let actor = $name::spawn(&system, Clerk::new(&seen));
             let (sent, back) = from_threads(rounds(100_000), &drops, |token| {
@@ -187,7 +188,7 @@ fn lock_free_mailbox_delivers_each_message_once() {
 fn kill_drops_each_message_once() {
     macro_rules! check {
         ($name:ident, $pause:expr, |$tell:ident| $told:expr) => {{
-            let system = System::builder().workers(2).quiet().build().unwrap();
+            let system = executors::builder_with(2).quiet().build().unwrap();
             let (seen, drops) = (Arc::<Mutex<Seen>>::default(), Arc::default());
             let actor = $name::spawn(&system, Clerk::new(&seen));
             let killer = {
@@ -257,7 +258,7 @@ impl DepotActor for Shelf {
 #[test]
 fn panicking_drop_leaves_a_lock_free_mailbox_intact() {
     within(20, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let gate = Gate::default();
         let depot = Depot::spawn(&system, Shelf(gate.clone()));
         depot.pass().unwrap();
@@ -315,7 +316,7 @@ impl OfficeActor for Staff {
 fn restart_keeps_queued_messages_in_order() {
     const CRASHES: u64 = 10;
     within(120, || {
-        let system = System::builder().workers(2).quiet().build().unwrap();
+        let system = executors::builder_with(2).quiet().build().unwrap();
         let seen: [Arc<Mutex<Seen>>; 2] = Default::default();
         let office = Office::start(&system, Staff(seen.clone())).wait().unwrap();
         let (free, waiting) = (office.free(), office.waiting());
@@ -349,7 +350,7 @@ fn restart_keeps_queued_messages_in_order() {
 fn full_lock_free_mailbox_follows_its_policy() {
     macro_rules! full {
         ($name:ident, |$actor:ident, $number:ident| $told:expr) => {{
-            let system = System::new().unwrap();
+            let system = executors::system();
             let seen = Arc::<Mutex<Seen>>::default();
             let (clerk, drops) = (Clerk::new(&seen), Arc::default());
             let gate = clerk.gate.clone();
@@ -405,7 +406,7 @@ fn full_lock_free_mailbox_follows_its_policy() {
 fn recipients_respect_the_capacity() {
     macro_rules! check {
         ($name:ident, $end:ident) => {{
-            let system = System::builder().workers(2).quiet().build().unwrap();
+            let system = executors::builder_with(2).quiet().build().unwrap();
             let (seen, drops) = (Arc::<Mutex<Seen>>::default(), Arc::default());
             let actor = $name::spawn(&system, Clerk::new(&seen));
             let recipient = actor.recipient($name::Note);
@@ -442,7 +443,7 @@ fn recipients_respect_the_capacity() {
 #[test]
 fn sender_waits_for_room_in_a_lock_free_mailbox() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let seen = Arc::<Mutex<Seen>>::default();
         let clerk = Clerk::new(&seen);
         let gate = clerk.gate.clone();
@@ -479,7 +480,7 @@ fn sender_waits_for_room_in_a_lock_free_mailbox() {
 #[test]
 fn lock_free_mailbox_accepts_any_capacity() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         for capacity in [1, 2, 1 << 15, 1 << 24, usize::MAX] {
             let seen = Arc::<Mutex<Seen>>::default();
             let builder = Waiting::builder(Clerk::new(&seen)).mailbox(capacity);
@@ -530,7 +531,7 @@ impl DiskActor for Platter {
 #[test]
 fn lock_free_mailbox_supports_batch_and_latest() {
     within(120, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let disk = Disk::spawn(&system, Platter::default());
         let drops = Arc::default();
         let (sent, _) = from_threads(10_000, &drops, |token| {

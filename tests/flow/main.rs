@@ -2,6 +2,8 @@
 
 #[path = "../support/doors.rs"]
 mod doors;
+#[path = "../support/executors.rs"]
+mod executors;
 #[path = "../support/mod.rs"]
 mod support;
 

@@ -1,5 +1,6 @@
 //! Overflow policies of a full mailbox.
 
+use crate::executors;
 use crate::support::{Gate, within};
 use std::future::Future;
 use std::pin::pin;
@@ -57,7 +58,7 @@ protocol!(Waiting, WaitingActor, wait);
 #[test]
 fn reject_returns_the_new_message() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, gate, numbers) = slow();
         let actor = Rejecting::spawn(&system, state);
         actor.number(0).unwrap();
@@ -87,7 +88,7 @@ fn reject_returns_the_new_message() {
 #[test]
 fn drop_newest_drops_the_new_message() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, gate, numbers) = slow();
         let actor = Newest::spawn(&system, state);
         actor.number(0).unwrap();
@@ -107,7 +108,7 @@ fn drop_newest_drops_the_new_message() {
 #[test]
 fn drop_oldest_drops_the_oldest_message() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, gate, numbers) = slow();
         let actor = Oldest::spawn(&system, state);
         actor.number(0).unwrap();
@@ -148,7 +149,7 @@ fn tell_five_from_a_thread(actor: &WaitingHandle) -> JoinHandle<Result<(), TellE
 #[test]
 fn wait_blocks_the_sender_until_there_is_room() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (actor, gate, numbers) = waiting_with_four_queued(&system);
         let error = actor.number(5).try_now().unwrap_err();
         assert!(error.is_full() && matches!(error.into_message(), Waiting::Number(5)));
@@ -165,7 +166,7 @@ fn wait_blocks_the_sender_until_there_is_room() {
 #[test]
 fn cancelled_sender_lets_the_next_one_in() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (actor, gate, numbers) = waiting_with_four_queued(&system);
         {
             let mut cx = TaskContext::from_waker(Waker::noop());
@@ -184,7 +185,7 @@ fn cancelled_sender_lets_the_next_one_in() {
 #[test]
 fn sender_cancelled_after_its_wakeup_lets_the_next_one_in() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (actor, gate, numbers) = waiting_with_four_queued(&system);
         let mut cx = TaskContext::from_waker(Waker::noop());
         let mut woken: Vec<_> = (0..4).map(|_| Box::pin(actor.number(666))).collect();
@@ -207,7 +208,7 @@ fn sender_cancelled_after_its_wakeup_lets_the_next_one_in() {
 #[test]
 fn waiting_senders_get_an_error_when_the_actor_ends() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (actor, gate, _numbers) = waiting_with_four_queued(&system);
         let waiting = tell_five_from_a_thread(&actor);
         actor.stop();
@@ -235,7 +236,7 @@ impl PlainActor for Slow {
 #[test]
 fn capacity_of_the_builder_rejects_messages() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, gate, _numbers) = slow();
         let actor = Plain::builder(state).mailbox(1).spawn(&system).unwrap();
         actor.number(0).unwrap();
@@ -273,7 +274,7 @@ impl SelfishActor for Steps {
 #[test]
 fn messages_to_itself_are_never_evicted() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (steps, numbers) = channel();
         let gate = Gate::default();
         let loyal = Loyal::spawn(
@@ -326,7 +327,7 @@ impl LoyalActor for Keeper {
 #[test]
 fn messages_to_itself_do_not_count_for_the_capacity() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (steps, numbers) = channel();
         let actor = Selfish::spawn(&system, Steps(steps));
         actor.begin(10).unwrap();

@@ -1,6 +1,7 @@
 //! `#[priority(high)]`: these messages are handled before ordinary ones, and do not count for the
 //! capacity and policy of the mailbox.
 
+use crate::executors;
 use crate::support::{Gate, eventually, within};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
@@ -73,7 +74,7 @@ protocol!(Oldest, OldestActor, mailbox = 2, overflow = drop_oldest);
 #[test]
 fn high_priority_messages_overtake_queued_ones() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, gate, numbers) = desk();
         let actor = Free::spawn(&system, state);
         actor.number(0).unwrap();
@@ -97,7 +98,7 @@ fn high_priority_messages_overtake_queued_ones() {
 #[test]
 fn high_priority_message_overtakes_a_received_burst() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (handled, numbers) = channel();
         let ((go, gate), (begun, at)) = (channel(), channel());
         #[actor]
@@ -152,7 +153,7 @@ fn high_priority_message_overtakes_a_received_burst() {
 #[test]
 fn high_priority_messages_do_not_count_for_the_capacity() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         // Each policy with a full mailbox, followed by high-priority messages.
         macro_rules! check {
             ($name:ident, $fill:expr, $left:expr, $dropped:expr) => {{
@@ -222,7 +223,7 @@ fn high_priority_messages_do_not_count_for_the_capacity() {
 #[test]
 fn drop_oldest_never_drops_a_high_priority_message() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, gate, numbers) = desk();
         let actor = Oldest::spawn(&system, state);
         actor.number(0).unwrap();
@@ -246,7 +247,7 @@ fn drop_oldest_never_drops_a_high_priority_message() {
 #[test]
 fn waiting_sender_is_woken_by_the_end_of_an_ordinary_message() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, gate, numbers) = desk();
         let actor = Waiting::spawn(&system, state);
         actor.number(0).wait().unwrap();
@@ -329,7 +330,7 @@ ledger!(RingLedger, RingLedgerActor, lock_free(16));
 fn messages_of_one_priority_stay_in_order() {
     macro_rules! check {
         ($free:ident, $small:ident) => {
-            let system = System::new().unwrap();
+            let system = executors::system();
             let ledger = $free::spawn(&system, Clerk::default());
             let small = $small::spawn(&system, Clerk::default());
             thread::scope(|scope| {
@@ -366,7 +367,7 @@ fn messages_of_one_priority_stay_in_order() {
 #[test]
 fn high_priority_message_wakes_an_idle_actor() {
     within(120, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let free = Free::spawn(&system, desk().0);
         let bounded = Rejecting::spawn(&system, desk().0);
         for number in 0..20_000 {
@@ -433,7 +434,7 @@ kept!(
 #[test]
 fn each_end_drops_high_priority_messages_once() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         macro_rules! check {
             ($name:ident) => {
                 for way in ["stop", "kill", "crash"] {
@@ -515,7 +516,7 @@ impl FloodActor for Shore {
 #[test]
 fn kill_and_stop_overtake_queued_messages() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let handled = Arc::new(AtomicU32::new(0));
         let actor = Flood::spawn(&system, Shore(Arc::clone(&handled)));
         for _ in 0..100_000 {
@@ -576,7 +577,7 @@ fn messages_to_itself_alternate_with_high_priority_messages() {
                 let _ = self.log.send(value);
             }
         }
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (log, seen) = channel();
         let gate = Gate::default();
         let state = State {

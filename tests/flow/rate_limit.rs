@@ -1,5 +1,6 @@
 //! `#[limit]`: at most a number of messages in a period of time.
 
+use crate::executors;
 use crate::support::{rounds, within};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -277,7 +278,7 @@ fn waits(vault: &VaultHandle) -> std::thread::JoinHandle<Undelivered> {
 #[test]
 fn kill_of_a_blocked_actor_ends_waits_for_permits() {
     within(20, || {
-        let system = System::builder().grace(20 * MS).quiet().build().unwrap();
+        let system = executors::builder().grace(20 * MS).quiet().build().unwrap();
         let vault = Vault::spawn(&system, Guard);
         vault.open(1).wait().unwrap();
         let waiting = waits(&vault);
@@ -292,7 +293,7 @@ fn kill_of_a_blocked_actor_ends_waits_for_permits() {
 #[test]
 fn kill_or_dropped_reservation_ends_waits_for_permits() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let vault = Vault::spawn(&system, Guard);
         vault.open(1).wait().unwrap();
         let waiting = waits(&vault);
@@ -342,7 +343,7 @@ fn unpolled_permit_request_does_not_delay_others() {
 #[test]
 fn end_of_the_actor_ends_waits_for_far_permits() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let desk = Clerk::spawn(&system);
         desk.write(0).wait().unwrap();
         // Requests permits for many years.
@@ -381,7 +382,7 @@ fn clones_share_the_limiter_and_its_state() {
 #[test]
 fn standalone_limiter_uses_the_clock_of_its_system() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let limiter = RateLimiter::new(Rate::new(1_000, Duration::from_secs(1)).burst(1), &system);
         let limiter = limiter.unwrap();
         let began = Instant::now();

@@ -2,6 +2,7 @@
 //! each handled message.
 
 use crate::doors::{doors, doors_protocol, expect, take};
+use crate::executors;
 use crate::support::{eventually, within};
 use std::collections::VecDeque;
 use std::sync::atomic::Ordering::SeqCst;
@@ -42,7 +43,7 @@ impl BarrierActor for Party {
 #[test]
 fn ready_implements_a_barrier() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let state = Party {
             arrived: 0,
             wanted: 3,
@@ -96,7 +97,7 @@ impl BufferActor for Slots {
 #[test]
 fn ready_implements_a_bounded_buffer() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let slots = Slots {
             full: VecDeque::new(),
             size: 3,
@@ -180,7 +181,7 @@ impl LinkActor for Wire {
 #[test]
 fn ready_delays_messages_until_a_connection_exists() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let link = Link::spawn(&system, Wire::default());
         for number in 0..5 {
             link.send(number).unwrap();
@@ -204,7 +205,7 @@ doors_protocol!(Free, FreeActor, FreeKind);
 #[test]
 fn ready_messages_keep_their_order() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, _, log) = doors();
         let actor = Free::spawn(&system, state);
         for number in 0..1000 {
@@ -259,7 +260,7 @@ fn kinds_that_become_ready_together_are_merged_in_order() {
                 self.0 = true;
             }
         }
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (log, seen) = channel();
         let lock = Lock::spawn(&system, State(false, log));
         for number in 0..2000 {
@@ -279,7 +280,7 @@ fn kinds_that_become_ready_together_are_merged_in_order() {
 #[test]
 fn ready_is_called_once_for_each_kind_of_held_messages() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, asked, log) = doors();
         let actor = Free::spawn(&system, state);
         for number in 0..25_000 {
@@ -334,7 +335,7 @@ fn held_messages_keep_their_priority() {
                 self.0 = true;
             }
         }
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (log, seen) = channel();
         let lock = Lock::spawn(&system, State(false, log));
         for number in 0..100 {
@@ -353,7 +354,7 @@ fn held_messages_keep_their_priority() {
 #[test]
 fn held_ask_is_skipped_after_its_timeout() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, _, log) = doors();
         let actor = Free::spawn(&system, state);
         let late = actor.ask(1).timeout(Duration::from_millis(20)).wait();
@@ -387,7 +388,7 @@ fn panic_in_ready_is_a_crash_with_its_place() {
             }
             fn touch(&mut self) {}
         }
-        let system = System::new().unwrap();
+        let system = executors::system();
         let fragile = Fragile::spawn(&system, Glass);
         let touch = fragile.touch().wait();
         // The message was still queued when `ready` panicked.
@@ -430,7 +431,7 @@ fn ready_works_without_the_handlers_macro() {
                 self.0
             }
         }
-        let system = System::new().unwrap();
+        let system = executors::system();
         let plain = Plain::spawn(&system, ByHand(false));
         let gone = plain.gone().send();
         plain.go().unwrap();

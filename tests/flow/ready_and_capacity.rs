@@ -2,6 +2,7 @@
 //! drops them.
 
 use crate::doors::{doors, doors_protocol, expect, take};
+use crate::executors;
 use crate::support::{eventually, within};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
@@ -44,7 +45,7 @@ doors_protocol!(
 #[test]
 fn held_messages_count_for_the_capacity() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, asked, log) = doors();
         let actor = Rejecting::spawn(&system, state);
         for number in 0..3 {
@@ -70,7 +71,7 @@ fn held_messages_count_for_the_capacity() {
 #[test]
 fn sender_waits_until_held_messages_are_handled() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, asked, log) = doors();
         let actor = Waiting::spawn(&system, state);
         for number in 0..3 {
@@ -102,7 +103,7 @@ fn sender_waits_until_held_messages_are_handled() {
 #[test]
 fn overflow_policies_apply_to_held_messages() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, asked, log) = doors();
         let newest = Newest::spawn(&system, state);
         for number in 0..3 {
@@ -143,7 +144,7 @@ fn overflow_policies_apply_to_held_messages() {
 #[test]
 fn message_that_evicts_a_held_one_wakes_the_actor() {
     within(120, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, _, log) = doors();
         let actor = Oldest::spawn(&system, state);
         actor.open(1).unwrap();
@@ -163,7 +164,7 @@ fn message_that_evicts_a_held_one_wakes_the_actor() {
 #[test]
 fn new_message_wakes_an_actor_with_held_messages() {
     within(120, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, _, log) = doors();
         let free = Free::spawn(&system, state);
         let (state, _, small_log) = doors();
@@ -187,7 +188,7 @@ fn new_message_wakes_an_actor_with_held_messages() {
 #[test]
 fn stop_handles_held_messages_that_become_ready() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, _, log) = doors();
         let actor = Free::spawn(&system, state);
         for number in 0..10 {
@@ -214,7 +215,7 @@ fn stop_handles_held_messages_that_become_ready() {
 #[test]
 fn drop_of_the_last_handle_handles_held_messages_that_become_ready() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (state, _, log) = doors();
         let actor = Oldest::spawn(&system, state);
         let stopped = actor.stopped();
@@ -233,7 +234,7 @@ fn drop_of_the_last_handle_handles_held_messages_that_become_ready() {
 #[test]
 fn kill_drops_held_messages() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         macro_rules! check {
             ($name:ident) => {
                 let (state, asked, _log) = doors();
@@ -318,7 +319,7 @@ fn held_messages_are_handled_or_dropped_once_under_stress() {
         overflow = drop_oldest
     );
     within(120, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         macro_rules! check {
             ($name:ident) => {
                 for round in 0..40 {

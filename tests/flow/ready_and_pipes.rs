@@ -1,6 +1,7 @@
 //! Results of pipes, items of streams and monitor notifications are offered to `ready` like
 //! messages. Held ones can still be aborted, and a stream pauses while its item is held.
 
+use crate::executors;
 use crate::support::{Gate, eventually, within};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -116,7 +117,7 @@ fn settle(desk: &DeskHandle) {
 #[test]
 fn piped_result_waits_until_it_is_ready_or_aborted() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let desk = Desk::spawn(&system, Clerk::default());
         desk.pipe(1).unwrap();
         settle(&desk);
@@ -138,7 +139,7 @@ fn piped_result_waits_until_it_is_ready_or_aborted() {
 #[test]
 fn stream_pauses_while_its_item_is_held() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let desk = Desk::spawn(&system, Clerk::default());
         let given = Arc::new(AtomicU32::new(0));
         desk.attach(Arc::clone(&given), None).unwrap();
@@ -157,7 +158,7 @@ fn stream_pauses_while_its_item_is_held() {
 #[test]
 fn end_of_a_stream_arrives_after_its_held_items() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let desk = Desk::spawn(&system, Clerk::default());
         desk.attach(Arc::default(), Some(5)).unwrap();
         // The end is ready, its items are not.
@@ -173,7 +174,7 @@ fn end_of_a_stream_arrives_after_its_held_items() {
 #[test]
 fn monitor_notification_waits_until_it_is_ready() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let desk = Desk::spawn(&system, Clerk::default());
         let post = Post::spawn(&system, Idle);
         desk.watch(post.clone()).unwrap();
@@ -190,7 +191,7 @@ fn monitor_notification_waits_until_it_is_ready() {
 #[test]
 fn held_results_are_dropped_and_counted_at_the_end() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let desk = Desk::spawn(&system, Clerk::default());
         let post = Post::spawn(&system, Idle);
         desk.watch(post.clone()).unwrap();
@@ -226,7 +227,7 @@ fn recipient_can_create_high_priority_messages() {
                 let _ = self.1.send(value);
             }
         }
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (log, seen) = channel();
         let gate = Gate::default();
         let small = Small::spawn(&system, Slow(gate.clone(), log));

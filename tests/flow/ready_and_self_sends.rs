@@ -1,5 +1,6 @@
 //! Messages that an actor sends to itself are offered to `ready`.
 
+use crate::executors;
 use crate::support::{eventually, within};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
@@ -81,7 +82,7 @@ impl DiaryActor for Book {
 #[test]
 fn messages_to_itself_are_offered_to_ready() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let made = Arc::default();
         let diary = Diary::spawn(&system, Book::new(&made));
         for number in 0..100 {
@@ -104,7 +105,7 @@ fn messages_to_itself_are_offered_to_ready() {
 #[test]
 fn timer_can_be_cancelled_while_its_message_is_held() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let made = Arc::default();
         let diary = Diary::spawn(&system, Book::new(&made));
         eventually("a tick is held", || {
@@ -122,7 +123,7 @@ fn timer_can_be_cancelled_while_its_message_is_held() {
 #[test]
 fn held_messages_to_itself_are_dropped_and_counted_at_the_end() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let made = Arc::default();
         let diary = Diary::spawn(&system, Book::new(&made));
         for number in 0..10 {

@@ -1,6 +1,7 @@
 //! `#[idempotent]`: failed asks are retried with growing delays, up to a maximum number of
 //! attempts.
 
+use crate::executors;
 use crate::support::{rounds, within};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -398,7 +399,7 @@ fn dropped_ask_is_not_retried() {
 #[test]
 fn idempotent_ask_without_retry_is_sent_once() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let site = Site::spawn(&system, Server::with(&[Mood::Drop]));
         let ask = site.page("x".to_owned());
         assert!(matches!(ask.wait(), Err(AskError::NoReply { .. })));
@@ -437,7 +438,7 @@ impl ReaderActor for Desk {
 #[test]
 fn retrying_wait_in_a_handler_is_refused_at_once() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let site = Site::spawn(&system, Server::default());
         let reader = Reader::spawn(&system, Desk(site));
         assert!(reader.read().wait().unwrap());

@@ -7,6 +7,7 @@ use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use crate::executors;
 use crate::support::{eventually, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
@@ -86,13 +87,13 @@ async fn never<T>(held: T) -> io::Result<Disk> {
 }
 
 fn quiet() -> System {
-    System::builder().quiet().build().unwrap()
+    executors::builder().quiet().build().unwrap()
 }
 
 #[test]
 fn messages_wait_for_the_state() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let (open_it, opened) = oneshot();
         let store = Store::spawn_from(&system, {
@@ -281,7 +282,7 @@ fn mailbox_is_closed_before_the_future_is_dropped() {
 #[test]
 fn messages_before_a_stop_are_handled() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         for stop in [true, false] {
             let (open_it, opened) = oneshot();
@@ -307,7 +308,7 @@ fn messages_before_a_stop_are_handled() {
 #[test]
 fn builder_sets_the_name_and_returns_a_refused_future() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let store = Store::builder_from(open(log.clone()))
             .name("store")
@@ -331,7 +332,7 @@ fn builder_sets_the_name_and_returns_a_refused_future() {
 #[test]
 fn future_may_block_a_dedicated_thread() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let first = Store::spawn_from(&system, open(log.clone()));
         first.put(4).unwrap();
@@ -354,7 +355,7 @@ fn future_may_block_a_dedicated_thread() {
 #[test]
 fn reserved_actor_is_spawned_with_a_future() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let seat = Store::reserve(&system);
         let store = seat.handle();
         store.put(1).unwrap();
@@ -660,7 +661,7 @@ fn spawn_child_accepts_a_future() {
         }
     }
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let office = Office::spawn(&system, Floor(Log::default()));
         let store = office.open().wait().unwrap();
         assert_eq!(store.capacity(), Some(3));
@@ -757,7 +758,7 @@ fn inherent_functions_of_the_enum_take_precedence() {
     assert_eq!(Own::spawn_from("function"), "own function");
     assert_eq!(Own::child_from(), 7);
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         Own::spawn(&system, State).go().unwrap();
         system.shutdown().wait().unwrap();
     });

@@ -1,5 +1,6 @@
 //! A panic or an error in a handler ends only its actor, and reports the place.
 
+use crate::executors;
 use crate::support::{Gate, within};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
@@ -76,7 +77,7 @@ fn crash_of(bomb: &BombHandle) -> zctor::Crash {
 #[test]
 fn crash_names_its_place_and_cause() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let bystander = Bomb::spawn(&system, Fuse::default());
 
         let bomb = Bomb::spawn(&system, Fuse::default());
@@ -119,7 +120,7 @@ fn crash_names_its_place_and_cause() {
 #[test]
 fn crash_drops_queued_messages_once_before_stopped_returns() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let drops = Arc::new(AtomicU32::new(0));
         let gate = Gate::default();
         let fuse = Fuse {
@@ -179,7 +180,7 @@ impl TrapActor for Fuse {
 #[test]
 fn panicking_drop_of_a_queued_message_is_caught() {
     within(10, || {
-        let system = System::builder().workers(1).build().unwrap();
+        let system = executors::builder_with(1).build().unwrap();
         let gate = Gate::default();
         let trap = Trap::spawn(
             &system,

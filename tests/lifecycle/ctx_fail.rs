@@ -3,6 +3,7 @@
 
 use std::sync::mpsc::{Receiver, Sender, channel};
 
+use crate::executors;
 use crate::support::{Gate, within};
 use zctor::prelude::*;
 use zctor::{ExitReason, Place};
@@ -124,7 +125,7 @@ fn crash(worker: &WorkerHandle) -> (Place, String) {
 #[test]
 fn ctx_fail_crashes_with_the_place_of_the_message() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (worker, log, gate) = worker(&system, At::Nowhere);
         worker.pass().unwrap();
         gate.await_arrival();
@@ -142,7 +143,7 @@ fn ctx_fail_crashes_with_the_place_of_the_message() {
 #[test]
 fn first_failure_wins_unless_the_handler_returns_an_error() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let tells: [(Tell, Place, &str); 4] = [
             (
                 |worker| worker.fail_twice().unwrap(),
@@ -177,7 +178,7 @@ fn first_failure_wins_unless_the_handler_returns_an_error() {
 #[test]
 fn ctx_fail_sends_the_reply_before_the_crash() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (worker, _log, _gate) = worker(&system, At::Nowhere);
         assert_eq!(worker.fail_asked().wait().unwrap(), 7);
         assert_eq!(crash(&worker).0, Place::Message("FailAsked"));
@@ -187,7 +188,7 @@ fn ctx_fail_sends_the_reply_before_the_crash() {
 #[test]
 fn ctx_fail_works_in_hooks() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (starting, log, _gate) = worker(&system, At::Start);
         assert!(starting.started().wait().is_err());
         assert_eq!(crash(&starting), (Place::Start, "no".to_owned()));

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use crate::executors;
 use crate::support::within;
 use zctor::prelude::*;
 use zctor::sim::{Explorer, Fault, Faults, Sim};
@@ -118,7 +119,7 @@ fn extreme_durations_are_accepted_with_a_test_clock() {
 fn extreme_durations_are_accepted_in_real_time() {
     within(60, || {
         for time in ENDS {
-            let system = System::builder()
+            let system = executors::builder()
                 .shutdown_limit(Duration::MAX)
                 .grace(time.max(HOUR))
                 .blocked_after(time)

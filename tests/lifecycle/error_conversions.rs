@@ -1,6 +1,7 @@
 //! Conversions between [`Failure`], the errors of the standard library, anyhow and eyre. The causes
 //! are kept.
 
+use crate::executors;
 use std::error::Error;
 use std::fmt;
 
@@ -142,7 +143,7 @@ impl ShopActor for Shelf {
 
 #[test]
 fn handlers_may_return_any_convertible_error() -> zctor::Result<()> {
-    let system = System::builder().quiet().build()?;
+    let system = executors::builder().quiet().build()?;
     let spawn = || Shop::spawn(&system, Shelf);
     assert_eq!(spawn().price("7".into()).wait()?, 7);
     assert_eq!(spawn().weight("7".into()).wait()?, 7);

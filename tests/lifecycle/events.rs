@@ -1,6 +1,7 @@
 //! The event log: one order for all readers, without delay for the actors. Crashes go to stderr
 //! with and without a reader.
 
+use crate::executors;
 use crate::support::{Gate, child_process, within};
 use std::sync::Arc;
 use std::thread;
@@ -66,7 +67,7 @@ fn texts(events: &mut Events) -> Vec<String> {
 #[test]
 fn events_of_an_actor_are_in_order() {
     within(20, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let mut events = system.events();
         let (state, gate) = slow();
         let actor = Newest::spawn(&system, state);
@@ -120,7 +121,7 @@ fn events_of_an_actor_are_in_order() {
 #[test]
 fn drop_oldest_records_the_evicted_message() {
     within(20, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let mut events = system.events();
         let (state, gate) = slow();
         let actor = Oldest::spawn(&system, state);
@@ -150,7 +151,7 @@ fn drop_oldest_records_the_evicted_message() {
 #[test]
 fn every_kind_of_end_is_an_event() {
     within(20, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let mut events = system.events();
         let (state, gate) = slow();
         let killed = Newest::spawn(&system, state);
@@ -184,9 +185,8 @@ fn every_kind_of_end_is_an_event() {
 #[test]
 fn blocked_handler_is_an_event() {
     within(20, || {
-        let system = System::builder()
+        let system = executors::builder_with(1)
             .quiet()
-            .workers(1)
             .blocked_after(Duration::from_millis(20))
             .grace(Duration::from_millis(20))
             .build()
@@ -270,7 +270,7 @@ fn many_lives(system: &System) -> u64 {
 #[test]
 fn all_readers_see_the_same_order() {
     within(60, || {
-        let system = System::builder().quiet().workers(4).build().unwrap();
+        let system = executors::builder_with(4).quiet().build().unwrap();
         let read = |mut events: Events| {
             thread::spawn(move || {
                 let mut seen = Vec::new();
@@ -318,7 +318,7 @@ fn all_readers_see_the_same_order() {
 #[test]
 fn slow_reader_learns_how_many_events_it_missed() {
     within(60, || {
-        let system = System::builder().quiet().workers(4).build().unwrap();
+        let system = executors::builder_with(4).quiet().build().unwrap();
         let mut slow = system.events().capacity(10);
         let mut slower = system.events().capacity(3);
         let expected = many_lives(&system);
@@ -345,7 +345,7 @@ fn slow_reader_learns_how_many_events_it_missed() {
 #[test]
 fn repeated_drops_are_merged_into_one_event() {
     within(20, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let mut events = system.events().capacity(8);
         let (state, gate) = slow();
         let actor = Newest::spawn(&system, state);
@@ -406,8 +406,8 @@ impl ReaderActor for Desk {
 #[test]
 fn events_can_be_read_by_an_actor() {
     within(20, || {
-        let system = System::builder().quiet().workers(1).build().unwrap();
-        let other = System::builder().quiet().workers(1).build().unwrap();
+        let system = executors::builder_with(1).quiet().build().unwrap();
+        let other = executors::builder_with(1).quiet().build().unwrap();
         let reader = Reader::spawn(&system, Desk(other.events()));
         assert!(reader.wait().wait().unwrap().is_err());
         let next = reader.next().send();
@@ -472,7 +472,7 @@ fn stderr_of(work: impl FnOnce()) -> String {
 #[test]
 fn crashes_go_to_stderr_without_a_reader() {
     within(60, || {
-        let unread = stderr_of(|| crash_and_block(System::builder(), false));
+        let unread = stderr_of(|| crash_and_block(executors::builder(), false));
         assert!(unread.contains("actor Brief#1 crashed"), "{unread}");
         assert!(unread.contains("did not shut down within 20ms"), "{unread}");
     });
@@ -481,7 +481,7 @@ fn crashes_go_to_stderr_without_a_reader() {
 #[test]
 fn crashes_go_to_stderr_with_a_reader() {
     within(60, || {
-        let read = stderr_of(|| crash_and_block(System::builder(), true));
+        let read = stderr_of(|| crash_and_block(executors::builder(), true));
         assert!(read.contains("actor Brief#1 crashed"), "{read}");
         assert!(read.contains("did not shut down within 20ms"), "{read}");
     });
@@ -491,7 +491,7 @@ fn crashes_go_to_stderr_with_a_reader() {
 fn quiet_system_and_quiet_or_traced_simulation_write_nothing() {
     within(60, || {
         let text = stderr_of(|| {
-            crash_and_block(System::builder().quiet(), true);
+            crash_and_block(executors::builder().quiet(), true);
             for builder in [Sim::builder(1).quiet(), Sim::builder(1).trace(true)] {
                 let sim = builder.build();
                 let brief = Brief::spawn(sim.system(), Mayfly);

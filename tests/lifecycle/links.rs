@@ -3,6 +3,7 @@
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
+use crate::executors;
 use crate::support::{eventually, within};
 use zctor::prelude::*;
 use zctor::{Exit, ExitReason};
@@ -104,7 +105,7 @@ fn exit(seen: &Receiver<Seen>) -> Exit {
 #[test]
 fn crash_or_kill_ends_the_linked_actor() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let ends: [(End, &str); 2] = [
             (
                 |member| member.panic().unwrap(),
@@ -136,7 +137,7 @@ fn crash_or_kill_ends_the_linked_actor() {
 #[test]
 fn orderly_end_leaves_the_linked_actor_alive() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let [a, b] = linked(&system);
         a.0.stop();
         a.0.stopped().wait().unwrap();
@@ -151,7 +152,7 @@ fn orderly_end_leaves_the_linked_actor_alive() {
 #[test]
 fn crash_ends_a_chain_of_links_with_the_first_reason() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let members: Vec<_> = (0..20).map(|_| member(&system).0).collect();
         for pair in members.windows(2) {
             pair[0].join(pair[1].clone()).unwrap();
@@ -174,7 +175,7 @@ fn crash_ends_a_chain_of_links_with_the_first_reason() {
 #[test]
 fn actor_that_traps_exits_gets_a_message_for_each_end() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (keeper, seen) = member(&system);
         keeper.trap().unwrap();
         let ends: [(End, &str); 3] = [
@@ -210,7 +211,7 @@ fn actor_that_traps_exits_gets_a_message_for_each_end() {
 #[test]
 fn link_to_a_crashed_actor_ends_the_linking_actor() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (a, b) = (member(&system), member(&system));
         a.0.panic().unwrap();
         a.0.stopped().wait().unwrap();
@@ -223,7 +224,7 @@ fn link_to_a_crashed_actor_ends_the_linking_actor() {
 #[test]
 fn actors_linked_twice_have_one_link() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let [a, b] = linked(&system);
         b.0.join(a.0.clone()).unwrap();
         b.0.ping().wait().unwrap();
@@ -235,7 +236,7 @@ fn actors_linked_twice_have_one_link() {
 #[test]
 fn unlinked_actor_survives_the_crash() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         for trapping in [false, true] {
             let [a, b] = linked(&system);
             if trapping {
@@ -257,7 +258,7 @@ fn unlinked_actor_survives_the_crash() {
 #[test]
 fn concurrent_link_and_unlink_from_both_sides_stay_consistent() {
     within(60, || {
-        let system = System::builder().workers(4).build().unwrap();
+        let system = executors::builder_with(4).build().unwrap();
         let (a, b) = (member(&system), member(&system));
         for _ in 0..3_000 {
             let (one, other) = (a.0.clone(), b.0.clone());
@@ -275,7 +276,7 @@ fn concurrent_link_and_unlink_from_both_sides_stay_consistent() {
 #[test]
 fn messages_arrive_before_the_trapped_exit() {
     within(60, || {
-        let system = System::builder().workers(4).build().unwrap();
+        let system = executors::builder_with(4).build().unwrap();
         let (keeper, seen) = member(&system);
         keeper.trap().unwrap();
         for round in 0..300 {

@@ -1,5 +1,7 @@
 //! Starts, crashes and ends of actors and systems, with what ends with them: timers, links, monitors and background futures.
 
+#[path = "../support/executors.rs"]
+mod executors;
 #[path = "../support/mod.rs"]
 mod support;
 

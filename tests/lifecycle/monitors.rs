@@ -4,6 +4,7 @@
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
+use crate::executors;
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
 use zctor::{Exit, ExitReason, MonitorKey};
@@ -167,7 +168,7 @@ fn gone(seen: &Receiver<Seen>) -> Exit {
 #[test]
 fn monitor_reports_the_reason_of_each_kind_of_end() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (guard, seen, _) = guard(&system);
         let ends: [(End, &str); 4] = [
             (|subject| subject.stop(), "stopped"),
@@ -219,7 +220,7 @@ fn monitor_reports_the_reason_of_each_kind_of_end() {
 #[test]
 fn monitor_of_an_ended_actor_notifies_at_once() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (guard, seen, _) = guard(&system);
         let subject = Subject::spawn(&system, Someone);
         subject.fail().unwrap();
@@ -238,7 +239,7 @@ fn monitor_of_an_ended_actor_notifies_at_once() {
 #[test]
 fn each_monitor_gets_its_own_notification() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (guard, seen, _) = guard(&system);
         let subject = Subject::spawn(&system, Someone);
         for _ in 0..5 {
@@ -257,7 +258,7 @@ fn each_monitor_gets_its_own_notification() {
 #[test]
 fn demonitor_removes_a_queued_notification() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (guard, seen, gate) = guard(&system);
         let subject = Subject::spawn(&system, Someone);
         let stopped = subject.stopped();
@@ -276,7 +277,7 @@ fn demonitor_removes_a_queued_notification() {
 #[test]
 fn target_outlives_its_monitoring_actor() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let subject = Subject::spawn(&system, Someone);
         let ends: [fn(&GuardHandle); 2] = [|guard| guard.stop(), |guard| guard.kill()];
         for end in ends {
@@ -296,7 +297,7 @@ fn target_outlives_its_monitoring_actor() {
 #[test]
 fn target_and_monitoring_actor_end_at_the_same_time() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         for round in 0..2_000 {
             let (guard, seen, _) = guard(&system);
             let subject = Subject::spawn(&system, Someone);
@@ -323,7 +324,7 @@ fn target_and_monitoring_actor_end_at_the_same_time() {
 #[test]
 fn last_message_arrives_before_the_notification() {
     within(120, || {
-        let system = System::builder().workers(4).build().unwrap();
+        let system = executors::builder_with(4).build().unwrap();
         let (guard, seen, _) = guard(&system);
         for round in 0..6_000 {
             let subject = Subject::spawn(&system, Someone);
@@ -355,7 +356,7 @@ fn last_message_arrives_before_the_notification() {
 #[test]
 fn notification_arrives_although_the_mailbox_stays_full() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (guard, seen, gate) = guard(&system);
         let subject = Subject::spawn(&system, Someone);
         guard.watch(subject.clone(), false).unwrap();
@@ -379,7 +380,7 @@ fn notification_arrives_although_the_mailbox_stays_full() {
 #[test]
 fn notification_during_a_handler_is_delivered_without_further_messages() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (guard, seen, gate) = guard(&system);
         let subject = Subject::spawn(&system, Someone);
         guard.watch(subject.clone(), false).unwrap();
@@ -395,7 +396,7 @@ fn notification_during_a_handler_is_delivered_without_further_messages() {
 #[test]
 fn ended_monitors_leave_no_memory() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (guard, seen, _) = guard(&system);
         let subject = Subject::spawn(&system, Someone);
         let left = guard.set_and_drop(subject.clone(), 20_000).wait().unwrap();

@@ -1,6 +1,7 @@
 //! Wakers, drops and error texts are user code. A panic in them, or a call back into zctor, affects
 //! no other actor.
 
+use crate::executors;
 use crate::support::{Gate, within};
 use std::fmt;
 use std::future::Future;
@@ -95,7 +96,7 @@ fn poll_once<F: Future>(future: std::pin::Pin<&mut F>, waker: &Waker) -> Poll<F:
 #[test]
 fn panic_in_a_waker_is_caught() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let state = State::default();
         let gate = state.gate.clone();
         let plain = Plain::spawn(&system, state);
@@ -123,7 +124,7 @@ fn panic_in_a_waker_is_caught() {
 #[test]
 fn waker_may_call_zctor_when_it_is_dropped() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let plain = Plain::spawn(&system, State::default());
         plain.started().wait().unwrap();
         {
@@ -143,7 +144,7 @@ fn waker_may_call_zctor_when_it_is_dropped() {
 #[test]
 fn state_may_panic_on_drop_with_a_panicking_payload() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let plain = Plain::spawn(
             &system,
             State {
@@ -165,7 +166,7 @@ fn state_may_panic_on_drop_with_a_panicking_payload() {
 #[test]
 fn panic_in_the_text_of_an_error_is_caught() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let plain = Plain::spawn(&system, State::default());
         plain.fail().wait().unwrap();
         assert!(matches!(
@@ -180,7 +181,7 @@ fn panic_in_the_text_of_an_error_is_caught() {
 #[test]
 fn callers_learn_of_a_crash_whose_text_panics() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let plain = Plain::spawn(&system, State::default());
         let error = plain.refuse().wait().unwrap_err();
         let text = "`Refuse` was not answered: the actor Plain#1 crashed in the handler of `Refuse`: an error that cannot be shown";
@@ -207,7 +208,7 @@ fn handle_and_system_in_a_thread_local_are_dropped_at_its_end() {
         for _ in 0..10 {
             std::thread::spawn(|| {
                 KEPT.with_borrow_mut(|kept| {
-                    let system = System::builder().workers(1).build().unwrap();
+                    let system = executors::builder_with(1).build().unwrap();
                     let plain = Plain::spawn(&system, State::default());
                     plain.ping().wait().unwrap();
                     kept.push((plain, system));

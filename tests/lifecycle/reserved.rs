@@ -3,6 +3,7 @@
 
 use std::sync::mpsc::{Sender, channel};
 
+use crate::executors;
 use crate::support::{HANG, within};
 use zctor::prelude::*;
 use zctor::{ExitReason, NotSpawned};
@@ -41,7 +42,7 @@ impl NodeActor for Total {
 #[test]
 fn messages_sent_before_the_spawn_are_handled() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let seat = Node::reserve(&system);
         let node = seat.handle();
         node.add(3).unwrap();
@@ -62,7 +63,7 @@ fn messages_sent_before_the_spawn_are_handled() {
 #[test]
 fn dropped_reservation_ends_its_actor() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let seat = Node::reserve(&system);
         let node = seat.handle();
         node.add(3).unwrap();
@@ -81,7 +82,7 @@ fn dropped_reservation_ends_its_actor() {
 #[test]
 fn actor_stopped_before_its_spawn_handles_queued_messages() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let seat = Node::reserve(&system);
         let node = seat.handle();
         let sum = node.sum().send();
@@ -99,7 +100,7 @@ fn actor_stopped_before_its_spawn_handles_queued_messages() {
 #[test]
 fn kill_or_shutdown_ends_a_reserved_actor_at_once() {
     within(20, || {
-        let system = System::builder().shutdown_limit(HANG).build().unwrap();
+        let system = executors::builder().shutdown_limit(HANG).build().unwrap();
         let seat = Node::reserve(&system);
         let node = seat.handle();
         let sum = node.sum().send();
@@ -128,7 +129,7 @@ fn kill_or_shutdown_ends_a_reserved_actor_at_once() {
 #[test]
 fn reservation_takes_the_name() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let seat = Node::reserve_named(&system, "root").unwrap();
         let found = system.whereis::<Node>("root").unwrap();
         assert_eq!(found, seat.handle());
@@ -149,7 +150,7 @@ fn reservation_takes_the_name() {
 #[test]
 fn concurrent_spawn_and_kill_end_the_actor() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         for _ in 0..2_000 {
             let seat = Node::reserve(&system);
             let node = seat.handle();

@@ -1,5 +1,6 @@
 //! A system shuts down within its time limit, and names the actors that did not stop.
 
+use crate::executors;
 use crate::support::{Gate, child_process, eventually, within};
 use std::future::{Future, poll_fn};
 use std::task::Poll;
@@ -43,9 +44,8 @@ impl GuestActor for Room {
 
 fn inn(limit: u64) -> System {
     let limit = Duration::from_millis(limit);
-    System::builder()
+    executors::builder_with(2)
         .name("inn")
-        .workers(2)
         .shutdown_limit(limit)
         .build()
         .unwrap()
@@ -240,8 +240,7 @@ fn shutdown_names_an_actor_that_blocks_its_thread_as_stuck() {
 fn shutdown_ends_actors_queued_behind_a_blocked_worker() {
     within(20, || {
         let limit = Duration::from_millis(50);
-        let system = System::builder()
-            .workers(1)
+        let system = executors::builder_with(1)
             .shutdown_limit(limit)
             .build()
             .unwrap();
@@ -296,8 +295,7 @@ impl Drop for Trunk {
 #[test]
 fn actors_with_slow_drops_are_not_reported_as_stuck() {
     within(60, || {
-        let system = System::builder()
-            .workers(4)
+        let system = executors::builder_with(4)
             .shutdown_limit(Duration::ZERO)
             .grace(Duration::from_millis(200))
             .build()

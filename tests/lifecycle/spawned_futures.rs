@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context as TaskContext, Poll};
 use std::time::Duration;
 
+use crate::executors;
 use crate::support::within;
 use zctor::prelude::*;
 use zctor::sim::Sim;
@@ -166,7 +167,7 @@ fn spawned_future_ends_with_its_actor_and_does_not_keep_it_alive() {
 #[test]
 fn panic_of_a_spawned_future_crashes_its_actor() {
     within(20, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let host = Host::spawn(&system, Room::default());
         host.panic().unwrap();
         match host.stopped().wait().unwrap() {

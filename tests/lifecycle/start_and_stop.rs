@@ -1,5 +1,6 @@
 //! Life of an actor: start hook, messages queued before the stop, stop hook, end.
 
+use crate::executors;
 use crate::support::{Gate, eventually, within};
 use std::sync::{Arc, Mutex};
 use zctor::prelude::*;
@@ -83,7 +84,7 @@ impl WorkerActor for Hands {
 fn hands() -> (System, Hands, Log, Gate) {
     let hands = Hands::default();
     let (log, gate) = (hands.log.clone(), hands.gate.clone());
-    (System::new().unwrap(), hands, log, gate)
+    (executors::system(), hands, log, gate)
 }
 
 #[test]

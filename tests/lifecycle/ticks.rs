@@ -1,5 +1,6 @@
 //! `#[every]` sends an actor periodic ticks, with at most one queued.
 
+use crate::executors;
 use crate::support::{rounds, within};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -157,7 +158,7 @@ fn ticks_count_as_handled_messages() {
 #[test]
 fn ticks_arrive_on_real_threads() {
     within(60, || {
-        let (system, trace) = (System::new().unwrap(), Trace::default());
+        let (system, trace) = (executors::system(), Trace::default());
         let clock = Clock::spawn(&system, Hand::new(&trace));
         crate::support::eventually("five ticks", || trace.lock().unwrap().len() >= 5);
         let first = trace.lock().unwrap()[0];

@@ -1,5 +1,6 @@
 //! Timers fire when they are due, and never after they were cancelled.
 
+use crate::executors;
 use crate::support::within;
 use std::sync::mpsc::{Sender, channel};
 use std::thread::sleep;
@@ -74,7 +75,7 @@ fn clock(
     std::sync::mpsc::Receiver<(u32, Instant)>,
 ) {
     let (rings, rung) = channel();
-    let system = System::new().unwrap();
+    let system = executors::system();
     let alarm = Alarm::spawn(
         &system,
         Clock {
@@ -271,7 +272,7 @@ fn desk() -> (
     std::sync::mpsc::Receiver<(u32, Instant)>,
 ) {
     let (rings, rung) = channel();
-    let system = System::new().unwrap();
+    let system = executors::system();
     let named = Named::spawn(&system, Desk { rings, ticks: 0 });
     (system, named, rung)
 }

@@ -1,5 +1,6 @@
 //! Outcomes of an ask: the reply, an error of the handler, a timeout, or the end of the actor.
 
+use crate::executors;
 use crate::support::{Gate, within};
 use std::fmt;
 use std::sync::Arc;
@@ -101,7 +102,7 @@ impl LibraryActor for Shelf {
 }
 
 fn shelf() -> (System, LibraryHandle) {
-    let system = System::new().unwrap();
+    let system = executors::system();
     let library = Library::spawn(&system, Shelf::default());
     (system, library)
 }
@@ -226,7 +227,7 @@ fn ask_returns_stopped_when_the_actor_ends() {
 #[test]
 fn stopped_error_names_the_reason_of_the_end() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let shelf_of = Shelf::default();
         let gate = shelf_of.gate.clone();
         let library = Library::spawn(&system, shelf_of);
@@ -283,7 +284,7 @@ fn reply_dropped_in_a_caught_panic_returns_crashed_without_cause() {
         }
     }
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let careful = Careful::spawn(&system, Juggler);
         let error = careful.lose().wait().unwrap_err();
         assert!(
@@ -315,7 +316,7 @@ fn ask_ends_although_the_drop_of_the_state_waits_for_its_caller() {
         }
     }
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (give, take) = mpsc::channel::<KeeperHandle>();
         let (tell, told) = mpsc::channel();
         let guest = thread::spawn(move || {
@@ -360,7 +361,7 @@ fn ask_times_out_in_a_handler_and_in_the_queue() {
 fn timeout_may_be_zero_or_the_longest_duration() {
     within(10, || {
         let counted = Arc::new(AtomicU32::new(0));
-        let system = System::new().unwrap();
+        let system = executors::system();
         let shelf = Shelf {
             counted: Arc::clone(&counted),
             ..Shelf::default()
@@ -407,7 +408,7 @@ fn ask_is_skipped_after_its_caller_is_dropped() {
     within(10, || {
         let gate = Gate::default();
         let counted = Arc::new(AtomicU32::new(0));
-        let system = System::new().unwrap();
+        let system = executors::system();
         let shelf = Shelf {
             gate: gate.clone(),
             counted: Arc::clone(&counted),
@@ -448,7 +449,7 @@ fn ask_is_sent_when_it_is_first_polled() {
 #[test]
 fn concurrent_asks_and_stop_all_end() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         for _ in 0..2_000 {
             let library = Library::spawn(&system, Shelf::default());
             thread::scope(|scope| {
@@ -494,7 +495,7 @@ impl ReaderActor for Visitor {
 #[test]
 fn actors_on_one_worker_can_ask_each_other() {
     within(10, || {
-        let system = System::builder().workers(1).build().unwrap();
+        let system = executors::builder_with(1).build().unwrap();
         let library = Library::spawn(&system, Shelf::default());
         let reader = Reader::spawn(&system, Visitor(library));
         assert_eq!(reader.ask().wait().unwrap(), 6);

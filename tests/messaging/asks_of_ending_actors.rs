@@ -1,6 +1,7 @@
 //! Races between asks and the end of their actor: four threads ask while a fifth ends it. Each ask
 //! ends soon.
 
+use crate::executors;
 use crate::support::{rounds, within};
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
@@ -78,7 +79,7 @@ fn ask(target: &TargetHandle, turn: usize, killed: bool) {
 #[test]
 fn asks_end_when_their_actor_ends_concurrently() {
     within(180, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let asked = AtomicU32::new(0);
         let batches = rounds(200) as usize;
         for batch in 0..batches {

@@ -6,6 +6,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
 use std::thread;
 
+use crate::executors;
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
@@ -61,7 +62,7 @@ impl SmallActor for Tally {
 }
 
 fn quiet() -> System {
-    System::builder().workers(2).quiet().build().unwrap()
+    executors::builder_with(2).quiet().build().unwrap()
 }
 
 fn counters(system: &System, number: usize) -> Vec<CounterHandle> {
@@ -99,7 +100,7 @@ fn send_takes_turns_in_order_of_spawn() {
 #[test]
 fn send_without_an_actor_returns_the_message() {
     within(30, || {
-        let system = System::builder().name("empty").quiet().build().unwrap();
+        let system = executors::builder().name("empty").quiet().build().unwrap();
         let _other = Small::spawn(&system, Tally::default());
         let error = system.send(Counter::Add { by: 7 }).unwrap_err();
         assert_eq!(

@@ -2,6 +2,7 @@
 //! senders count it. Messages that are queued when an actor ends are dropped once, before
 //! `stopped()` returns.
 
+use crate::executors;
 use crate::support::{Gate, eventually, rounds, within};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
@@ -358,13 +359,13 @@ fn round<S: Subject>(system: &System, end: End, seed: u64) {
 
 fn run<S: Subject + 'static>() {
     within(120, || {
-        let system = System::builder().workers(2).quiet().build().unwrap();
+        let system = executors::builder_with(2).quiet().build().unwrap();
         for seed in 1..=rounds(200) {
             for end in [End::None, End::Stop, End::Kill, End::Crash] {
                 round::<S>(&system, end, seed);
                 eventually("all have ended", || system.actor_count() == 0);
             }
-            let short = System::builder().workers(2).build().unwrap();
+            let short = executors::builder_with(2).build().unwrap();
             round::<S>(&short, End::Shutdown, seed);
         }
         system.shutdown().wait().unwrap();
@@ -525,7 +526,7 @@ fn museum(system: &System) -> (OddHandle, Gate, Arc<AtomicUsize>) {
 #[test]
 fn actor_ends_although_its_queue_holds_its_handle() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         // No other handle exists: the actor handles its messages, and ends.
         let (odd, gate, _) = museum(&system);
         let ledger = Arc::new(Ledger::default());
@@ -563,7 +564,7 @@ fn actor_ends_although_its_queue_holds_its_handle() {
 #[test]
 fn payloads_with_panicking_drop_are_dropped_once() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let ledger = Arc::new(Ledger::default());
         let (odd, gate, _) = museum(&system);
         for _ in 0..3 {
@@ -582,7 +583,7 @@ fn payloads_with_panicking_drop_are_dropped_once() {
 #[test]
 fn payloads_may_send_messages_when_they_are_dropped() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let ledger = Arc::new(Ledger::default());
         let (odd, gate, echoed) = museum(&system);
         odd.echo(Echo(odd.clone(), ledger.token())).unwrap();
@@ -612,7 +613,7 @@ fn payloads_may_send_messages_when_they_are_dropped() {
 #[test]
 fn payloads_of_every_size_arrive() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let odd = Odd::spawn(&system, Museum::default());
         for _ in 0..3 {
             odd.empty(Empty).unwrap();

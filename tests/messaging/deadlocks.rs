@@ -1,6 +1,7 @@
 //! Deadlocks of asks: a wait that closes a cycle returns `Deadlock` with the names of its actors.
 //! Other waits are never reported.
 
+use crate::executors;
 use crate::support::within;
 use std::future::{Future, poll_fn};
 use std::pin::pin;
@@ -130,7 +131,7 @@ impl NodeActor for Known {
 }
 
 fn nodes(count: usize) -> (System, Vec<NodeHandle>) {
-    let system = System::builder().workers(2).build().unwrap();
+    let system = executors::builder_with(2).build().unwrap();
     let nodes: Vec<_> = (0..count)
         .map(|_| Node::spawn(&system, Known::default()))
         .collect();
@@ -265,7 +266,7 @@ fn actor_that_passed_its_reply_to_a_thread_may_ask_back() {
         }
     }
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (front, back) = (Front::spawn(&system, Desk), Back::spawn(&system, Desk));
         assert_eq!(front.start(back.clone()).wait().unwrap(), 1);
         back.stop();
@@ -360,7 +361,7 @@ fn senders_to_each_others_full_mailboxes_get_deadlock() {
         fn drop(&mut self) {}
     }
     within(20, || {
-        let system = System::builder().workers(2).build().unwrap();
+        let system = executors::builder_with(2).build().unwrap();
         let one = Pipe::spawn(&system, Tank::default());
         let two = Pipe::spawn(&system, Tank::default());
         one.meet(two.clone()).wait().unwrap();
@@ -421,7 +422,7 @@ fn ask_kept_after_its_handler_is_no_deadlock() {
         }
     }
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let odd = Odd::spawn(&system, Drawer::default());
         for _ in 0..100 {
             let (wake, woken) = oneshot::async_channel();
@@ -460,9 +461,9 @@ fn handler_that_awaits_shutdown_of_its_system_gets_deadlock() {
         }
     }
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let gate = Gate::spawn(&system, Keeper);
-        gate.close_other(System::new().unwrap()).wait().unwrap();
+        gate.close_other(executors::system()).wait().unwrap();
         let (tell, told) = std::sync::mpsc::channel();
         gate.close(tell).unwrap();
         let told = told.recv().unwrap();
@@ -502,7 +503,7 @@ fn dedicated_actors_that_wait_for_each_other_get_deadlock() {
         }
     }
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (one, two) = (Clerk::spawn(&system, Pen), Clerk::spawn(&system, Pen));
         for _ in 0..200 {
             let signed = one.sign(Some(two.clone()), None).wait().unwrap();

@@ -1,6 +1,7 @@
 //! Deferred replies can be kept, passed on, and sent once. If the reply is dropped, its caller gets
 //! an error.
 
+use crate::executors;
 use crate::support::{eventually, within};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
@@ -96,7 +97,7 @@ fn desk(
 #[test]
 fn deferred_replies_can_be_sent_later_in_any_order() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (desk, _replies) = desk(None, &system);
         let (first, second) = (desk.keep(1).send(), desk.keep(2).send());
         desk.answer_oldest(7).unwrap();
@@ -109,7 +110,7 @@ fn deferred_replies_can_be_sent_later_in_any_order() {
 #[test]
 fn deferred_reply_can_be_sent_from_another_thread() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (desk, replies) = desk(None, &system);
         let (good, bad) = (desk.hand_over(1).send(), desk.hand_over(2).send());
         thread::spawn(move || {
@@ -124,7 +125,7 @@ fn deferred_reply_can_be_sent_from_another_thread() {
 #[test]
 fn deferred_reply_can_be_passed_to_another_actor() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (colleague, _) = desk(None, &system);
         let (desk, _) = desk(Some(colleague.clone()), &system);
         let passed = desk.pass_on().send();
@@ -140,7 +141,7 @@ fn deferred_reply_can_be_passed_to_another_actor() {
 #[test]
 fn dropped_reply_returns_an_error_at_once() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (desk, _replies) = desk(None, &system);
         let error = desk.forget().wait().unwrap_err();
         assert_eq!(
@@ -160,7 +161,7 @@ fn dropped_reply_returns_an_error_at_once() {
 #[test]
 fn end_of_the_actor_returns_an_error_for_kept_replies() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (stopping, _replies) = desk(None, &system);
         let kept = stopping.keep(1).send();
         stopping.stop();
@@ -180,7 +181,7 @@ fn end_of_the_actor_returns_an_error_for_kept_replies() {
 #[test]
 fn late_reply_returns_its_value() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (desk, replies) = desk(None, &system);
         let error = desk
             .hand_over(1)
@@ -206,7 +207,7 @@ fn late_reply_returns_its_value() {
 #[test]
 fn reply_to_a_tell_is_discarded() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (desk, replies) = desk(None, &system);
         desk.tell(Desk::HandOver(1)).unwrap();
         let reply = replies.recv().unwrap();

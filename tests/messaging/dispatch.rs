@@ -1,5 +1,6 @@
 //! The way from an envelope to its handler, and from the handler's future to the reply.
 
+use crate::executors;
 use crate::support::{Gate, within};
 use std::future::poll_fn;
 use std::pin::pin;
@@ -52,7 +53,7 @@ impl WideActor for Counter {
 #[test]
 fn actor_with_many_messages_answers_skips_and_counts() {
     within(60, || {
-        let (system, gate) = (System::new().unwrap(), Gate::default());
+        let (system, gate) = (executors::system(), Gate::default());
         let wide = Wide::spawn(&system, Counter(gate.clone(), 0));
         wide.pass().unwrap();
         drop(wide.count().send());
@@ -99,7 +100,7 @@ impl LenderActor for ByHand {
 #[test]
 fn future_of_a_handler_is_dropped_before_the_reply() {
     within(60, || {
-        let (system, gate) = (System::new().unwrap(), Gate::default());
+        let (system, gate) = (executors::system(), Gate::default());
         let (dropping, dropped) = mpsc::channel();
         let lender = Lender::spawn(&system, ByHand);
         let mut reply = lender.borrow(Lease(dropping, gate.clone())).send();

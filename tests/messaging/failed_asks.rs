@@ -1,6 +1,7 @@
 //! Handlers that end with the error of an ask: the crash names the ask, the asked actor and the
 //! text of the error.
 
+use crate::executors;
 use std::fmt;
 
 use anyhow::Context as _;
@@ -89,7 +90,7 @@ impl CallerActor for Phone {
 
 #[test]
 fn crash_names_the_failed_ask_its_actor_and_its_error() -> zctor::Result<()> {
-    let system = System::builder().quiet().build()?;
+    let system = executors::builder().quiet().build()?;
     let directory = Directory::spawn(&system, Pages);
     let cause = |ask: fn(&CallerHandle) -> Ask<Caller, u32>| {
         let caller = Caller::spawn(&system, Phone(directory.clone()));
@@ -120,7 +121,7 @@ fn crash_names_the_failed_ask_its_actor_and_its_error() -> zctor::Result<()> {
 
 #[test]
 fn cause_of_the_crash_is_the_error_of_the_ask() -> zctor::Result<()> {
-    let system = System::builder().quiet().build()?;
+    let system = executors::builder().quiet().build()?;
     let directory = Directory::spawn(&system, Pages);
     let caller = Caller::spawn(&system, Phone(directory));
     let _ = caller.direct().wait();

@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, mpsc};
 use std::thread;
 
+use crate::executors;
 use crate::support::{eventually, within};
 use zctor::ExitReason;
 use zctor::prelude::*;
@@ -37,7 +38,7 @@ impl NodeActor for Ends {
 #[test]
 fn concurrent_clones_and_drops_keep_the_count() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let ends = Arc::new(AtomicU32::new(0));
         let node = Node::spawn(&system, Ends(Arc::clone(&ends)));
         thread::scope(|scope| {
@@ -81,7 +82,7 @@ fn concurrent_clones_and_drops_keep_the_count() {
 #[test]
 fn concurrent_drop_of_the_last_handles_ends_the_actor_once() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let ends = Arc::new(AtomicU32::new(0));
         for round in 1..=2_000 {
             let node = Node::spawn(&system, Ends(Arc::clone(&ends)));
@@ -115,7 +116,7 @@ fn concurrent_drop_of_the_last_handles_ends_the_actor_once() {
 #[test]
 fn weak_handle_does_not_keep_the_actor_alive() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let node = Node::spawn(&system, Ends(Arc::default()));
         let weak = node.downgrade();
         let other = weak.clone();
@@ -175,7 +176,7 @@ impl LateActor for LastSender {
 #[test]
 fn message_of_the_last_handle_finds_the_mailbox_open() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let ((give, handle), (was_open, result)) = (mpsc::channel(), mpsc::channel());
         let state = LastSender {
             handle,

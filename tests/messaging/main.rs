@@ -1,5 +1,7 @@
 //! Tells, asks, replies, recipients and topics: what is sent arrives once and in order, or the sender learns why not.
 
+#[path = "../support/executors.rs"]
+mod executors;
 #[path = "../support/subtasks.rs"]
 mod subtasks;
 #[path = "../support/mod.rs"]

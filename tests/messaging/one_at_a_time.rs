@@ -1,6 +1,7 @@
 //! An actor handles one message at a time, also while its handler awaits and several workers are
 //! idle.
 
+use crate::executors;
 use crate::support::within;
 use std::future::poll_fn;
 use std::sync::Arc;
@@ -61,7 +62,7 @@ macro_rules! from_many_senders {
         #[test]
         fn $test() {
             within(60, || {
-                let system = System::builder().workers(4).build().unwrap();
+                let system = executors::builder_with(4).build().unwrap();
                 let lone = $name::spawn(&system, Room::default());
                 thread::scope(|scope| {
                     for _ in 0..8 {

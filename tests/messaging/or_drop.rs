@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::SeqCst;
 
+use crate::executors;
 use crate::support::{Gate, within};
 use zctor::prelude::*;
 
@@ -65,7 +66,7 @@ fn bin() -> (Bin, Gate, Arc<AtomicU32>) {
 #[test]
 fn or_drop_ignores_full_and_stopped_actors() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (bin, gate, taken) = bin();
         let strict = Strict::spawn(&system, bin);
         let dropped = Arc::new(AtomicU32::new(0));
@@ -87,7 +88,7 @@ fn or_drop_ignores_full_and_stopped_actors() {
 #[test]
 fn or_drop_does_not_wait_for_room() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (bin, gate, taken) = bin();
         let patient = Patient::spawn(&system, bin);
         let dropped = Arc::new(AtomicU32::new(0));
@@ -108,7 +109,7 @@ fn or_drop_does_not_wait_for_room() {
 #[test]
 fn or_drop_counts_as_dropped_and_not_as_returned() {
     within(10, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (bin, gate, drops) = bin();
         let strict = Strict::spawn(&system, bin);
         let recipient = strict.recipient(Strict::Take);

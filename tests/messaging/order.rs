@@ -1,5 +1,6 @@
 //! Messages from one sender to one actor stay in order, and arrive once, with each kind of mailbox.
 
+use crate::executors;
 use crate::support::{rounds, within};
 use std::collections::HashMap;
 use std::thread;
@@ -83,7 +84,7 @@ macro_rules! unbounded {
         #[test]
         fn $test() {
             within(120, || {
-                let system = System::new().unwrap();
+                let system = executors::system();
                 let checker = $name::spawn(&system, Checker::default());
                 all_senders(
                     |sender, number| checker.number(sender, number).unwrap(),
@@ -101,7 +102,7 @@ macro_rules! bounded {
         #[test]
         fn $test() {
             within(240, || {
-                let system = System::new().unwrap();
+                let system = executors::system();
                 let builder = $name::builder(Checker::default()).mailbox($capacity);
                 let checker = builder.spawn(&system).unwrap();
                 all_senders(

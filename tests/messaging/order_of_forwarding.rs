@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use crate::executors;
 use crate::support::{Gate, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
@@ -169,7 +170,7 @@ fn first(count: u32) -> Vec<u32> {
 fn forwarded_asks_arrive_in_order() {
     const COUNT: u32 = 30_000;
     within(120, || {
-        let system = System::builder().workers(4).build().unwrap();
+        let system = executors::builder_with(4).build().unwrap();
         let House { store, desk, .. } = house(&system);
         let asks = (0..COUNT).map(|number| match number % 2 {
             0 => desk.put(number).send(),
@@ -187,7 +188,7 @@ fn forwarded_asks_arrive_in_order() {
 fn forwarded_asks_that_wait_for_room_arrive_in_order() {
     const COUNT: u32 = 10_000;
     within(120, || {
-        let system = System::builder().workers(4).build().unwrap();
+        let system = executors::builder_with(4).build().unwrap();
         let House { narrow, desk, .. } = house(&system);
         let asks: Vec<_> = (0..COUNT)
             .map(|number| desk.squeeze(number).send())
@@ -220,7 +221,7 @@ fn forwarded_ask_leaves_the_queue_after_its_timeout() {
         }
     }
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let House { narrow, .. } = house(&system);
         let hasty = Hasty::spawn(&system, Runner(narrow.clone()));
         let gate = Gate::default();
@@ -275,9 +276,9 @@ fn shutdown_drops_many_queued_forwarded_asks() {
         fn ping(&self) {}
     }
     within(60, || {
-        let builder = System::builder().stack_size(256 << 10).quiet();
+        let builder = executors::builder_with(2).stack_size(256 << 10).quiet();
         let limit = Duration::from_millis(10);
-        let system = builder.workers(2).shutdown_limit(limit).build().unwrap();
+        let system = builder.shutdown_limit(limit).build().unwrap();
         let front = Front::spawn(&system, Door(Stuck::spawn(&system, Never)));
         let asks: Vec<_> = (0..20_000).map(|number| front.put(number).send()).collect();
         front.ping().wait().unwrap();
@@ -324,7 +325,7 @@ fn piped_ask_is_queued_at_its_first_poll_unless_it_was_sent() {
 #[test]
 fn piped_sent_asks_arrive_in_order() {
     within(60, || {
-        let system = System::builder().workers(4).build().unwrap();
+        let system = executors::builder_with(4).build().unwrap();
         let House { store, desk, .. } = house(&system);
         desk.pipe_all(10_000).unwrap();
         desk.notes().wait().unwrap();

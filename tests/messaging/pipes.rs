@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context as TaskContext, Poll, Waker};
 use std::time::Duration;
 
+use crate::executors;
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
 use zctor::{ExitReason, PipeKey, Place};
@@ -188,7 +189,7 @@ impl ApiActor for Desk {
 }
 
 fn desk() -> (System, ApiHandle, Receiver<Seen>, Gate) {
-    let system = System::builder().workers(2).build().unwrap();
+    let system = executors::builder_with(2).build().unwrap();
     let ((seen, seeing), gate) = (channel(), Gate::default());
     let desk = Desk {
         seen,

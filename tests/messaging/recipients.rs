@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
+use crate::executors;
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
 use zctor::{Recipient, Undelivered};
@@ -92,7 +93,7 @@ fn screen() -> (Screen, Receiver<String>, Gate) {
 #[test]
 fn recipients_of_different_protocols_share_a_list() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let ((one, first, _), (two, second, _)) = (screen(), screen());
         let session = Session::spawn(&system, one);
         let waiting = Waiting::spawn(&system, two);
@@ -123,7 +124,7 @@ fn recipients_of_different_protocols_share_a_list() {
 #[test]
 fn recipient_keeps_its_actor_alive_and_weak_recipient_does_not() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (one, lines, _) = screen();
         let session = Session::spawn(&system, one);
         let stopped = session.stopped();
@@ -147,7 +148,7 @@ fn recipient_keeps_its_actor_alive_and_weak_recipient_does_not() {
 #[test]
 fn refused_value_is_returned() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (one, lines, gate) = screen();
         let waiting = Waiting::spawn(&system, one);
         let recipient = waiting.recipient(|text| Waiting::Push { text });
@@ -180,7 +181,7 @@ fn refused_value_is_returned() {
 #[test]
 fn overflow_policies_apply_to_recipients() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (one, oldest, first) = screen();
         let (two, newest, second) = screen();
         let dropping = Dropping::spawn(&system, one);
@@ -210,7 +211,7 @@ fn overflow_policies_apply_to_recipients() {
 #[test]
 fn panic_in_the_mapping_leaves_the_mailbox_intact() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (one, lines, _) = screen();
         let session = Session::spawn(&system, one);
         let picky = session.recipient(|text: String| {
@@ -234,7 +235,7 @@ fn panic_in_the_mapping_leaves_the_mailbox_intact() {
 #[test]
 fn concurrent_tells_to_recipients_lose_no_message() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (one, lines, _) = screen();
         let session = Session::spawn(&system, one);
         let recipient = Arc::new(session.recipient(Session::Push));
@@ -274,7 +275,7 @@ fn actor_can_crash_with_the_error_of_its_own_recipient() {
         }
         fn hear(&mut self, _value: u8) {}
     }
-    let system = System::new().unwrap();
+    let system = executors::system();
     let echo = Echo::spawn(&system, Cave(None));
     echo.begin().unwrap();
     let reason = echo.stopped().wait().unwrap();
@@ -288,7 +289,7 @@ fn actor_can_crash_with_the_error_of_its_own_recipient() {
 #[test]
 fn message_sent_by_the_conversion_precedes_the_converted_one() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let (screen, lines, _) = screen();
         let session = Session::spawn(&system, screen);
         let inner = session.clone();

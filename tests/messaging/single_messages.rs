@@ -2,6 +2,7 @@
 //! handler only if nothing else is to be done. A simulation yields after each message, and so never
 //! takes this path.
 
+use crate::executors;
 use crate::support::{eventually, within};
 use std::sync::mpsc::{Sender, channel};
 use zctor::ExitReason;
@@ -47,7 +48,7 @@ impl CallerActor for Stateless {
 }
 
 fn one_worker() -> System {
-    System::builder().workers(1).quiet().build().unwrap()
+    executors::builder_with(1).quiet().build().unwrap()
 }
 
 fn run_single(system: &System, target: TargetHandle, step: Step) {

@@ -1,5 +1,6 @@
 //! Message counters of `stats()` and `system.actors()`.
 
+use crate::executors;
 use crate::support::{Gate, eventually, within};
 use std::time::Duration;
 use zctor::prelude::*;
@@ -71,7 +72,7 @@ fn counts(stats: Stats) -> [u64; 6] {
 #[test]
 fn stats_count_each_outcome_of_a_message() {
     within(20, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let gate = Gate::default();
         let desk = Desk::spawn(&system, Clerk(gate.clone()));
         assert_eq!(counts(desk.stats()), [0; 6]);
@@ -132,7 +133,7 @@ impl CallerActor for Phone {
 #[test]
 fn refused_wait_in_a_handler_counts_as_returned() {
     within(20, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let desk = Desk::spawn(&system, Clerk::default());
         let caller = Caller::spawn(&system, Phone(desk.clone()));
         caller.call().unwrap();

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::task::Poll;
 use std::thread;
 
+use crate::executors;
 use crate::support::{Gate, eventually, rounds, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
@@ -101,7 +102,7 @@ fn reader(system: &System) -> (ReaderHandle, Seen) {
 }
 
 fn quiet() -> System {
-    System::builder().workers(2).quiet().build().unwrap()
+    executors::builder_with(2).quiet().build().unwrap()
 }
 
 fn take(seen: &Seen) -> Vec<Value> {

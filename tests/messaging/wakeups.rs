@@ -1,5 +1,6 @@
 //! Wake-ups of idle actors, none of which may be lost, and fairness beside a flooded actor.
 
+use crate::executors;
 use crate::support::{rounds, within};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
@@ -91,7 +92,7 @@ fn messages_before_reply(handled: &AtomicU64, ask: impl Fn() -> u64) -> u64 {
 #[test]
 fn neighbours_of_a_flooded_actor_are_answered_before_its_queue_is_empty() {
     within(60, || {
-        let system = System::builder().workers(1).build().unwrap();
+        let system = executors::builder_with(1).build().unwrap();
         let busy = worker(100);
         let handled = Arc::clone(&busy.handled);
         let flooded = Flooded::spawn(&system, busy);
@@ -137,7 +138,7 @@ fn neighbours_of_a_flooded_actor_are_answered_before_its_queue_is_empty() {
 /// Each round sends one message to an idle actor, and waits until it is handled. A lost wake-up
 /// would block the round forever.
 fn wake_idle_actors(senders: u64, rounds: u64, workers: usize, tell: impl Fn(&System) -> Tell) {
-    let system = System::builder().workers(workers).build().unwrap();
+    let system = executors::builder_with(workers).build().unwrap();
     thread::scope(|scope| {
         for _ in 0..senders {
             let (handled, mut tell) = tell(&system);

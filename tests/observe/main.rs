@@ -12,5 +12,6 @@ mod event_kinds;
 mod house;
 mod inspect_attribute;
 mod metrics;
+mod reports;
 mod snapshots;
 mod traces;

@@ -1,6 +1,7 @@
 //! Capacities of children's mailboxes: `#[child(mailbox = 64)]` for declared children, and
 //! `.mailbox(64)` for those of `start_child`.
 
+use crate::executors;
 use crate::support::within;
 use zctor::prelude::*;
 use zctor::{ChildError, PoolOf};
@@ -89,7 +90,7 @@ impl OfficeChildren for Floor {
 }
 
 fn quiet() -> System {
-    System::builder().quiet().build().unwrap()
+    executors::builder().quiet().build().unwrap()
 }
 
 #[test]

@@ -4,6 +4,7 @@
 use std::sync::{Arc, Mutex};
 
 use crate::crew::{Hand, Log, Worker};
+use crate::executors;
 use crate::support::{eventually, within};
 use zctor::prelude::*;
 use zctor::{ChildError, ChildState, Restart};
@@ -74,7 +75,7 @@ fn names(shop: &ShopHandle) -> Vec<String> {
 #[test]
 fn temporary_dynamic_child_is_removed_when_it_ends() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let premises = Premises::default();
         let log = premises.log.clone();
         let shop = Shop::start(&system, premises).wait().unwrap();
@@ -103,7 +104,7 @@ fn temporary_dynamic_child_is_removed_when_it_ends() {
 #[test]
 fn dynamic_child_is_restarted_with_its_arguments() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let premises = Premises::default();
         let log = premises.log.clone();
         let shop = Shop::start(&system, premises).wait().unwrap();
@@ -127,7 +128,7 @@ fn dynamic_child_is_restarted_with_its_arguments() {
 #[test]
 fn failed_start_leaves_no_dynamic_child() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let premises = Premises::default();
         let failures = Arc::clone(&premises.failures);
         let shop = Shop::start(&system, premises).wait().unwrap();
@@ -143,7 +144,7 @@ fn failed_start_leaves_no_dynamic_child() {
 #[test]
 fn handler_gets_the_handle_of_a_new_child_at_once() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let premises = Premises::default();
         let log = premises.log.clone();
         let shop = Shop::start(&system, premises).wait().unwrap();
@@ -158,7 +159,7 @@ fn handler_gets_the_handle_of_a_new_child_at_once() {
 #[test]
 fn supervisor_may_be_its_own_dynamic_child_type() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let shop = Shop::start(&system, Premises::default()).wait().unwrap();
         let branch = shop.start_branch().wait().unwrap();
         let twig = branch.start_branch().wait().unwrap();
@@ -175,7 +176,7 @@ fn supervisor_may_be_its_own_dynamic_child_type() {
 #[test]
 fn start_child_accepts_any_protocol_and_name() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let shop = Shop::start(&system, Premises::default()).wait().unwrap();
         let worker = {
@@ -217,7 +218,7 @@ fn start_child_accepts_any_protocol_and_name() {
 #[test]
 fn refused_commands_name_the_reason() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let shop = Shop::start(&system, Premises::default()).wait().unwrap();
         let till = shop.till();
         let refused = |error: ChildError| error.to_string();
@@ -263,7 +264,7 @@ fn refused_commands_name_the_reason() {
 #[test]
 fn thousands_of_dynamic_children_end_together() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let shop = Shop::start(&system, Premises::default()).wait().unwrap();
         let starts: Vec<_> = (0..10_000)
             .map(|n| shop.start_visit(NotClone(format!("{n}"))))

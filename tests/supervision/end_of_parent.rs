@@ -4,6 +4,7 @@
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
+use crate::executors;
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
 use zctor::{ExitReason, NotSpawned};
@@ -119,7 +120,7 @@ impl ParentActor for Elder {
 }
 
 fn parent() -> (System, ParentHandle, Receiver<String>, Gate) {
-    let system = System::builder().workers(2).build().unwrap();
+    let system = executors::builder_with(2).build().unwrap();
     let ((log, entries), gate) = (channel(), Gate::default());
     let elder = Elder {
         log,

@@ -7,6 +7,7 @@ use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex};
 use std::task::{self, Poll, Waker};
 
+use crate::executors;
 use crate::support::{HANG, within};
 use zctor::prelude::*;
 use zctor::{Handle, PoolOf};
@@ -98,7 +99,7 @@ impl DriverActor for Driving {
 fn drive(test: Test) {
     within(60, move || {
         // No spare thread joins a worker that a busy machine delays.
-        let builder = System::builder().workers(1).blocked_after(HANG);
+        let builder = executors::builder_with(1).blocked_after(HANG);
         let system = builder.quiet().build().unwrap();
         let driver = Driver::spawn(&system, Driving(test));
         driver.drive().wait().unwrap();

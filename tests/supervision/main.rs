@@ -4,6 +4,8 @@
 mod counters;
 #[path = "../support/crew.rs"]
 mod crew;
+#[path = "../support/executors.rs"]
+mod executors;
 #[path = "../support/mod.rs"]
 mod support;
 

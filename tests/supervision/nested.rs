@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use crate::crew::{Hand, Log, Worker};
+use crate::executors;
 use crate::support::{eventually, within};
 use zctor::prelude::*;
 use zctor::{ChildError, ExitReason, StartError};
@@ -75,7 +76,7 @@ fn starts_and_stops(log: &Log) -> Vec<String> {
 #[test]
 fn handles_of_the_tree_work_before_the_first_start() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let plan = Plan::default();
         let log = plan.log.clone();
         let house = House::spawn(&system, plan);
@@ -102,7 +103,7 @@ fn handles_of_the_tree_work_before_the_first_start() {
 #[test]
 fn failed_start_stops_started_siblings_and_names_the_child() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let plan = Plan::default();
         *plan.failures.lock().unwrap() = 1;
         let log = plan.log.clone();
@@ -136,7 +137,7 @@ fn failed_start_stops_started_siblings_and_names_the_child() {
 #[test]
 fn crashed_supervisor_is_restarted_with_its_tree() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let plan = Plan::default();
         let log = plan.log.clone();
         let house = House::start(&system, plan).wait().unwrap();
@@ -174,7 +175,7 @@ fn crashed_supervisor_is_restarted_with_its_tree() {
 #[test]
 fn supervisor_that_gives_up_is_restarted_by_its_parent() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let house = House::start(&system, Plan::default()).wait().unwrap();
         let oven = house.kitchen().oven();
         for _ in 0..3 {
@@ -194,7 +195,7 @@ fn supervisor_that_gives_up_is_restarted_by_its_parent() {
 #[test]
 fn repeated_crashes_end_all_levels_of_the_tree() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let house = House::start(&system, Plan::default()).wait().unwrap();
         let oven = house.kitchen().oven();
         // Each third crash ends the kitchen, and six ends of the kitchen exceed the limit of the
@@ -233,7 +234,7 @@ impl JobChildren for Plan {
 #[test]
 fn transient_supervisor_that_gives_up_can_end_its_parent() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let job = Job::start(&system, Plan::default()).wait().unwrap();
         let (kitchen, guard) = (job.kitchen(), job.guard());
         for _ in 0..3 {
@@ -289,7 +290,7 @@ impl TasksChildren for Plan {
 #[test]
 fn last_significant_child_ends_its_supervisor() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let tasks = Tasks::start(&system, Plan::default()).wait().unwrap();
         tasks.first().leave().unwrap();
         tasks.second().panic().unwrap();
@@ -325,7 +326,7 @@ impl CompanyChildren for Plan {
 #[test]
 fn restarted_supervisor_starts_ended_temporary_children() {
     within(30, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let company = Company::start(&system, Plan::default()).wait().unwrap();
         let tasks = company.tasks();
         let second = tasks.second();

@@ -7,6 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 use crate::counters::{Books, Counter, index, pool, quiet};
+use crate::executors;
 use crate::support::{Gate, HANG, eventually, rounds, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
@@ -112,7 +113,7 @@ fn worker_killed_before_its_start_is_replaced() {
 #[test]
 fn worker_killed_during_its_start_ends() {
     within(120, || {
-        let builder = System::builder().workers(2).quiet();
+        let builder = executors::builder_with(2).quiet();
         let system = builder.shutdown_limit(HANG).build().unwrap();
         for round in 0..rounds(20_000) {
             let pool = Counter::pool_builder(Books::default().factory())
@@ -216,8 +217,7 @@ fn panic_in_the_factory_counts_as_failed_start() {
 #[test]
 fn blocked_worker_is_replaced() {
     within(60, || {
-        let system = System::builder()
-            .workers(2)
+        let system = executors::builder_with(2)
             .quiet()
             .blocked_after(Duration::from_millis(20))
             .grace(Duration::from_millis(20))

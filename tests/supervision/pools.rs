@@ -6,6 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use crate::counters::{Books, Counter, CounterHandle, fill, index, pool, quiet};
+use crate::executors;
 use crate::support::{Gate, HANG, eventually, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
@@ -498,8 +499,7 @@ fn pool_on_an_ended_system_is_dead() {
 #[test]
 fn shutdown_ends_pools_within_the_limit() {
     within(30, || {
-        let system = System::builder()
-            .workers(2)
+        let system = executors::builder_with(2)
             .quiet()
             .shutdown_limit(HANG)
             .build()
@@ -519,8 +519,7 @@ fn shutdown_ends_pools_within_the_limit() {
         assert_eq!(books.handled(), 3_000);
         assert_eq!(books.made.load(SeqCst), books.gone.load(SeqCst));
         // Workers that hang are killed.
-        let system = System::builder()
-            .workers(2)
+        let system = executors::builder_with(2)
             .quiet()
             .shutdown_limit(Duration::from_millis(50))
             .build()

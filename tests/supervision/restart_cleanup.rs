@@ -5,6 +5,7 @@ use std::future::pending;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use crate::executors;
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
 use zctor::{AskError, EventKind, Exit, ExitReason};
@@ -160,7 +161,7 @@ fn helper(system: &System) -> HelperHandle {
 #[test]
 fn restart_removes_timers_pipes_monitors_and_children() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let office = Office::start(&system, Floor::default()).wait().unwrap();
         let (desk, helper) = (office.desk(), helper(&system));
         for round in 1..=50 {
@@ -191,7 +192,7 @@ fn restart_removes_timers_pipes_monitors_and_children() {
 #[test]
 fn restarted_actor_handles_queued_messages_once() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let office = Office::start(&system, Floor::default()).wait().unwrap();
         let desk = office.desk();
         let gate = Gate::default();
@@ -222,7 +223,7 @@ fn restarted_actor_handles_queued_messages_once() {
 #[test]
 fn asks_of_the_old_state_get_distinct_errors() {
     within(60, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let office = Office::start(&system, Floor::default()).wait().unwrap();
         let desk = office.desk();
         // Reply kept by a state that crashes.
@@ -284,7 +285,7 @@ fn monitors_distinguish_restarts_from_the_final_end() {
         }
     }
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let office = Office::start(&system, Floor::default()).wait().unwrap();
         let desk = office.desk();
         let seen = Vec::new();
@@ -355,7 +356,7 @@ fn link_ends_with_the_incarnation_that_created_it() {
         }
     }
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let pair = Pair::start(&system, Both).wait().unwrap();
         let (left, right) = (pair.left(), pair.right());
         left.join(right.clone()).unwrap();
@@ -377,7 +378,7 @@ fn link_ends_with_the_incarnation_that_created_it() {
 fn blocked_child_is_replaced_by_a_new_actor() {
     within(60, || {
         let grace = Duration::from_millis(50);
-        let system = System::builder().workers(1).grace(grace).build().unwrap();
+        let system = executors::builder_with(1).grace(grace).build().unwrap();
         let office = Office::start(&system, Floor::default()).wait().unwrap();
         let (desk, gate) = (office.desk(), Gate::default());
         desk.wait(gate.clone()).unwrap();
@@ -401,7 +402,7 @@ fn blocked_child_is_replaced_by_a_new_actor() {
 #[test]
 fn each_state_change_is_an_event() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let mut events = system.events();
         let office = Office::start(&system, Floor::default()).wait().unwrap();
         let desk = office.desk();

@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use crate::crew::{Hand, HandHandle, Log, Worker};
+use crate::executors;
 use crate::support::{eventually, within};
 use zctor::prelude::*;
 use zctor::{ChildState, ExitReason};
@@ -52,7 +53,7 @@ fn incarnation(hand: &HandHandle) -> u64 {
 #[test]
 fn children_start_in_order_and_stop_in_reverse() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let shop = Shop::start(&system, Premises::new(&log)).wait().unwrap();
         assert_eq!(
@@ -91,7 +92,7 @@ fn children_start_in_order_and_stop_in_reverse() {
 #[test]
 fn restarted_child_has_a_new_state_and_the_same_handle() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let shop = Shop::start(&system, Premises::new(&log)).wait().unwrap();
         log.take();
@@ -117,7 +118,7 @@ fn restarted_child_has_a_new_state_and_the_same_handle() {
 #[test]
 fn restart_policy_decides_by_the_kind_of_end() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let shop = Shop::start(&system, Premises::new(&log)).wait().unwrap();
         log.take();
@@ -156,7 +157,7 @@ fn restart_policy_decides_by_the_kind_of_end() {
 #[test]
 fn failed_restart_is_retried() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let premises = Premises::new(&log);
         let failures = Arc::clone(&premises.failures);
@@ -177,7 +178,7 @@ fn failed_restart_is_retried() {
 #[test]
 fn supervisor_gives_up_at_its_restart_limit() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let shop = Shop::start(&system, Premises::new(&log)).wait().unwrap();
         let stock = shop.stock();
@@ -233,7 +234,7 @@ impl StallChildren for Hasty {
 #[test]
 fn child_stopped_before_its_start_stops_after_it() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let stall = Stall::start(&system, Hasty(log.clone())).wait().unwrap();
         let third = stall.third();

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
 use crate::crew::{Hand, Log, Worker};
+use crate::executors;
 use crate::support::{child_process, eventually, within};
 use zctor::prelude::*;
 use zctor::{EventKind, ExitReason, Restart};
@@ -47,7 +48,7 @@ fn kill_twice(house: &HouseHandle) {
 
 fn writes_of_ends() {
     std::panic::set_hook(Box::new(|_| {}));
-    let system = System::builder().name("town").build().unwrap();
+    let system = executors::builder().name("town").build().unwrap();
     let _reader = system.events();
     let house = House::start(&system, Plan::default()).wait().unwrap();
     kill_twice(&house);
@@ -71,7 +72,7 @@ fn writes_of_ends() {
 }
 
 fn writes_of_a_crowd() {
-    let system = System::builder().name("town").build().unwrap();
+    let system = executors::builder().name("town").build().unwrap();
     let house = House::start(&system, Plan::default()).wait().unwrap();
     let guests: Vec<_> = (0..1_000)
         .map(|_| house.start_guest().wait().unwrap())
@@ -127,7 +128,7 @@ fn many_killed_children_are_reported_in_few_lines() {
 #[test]
 fn failed_start_event_names_the_child() {
     within(30, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let house = House::start(&system, Plan::default()).wait().unwrap();
         let mut events = system.events();
         kill_twice(&house);
@@ -166,7 +167,7 @@ fn crash_in_a_batch_reports_the_number_of_lost_messages() {
         }
     }
     within(30, || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let press = Press::spawn(&system, Roller);
         for page in 0..3 {
             press.print(page).unwrap();

@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::crew::{Hand, HandHandle, Log, Worker};
+use crate::executors;
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
 use zctor::{ChildState, ExitReason};
@@ -99,7 +100,7 @@ fn told(log: &Log, hands: &[HandHandle]) -> Vec<String> {
 #[test]
 fn one_for_all_stops_in_reverse_and_starts_in_order() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let all = All::start(&system, Four::new(&log)).wait().unwrap();
         log.take();
@@ -127,7 +128,7 @@ fn one_for_all_stops_in_reverse_and_starts_in_order() {
 #[test]
 fn rest_for_one_leaves_earlier_siblings_running() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let rest = Rest::start(&system, Four::new(&log)).wait().unwrap();
         log.take();
@@ -153,7 +154,7 @@ fn rest_for_one_leaves_earlier_siblings_running() {
 #[test]
 fn group_restart_keeps_queued_messages() {
     within(30, || {
-        let system = System::builder().workers(2).build().unwrap();
+        let system = executors::builder_with(2).build().unwrap();
         let log = Log::default();
         let all = All::start(&system, Four::new(&log)).wait().unwrap();
         let (a, d) = (all.a(), all.d());
@@ -187,7 +188,7 @@ fn group_restart_keeps_queued_messages() {
 #[test]
 fn group_restart_starts_ended_and_terminated_siblings() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let all = All::start(&system, Four::new(&log)).wait().unwrap();
         let (b, d) = (all.b(), all.d());
@@ -216,7 +217,7 @@ fn group_restart_starts_ended_and_terminated_siblings() {
 #[test]
 fn failed_group_restart_is_retried() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let four = Four::new(&log);
         let failures = Arc::clone(&four.failures);
@@ -272,7 +273,7 @@ fn hanging_child_is_killed_in_a_group_restart() {
         }
     }
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let pair = Pair::start(&system, Two(log.clone())).wait().unwrap();
         log.take();
@@ -316,7 +317,7 @@ fn blocked_child_is_replaced_in_a_group_restart() {
     }
     within(60, || {
         let grace = Duration::from_millis(50);
-        let system = System::builder().workers(2).grace(grace).build().unwrap();
+        let system = executors::builder_with(2).grace(grace).build().unwrap();
         let log = Log::default();
         let pair = Pair::start(&system, Two(log.clone())).wait().unwrap();
         let stubborn = pair.stubborn();
@@ -403,7 +404,7 @@ fn siblings_that_wait_for_each_other_restart_without_delay() {
         }
     }
     within(60, || {
-        let system = System::builder().workers(3).build().unwrap();
+        let system = executors::builder_with(3).build().unwrap();
         let shop = Shop::start(&system, Both).wait().unwrap();
         let (store, till) = (shop.store(), shop.till());
         for ask in [true, false] {
@@ -436,7 +437,7 @@ fn siblings_that_wait_for_each_other_restart_without_delay() {
 #[test]
 fn final_stop_handles_queued_messages() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let all = All::start(&system, Four::new(&log)).wait().unwrap();
         log.take();
@@ -458,7 +459,7 @@ fn final_stop_handles_queued_messages() {
 #[test]
 fn terminated_child_is_not_restarted_after_a_crash() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let log = Log::default();
         let rest = Rest::start(&system, Four::new(&log)).wait().unwrap();
         rest.terminate_child(RestChild::A).wait().unwrap();

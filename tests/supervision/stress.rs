@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::thread;
 use std::time::Duration;
 
+use crate::executors;
 use crate::support::{rounds, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
@@ -133,7 +134,7 @@ fn disturb(outer: &OuterHandle, members: &[MemberHandle], state: &mut u64) {
 #[test]
 fn tree_under_load_loses_no_accepted_message() {
     within(120, || {
-        let system = System::builder().workers(2).quiet().build().unwrap();
+        let system = executors::builder_with(2).quiet().build().unwrap();
         let counts = Arc::new(Counts::default());
         let outer = Outer::start(&system, Home(Arc::clone(&counts)))
             .wait()

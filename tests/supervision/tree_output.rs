@@ -1,6 +1,7 @@
 //! Output of supervision trees as text, Mermaid and Graphviz, as declared and at run time.
 
 use crate::crew::{Hand, Log, Worker};
+use crate::executors;
 use crate::support::{eventually, within};
 use zctor::prelude::*;
 use zctor::{ChildState, Restart, Strategy};
@@ -105,7 +106,7 @@ digraph \"Kitchen\" {
 #[test]
 fn running_tree_prints_its_current_children() {
     within(30, || {
-        let system = System::new().unwrap();
+        let system = executors::system();
         let house = House::start(&system, Plan::default()).wait().unwrap();
         house.start_guest("ann".into()).wait().unwrap();
         let extra = Hand::child(Worker::new("x", &Log::default()));

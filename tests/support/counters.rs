@@ -9,6 +9,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use zctor::prelude::*;
 use zctor::{ActorPool, Exit};
 
+use crate::executors;
 use crate::support::{Gate, eventually};
 
 #[actor]
@@ -103,7 +104,7 @@ impl Books {
 }
 
 pub fn quiet() -> System {
-    System::builder().workers(2).quiet().build().unwrap()
+    executors::builder_with(2).quiet().build().unwrap()
 }
 
 pub fn pool(system: &System, size: usize) -> ActorPool<Counter> {

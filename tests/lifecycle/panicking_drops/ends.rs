@@ -6,6 +6,7 @@ use zctor::prelude::*;
 use super::worker::{
     Fragile, Hands, MS, Worker, WorkerHandle, hold, in_handler, pending_with, take,
 };
+use crate::executors;
 use crate::support::Gate;
 
 pub fn states_that_never_begin(system: &System) {
@@ -154,7 +155,7 @@ pub fn pools_of_actors(system: &System) {
 
 /// A system ends while it still owns values of every kind.
 pub fn shutdowns(_: &System) {
-    let builder = System::builder().workers(1).quiet();
+    let builder = executors::builder_with(1).quiet();
     let system = builder.shutdown_limit(50 * MS).build().unwrap();
     let worker = with_a_fragile_state(&system);
     let gate = Gate::default();

@@ -9,6 +9,7 @@ mod worker;
 use std::panic::{self, AssertUnwindSafe, catch_unwind};
 use std::sync::Once;
 
+use crate::executors;
 use crate::support::{Gate, within};
 use worker::{Fragile, MS, Worker, pending_with, spawn, take};
 use zctor::prelude::*;
@@ -80,7 +81,7 @@ fn panicking_drop_does_not_affect_another_actor() {
             continue;
         }
         within(60, || {
-            let system = System::builder().workers(1).quiet().build().unwrap();
+            let system = executors::builder_with(1).quiet().build().unwrap();
             let other = spawn(&system);
             case(&system);
             assert_eq!(other.ping().wait().unwrap(), 1, "the worker lives");
@@ -124,7 +125,7 @@ fn panicking_drop_does_not_affect_a_simulated_system() {
 fn simultaneous_panicking_drops_do_not_affect_busy_actors() {
     quiet();
     within(300, || {
-        let system = System::builder().workers(3).quiet().build().unwrap();
+        let system = executors::builder_with(3).quiet().build().unwrap();
         let others: Vec<_> = (0..4).map(|_| spawn(&system)).collect();
         std::thread::scope(|scope| {
             for thread in 0..4 {

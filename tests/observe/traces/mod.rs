@@ -7,6 +7,8 @@ mod follow;
 #[cfg(feature = "tracing")]
 mod nodes;
 #[cfg(feature = "tracing")]
+mod reports;
+#[cfg(feature = "tracing")]
 mod span_log;
 #[cfg(feature = "tracing")]
 mod spans;

@@ -1,5 +1,6 @@
 //! The inspectors of real nodes on loopback.
 
+use crate::executors;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::thread;
@@ -28,8 +29,7 @@ impl BankActor for Vault {
 }
 
 fn node(name: &str, seed: Option<&Cluster>) -> (System, Cluster) {
-    let system = System::builder()
-        .workers(2)
+    let system = executors::builder_with(2)
         .metrics(Metrics::Sampled)
         .build()
         .unwrap();

@@ -7,6 +7,7 @@ use zctor::System;
 use zctor_cluster::link::{Direct, Endpoint, Lane, Link, MAX_FRAME, Tls};
 use zctor_cluster::{Cluster, ClusterError, Config, JoinError};
 
+use crate::executors;
 use crate::links::certificates::Authority;
 use crate::links::support::{PATIENCE, accept, receive, send, within};
 
@@ -20,7 +21,7 @@ fn config(name: &str, link: Direct) -> Config {
 }
 
 fn system() -> System {
-    System::builder().workers(1).build().unwrap()
+    executors::builder_with(1).build().unwrap()
 }
 
 async fn start(config: Config) -> (System, Cluster) {

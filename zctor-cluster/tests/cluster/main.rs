@@ -1,5 +1,8 @@
 //! Tests of the cluster, with a module for each topic.
 
+#[path = "../../../tests/support/executors.rs"]
+mod executors;
+
 mod actors;
 mod codec;
 mod exploration;

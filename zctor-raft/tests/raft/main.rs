@@ -1,5 +1,8 @@
 //! Replicated actors, as their users see them.
 
+#[path = "../../../tests/support/executors.rs"]
+mod executors;
+
 mod actor;
 mod coordination;
 mod explore;

@@ -1,5 +1,6 @@
 //! The guarantees of docs/cluster.md: in simulation, and in `threads` with real threads and sockets.
 
+mod backlog;
 mod bad_input;
 mod children;
 mod credit;
@@ -8,5 +9,6 @@ mod handles;
 mod messages;
 mod names;
 mod net;
+mod shutdown;
 mod store;
 mod threads;

@@ -11,11 +11,12 @@ use zctor_cluster::link::Direct;
 use zctor_cluster::{Cluster, Config};
 
 use super::store::{end, share, shared, store};
+use crate::executors;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
 fn node(name: &str, seed: Option<&Cluster>) -> (System, Cluster) {
-    let system = System::builder().workers(2).build().unwrap();
+    let system = executors::builder_with(2).build().unwrap();
     let config = Config::new(name, Direct::new("127.0.0.1:0"))
         .failure_timeout(LIMIT)
         .seeds(seed.map(Cluster::address));

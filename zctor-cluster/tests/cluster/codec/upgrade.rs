@@ -1,5 +1,6 @@
 //! An old and a new node, connected over loopback.
 
+use crate::executors;
 use std::time::Duration;
 
 use zctor::prelude::*;
@@ -62,7 +63,7 @@ impl TotalActor for New {
 #[test]
 fn old_and_new_nodes_serve_each_other_after_an_unknown_variant() -> zctor::Result<()> {
     let config = |name| Config::new(name, Direct::new("127.0.0.1:0")).failure_timeout(PATIENCE);
-    let (first, second) = (System::new()?, System::new()?);
+    let (first, second) = (executors::system(), executors::system());
     let old = Cluster::join(&first, config("old")).wait()?;
     let new = Cluster::join(&second, config("new").seed(old.address())).wait()?;
     old.register("counter", &Counter::spawn(&first, Old(0)))?;

@@ -8,9 +8,10 @@ use zctor_cluster::{Cluster, Config};
 
 use super::certificates::Authority;
 use super::support::{accept, receive, send, within};
+use crate::executors;
 
 async fn refusal(config: Config) -> String {
-    let system = System::new().unwrap();
+    let system = executors::system();
     let result = Cluster::join(&system, config).await;
     result.map(drop).unwrap_err().to_string()
 }
@@ -54,7 +55,7 @@ fn name_that_the_certificate_does_not_have_is_refused_by_the_peer() {
     }
 
     within(async {
-        let (authority, system) = (Authority::new(), System::new().unwrap());
+        let (authority, system) = (Authority::new(), executors::system());
         let link = |name| Direct::new("127.0.0.1:0").tls(authority.tls(name));
         let a = Cluster::join(&system, Config::new("a", link("a")))
             .await
@@ -78,7 +79,7 @@ async fn join_as_own_seed(link: Direct, other: &str) -> Result<(), String> {
     let reserved = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let own = reserved.local_addr().unwrap().to_string();
     let config = Config::new("b", link.advertise(&own)).failure_timeout(Duration::from_secs(60));
-    let system = System::new().unwrap();
+    let system = executors::system();
     let joined = Cluster::join(&system, config.seed(&own).seed(other)).await;
     joined
         .map(drop)
@@ -90,7 +91,7 @@ async fn join_as_own_seed(link: Direct, other: &str) -> Result<(), String> {
 fn own_seed_starts_alone_if_another_service_has_the_port_of_the_other() {
     within(async {
         let service = Direct::new("127.0.0.1:0").listen("service").await.unwrap();
-        let (system, address) = (System::new().unwrap(), service.address().to_owned());
+        let (system, address) = (executors::system(), service.address().to_owned());
         system.spawn(async move {
             let mut lane = accept(&*service).await.unwrap();
             send(&mut lane, b"220 mail service ready").await.unwrap();
@@ -106,7 +107,7 @@ fn own_seed_starts_alone_if_another_service_has_the_port_of_the_other() {
 #[test]
 fn own_seed_fails_the_join_only_if_the_refused_certificate_is_its_own() {
     within(async {
-        let (theirs, ours, system) = (Authority::new(), Authority::new(), System::new().unwrap());
+        let (theirs, ours, system) = (Authority::new(), Authority::new(), executors::system());
         let link = |tls| Direct::new("127.0.0.1:0").tls(tls);
         let config =
             Config::new("a", link(theirs.tls("a"))).failure_timeout(Duration::from_secs(60));

@@ -18,6 +18,7 @@ use super::nats_server::Server;
 use super::support::{
     Folder, accept, assert_fails, assert_reaches, connect, exchange, receive, send, within,
 };
+use crate::executors;
 
 async fn listen(url: &str, node: &str) -> Box<dyn Endpoint> {
     Nats::new(url).listen(node).await.unwrap()
@@ -388,7 +389,7 @@ fn refused_reconnect_is_reported_with_its_reason() {
 fn taken_name_fails_the_join_of_a_node_that_may_start_alone() {
     within(async {
         let server = Server::start("");
-        let systems = [(); 2].map(|()| zctor::System::new().unwrap());
+        let systems = [(); 2].map(|()| executors::system());
         let config = || zctor_cluster::Config::new("a", Nats::new(server.url()));
         let _first = Cluster::join(&systems[0], config().seed("a"))
             .await

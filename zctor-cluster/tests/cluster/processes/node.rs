@@ -6,6 +6,7 @@ use zctor::prelude::*;
 use zctor_cluster::link::{Direct, Tls};
 use zctor_cluster::{Cluster, ClusterEvent, Config};
 
+use crate::executors;
 use crate::links::support::PATIENCE;
 
 /// Begins each line for the test, since the test harness prints too.
@@ -114,7 +115,7 @@ pub fn run_if_child() {
     let Ok(name) = std::env::var("ZCTOR_NODE_NAME") else {
         return;
     };
-    let system = System::new().unwrap();
+    let system = executors::system();
     let cluster = Cluster::join(&system, config(&name))
         .wait()
         .unwrap_or_else(|error| {

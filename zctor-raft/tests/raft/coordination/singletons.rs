@@ -37,6 +37,19 @@ fn stopped_candidate_hands_over_without_expiry() -> zctor::Result<()> {
 }
 
 #[test]
+fn shutdown_releases_the_lease_of_a_singleton_after_its_stop() -> zctor::Result<()> {
+    let world = World::new(1);
+    world.candidate("x");
+    let (token, _) = world.instance_after(0);
+    let second = world.candidate("y");
+    world.node("x").system().shutdown().wait()?;
+    assert_eq!(world.history.lock().unwrap().stopped, [token]);
+    let second = second.instance().timeout(SECOND).wait()?;
+    assert_eq!(world.instance_after(token), (second.token().wait()?, "y"));
+    Ok(())
+}
+
+#[test]
 fn failed_spawn_and_crashed_instance_are_repeated() -> zctor::Result<()> {
     let (world, mut calls) = (World::new(2), 0);
     let singleton = world.at["x"].singleton::<Worker>("worker", SECOND, move |system, _| {

@@ -9,6 +9,7 @@ use zctor_cluster::link::Direct;
 use zctor_raft::{Config, Replica, Role, Storage};
 
 use super::world::{ABC, Journal, Lines, assert_fails};
+use crate::executors;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -69,7 +70,7 @@ fn stop(replicas: &[Replica<Journal>]) {
 fn backup_begins_a_new_group_only_on_empty_storage() -> zctor::Result<()> {
     let folder = Folder::new("backup");
     let [old, new, file] = ["old", "new", "backup"].map(|it| folder.0.join(it));
-    let system = System::new()?;
+    let system = executors::system();
     let clusters = join(&system);
     let replicas = start(&clusters, &old, None)?;
     assert_eq!(replicas.iter().map(write).collect::<Vec<_>>(), [1, 2, 3]);
@@ -102,7 +103,7 @@ fn end_of_the_system_frees_the_directories() -> zctor::Result<()> {
     let folder = Folder::new("end");
     let mut kept = Vec::new();
     for count in [1, 2] {
-        let system = System::new()?;
+        let system = executors::system();
         let replicas = start(&join(&system), &folder.0, None)?;
         assert_eq!(write(&replicas[0]), count);
         system.shutdown().wait()?;

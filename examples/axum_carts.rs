@@ -1,0 +1,129 @@
+//! A web service with an actor for each customer. Axum and the actors share tokio's threads.
+//!
+//! ```sh
+//! cargo run --example axum_carts --features tokio -- 127.0.0.1:3000
+//! curl -X POST http://127.0.0.1:3000/carts/ada/tea
+//! curl http://127.0.0.1:3000/carts/ada
+//! ```
+//!
+//! On Ctrl-C or SIGTERM it finishes the open requests, and then stops the actors.
+
+use std::collections::HashMap;
+use std::future::Future;
+
+use axum::Router;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::routing::{get, post};
+use tokio::net::TcpListener;
+use zctor::prelude::*;
+
+/// The cart of one customer. It handles one message at a time, so its state needs no lock.
+#[actor(timeout = "2s")]
+enum Cart {
+    /// Adds an item, and returns the number of items.
+    #[reply(usize)]
+    Add { item: String },
+    #[reply(Vec<String>)]
+    Items,
+}
+
+struct CartState {
+    customer: String,
+    items: Vec<String>,
+}
+
+#[handlers]
+impl CartActor for CartState {
+    fn add(&mut self, item: String) -> usize {
+        self.items.push(item);
+        self.items.len()
+    }
+
+    fn items(&self) -> Vec<String> {
+        self.items.clone()
+    }
+
+    fn on_stop(&mut self) {
+        println!(
+            "the cart of {:?} had {} items",
+            self.customer,
+            self.items.len()
+        );
+    }
+}
+
+/// Finds the cart of a customer, and starts one at the first request.
+#[actor(timeout = "2s")]
+enum Shop {
+    #[reply(CartHandle)]
+    CartOf { customer: String },
+}
+
+#[derive(Default)]
+struct ShopState {
+    carts: HashMap<String, CartHandle>,
+}
+
+#[handlers]
+impl ShopActor for ShopState {
+    fn cart_of(&mut self, customer: String, ctx: &mut Context<Shop>) -> CartHandle {
+        let cart = self.carts.entry(customer).or_insert_with_key(|customer| {
+            let (customer, items) = (customer.clone(), Vec::new());
+            Cart::spawn(&ctx.system(), CartState { customer, items })
+        });
+        cart.clone()
+    }
+}
+
+type Response = Result<String, (StatusCode, String)>;
+
+fn unavailable(error: AskError) -> (StatusCode, String) {
+    (StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n"))
+}
+
+async fn add(
+    State(shop): State<ShopHandle>,
+    Path((customer, item)): Path<(String, String)>,
+) -> Response {
+    let cart = shop.cart_of(customer).await.map_err(unavailable)?;
+    Ok(format!("{}\n", cart.add(item).await.map_err(unavailable)?))
+}
+
+async fn items(State(shop): State<ShopHandle>, Path(customer): Path<String>) -> Response {
+    let cart = shop.cart_of(customer).await.map_err(unavailable)?;
+    Ok(format!("{:?}\n", cart.items().await.map_err(unavailable)?))
+}
+
+/// Returns a future that waits for Ctrl-C, or for SIGTERM where it exists.
+fn shutdown_signal() -> std::io::Result<impl Future<Output = ()>> {
+    #[cfg(unix)]
+    let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
+    Ok(async move {
+        #[cfg(unix)]
+        let terminated = terminate.recv();
+        #[cfg(not(unix))]
+        let terminated = std::future::pending::<()>();
+        tokio::select! {
+            _ = terminated => {}
+            _ = tokio::signal::ctrl_c() => {}
+        }
+    })
+}
+
+#[tokio::main]
+async fn main() -> zctor::Result<()> {
+    let address = std::env::args().nth(1);
+    let listener = TcpListener::bind(address.as_deref().unwrap_or("127.0.0.1:3000")).await?;
+    let system = System::on_tokio()?;
+    let routes = Router::new()
+        .route("/carts/{customer}", get(items))
+        .route("/carts/{customer}/{item}", post(add))
+        .with_state(Shop::spawn(&system, ShopState::default()));
+    let signal = shutdown_signal()?;
+    println!("listening on http://{}", listener.local_addr()?);
+    axum::serve(listener, routes)
+        .with_graceful_shutdown(signal)
+        .await?;
+    system.shutdown().await
+}

@@ -1,0 +1,114 @@
+//! Handlers that block a worker of tokio, which is not ours to replace.
+
+use std::time::Duration;
+
+use zctor::prelude::*;
+use zctor::{EventKind, EventKinds, ExitReason, ShutdownError, SystemBuilder};
+
+use super::{clerk, current_thread, multi_thread};
+use crate::support::{Gate, child_process, eventually, within};
+
+const MOMENT: Duration = Duration::from_millis(40);
+
+fn impatient() -> SystemBuilder {
+    let builder = System::builder().on_tokio();
+    builder.blocked_after(MOMENT).grace(MOMENT)
+}
+
+#[test]
+fn blocked_worker_is_reported_with_the_remedy() {
+    within(60, || {
+        let output = child_process(|| {
+            multi_thread(2).block_on(async {
+                let system = impatient().build().unwrap();
+                let mut events = system.events_of(EventKinds::BLOCKED);
+                let gate = Gate::default();
+                let blocked = clerk(&system).block(gate.clone(), Vec::new()).send();
+                let event = events.next().await.unwrap();
+                assert!(matches!(event.kind(), EventKind::Blocked { .. }));
+                // The report follows the event on the monitor thread, and so does this timer.
+                system.sleep(MOMENT).await;
+                gate.open();
+                blocked.await.unwrap();
+                system.shutdown().await.unwrap();
+            });
+        })
+        .output();
+        let text = String::from_utf8(output.unwrap().stderr).unwrap();
+        let report = "by actor Clerk#1 in the handler of `Block`; it belongs to tokio";
+        assert!(
+            text.contains(report) && text.contains("spawn_blocking"),
+            "{text}"
+        );
+    });
+}
+
+#[test]
+fn actors_that_a_blocked_handler_has_woken_run_on_another_worker() {
+    within(60, || {
+        let runtime = multi_thread(2);
+        let system = runtime.block_on(async { System::builder().on_tokio().quiet().build() });
+        let system = system.unwrap();
+        for count in [1, 2, 3, 2, 1] {
+            let others: Vec<_> = (0..count).map(|_| clerk(&system)).collect();
+            for other in &others {
+                assert_eq!(other.total().wait().unwrap(), 0);
+            }
+            let gate = Gate::default();
+            let blocked = clerk(&system).block(gate.clone(), others.clone()).send();
+            gate.await_arrival();
+            for other in &others {
+                assert_eq!(other.total().wait().unwrap(), 1);
+                // Tokio's timers work too, even if the blocked worker was the one to watch them.
+                other.nap(Duration::from_millis(1)).wait().unwrap();
+            }
+            gate.open();
+            blocked.wait().unwrap();
+        }
+    });
+}
+
+#[test]
+fn task_that_asks_a_killed_and_blocked_actor_gets_an_error() {
+    within(60, || {
+        let runtime = multi_thread(2);
+        let system = runtime.block_on(async { impatient().quiet().build().unwrap() });
+        let (clerk, gate) = (clerk(&system), Gate::default());
+        let asked = runtime.spawn(clerk.block(gate.clone(), Vec::new()).into_future());
+        gate.await_arrival();
+        clerk.kill();
+        let answer = runtime.block_on(asked).unwrap();
+        assert!(matches!(answer, Err(AskError::Stopped { .. })));
+        assert!(matches!(
+            clerk.stopped().wait().unwrap(),
+            ExitReason::Killed
+        ));
+        gate.open();
+    });
+}
+
+#[test]
+fn timeouts_and_the_shutdown_keep_their_time_while_every_worker_is_blocked() {
+    within(60, || {
+        for runtime in [current_thread(), multi_thread(1)] {
+            let builder = impatient().tokio_handle(runtime.handle().clone());
+            let system = builder.quiet().shutdown_limit(MOMENT).build().unwrap();
+            let (end, ended) = tokio::sync::oneshot::channel::<()>();
+            let driver = std::thread::spawn(move || runtime.block_on(ended));
+            let (blocker, bystander, gate) = (clerk(&system), clerk(&system), Gate::default());
+            let _blocked = blocker.block(gate.clone(), Vec::new()).send();
+            gate.await_arrival();
+            let late = bystander.total().timeout(MOMENT).wait();
+            assert!(matches!(late, Err(AskError::Timeout { .. })), "{late:?}");
+            let failure = system.shutdown().wait().unwrap_err();
+            let error = failure.downcast_ref::<ShutdownError>().unwrap();
+            assert!(error.stuck().contains(&blocker.label()));
+            eventually("both have ended", || {
+                !blocker.is_alive() && !bystander.is_alive()
+            });
+            gate.open();
+            drop(end);
+            driver.join().unwrap().unwrap_err();
+        }
+    });
+}
