@@ -1,23 +1,12 @@
 //! [`AskError`]: the error of an ask.
-//!
-//! It implements `Error` only if `E` is `Debug`, since an error must be able to show itself. It has
-//! no `source()`, for which `E` would have to be an error itself.
 
 use std::convert::Infallible;
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::deadlock::cycle::WaitCycle;
-use crate::executor::block_on::WaitInHandler;
-use crate::exit::{Crash, ExitReason, Fate};
+use crate::exit::{Crash, ExitReason};
 use crate::id::ActorLabel;
-use crate::mailbox::refused::{Problem, Refused};
-use crate::protocol::Fault;
-use crate::protocol::remote_report::Unanswered;
-use crate::resilience::breaker_state::CircuitOpen;
-use crate::resilience::rate_limiter::Limited;
-use crate::system::registry::AnyActor;
 
 /// Error of an ask: it was not answered, or answered with the error `E` of its
 /// `#[reply(T, error = E)]`.
@@ -153,7 +142,7 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
     },
     /// `.wait()` was called in async code on the only thread of the tokio
-    /// runtime that handlers run in: see [`WaitInHandler`].
+    /// runtime that handlers run in: see [`WaitInHandler`](crate::WaitInHandler).
     WaitInRuntime {
         /// The actor that was asked.
         actor: ActorLabel,
@@ -229,116 +218,6 @@ pub enum AskError<E = Infallible> {
 }
 
 impl<E> AskError<E> {
-    /// Converts the reason why the message was not queued.
-    #[cold]
-    pub(crate) fn refused(refused: Refused, actor: &dyn AnyActor, message: &'static str) -> Self {
-        let reason = match refused {
-            Refused::Closed => actor.end_reason(),
-            _ => None,
-        };
-        let actor = actor.label();
-        match refused {
-            Refused::Full => AskError::Full { actor, message },
-            Refused::Closed => AskError::Stopped {
-                actor,
-                message,
-                reason,
-            },
-            Refused::Deadlock(cycle) => AskError::Deadlock {
-                actor,
-                message,
-                cycle,
-            },
-            Refused::Limited(limited) => AskError::Limited {
-                actor,
-                message,
-                retry_after: limited.retry_after(),
-            },
-            Refused::CircuitOpen(open) => AskError::CircuitOpen {
-                actor,
-                message,
-                retry_after: open.retry_after(),
-            },
-            Refused::WaitInHandler(refused) if refused.is_in_runtime() => {
-                AskError::WaitInRuntime { actor, message }
-            }
-            Refused::WaitInHandler(_) => AskError::WaitInHandler { actor, message },
-            Refused::Remote(problem) => match *problem {
-                Problem::Unreachable(node) => AskError::Unreachable {
-                    actor,
-                    message,
-                    node: node.into(),
-                },
-                Problem::NodeLeft(node) => AskError::NodeLeft {
-                    actor,
-                    message,
-                    node: node.into(),
-                },
-                Problem::Rejected(reason) => AskError::Rejected {
-                    actor,
-                    message,
-                    reason: reason.into(),
-                },
-                Problem::OutcomeUnknown(reason) => AskError::OutcomeUnknown {
-                    actor,
-                    message,
-                    reason: reason.into(),
-                },
-                Problem::Unavailable(reason) => AskError::Unavailable {
-                    actor,
-                    message,
-                    reason: reason.into(),
-                },
-                other => AskError::Encoding {
-                    actor,
-                    message,
-                    problem: other.to_string().into(),
-                },
-            },
-        }
-    }
-
-    /// Converts the reason why an actor of another node gave no reply.
-    #[cold]
-    pub(crate) fn of_remote(why: Unanswered, asked: &dyn AnyActor, message: &'static str) -> Self {
-        let actor = asked.label();
-        match why {
-            Unanswered::Full => AskError::Full { actor, message },
-            Unanswered::NoReply => AskError::NoReply { actor, message },
-            Unanswered::Problem(problem) => AskError::refused(problem.into(), asked, message),
-            Unanswered::Stopped(report) => AskError::Stopped {
-                actor,
-                message,
-                reason: report
-                    .map(|report| report.reason_of(asked))
-                    .or_else(|| asked.end_reason()),
-            },
-            Unanswered::Crashed(report) => AskError::Crashed {
-                actor,
-                message,
-                crash: match report.map(|report| report.reason_of(asked)) {
-                    Some(ExitReason::Crashed(crash)) => Some(crash),
-                    _ => None,
-                },
-            },
-        }
-    }
-
-    /// Converts the reason why a queued message was dropped.
-    #[cold]
-    pub(crate) fn of_fault(fault: Fault, actor: &dyn AnyActor, message: &'static str) -> Self {
-        match fault {
-            Fault::Stopped => AskError::refused(Refused::Closed, actor, message),
-            Fault::Full => AskError::refused(Refused::Full, actor, message),
-            // By a panic outside of actors.
-            Fault::Crashed => AskError::Crashed {
-                crash: None,
-                actor: actor.label(),
-                message,
-            },
-        }
-    }
-
     /// Returns the error that the handler answered with.
     ///
     /// # Errors
@@ -390,85 +269,4 @@ impl<E> AskError<E> {
             _ => None,
         }
     }
-
-    /// Returns the name of the variant, and that of the message unless the handler answered.
-    fn names(&self) -> (&'static str, Option<&'static str>) {
-        let (name, message) = match self {
-            AskError::Failed(_) => return ("Failed", None),
-            AskError::Timeout { message, .. } => ("Timeout", message),
-            AskError::Stopped { message, .. } => ("Stopped", message),
-            AskError::Crashed { message, .. } => ("Crashed", message),
-            AskError::Full { message, .. } => ("Full", message),
-            AskError::NoReply { message, .. } => ("NoReply", message),
-            AskError::Deadlock { message, .. } => ("Deadlock", message),
-            AskError::CircuitOpen { message, .. } => ("CircuitOpen", message),
-            AskError::Limited { message, .. } => ("Limited", message),
-            AskError::WaitInHandler { message, .. } => ("WaitInHandler", message),
-            AskError::WaitInRuntime { message, .. } => ("WaitInRuntime", message),
-            AskError::Unreachable { message, .. } => ("Unreachable", message),
-            AskError::NodeLeft { message, .. } => ("NodeLeft", message),
-            AskError::Encoding { message, .. } => ("Encoding", message),
-            AskError::Unavailable { message, .. } => ("Unavailable", message),
-            AskError::OutcomeUnknown { message, .. } => ("OutcomeUnknown", message),
-            AskError::Rejected { message, .. } => ("Rejected", message),
-        };
-        (name, Some(message))
-    }
 }
-
-impl<E: fmt::Debug> fmt::Display for AskError<E> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let (_, Some(message)) = self.names() {
-            write!(f, "`{message}` was not answered: ")?;
-        }
-        match self {
-            AskError::Failed(error) => write!(f, "the handler answered with an error: {error:?}"),
-            AskError::Timeout { actor, limit, .. } => {
-                write!(f, "{actor} took longer than {limit:?}")
-            }
-            AskError::Stopped { actor, reason, .. } => {
-                write!(f, "the actor {actor} {}", Fate(reason.as_ref()))
-            }
-            // This may be another actor, which had the reply.
-            AskError::Crashed {
-                crash: Some(crash), ..
-            } => write!(f, "the actor {} crashed {crash}", crash.actor()),
-            AskError::Crashed { actor, .. } => write!(f, "the actor {actor} crashed"),
-            AskError::Full { actor, .. } => write!(f, "the mailbox of {actor} is full"),
-            AskError::NoReply { actor, .. } => write!(f, "{actor} dropped it without a reply"),
-            AskError::Deadlock { cycle, .. } => write!(f, "deadlock: {cycle}"),
-            &AskError::CircuitOpen { retry_after, .. } => CircuitOpen { retry_after }.fmt(f),
-            &AskError::Limited { retry_after, .. } => Limited { retry_after }.fmt(f),
-            AskError::WaitInHandler { .. } => f.write_str(WaitInHandler::TEXT),
-            AskError::WaitInRuntime { .. } => f.write_str(WaitInHandler::RUNTIME_TEXT),
-            AskError::Unreachable { actor, node, .. } => write!(
-                f,
-                "the node `{node}` of {actor} has left, and nothing was sent; look the actor up again"
-            ),
-            AskError::NodeLeft { actor, node, .. } => write!(
-                f,
-                "the node `{node}` of {actor} has left, and may have handled it or not"
-            ),
-            AskError::Encoding { actor, problem, .. } => write!(f, "{actor}: {problem}"),
-            AskError::Unavailable { actor, reason, .. } => write!(
-                f,
-                "{actor} is unavailable, and has not applied it: {reason}"
-            ),
-            AskError::OutcomeUnknown { actor, reason, .. } => write!(
-                f,
-                "{actor} may apply it or not, so check before repeating it: {reason}"
-            ),
-            AskError::Rejected { actor, reason, .. } => {
-                write!(f, "the handler of {actor} failed: {reason}")
-            }
-        }
-    }
-}
-
-impl<E: fmt::Debug> fmt::Debug for AskError<E> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}({self})", self.names().0)
-    }
-}
-
-impl<E: fmt::Debug> std::error::Error for AskError<E> {}

@@ -11,6 +11,8 @@
 pub(crate) mod admission;
 pub(crate) mod ask;
 pub(crate) mod ask_error;
+mod ask_error_conversions;
+mod ask_error_text;
 pub(crate) mod error_text;
 pub(crate) mod flush;
 pub(crate) mod handle;

@@ -1,0 +1,94 @@
+//! The message of an [`AskError`].
+//!
+//! It implements `Error` only if `E` is `Debug`, since an error must be able to show itself.
+
+use std::fmt;
+
+use crate::executor::block_on::WaitInHandler;
+use crate::exit::Fate;
+use crate::messaging::ask_error::AskError;
+use crate::resilience::breaker_state::CircuitOpen;
+use crate::resilience::rate_limiter::Limited;
+
+impl<E> AskError<E> {
+    /// Returns the name of the variant, and that of the message unless the handler answered.
+    fn names(&self) -> (&'static str, Option<&'static str>) {
+        let (name, message) = match self {
+            AskError::Failed(_) => return ("Failed", None),
+            AskError::Timeout { message, .. } => ("Timeout", message),
+            AskError::Stopped { message, .. } => ("Stopped", message),
+            AskError::Crashed { message, .. } => ("Crashed", message),
+            AskError::Full { message, .. } => ("Full", message),
+            AskError::NoReply { message, .. } => ("NoReply", message),
+            AskError::Deadlock { message, .. } => ("Deadlock", message),
+            AskError::CircuitOpen { message, .. } => ("CircuitOpen", message),
+            AskError::Limited { message, .. } => ("Limited", message),
+            AskError::WaitInHandler { message, .. } => ("WaitInHandler", message),
+            AskError::WaitInRuntime { message, .. } => ("WaitInRuntime", message),
+            AskError::Unreachable { message, .. } => ("Unreachable", message),
+            AskError::NodeLeft { message, .. } => ("NodeLeft", message),
+            AskError::Encoding { message, .. } => ("Encoding", message),
+            AskError::Unavailable { message, .. } => ("Unavailable", message),
+            AskError::OutcomeUnknown { message, .. } => ("OutcomeUnknown", message),
+            AskError::Rejected { message, .. } => ("Rejected", message),
+        };
+        (name, Some(message))
+    }
+}
+
+impl<E: fmt::Debug> fmt::Display for AskError<E> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let (_, Some(message)) = self.names() {
+            write!(f, "`{message}` was not answered: ")?;
+        }
+        match self {
+            AskError::Failed(error) => write!(f, "the handler answered with an error: {error:?}"),
+            AskError::Timeout { actor, limit, .. } => {
+                write!(f, "{actor} took longer than {limit:?}")
+            }
+            AskError::Stopped { actor, reason, .. } => {
+                write!(f, "the actor {actor} {}", Fate(reason.as_ref()))
+            }
+            // This may be another actor, which had the reply.
+            AskError::Crashed {
+                crash: Some(crash), ..
+            } => write!(f, "the actor {} crashed {crash}", crash.actor()),
+            AskError::Crashed { actor, .. } => write!(f, "the actor {actor} crashed"),
+            AskError::Full { actor, .. } => write!(f, "the mailbox of {actor} is full"),
+            AskError::NoReply { actor, .. } => write!(f, "{actor} dropped it without a reply"),
+            AskError::Deadlock { cycle, .. } => write!(f, "deadlock: {cycle}"),
+            &AskError::CircuitOpen { retry_after, .. } => CircuitOpen { retry_after }.fmt(f),
+            &AskError::Limited { retry_after, .. } => Limited { retry_after }.fmt(f),
+            AskError::WaitInHandler { .. } => f.write_str(WaitInHandler::TEXT),
+            AskError::WaitInRuntime { .. } => f.write_str(WaitInHandler::RUNTIME_TEXT),
+            AskError::Unreachable { actor, node, .. } => write!(
+                f,
+                "the node `{node}` of {actor} has left, and nothing was sent; look the actor up again"
+            ),
+            AskError::NodeLeft { actor, node, .. } => write!(
+                f,
+                "the node `{node}` of {actor} has left, and may have handled it or not"
+            ),
+            AskError::Encoding { actor, problem, .. } => write!(f, "{actor}: {problem}"),
+            AskError::Unavailable { actor, reason, .. } => write!(
+                f,
+                "{actor} is unavailable, and has not applied it: {reason}"
+            ),
+            AskError::OutcomeUnknown { actor, reason, .. } => write!(
+                f,
+                "{actor} may apply it or not, so check before repeating it: {reason}"
+            ),
+            AskError::Rejected { actor, reason, .. } => {
+                write!(f, "the handler of {actor} failed: {reason}")
+            }
+        }
+    }
+}
+
+impl<E: fmt::Debug> fmt::Debug for AskError<E> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}({self})", self.names().0)
+    }
+}
+
+impl<E: fmt::Debug> std::error::Error for AskError<E> {}
