@@ -66,4 +66,11 @@ impl fmt::Debug for ServeError {
     }
 }
 
-impl std::error::Error for ServeError {}
+impl std::error::Error for ServeError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match self {
+            Self::InvalidAddress(error) | Self::Bind(_, error) | Self::Thread(error) => Some(error),
+            _ => None,
+        }
+    }
+}

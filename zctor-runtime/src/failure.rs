@@ -189,6 +189,31 @@ impl From<Failure> for eyre::Report {
     }
 }
 
+impl Failure {
+    /// Calls `visit` with the error and then with each cause, and with their messages. Skips a
+    /// cause whose message is part of the one before.
+    fn visit_causes(&self, visit: &mut dyn FnMut(&(dyn Error + 'static), &str)) {
+        let mut shown = String::new();
+        let mut next = Some(self.as_error() as &(dyn Error + 'static));
+        while let Some(error) = next {
+            let text = error.to_string();
+            if shown.is_empty() || !quotes(&shown, &text) {
+                visit(error, &text);
+                shown = text;
+            }
+            next = error.source();
+        }
+    }
+}
+
+/// Returns true if `message` ends with `cause`, or has it between a colon and a deeper cause or an
+/// advice, as in `cannot listen: no such port; choose another`.
+fn quotes(message: &str, cause: &str) -> bool {
+    message.ends_with(cause)
+        || message.contains(&format!(": {cause}: "))
+        || message.contains(&format!(": {cause}; "))
+}
+
 /// An error and its causes on one line: `the price is unreadable: invalid digit
 /// found in string`. A cause that an error names itself is not repeated.
 pub(crate) struct WithCauses<'a>(pub(crate) &'a Failure);
@@ -200,19 +225,13 @@ impl WithCauses<'_> {
         &self,
         describe: &mut dyn FnMut(&(dyn Error + 'static)) -> Option<String>,
     ) -> String {
-        let (mut all, mut last) = (String::new(), String::new());
-        let mut next = Some(self.0.as_error() as &(dyn Error + 'static));
-        while let Some(error) = next {
-            let text = error.to_string();
-            if all.is_empty() || !last.ends_with(&text) {
-                if !all.is_empty() {
-                    all.push_str(": ");
-                }
-                all.push_str(&describe(error).unwrap_or_else(|| text.clone()));
+        let mut all = String::new();
+        self.0.visit_causes(&mut |error, text| {
+            if !all.is_empty() {
+                all.push_str(": ");
             }
-            last = text;
-            next = error.source();
-        }
+            all.push_str(&describe(error).unwrap_or_else(|| text.to_owned()));
+        });
         all
     }
 }
@@ -230,16 +249,15 @@ impl fmt::Display for Failure {
 }
 
 /// The message and its causes, for people: `main` prints this when it returns
-/// a failure.
+/// a failure. A cause that an error names itself is not repeated.
 impl fmt::Debug for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.0)?;
-        let mut cause = self.0.source();
-        while let Some(error) = cause {
-            write!(f, "\n  caused by: {error}")?;
-            cause = error.source();
-        }
-        Ok(())
+        let (mut written, mut before) = (Ok(()), "");
+        self.visit_causes(&mut |_, text| {
+            written = written.and_then(|()| write!(f, "{before}{text}"));
+            before = "\n  caused by: ";
+        });
+        written
     }
 }
 

@@ -85,4 +85,12 @@ impl fmt::Display for LeaseError {
     }
 }
 
-impl std::error::Error for LeaseError {}
+impl std::error::Error for LeaseError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match self {
+            Self::Cluster(error) => Some(error),
+            Self::WaitInHandler(error) => Some(error),
+            _ => None,
+        }
+    }
+}

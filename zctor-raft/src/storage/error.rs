@@ -139,7 +139,14 @@ impl fmt::Display for StorageError {
     }
 }
 
-impl std::error::Error for StorageError {}
+impl std::error::Error for StorageError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match self {
+            Self::Io { error, .. } => Some(&**error),
+            _ => None,
+        }
+    }
+}
 
 impl From<StorageError> for io::Error {
     fn from(error: StorageError) -> Self {

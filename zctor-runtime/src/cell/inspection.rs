@@ -56,7 +56,14 @@ impl fmt::Display for StateError {
     }
 }
 
-impl Error for StateError {}
+impl Error for StateError {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        match self {
+            Self::WaitInHandler(error) => Some(error),
+            _ => None,
+        }
+    }
+}
 
 pub(crate) type StateResult = Result<StateText, StateError>;
 

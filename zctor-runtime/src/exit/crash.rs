@@ -7,6 +7,7 @@
 use std::any::Any;
 use std::backtrace::Backtrace;
 use std::cell::Cell;
+use std::error::Error;
 use std::fmt;
 use std::sync::Arc;
 
@@ -271,6 +272,17 @@ impl Crash {
             Cause::Error(failure) | Cause::Ask(failure, _) => Some(failure),
         }
     }
+
+    /// Returns the `source()` of an error that holds this crash.
+    ///
+    /// `Crash` does not implement `Error`, because `Error::cause` would then hide
+    /// [`Crash::cause`] on a `Box<Crash>` or a `&&Crash`.
+    pub(crate) fn as_source(&self) -> &(dyn Error + 'static) {
+        match &*self.0.cause {
+            Cause::Error(failure) => failure.as_error(),
+            other => other,
+        }
+    }
 }
 
 impl fmt::Display for Crash {
@@ -281,14 +293,27 @@ impl fmt::Display for Crash {
             Some(1) => f.write_str(" with a batch of 1 message")?,
             Some(batch) => write!(f, " with a batch of {batch} messages")?,
         }
-        f.write_str(": ")?;
-        match &*self.0.cause {
+        write!(f, ": {}", *self.0.cause)
+    }
+}
+
+impl fmt::Display for Cause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
             Cause::Panic(text, _) => write!(f, "panicked: {text}"),
             Cause::Error(failure) => WithCauses(failure).fmt(f),
             Cause::Ask(_, text) => f.write_str(text),
         }
     }
 }
+
+impl fmt::Debug for Cause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl Error for Cause {}
 
 impl fmt::Debug for Crash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -4,6 +4,7 @@
 pub(crate) mod crash;
 pub(crate) mod poll_errors;
 
+use std::error::Error;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -96,6 +97,16 @@ impl ExitReason {
                 ExitKind::Error
             }
             ExitReason::Killed => ExitKind::Killed,
+        }
+    }
+
+    /// Returns the `source()` of an error that holds this reason: the panic or the error of a crash,
+    /// nothing for a normal exit, and otherwise the reason itself.
+    pub(crate) fn as_source(&self) -> Option<&(dyn Error + 'static)> {
+        match self {
+            ExitReason::Normal => None,
+            ExitReason::Crashed(crash) => Some(crash.as_source()),
+            other => Some(other),
         }
     }
 
@@ -207,6 +218,24 @@ impl fmt::Display for ExitReason {
                 left.node(),
                 left.reason()
             ),
+        }
+    }
+}
+
+/// The source is the panic or the error of a crash, or the exit of the linked actor or the child
+/// that has led to this exit.
+impl Error for ExitReason {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        match self {
+            ExitReason::Crashed(crash) => Some(crash.as_source()),
+            ExitReason::Linked(exit) => exit.reason().as_source(),
+            ExitReason::ShutdownFor(reason) => match &**reason {
+                ShutdownReason::GaveUp { last, .. } | ShutdownReason::AutoShutdown { last, .. } => {
+                    last.as_source()
+                }
+                ShutdownReason::LastHandleDropped { .. } | ShutdownReason::Said(_) => None,
+            },
+            _ => None,
         }
     }
 }

@@ -1,6 +1,7 @@
-//! The message of an [`AskError`].
+//! The message and the source of an [`AskError`].
 //!
-//! It implements `Error` only if `E` is `Debug`, since an error must be able to show itself.
+//! It implements `Error` only if `E` is `Debug`, since an error must be able to show itself. The
+//! `E` of `Failed` is not offered as the source, for which it would have to be an error itself.
 
 use std::fmt;
 
@@ -91,4 +92,12 @@ impl<E: fmt::Debug> fmt::Debug for AskError<E> {
     }
 }
 
-impl<E: fmt::Debug> std::error::Error for AskError<E> {}
+impl<E: fmt::Debug> std::error::Error for AskError<E> {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match self {
+            AskError::Stopped { reason, .. } => reason.as_ref()?.as_source(),
+            AskError::Crashed { crash, .. } => Some(crash.as_ref()?.as_source()),
+            _ => None,
+        }
+    }
+}

@@ -312,4 +312,8 @@ impl<T> fmt::Debug for RecipientError<T> {
     }
 }
 
-impl<T> std::error::Error for RecipientError<T> {}
+impl<T> std::error::Error for RecipientError<T> {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        self.0.refusal.source()
+    }
+}

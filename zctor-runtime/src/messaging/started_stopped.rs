@@ -187,7 +187,16 @@ impl fmt::Display for StartError {
     }
 }
 
-impl std::error::Error for StartError {}
+impl std::error::Error for StartError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match self {
+            Self::Crashed(crash) => Some(crash.as_source()),
+            Self::Ended { reason, .. } => reason.as_source(),
+            Self::WaitInHandler(error) => Some(error),
+            Self::Deadlock { .. } => None,
+        }
+    }
+}
 
 /// Future that is ready when an actor has ended for good: see
 /// [`Handle::stopped`](crate::Handle::stopped).

@@ -188,6 +188,17 @@ impl Refusal {
             cell,
         }
     }
+
+    /// Returns the `source()` of the error that holds this refusal.
+    pub(crate) fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match &self.refused {
+            Refused::Closed => self.ended.as_ref()?.as_source(),
+            Refused::Limited(limited) => Some(limited),
+            Refused::CircuitOpen(open) => Some(open),
+            Refused::WaitInHandler(refused) => Some(refused),
+            Refused::Full | Refused::Deadlock(_) | Refused::Remote(_) => None,
+        }
+    }
 }
 
 impl From<&Refused> for Undelivered {
@@ -258,4 +269,8 @@ impl<P> fmt::Debug for TellError<P> {
     }
 }
 
-impl<P> std::error::Error for TellError<P> {}
+impl<P> std::error::Error for TellError<P> {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        self.0.facts.refusal.source()
+    }
+}

@@ -109,7 +109,15 @@ impl<E> fmt::Display for GuardedError<E> {
     }
 }
 
-impl<E: fmt::Debug> std::error::Error for GuardedError<E> {}
+impl<E: fmt::Debug> std::error::Error for GuardedError<E> {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match self {
+            GuardedError::Open(open) => Some(open),
+            // `E` need not be an error.
+            GuardedError::Failed(_) => None,
+        }
+    }
+}
 
 impl fmt::Display for CircuitState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
