@@ -127,6 +127,24 @@ pub enum ClusterError {
     WaitInHandler(WaitInHandler),
 }
 
+impl ClusterError {
+    /// Returns false if the call was certainly refused on this node, before it changed or sent
+    /// anything.
+    ///
+    /// True does not promise an effect. After `NodeLeft` or `Timeout`, for example, another node may
+    /// have spawned the actor or not. See [`zctor::AskError::may_have_been_handled`].
+    #[must_use]
+    pub fn may_have_been_handled(&self) -> bool {
+        !matches!(
+            self,
+            Self::InvalidName { .. }
+                | Self::NameTaken { .. }
+                | Self::NotLocal { .. }
+                | Self::Unreachable { .. }
+        )
+    }
+}
+
 impl fmt::Display for ClusterError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

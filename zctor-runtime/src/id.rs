@@ -1,7 +1,10 @@
 //! The identity of an actor in errors, reports and lists.
 
 use std::fmt;
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
+
+use crate::ask_note::AskNote;
 
 /// The number of an actor, unique within its system and never used again.
 ///
@@ -69,16 +72,53 @@ impl fmt::Debug for ActorId {
 /// assert_eq!(lamp.label().protocol(), "Lamp");
 /// # system.shutdown().wait() }
 /// ```
-#[derive(Clone, PartialEq, Eq, Hash)]
 pub struct ActorLabel {
     protocol: &'static str,
     id: ActorId,
+    name: Name,
+}
+
+/// The name of an actor, and in an `AskError` perhaps a note. It has the size of the name alone,
+/// because the result of each ask has room for a label.
+enum Name {
+    Plain(Arc<str>),
+    Other(Option<Box<Noted>>),
+}
+
+struct Noted {
     name: Option<Arc<str>>,
+    note: AskNote,
 }
 
 impl ActorLabel {
     pub(crate) fn new(protocol: &'static str, id: ActorId, name: Option<Arc<str>>) -> ActorLabel {
+        let name = name.map_or(Name::Other(None), Name::Plain);
         ActorLabel { protocol, id, name }
+    }
+
+    fn shared_name(&self) -> Option<&Arc<str>> {
+        match &self.name {
+            Name::Plain(name) => Some(name),
+            Name::Other(noted) => noted.as_ref()?.name.as_ref(),
+        }
+    }
+
+    /// Returns the note of the `AskError` that this label is in.
+    pub(crate) fn note(&self) -> Option<&AskNote> {
+        match &self.name {
+            Name::Plain(_) => None,
+            Name::Other(noted) => Some(&noted.as_ref()?.note),
+        }
+    }
+
+    /// Changes the note, which is empty at first. Clones and comparisons of the label ignore it.
+    pub(crate) fn edit_note(&mut self, edit: &mut dyn FnMut(&mut AskNote)) {
+        if let Name::Other(Some(noted)) = &mut self.name {
+            return edit(&mut noted.note);
+        }
+        let (name, mut note) = (self.shared_name().cloned(), AskNote::default());
+        edit(&mut note);
+        self.name = Name::Other(Some(Box::new(Noted { name, note })));
     }
 
     /// Returns the name of the actor's enum.
@@ -103,14 +143,34 @@ impl ActorLabel {
     /// if any.
     #[must_use]
     pub fn name(&self) -> Option<&str> {
-        self.name.as_deref()
+        self.shared_name().map(|name| &**name)
+    }
+}
+
+impl Clone for ActorLabel {
+    fn clone(&self) -> ActorLabel {
+        ActorLabel::new(self.protocol, self.id, self.shared_name().cloned())
+    }
+}
+
+impl PartialEq for ActorLabel {
+    fn eq(&self, other: &ActorLabel) -> bool {
+        (self.protocol, self.id, self.name()) == (other.protocol, other.id, other.name())
+    }
+}
+
+impl Eq for ActorLabel {}
+
+impl Hash for ActorLabel {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.protocol, self.id, self.name()).hash(state);
     }
 }
 
 impl fmt::Display for ActorLabel {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}{}", self.protocol, self.id)?;
-        match &self.name {
+        match self.name() {
             Some(name) => write!(f, " {name:?}"),
             None => Ok(()),
         }

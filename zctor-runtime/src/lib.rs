@@ -33,6 +33,7 @@
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
 
 mod actor;
+mod ask_note;
 mod cell;
 mod child_name;
 mod children;

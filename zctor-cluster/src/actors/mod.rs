@@ -6,7 +6,7 @@
 //!
 //! | file | job |
 //! |---|---|
-//! | `record.rs`, `outbox.rs`, `ledger.rs`, `clock.rs` | pure: the format, the queue, unconfirmed tells, deadlines |
+//! | `record.rs`, `no_reply.rs`, `outbox.rs`, `ledger.rs`, `clock.rs` | pure: the format, the details of a failed ask, the queue, unconfirmed tells, deadlines |
 //! | `tables.rs` | the data; begin here |
 //! | `host.rs`, `peer.rs` | this node; the lock, the requests and the end of one session |
 //! | `exports.rs`, `imports.rs`, `handles.rs` | handles that leave, handles that arrive, and serde for both |
@@ -22,6 +22,7 @@ pub(crate) mod host;
 pub(crate) mod imports;
 pub(crate) mod ledger;
 pub(crate) mod losses;
+mod no_reply;
 pub(crate) mod outbox;
 pub(crate) mod peer;
 pub(crate) mod reader;

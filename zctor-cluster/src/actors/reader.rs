@@ -10,6 +10,7 @@ use zctor::__private::remote::Unanswered;
 use zctor::Sleep;
 
 use crate::actors::clock::ClockOffset;
+use crate::actors::no_reply;
 use crate::actors::peer::Backlog;
 use crate::actors::record::{MAX_ENTRIES, MAX_HANDLES, Order, Record};
 use crate::actors::tables::{Answer, Arrival, Export, Loan, Offer, Peer, TheirSchema};
@@ -112,7 +113,9 @@ impl Reader {
             Record::Reply { request } => {
                 answer(peer, request, Ok((body, std::mem::take(&mut self.offers))))
             }
-            Record::NoReply { request, why } => answer(peer, request, Err(why)),
+            Record::NoReply { request, why } => {
+                answer(peer, request, Err(no_reply::with_detail(why, body)))
+            }
             Record::Cancel { request } => peer.withdraw(request),
             Record::Taken { tells } => drop(peer.with(|tables| tables.tells.settle(tells))),
             Record::Lost {
@@ -226,7 +229,8 @@ impl Reader {
         self.report_lost();
         let deadline = deadline.and_then(|at| self.peer.host.instant(self.clock.ours(at)));
         if let Err(why) = self.deliver(actor, Some((request, deadline)), body) {
-            self.peer.push(&Record::NoReply { request, why });
+            self.peer
+                .with(|tables| no_reply::push(&mut tables.outbox, request, why));
         }
     }
 

@@ -33,6 +33,7 @@ pub(crate) enum Record<'a> {
     Reply {
         request: u64,
     },
+    /// Written by `no_reply::push`.
     NoReply {
         request: u64,
         #[serde(with = "UnansweredForm")]
@@ -250,6 +251,9 @@ enum UnansweredForm {
     Crashed(#[serde(with = "optional_report")] Option<Report>),
     NoReply,
     Problem(#[serde(with = "ProblemForm")] Problem),
+    /// Sent as a detail in the body: see `no_reply.rs`.
+    #[serde(skip)]
+    ForwardFailed(String),
 }
 
 #[derive(Serialize, Deserialize)]
@@ -266,6 +270,9 @@ enum ProblemForm {
     Unavailable(#[serde(deserialize_with = "text")] String),
     OutcomeUnknown(#[serde(deserialize_with = "text")] String),
     Rejected(#[serde(deserialize_with = "text")] String),
+    /// Sent as a detail in the body: see `no_reply.rs`.
+    #[serde(skip)]
+    MessageEncoding(String),
 }
 
 mod optional_report {

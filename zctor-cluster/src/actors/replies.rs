@@ -15,6 +15,7 @@ use zctor::__private::remote::{
 
 use crate::actors::handles::{decode, encode};
 use crate::actors::losses::set_source;
+use crate::actors::no_reply;
 use crate::actors::peer::Backlog;
 use crate::actors::record::{MAX_ENTRIES, Record};
 use crate::actors::tables::{Arrival, Offer, OpenAsk, Peer, Target};
@@ -72,7 +73,7 @@ impl Arrival<'_> {
     fn unreadable(&self, error: &str) -> Unanswered {
         let node = &self.peer.host.name;
         let text = format!("the node `{node}` cannot decode the message: {error}");
-        Unanswered::Problem(Problem::Encoding(text))
+        Unanswered::Problem(Problem::MessageEncoding(text))
     }
 }
 
@@ -188,13 +189,7 @@ impl<T, E> Replier<T, E> {
                 Ok(reply) => tables.lend(&reply.handles, |outbox| {
                     outbox.push(&Record::Reply { request }, &reply.bytes)
                 }),
-                Err(why) => tables.outbox.push(
-                    &Record::NoReply {
-                        request,
-                        why: why.clone(),
-                    },
-                    &[],
-                ),
+                Err(why) => no_reply::push(&mut tables.outbox, request, why.clone()),
             }
             Some(ask)
         });
@@ -238,7 +233,7 @@ impl Peer {
     fn fail_ask(&self, request: u64, why: Unanswered) {
         let ask = self.with(|tables| {
             let (_, ask) = tables.asks.remove(&request)?;
-            tables.outbox.push(&Record::NoReply { request, why }, &[]);
+            no_reply::push(&mut tables.outbox, request, why);
             Some(ask)
         });
         if let Some(ask) = ask.flatten() {

@@ -71,7 +71,7 @@ impl RemoteActor {
         })
         .map_err(|error| {
             let node = self.peer.name();
-            Problem::Encoding(format!("the message for the node `{node}` {error}"))
+            Problem::MessageEncoding(format!("the message for the node `{node}` {error}"))
         })?;
         let mut port = TakenPort(None);
         // A panic in the drop of a field has no consequence.

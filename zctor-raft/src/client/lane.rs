@@ -347,7 +347,8 @@ impl Lane {
             }
             Ok(Response::Invalid(reason)) => {
                 let step = self.refused(open, None);
-                self.window.fail_all(Problem::Encoding, &plain(&reason));
+                self.window
+                    .fail_all(Problem::MessageEncoding, &plain(&reason));
                 step
             }
             Ok(Response::Halted | Response::Closed) | Err(_) => Step::Move(None),

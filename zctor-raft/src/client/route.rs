@@ -68,7 +68,7 @@ impl<P: Remote> GroupRoute<P> {
     fn encode(&self, envelope: &P::Envelope) -> Result<Vec<u8>, Problem> {
         let (mut bytes, limit) = (Vec::with_capacity(64), self.max_bytes);
         let written = catch(|| P::encode(envelope, &mut bytes).map_err(|it| it.to_string()));
-        Err(Problem::Encoding(match written.flatten() {
+        Err(Problem::MessageEncoding(match written.flatten() {
             Ok(()) if bytes.len() <= limit => return Ok(bytes),
             Ok(()) => format!(
                 "the message has {} bytes, and the limit is {limit}; send it in pieces",

@@ -17,7 +17,7 @@ use zctor_cluster::Cluster;
 
 use super::lane::{Access, GIVE_UP_AFTER, Lane};
 use super::queue::{Phase, Queue, Queued};
-use crate::machine::format::Outcome;
+use crate::machine::format::{Outcome, UNDECODABLE};
 use crate::network::{CallError, Peers};
 
 /// The time for the one attempt to close a session. Otherwise it expires.
@@ -266,6 +266,9 @@ pub(super) fn deliver(actor: &Actor, message: Queued, result: Result<Outcome, Pr
         Outcome::Done => Ok(None),
         Outcome::Reply(bytes) => Ok(Some(bytes)),
         Outcome::Rejected(text) => Err(Problem::Rejected(plain(&text))),
+        Outcome::Encoding(text) if text.starts_with(UNDECODABLE) => {
+            Err(Problem::MessageEncoding(plain(&text)))
+        }
         Outcome::Encoding(text) => Err(Problem::Encoding(plain(&text))),
         Outcome::Forgotten => Err(Problem::OutcomeUnknown(
             "the replicas had no room to keep its reply".to_owned(),

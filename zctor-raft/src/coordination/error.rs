@@ -42,6 +42,15 @@ pub enum LeaseError {
 }
 
 impl LeaseError {
+    /// Returns false if the call was certainly refused on this node, before it was sent to the group.
+    ///
+    /// True does not promise an effect. After `Unavailable`, for example, the group may have granted
+    /// the lease or not. See [`zctor::AskError::may_have_been_handled`].
+    #[must_use]
+    pub fn may_have_been_handled(&self) -> bool {
+        !matches!(self, Self::InvalidName(_) | Self::InvalidDuration(_))
+    }
+
     pub(super) fn from_cluster(error: ClusterError) -> LeaseError {
         match error {
             ClusterError::Closed { .. } => LeaseError::Closed,

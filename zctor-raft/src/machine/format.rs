@@ -11,6 +11,13 @@ use serde::{Deserialize, Serialize};
 
 const VERSION: u8 = 1;
 
+/// The tag at the start of the reason in [`Message::Undecodable`], and so in its
+/// [`Outcome::Encoding`]. It tells a client that the command was not applied.
+///
+/// It is part of the format and must not change. Logs and snapshots store it, and a separate variant
+/// would stop the replicas and clients that do not know that variant.
+pub(crate) const UNDECODABLE: &str = "the leader cannot decode the command: ";
+
 /// The largest encoded message.
 pub(crate) const MAX_MESSAGE: usize = 1 << 20;
 

@@ -7,7 +7,9 @@ use serde::de::DeserializeOwned;
 use zctor_cluster::__private::plain;
 
 use super::application::Decoders;
-use super::format::{Entry, Message, Operation, Request, Response, decode, encode, to_nanos};
+use super::format::{
+    Entry, Message, Operation, Request, Response, UNDECODABLE, decode, encode, to_nanos,
+};
 use super::image;
 
 /// The checks of a machine that need no state.
@@ -31,9 +33,7 @@ impl Gate {
                 if let Message::Encoded(bytes) = message
                     && let Err(error) = (self.0.message)(bytes)
                 {
-                    *message = Message::Undecodable(format!(
-                        "the leader cannot decode the command: {error}"
-                    ));
+                    *message = Message::Undecodable(format!("{UNDECODABLE}{error}"));
                 }
             }
         }

@@ -37,7 +37,8 @@ pub enum Problem {
     Unreachable(String),
     /// This node has left since the message was sent.
     NodeLeft(String),
-    /// The message or its reply could not be encoded or decoded, or is too large.
+    /// The reply could not be encoded or decoded, or is too large. A node that does not tell the
+    /// two apart reports this for the message as well.
     Encoding(String),
     /// Earlier tells were lost.
     Lost { count: u64, reason: String },
@@ -47,6 +48,8 @@ pub enum Problem {
     OutcomeUnknown(String),
     /// The handler of a replicated actor has failed with an error that is not declared.
     Rejected(String),
+    /// The message could not be encoded or decoded, or is too large, so no handler got it.
+    MessageEncoding(String),
 }
 
 impl From<Problem> for Refused {
@@ -62,7 +65,7 @@ impl fmt::Display for Problem {
                 write!(f, "the node `{node}` has left; look the actor up again")
             }
             Problem::NodeLeft(node) => write!(f, "the node `{node}` has left"),
-            Problem::Encoding(text) => f.write_str(text),
+            Problem::Encoding(text) | Problem::MessageEncoding(text) => f.write_str(text),
             Problem::Unavailable(reason) => write!(f, "it was not applied: {reason}"),
             Problem::OutcomeUnknown(reason) => write!(f, "it may be applied or not: {reason}"),
             Problem::Rejected(reason) => write!(f, "its handler failed: {reason}"),

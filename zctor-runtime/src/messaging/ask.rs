@@ -140,8 +140,10 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 
     /// Sends the answer to a [`Reply`], without waiting for it here: for a handler
     /// with a deferred reply that leaves the answer to another actor. If that
-    /// answers with an error, so does the `Reply`; if this ask fails in any other
-    /// way, the `Reply` is dropped.
+    /// answers with an error, so does the `Reply`. If this ask fails in any other
+    /// way, the caller gets [`AskError::NoReply`], or `Stopped` if the actor that it
+    /// asked is stopping. The message of that error names the failure of this ask, and
+    /// its `source()` is this ask's [`AskError`].
     ///
     /// The message is queued before this returns, so order is kept. It waits only
     /// where an awaited ask would: for room in a full mailbox with the policy
@@ -191,8 +193,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         };
         let mut turn = match queued {
             Poll::Ready(Ok(())) => None,
-            // The caller is not told why: the reply is dropped.
-            Poll::Ready(Err(_)) => return,
+            Poll::Ready(Err(error)) => return error.pass_to(reply),
             Poll::Pending => Some(system.forwarded.enter(route)),
         };
         let forwarded = async move {
@@ -211,8 +212,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             });
             match answer.await {
                 Ok(value) => reply.send(value),
-                Err(AskError::Failed(error)) => reply.fail(error),
-                Err(_) => drop(reply),
+                Err(error) => error.pass_to(reply),
             }
         };
         #[cfg(feature = "tracing")]
@@ -396,11 +396,8 @@ impl<T, E> Sent<T, E> {
             Ok(answer) => answer,
             Err(refused) => {
                 let refused = Refused::WaitInHandler(refused);
-                Err(AskError::refused(
-                    refused,
-                    &*self.actor,
-                    self.answer.message,
-                ))
+                let error = AskError::refused(refused, &*self.actor, self.answer.message);
+                Err(error.handled(self.refused.is_none()))
             }
         }
     }

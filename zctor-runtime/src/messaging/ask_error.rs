@@ -84,7 +84,9 @@ pub enum AskError<E = Infallible> {
         /// The name of the message's variant.
         message: &'static str,
     },
-    /// The actor lives, but dropped the message without an answer.
+    /// The actor lives, but dropped the message without an answer, or
+    /// [forwarded](crate::Ask::forward) it and got none. In the second case `source()`
+    /// is the error of the forwarded ask.
     NoReply {
         /// The actor that was asked.
         actor: ActorLabel,
@@ -172,7 +174,8 @@ pub enum AskError<E = Infallible> {
         node: Arc<str>,
     },
     /// The actor is on another node, and the message or its reply could not be encoded or decoded,
-    /// or is too large. If it was the reply, the message has been handled.
+    /// or is too large. If it was the reply, the message has been handled:
+    /// [`may_have_been_handled`](AskError::may_have_been_handled) tells the two cases apart.
     #[non_exhaustive]
     Encoding {
         /// The actor that was asked.
@@ -227,6 +230,44 @@ impl<E> AskError<E> {
             AskError::Failed(error) => Ok(error),
             other => Err(other),
         }
+    }
+
+    /// Returns false if the message was certainly not handled and never will be, so that it is
+    /// safe to send it again.
+    ///
+    /// True does not promise that a handler ran. After a `Timeout`, for example, the message may be
+    /// handled, in progress, or skipped.
+    ///
+    /// The result depends on more than the variant. `Stopped` is false if the actor had exited
+    /// before the ask, and true if it was killed in the handler. The error of a
+    /// [retried](crate::IdempotentAsk::retry) ask answers for all tries. `docs/errors.md` has a
+    /// table.
+    ///
+    /// ```
+    /// # use zctor::prelude::*;
+    /// # #[actor] enum Counter { #[reply(u32)] Next }
+    /// # struct CounterState(u32);
+    /// # #[handlers] impl CounterActor for CounterState {
+    /// #     fn next(&mut self) -> u32 { self.0 += 1; self.0 }
+    /// # }
+    /// # fn main() -> zctor::Result<()> {
+    /// # let system = System::new()?;
+    /// let counter = Counter::spawn(&system, CounterState(0));
+    /// counter.stop();
+    /// counter.stopped().wait()?;
+    /// assert!(!counter.next().wait().unwrap_err().may_have_been_handled());
+    /// # system.shutdown().wait() }
+    /// ```
+    #[must_use]
+    pub fn may_have_been_handled(&self) -> bool {
+        self.noted_as_handled().unwrap_or(!matches!(
+            self,
+            AskError::Full { .. }
+                | AskError::CircuitOpen { .. }
+                | AskError::Limited { .. }
+                | AskError::Unreachable { .. }
+                | AskError::Unavailable { .. }
+        ))
     }
 
     /// Returns true if the time limit was over.

@@ -1,9 +1,11 @@
 //! Makes an [`AskError`] from the reasons that mailboxes, reply channels and other nodes give.
 
 use crate::exit::ExitReason;
+use crate::failure::Failure;
 use crate::mailbox::refused::{Problem, Refused};
 use crate::messaging::ask_error::AskError;
 use crate::protocol::Fault;
+use crate::protocol::any_reply::FailedForward;
 use crate::protocol::remote_report::Unanswered;
 use crate::system::registry::AnyActor;
 
@@ -84,6 +86,18 @@ impl<E> AskError<E> {
         match why {
             Unanswered::Full => AskError::Full { actor, message },
             Unanswered::NoReply => AskError::NoReply { actor, message },
+            Unanswered::ForwardFailed(error) => {
+                AskError::NoReply { actor, message }.forwarded(Failure::msg(error))
+            }
+            Unanswered::Problem(
+                problem @ (Problem::MessageEncoding(_) | Problem::Unavailable(_)),
+            ) => {
+                // The client of a replicated actor repeats a query whose reply is lost, so an
+                // earlier attempt may have been handled.
+                let mut variants = asked.profile.variants.iter();
+                let is_query = variants.any(|it| it.name() == message && it.is_query());
+                AskError::refused(problem.into(), asked, message).handled(is_query)
+            }
             Unanswered::Problem(problem) => AskError::refused(problem.into(), asked, message),
             Unanswered::Stopped(report) => AskError::Stopped {
                 actor,
@@ -107,7 +121,7 @@ impl<E> AskError<E> {
     #[cold]
     pub(crate) fn of_fault(fault: Fault, actor: &dyn AnyActor, message: &'static str) -> Self {
         match fault {
-            Fault::Stopped => AskError::refused(Refused::Closed, actor, message),
+            Fault::Stopped => AskError::refused(Refused::Closed, actor, message).handled(false),
             Fault::Full => AskError::refused(Refused::Full, actor, message),
             // By a panic outside of actors.
             Fault::Crashed => AskError::Crashed {
@@ -116,5 +130,23 @@ impl<E> AskError<E> {
                 message,
             },
         }
+    }
+
+    /// Converts the failure of an ask that `actor` has passed on.
+    #[cold]
+    pub(crate) fn of_forward(
+        failed: FailedForward,
+        actor: &dyn AnyActor,
+        message: &'static str,
+    ) -> Self {
+        let error = match failed.fault {
+            Some(fault) => AskError::of_fault(fault, actor, message),
+            None if actor.is_ending() => AskError::refused(Refused::Closed, actor, message),
+            None => AskError::NoReply {
+                actor: actor.label(),
+                message,
+            },
+        };
+        error.forwarded(failed.error)
     }
 }

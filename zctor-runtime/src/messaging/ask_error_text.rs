@@ -42,6 +42,9 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
         if let (_, Some(message)) = self.names() {
             write!(f, "`{message}` was not answered: ")?;
         }
+        if let Some((actor, error)) = self.forward_error() {
+            return write!(f, "{actor} forwarded it, and {error}");
+        }
         match self {
             AskError::Failed(error) => write!(f, "the handler answered with an error: {error:?}"),
             AskError::Timeout { actor, limit, .. } => {
@@ -94,6 +97,9 @@ impl<E: fmt::Debug> fmt::Debug for AskError<E> {
 
 impl<E: fmt::Debug> std::error::Error for AskError<E> {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        if let Some((_, error)) = self.forward_error() {
+            return Some(error.as_error());
+        }
         match self {
             AskError::Stopped { reason, .. } => reason.as_ref()?.as_source(),
             AskError::Crashed { crash, .. } => Some(crash.as_ref()?.as_source()),

@@ -12,6 +12,7 @@ pub(crate) mod admission;
 pub(crate) mod ask;
 pub(crate) mod ask_error;
 mod ask_error_conversions;
+mod ask_error_note;
 mod ask_error_text;
 pub(crate) mod error_text;
 pub(crate) mod flush;

@@ -276,6 +276,15 @@ impl<T> RecipientError<T> {
         Undelivered::from(&self.0.refusal.refused)
     }
 
+    /// Returns false: the value is in this error, so no handler got it.
+    ///
+    /// The error of each send has this method: see
+    /// [`AskError::may_have_been_handled`](crate::AskError::may_have_been_handled).
+    #[must_use]
+    pub fn may_have_been_handled(&self) -> bool {
+        false
+    }
+
     /// Returns true if the mailbox was full, so that it may work later.
     #[must_use]
     pub fn is_full(&self) -> bool {

@@ -10,9 +10,12 @@ use std::task::{self, Poll, Waker};
 use crate::deadlock::HandedOver;
 use crate::deadlock::tracker;
 use crate::exit::poll_errors::CrashReceiver;
+use crate::failure::Failure;
 use crate::id::ActorId;
 use crate::messaging::reply_slot::{self, Receiver, Sender};
-use crate::protocol::any_reply::{AnyAnswer, AnyPort, Fault, Received, WithoutCaller};
+use crate::protocol::any_reply::{
+    AnyAnswer, AnyPort, FailedForward, Fault, Received, WithoutCaller,
+};
 use crate::protocol::remote_report::Unanswered;
 use crate::util::catch_panic;
 
@@ -31,6 +34,8 @@ pub(crate) enum NoReply<E> {
     EndedWith(ActorId),
     /// The actor is on another node.
     Remote(Box<Unanswered>),
+    /// The actor has passed the ask on, and got no reply itself.
+    Forwarded(Box<FailedForward>),
 }
 
 impl<E> NoReply<E> {
@@ -156,6 +161,9 @@ impl<T: Send + 'static, E: Send + 'static> AnyAnswer for Receiver<Outcome<T, E>>
             }
             Some(Err(NoReply::Fault(fault))) => Received::Fault(fault),
             Some(Err(NoReply::Crashed(_))) => Received::Fault(Fault::Crashed),
+            Some(Err(NoReply::Forwarded(failed))) => {
+                failed.fault.map_or(Received::Never, Received::Fault)
+            }
             Some(Err(NoReply::EndedWith(_) | NoReply::Remote(_))) | None => Received::Never,
         }
     }
@@ -258,6 +266,11 @@ impl<P: TypedPort> AnyPort for P {
 
     fn refuse(self, fault: Fault) {
         self.unclaimed().refuse(fault);
+    }
+
+    fn fail_forward(self: Box<Self>, failed: FailedForward) {
+        self.unclaimed()
+            .settle(Err(NoReply::Forwarded(Box::new(failed))));
     }
 
     fn refuse_remote(self, why: Unanswered) {
@@ -389,6 +402,16 @@ impl<T, E> Reply<T, E> {
     /// caller gets [`AskError::Failed`](crate::AskError::Failed).
     pub fn fail(self, error: E) {
         self.0.unbox().settle(Err(NoReply::Failed(error)));
+    }
+
+    /// Drops the reply, and tells the caller the `error` of the ask that was to answer it.
+    #[cold]
+    pub(crate) fn fail_forward(self, error: Failure) {
+        // In a panic, or in the drop of a state, the drop of the port reports that exit instead.
+        if !std::thread::panicking() && ENDED.try_with(Cell::get).ok().flatten().is_none() {
+            let failed = Box::new(FailedForward { fault: None, error });
+            self.0.unbox().settle(Err(NoReply::Forwarded(failed)));
+        }
     }
 
     /// Returns true if the caller still waits.

@@ -111,8 +111,8 @@ impl<T, E> Answer<T, E> {
     pub(crate) fn begin(&mut self, delivery: &mut dyn AnyDelivery) -> Result<(), AskError<E>> {
         match self.limit {
             Some(limit) if limit.is_zero() => {
-                take_back(delivery);
-                return Err(self.timed_out(delivery.actor()));
+                let was_queued = take_back(delivery);
+                return Err(self.timed_out(delivery.actor()).handled(was_queued));
             }
             Some(limit) if self.deadline.is_none() => {
                 let deadline = Deadline::after(delivery.actor().executor(), limit);
@@ -163,15 +163,15 @@ impl<T, E> Answer<T, E> {
         cx: &mut Context<'_>,
     ) -> Poll<AskError<E>> {
         let late = ready!(self.poll_deadline(delivery.actor(), cx));
-        take_back(delivery);
-        Poll::Ready(late)
+        let was_queued = take_back(delivery);
+        Poll::Ready(late.handled(was_queued))
     }
 
-    /// Drops the message, which was not queued, and returns the error.
+    /// Drops the message unless it was queued, and returns the error.
     #[cold]
     pub(crate) fn refused(&self, refused: Refused, delivery: &mut dyn AnyDelivery) -> AskError<E> {
-        take_back(delivery);
-        AskError::refused(refused, delivery.actor(), self.message)
+        let was_queued = take_back(delivery);
+        AskError::refused(refused, delivery.actor(), self.message).handled(was_queued)
     }
 
     /// Returns true if the reply is all that this ask waits for, as with most asks between actors.
@@ -260,6 +260,9 @@ impl<T, E> Answer<T, E> {
             }
             Some(Err(NoReply::Fault(fault))) => Err(AskError::of_fault(fault, actor, self.message)),
             Some(Err(NoReply::Remote(why))) => Err(AskError::of_remote(*why, actor, self.message)),
+            Some(Err(NoReply::Forwarded(failed))) => {
+                Err(AskError::of_forward(*failed, actor, self.message))
+            }
             Some(Err(NoReply::EndedWith(id))) if id == actor.label().id() => Err(stopped()),
             None if actor.is_ending() => Err(stopped()),
             Some(Err(NoReply::EndedWith(_) | NoReply::Crashed(_))) | None => {
@@ -360,12 +363,14 @@ fn only_waits(actor: &Core) -> bool {
     tracker::is_plain_poll_in(actor.system_address()) && !actor.is_given_up()
 }
 
-/// Drops a message that was not queued, and counts it as returned.
-fn take_back(delivery: &mut dyn AnyDelivery) {
-    if delivery.is_pending() {
+/// Drops a message that was not queued, and counts it as returned. Returns true if it was queued.
+fn take_back(delivery: &mut dyn AnyDelivery) -> bool {
+    let is_pending = delivery.is_pending();
+    if is_pending {
         delivery.withdraw();
         delivery.actor().count_returned();
     }
+    !is_pending
 }
 
 /// The part of [`Answer::reroute`] that is compiled once.

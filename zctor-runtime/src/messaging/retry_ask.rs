@@ -180,6 +180,8 @@ pub struct Retrying<P: Protocol, T, E = Infallible> {
     /// When the first try began.
     began: Option<Instant>,
     failed: u32,
+    /// True if one of the failed tries may have been handled.
+    maybe_handled: bool,
     state: State<P, T, E>,
 }
 
@@ -213,6 +215,8 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
     /// handled several times: `#[idempotent]` promises that this is harmless.
     pub fn retry(self, policy: Retry) -> Retrying<P, T, E> {
         Retrying {
+            // An ask that was polled before this call may be queued already.
+            maybe_handled: self.ask.is_some(),
             ask: self,
             policy,
             when: None,
@@ -318,10 +322,16 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
         match wait(&mut self) {
             Ok(answer) => answer,
             // The ask returns the error for this.
-            Err(_) => match self.state {
-                State::Trying(ask) => ask.wait(),
-                _ => self.ask.wait(),
-            },
+            Err(_) => {
+                let last = match self.state {
+                    State::Trying(ask) => ask.wait(),
+                    _ => self.ask.wait(),
+                };
+                last.map_err(|error| {
+                    let maybe = self.maybe_handled || error.may_have_been_handled();
+                    error.handled(maybe)
+                })
+            }
         }
     }
 
@@ -402,9 +412,10 @@ impl<P: Protocol, T, E> Future for Retrying<P, T, E> {
                     _ => continue,
                 },
             };
+            this.maybe_handled |= error.may_have_been_handled();
             match this.after(&error) {
                 Some(deadline) => this.state = State::Waiting(deadline),
-                None => return Poll::Ready(Err(error)),
+                None => return Poll::Ready(Err(error.handled(this.maybe_handled))),
             }
         }
     }

@@ -122,6 +122,16 @@ impl<P> TellError<P> {
         Undelivered::from(&self.0.facts.refusal.refused)
     }
 
+    /// Returns false: the message is in this error, so no handler got it. After
+    /// [`Undelivered::Lost`] the *earlier* tells may have been handled.
+    ///
+    /// The error of each send has this method: see
+    /// [`AskError::may_have_been_handled`](crate::AskError::may_have_been_handled).
+    #[must_use]
+    pub fn may_have_been_handled(&self) -> bool {
+        false
+    }
+
     /// Returns true if the mailbox was full, so that it may work later.
     #[must_use]
     pub fn is_full(&self) -> bool {
@@ -219,7 +229,7 @@ impl From<&Refused> for Undelivered {
                 | Problem::Unavailable(_)
                 | Problem::OutcomeUnknown(_) => Undelivered::Unreachable,
                 Problem::Lost { .. } | Problem::Rejected(_) => Undelivered::Lost,
-                Problem::Encoding(_) => Undelivered::Encoding,
+                Problem::Encoding(_) | Problem::MessageEncoding(_) => Undelivered::Encoding,
             },
         }
     }

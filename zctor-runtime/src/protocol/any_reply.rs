@@ -8,6 +8,7 @@
 use std::any::Any;
 use std::marker::PhantomData;
 
+use crate::failure::Failure;
 use crate::protocol::remote_report::Unanswered;
 
 /// Reason why the runtime answers an ask in place of the actor.
@@ -17,6 +18,16 @@ pub enum Fault {
     Stopped,
     Crashed,
     Full,
+}
+
+/// The failure of an ask that its actor has passed on to another actor.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct FailedForward {
+    /// Selects the variant of the caller's error. None is the variant of a dropped reply.
+    pub(crate) fault: Option<Fault>,
+    /// The error of the ask to the other actor.
+    pub(crate) error: Failure,
 }
 
 /// A port whose reply is discarded.
@@ -61,6 +72,9 @@ pub trait AnyPort: Any + Send {
     fn refuse(self, fault: Fault)
     where
         Self: Sized;
+
+    /// Answers that the actor to which the message was passed on has refused it.
+    fn fail_forward(self: Box<Self>, failed: FailedForward);
 
     /// Answers in place of an actor on another node.
     fn refuse_remote(self, why: Unanswered)

@@ -44,6 +44,8 @@ pub enum Unanswered {
     Crashed(Option<Report>),
     NoReply,
     Problem(Problem),
+    /// Like `NoReply`: the actor has forwarded the ask, which failed with this message.
+    ForwardFailed(String),
 }
 
 /// Returns all places. Their positions are sent to other nodes, so new ones go to the end.
@@ -153,7 +155,7 @@ impl fmt::Display for Unanswered {
             Unanswered::Full => "the mailbox was full",
             Unanswered::Stopped(_) => "the actor had stopped",
             Unanswered::Crashed(_) => "the actor crashed",
-            Unanswered::NoReply => "the actor did not reply",
+            Unanswered::NoReply | Unanswered::ForwardFailed(_) => "the actor did not reply",
             Unanswered::Problem(problem) => return problem.fmt(f),
         })
     }

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use crate::cell::Cell;
 use crate::cell::route::{Caller, Command};
 use crate::executor::deadline::Deadline;
+use crate::exit::crash::truncate;
 use crate::exit::{Crash, ExitReason};
 use crate::mailbox::batch_settings::BatchPlan;
 use crate::mailbox::refused::Refused;
@@ -233,6 +234,13 @@ impl<T, E> PendingReply<T, E> {
             Some(Err(NoReply::Fault(Fault::Full))) => Err(Unanswered::Full),
             Some(Err(NoReply::Fault(Fault::Crashed))) => Err(Unanswered::Crashed(None)),
             Some(Err(NoReply::Fault(Fault::Stopped))) => Err(stopped()),
+            Some(Err(NoReply::Forwarded(failed))) => Err(match failed.fault {
+                Some(Fault::Full) => Unanswered::Full,
+                Some(Fault::Crashed) => Unanswered::Crashed(None),
+                Some(Fault::Stopped) => stopped(),
+                None if actor.is_ending() => stopped(),
+                None => Unanswered::ForwardFailed(truncate(&failed.error)),
+            }),
             Some(Err(NoReply::EndedWith(id))) if id == actor.id => Err(stopped()),
             None if actor.is_ending() => Err(stopped()),
             Some(Err(NoReply::EndedWith(_))) | None => Err(Unanswered::NoReply),

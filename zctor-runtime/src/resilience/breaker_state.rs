@@ -98,6 +98,16 @@ impl fmt::Display for CircuitOpen {
 
 impl std::error::Error for CircuitOpen {}
 
+impl<E> GuardedError<E> {
+    /// Returns false if the breaker has refused the call, and true if the call was made. The error
+    /// in `Failed` may know more: see
+    /// [`AskError::may_have_been_handled`](crate::AskError::may_have_been_handled).
+    #[must_use]
+    pub fn may_have_been_handled(&self) -> bool {
+        !matches!(self, GuardedError::Open(_))
+    }
+}
+
 impl<E> fmt::Display for GuardedError<E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

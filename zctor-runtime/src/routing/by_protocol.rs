@@ -208,6 +208,15 @@ impl<P> SendError<P> {
         self.0.reason
     }
 
+    /// Returns false: the message is in this error, so no handler got it.
+    ///
+    /// The error of each send has this method: see
+    /// [`AskError::may_have_been_handled`](crate::AskError::may_have_been_handled).
+    #[must_use]
+    pub fn may_have_been_handled(&self) -> bool {
+        false
+    }
+
     /// Returns the name of the message's variant.
     #[must_use]
     pub fn message_name(&self) -> &'static str {

@@ -15,10 +15,11 @@ use crate::children::factory::AnyChild;
 use crate::failure::Failure;
 use crate::id::ActorLabel;
 use crate::mailbox::refused::Refused;
+use crate::messaging::ask_error::AskError;
 use crate::messaging::handle::{Handle, tell};
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
-use crate::protocol::any_reply::{AnyPort, PortSlot};
+use crate::protocol::any_reply::{AnyPort, FailedForward, PortSlot};
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::testing::waitable::Waitable;
 use crate::trace::scoped;
@@ -193,7 +194,16 @@ impl<P: Protocol> ProbeBehavior<P> {
                 Refused::Closed => Fault::Stopped,
                 _ => Fault::Full,
             };
+            let (mut port, message) = (PortSlot::default(), P::kind(&envelope).name());
+            let envelope = P::open_with(envelope, &mut port).seal();
             ctx.cell().discard(envelope, fault);
+            if let Some(port) = port.0 {
+                let error: AskError = AskError::refused(refused, delivery.actor(), message);
+                port.fail_forward(FailedForward {
+                    fault: Some(fault),
+                    error: error.into(),
+                });
+            }
         }
         Ok(())
     }
@@ -248,7 +258,7 @@ impl<P: Protocol> ProbeBehavior<P> {
 /// reply channel of its sender if it is an ask.
 ///
 /// If it is dropped without an answer, the caller of an ask gets
-/// [`AskError::NoReply`](crate::AskError::NoReply).
+/// [`AskError::NoReply`].
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -293,7 +303,7 @@ impl<P: Protocol> Got<P> {
     }
 
     /// Takes the message out. The caller of an ask gets
-    /// [`AskError::NoReply`](crate::AskError::NoReply).
+    /// [`AskError::NoReply`].
     #[must_use]
     pub fn into_message(self) -> P {
         self.message
@@ -360,7 +370,7 @@ impl<P: Protocol> Got<P> {
     ///
     /// # Errors
     /// If that actor has ended or its mailbox is full: the message is given
-    /// back, and its caller gets [`AskError::NoReply`](crate::AskError::NoReply).
+    /// back, and its caller gets [`AskError::NoReply`].
     ///
     /// # Panics
     /// If it was passed on by [`Probe::spy`](crate::testing::test_kit::Probe::spy) already.

@@ -1,0 +1,94 @@
+//! The record of an ask that has no reply.
+//!
+//! A node ends the session at a variant of [`Unanswered`] that it does not know, but ignores the
+//! body of this record. So a detail that not all nodes know is sent in the body, beside the general
+//! variant. The body is empty, or a byte that names the detail and then its data.
+
+use zctor::__private::remote::{Problem, Unanswered};
+
+use crate::actors::outbox::Outbox;
+use crate::actors::record::Record;
+use crate::guard::plain;
+
+/// With `Encoding`: it is about the message, so no handler ran.
+const MESSAGE_ENCODING: u8 = 1;
+/// With `NoReply`: the ask was forwarded. The error of that ask follows, in UTF-8.
+const FORWARD_FAILED: u8 = 2;
+
+/// Queues the answer that `request` has no reply.
+pub(super) fn push(outbox: &mut Outbox, request: u64, why: Unanswered) {
+    let (why, body) = split(why);
+    outbox.push(&Record::NoReply { request, why }, &body);
+}
+
+/// Returns the general variant, and the body with the detail.
+fn split(why: Unanswered) -> (Unanswered, Vec<u8>) {
+    match why {
+        Unanswered::Problem(Problem::MessageEncoding(text)) => (
+            Unanswered::Problem(Problem::Encoding(text)),
+            vec![MESSAGE_ENCODING],
+        ),
+        Unanswered::ForwardFailed(error) => (
+            Unanswered::NoReply,
+            [&[FORWARD_FAILED], error.as_bytes()].concat(),
+        ),
+        other => (other, Vec::new()),
+    }
+}
+
+/// Adds the detail in `body` to the reason of a record. An unknown detail is ignored.
+pub(super) fn with_detail(why: Unanswered, body: &[u8]) -> Unanswered {
+    match (why, body) {
+        (Unanswered::Problem(Problem::Encoding(text)), [MESSAGE_ENCODING]) => {
+            Unanswered::Problem(Problem::MessageEncoding(text))
+        }
+        (Unanswered::NoReply, [FORWARD_FAILED, error @ ..]) => match str::from_utf8(error) {
+            Ok(error) => Unanswered::ForwardFailed(plain(error)),
+            Err(_) => Unanswered::NoReply,
+        },
+        (why, _) => why,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn bytes(why: Unanswered) -> Vec<u8> {
+        let ((why, body), mut bytes) = (split(why), Vec::new());
+        Record::NoReply { request: 7, why }.write(&body, &mut bytes);
+        bytes
+    }
+
+    fn read(mut bytes: &[u8]) -> String {
+        match Record::read(&mut bytes).unwrap() {
+            (Record::NoReply { why, .. }, body) => format!("{:?}", with_detail(why, body)),
+            other => panic!("{other:?}"),
+        }
+    }
+
+    #[test]
+    fn details_change_only_the_body() {
+        let problem = |make: fn(String) -> Problem| Unanswered::Problem(make("x".to_owned()));
+        assert_eq!(bytes(Unanswered::NoReply), [3, 7, 3, 0]);
+        let forwarded = bytes(Unanswered::ForwardFailed("x".to_owned()));
+        assert_eq!(forwarded, [3, 7, 3, 2, 2, b'x']);
+        assert_eq!(read(&forwarded), "ForwardFailed(\"x\")");
+
+        assert_eq!(bytes(problem(Problem::Encoding)), [3, 7, 4, 2, 1, b'x', 0]);
+        let unread = bytes(problem(Problem::MessageEncoding));
+        assert_eq!(unread, [3, 7, 4, 2, 1, b'x', 1, 1]);
+        assert_eq!(read(&unread), "Problem(MessageEncoding(\"x\"))");
+    }
+
+    #[test]
+    fn missing_unknown_or_damaged_detail_leaves_the_general_reason() {
+        assert_eq!(read(&[3, 7, 4, 2, 1, b'x', 0]), "Problem(Encoding(\"x\"))");
+        assert_eq!(
+            read(&[3, 7, 4, 2, 1, b'x', 1, 9]),
+            "Problem(Encoding(\"x\"))"
+        );
+        assert_eq!(read(&[3, 7, 3, 0]), "NoReply");
+        assert_eq!(read(&[3, 7, 3, 2, 2, 0xff]), "NoReply");
+    }
+}

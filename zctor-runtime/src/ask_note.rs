@@ -1,0 +1,18 @@
+//! [`AskNote`]: the facts about a failed ask for which `AskError` has no field.
+//!
+//! Programs construct the variants of `AskError` and match all of their fields, so a variant cannot
+//! gain a field. The note is therefore inside the `ActorLabel` that each variant but `Failed` has.
+
+use std::panic::AssertUnwindSafe;
+
+use crate::failure::Failure;
+
+/// The facts about a failed ask that its variant of `AskError` does not tell.
+#[derive(Default)]
+pub(crate) struct AskNote {
+    /// Replaces the variant's answer to `may_have_been_handled`.
+    pub(crate) may_have_been_handled: Option<bool>,
+    /// The error of the ask that this one was forwarded as. It is never changed, so a label stays
+    /// unwind safe.
+    pub(crate) forward_error: Option<AssertUnwindSafe<Failure>>,
+}

@@ -1,0 +1,114 @@
+//! Reads and writes the [`AskNote`] of an [`AskError`]: whether the message may have been handled,
+//! and the error of a forwarded ask.
+
+use std::panic::AssertUnwindSafe;
+
+use crate::ask_note::AskNote;
+use crate::failure::Failure;
+use crate::id::ActorLabel;
+use crate::messaging::ask_error::AskError;
+use crate::messaging::reply_channel::Reply;
+
+/// Defines the methods that treat all variants with an actor alike, from the variants and their
+/// further fields.
+macro_rules! for_variants {
+    ($($variant:ident $(($field:ident))?),* $(,)?) => {
+        fn actor(&self) -> Option<&ActorLabel> {
+            match self {
+                AskError::Failed(_) => None,
+                $(AskError::$variant { actor, .. })|* => Some(actor),
+            }
+        }
+
+        fn actor_mut(&mut self) -> Option<&mut ActorLabel> {
+            match self {
+                AskError::Failed(_) => None,
+                $(AskError::$variant { actor, .. })|* => Some(actor),
+            }
+        }
+
+        /// Returns the same error without the type `E`, or the `E` of `Failed`.
+        fn without_failed(self) -> Result<AskError, E> {
+            match self {
+                AskError::Failed(error) => Err(error),
+                $(AskError::$variant { actor, message $(, $field)? } => {
+                    Ok(AskError::$variant { actor, message $(, $field)? })
+                })*
+            }
+        }
+    };
+}
+
+impl<E> AskError<E> {
+    for_variants! {
+        Timeout(limit),
+        Stopped(reason),
+        Crashed(crash),
+        Full,
+        NoReply,
+        Deadlock(cycle),
+        CircuitOpen(retry_after),
+        Limited(retry_after),
+        WaitInHandler,
+        WaitInRuntime,
+        Unreachable(node),
+        NodeLeft(node),
+        Encoding(problem),
+        Unavailable(reason),
+        OutcomeUnknown(reason),
+        Rejected(reason),
+    }
+
+    fn edit_note(&mut self, edit: &mut dyn FnMut(&mut AskNote)) {
+        if let Some(actor) = self.actor_mut() {
+            actor.edit_note(edit);
+        }
+    }
+
+    /// Returns what the sender has recorded by [`handled`](AskError::handled).
+    pub(super) fn noted_as_handled(&self) -> Option<bool> {
+        self.actor()?.note()?.may_have_been_handled
+    }
+
+    /// Sets the result of [`may_have_been_handled`](AskError::may_have_been_handled). Allocates
+    /// only if the variant says otherwise.
+    #[cold]
+    pub(super) fn handled(mut self, maybe: bool) -> Self {
+        if self.may_have_been_handled() != maybe {
+            self.edit_note(&mut |note| note.may_have_been_handled = Some(maybe));
+        }
+        self
+    }
+
+    /// Returns the actor that has forwarded the ask, and the error of the forwarded ask.
+    pub(super) fn forward_error(&self) -> Option<(&ActorLabel, &Failure)> {
+        let actor = self.actor()?;
+        Some((actor, actor.note()?.forward_error.as_deref()?))
+    }
+
+    /// Records that the ask was forwarded, and has failed with `error`.
+    pub(super) fn forwarded(mut self, error: Failure) -> Self {
+        let mut error = Some(AssertUnwindSafe(error));
+        self.edit_note(&mut |note| note.forward_error = error.take());
+        self
+    }
+
+    /// Answers `reply` with this error of a forwarded ask.
+    #[cold]
+    pub(super) fn pass_to<T>(self, reply: Reply<T, E>) {
+        match self.without_failed() {
+            Ok(error) => reply.fail_forward(root_cause(error)),
+            Err(failed) => reply.fail(failed),
+        }
+    }
+}
+
+/// Returns the error of the last ask in a chain of forwards. The errors between are dropped, so
+/// neither the message nor the recursion of a drop grows with the chain.
+fn root_cause(mut error: AskError) -> Failure {
+    let mut root = None;
+    if error.forward_error().is_some() {
+        error.edit_note(&mut |note| root = note.forward_error.take());
+    }
+    root.map_or_else(|| error.into(), |root| root.0)
+}
