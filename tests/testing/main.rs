@@ -12,6 +12,7 @@ mod leak_check;
 #[cfg(feature = "proptest")]
 mod model_test;
 mod pct_schedule;
+mod probe_errors;
 mod probes;
 mod recorded_traces;
 mod recordings;

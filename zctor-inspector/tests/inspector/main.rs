@@ -3,6 +3,7 @@
 mod api;
 mod clerks;
 mod client;
+mod error_causes;
 mod export;
 mod guards;
 mod health;

@@ -2,5 +2,6 @@
 //! flows expect flows, and without it the advice to switch them on.
 
 mod command_line;
+mod error_causes;
 mod screen;
 mod support;

@@ -5,6 +5,7 @@ mod bad_input;
 mod children;
 mod credit;
 mod ends;
+mod errors;
 mod handles;
 mod messages;
 mod names;

@@ -1,0 +1,163 @@
+//! The cause of an error crosses nodes, and so does the answer to `may_have_been_handled`.
+
+use std::error::Error;
+
+use zctor::prelude::*;
+use zctor_cluster::link::{Direct, LinkError};
+use zctor_cluster::{ClusterError, JoinError};
+
+use super::net::{SECOND, simulate, simulate_once};
+use super::store::{Store, StoreHandle, assert_names, shared, store};
+
+/// A value whose serde code fails: 1 when it is written, 2 when it is read.
+#[derive(Debug)]
+struct Brittle(u8);
+
+impl serde::Serialize for Brittle {
+    fn serialize<S: serde::Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match self.0 {
+            1 => Err(serde::ser::Error::custom("unwritable")),
+            value => to.serialize_u8(value),
+        }
+    }
+}
+
+impl<'de> serde::Deserialize<'de> for Brittle {
+    fn deserialize<D: serde::Deserializer<'de>>(from: D) -> Result<Brittle, D::Error> {
+        match u8::deserialize(from)? {
+            2 => Err(serde::de::Error::custom("unreadable")),
+            value => Ok(Brittle(value)),
+        }
+    }
+}
+
+#[actor(remote)]
+enum Desk {
+    #[reply(Brittle)]
+    Swap(Brittle, u8),
+    #[reply(u32)]
+    Swaps,
+    #[reply(usize, deferred)]
+    Order,
+}
+
+struct DeskState {
+    swaps: u32,
+    store: StoreHandle,
+}
+
+#[handlers]
+impl DeskActor for DeskState {
+    fn swap(&mut self, _given: Brittle, wanted: u8) -> Brittle {
+        self.swaps += 1;
+        Brittle(wanted)
+    }
+
+    fn swaps(&self) -> u32 {
+        self.swaps
+    }
+
+    fn order(&mut self, reply: Reply<usize>) {
+        self.store.append(1).forward(reply);
+    }
+}
+
+fn desk(system: &System, store: StoreHandle) -> DeskHandle {
+    Desk::spawn(system, DeskState { swaps: 0, store })
+}
+
+#[test]
+fn encoding_error_tells_whether_the_handler_ran() {
+    simulate(|net, a, b| {
+        b.register("desk", &desk(b.system(), store(b)))?;
+        let direct = a.lookup::<Desk>("desk").wait()?;
+        let c = net.node("c");
+        for desk in [direct, c.lookup::<Desk>("desk").wait()?] {
+            for (given, wanted, ran) in [(1, 0, false), (2, 0, false), (0, 1, true), (0, 2, true)] {
+                let before = desk.swaps().wait()?;
+                let error = desk.swap(Brittle(given), wanted).wait().unwrap_err();
+                assert!(matches!(error, AskError::Encoding { .. }), "{error}");
+                assert_eq!(error.may_have_been_handled(), ran, "{error}");
+                assert_eq!(desk.swaps().wait()? - before, u32::from(ran));
+            }
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn failed_forward_on_another_node_names_its_cause() {
+    simulate(|_, a, b| {
+        let stopped = store(b);
+        stopped.stop();
+        b.register("desk", &desk(b.system(), stopped.clone()))?;
+        let error = a.lookup::<Desk>("desk").wait()?.order().wait().unwrap_err();
+        assert!(matches!(error, AskError::NoReply { .. }), "{error}");
+        let cause = stopped.append(1).wait().unwrap_err().to_string();
+        assert_names(&error, &["desk@b", "forwarded it", &cause]);
+        assert_eq!(error.source().unwrap().to_string(), cause);
+        assert!(error.may_have_been_handled());
+        Ok(())
+    });
+}
+
+#[test]
+fn ask_to_a_node_that_left_is_in_doubt_only_if_it_was_sent() {
+    simulate(|net, a, b| {
+        let (_, remote) = shared(b, a);
+        let sent = remote.later().send();
+        net.pass(SECOND);
+        net.cut(a, b);
+        let error = sent.wait().unwrap_err();
+        assert!(matches!(error, AskError::NodeLeft { .. }), "{error}");
+        assert!(error.may_have_been_handled());
+
+        let error = remote.append(1).wait().unwrap_err();
+        assert!(matches!(error, AskError::Unreachable { .. }), "{error}");
+        assert!(!error.may_have_been_handled());
+        assert!(!remote.push(1).unwrap_err().may_have_been_handled());
+
+        let error = desk(a.system(), remote).order().wait().unwrap_err();
+        assert_names(&error, &["forwarded it", "the node `b`"]);
+        let cause = error.source().unwrap().downcast_ref::<AskError>();
+        assert!(matches!(cause, Some(AskError::Unreachable { .. })));
+        Ok(())
+    });
+}
+
+#[test]
+fn call_refused_on_this_node_was_not_handled() {
+    simulate_once(|net, a, b| {
+        a.register("main", &store(a))?;
+        let refused = [
+            a.register("", &store(a)).unwrap_err(),
+            a.register("main", &store(a)).unwrap_err(),
+            a.register("other", &store(b)).unwrap_err(),
+            a.lookup_on::<Store>("nowhere", "main").wait().unwrap_err(),
+        ];
+        for error in refused {
+            assert!(!error.may_have_been_handled(), "{error}");
+        }
+        net.cut(a, b);
+        let error = a.lookup_on::<Store>("b", "main").wait().unwrap_err();
+        assert!(matches!(error, ClusterError::NodeLeft { .. }), "{error}");
+        assert!(error.may_have_been_handled());
+        Ok(())
+    });
+}
+
+#[test]
+fn failed_join_offers_its_causes_and_shows_them_once() {
+    let system = System::new().unwrap();
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let link = Direct::new(taken.local_addr().unwrap().to_string());
+    let config = zctor_cluster::Config::new("a", link);
+    let error = zctor_cluster::Cluster::join(&system, config)
+        .wait()
+        .unwrap_err();
+    let join = error.source().unwrap();
+    assert!(join.is::<JoinError>());
+    assert!(join.source().unwrap().is::<LinkError>());
+    let text = error.to_string();
+    assert_eq!(format!("{:?}", Failure::from(error)), text);
+}
