@@ -26,6 +26,7 @@ mod order_of_forwarding;
 mod pipes;
 mod recipients;
 mod single_messages;
+mod start_error_causes;
 mod stats;
 mod topics;
 mod wakeups;

@@ -52,6 +52,17 @@ pub enum ReplicaError {
     WaitInHandler(WaitInHandler),
 }
 
+impl ReplicaError {
+    /// Returns false if the call was certainly refused on this node, before it reached the group.
+    ///
+    /// True does not promise an effect. After `Timeout`, for example, the members may have changed
+    /// or not. See [`zctor::AskError::may_have_been_handled`].
+    #[must_use]
+    pub fn may_have_been_handled(&self) -> bool {
+        !matches!(self, Self::AlreadyRunning(_))
+    }
+}
+
 impl fmt::Display for ReplicaError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -88,7 +99,16 @@ impl fmt::Display for ReplicaError {
     }
 }
 
-impl std::error::Error for ReplicaError {}
+impl std::error::Error for ReplicaError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match self {
+            Self::Storage(error) => Some(error),
+            Self::Halted(halt) => Some(halt),
+            Self::WaitInHandler(error) => Some(error),
+            _ => None,
+        }
+    }
+}
 
 impl From<StorageError> for ReplicaError {
     fn from(error: StorageError) -> Self {

@@ -174,7 +174,15 @@ impl fmt::Display for ChildError {
     }
 }
 
-impl std::error::Error for ChildError {}
+impl std::error::Error for ChildError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match self {
+            Self::NotStarted { reason, .. } => reason.as_source(),
+            Self::WaitInHandler(error) => Some(error),
+            _ => None,
+        }
+    }
+}
 
 /// The start arguments of a child that was not started, given back with
 /// [`ChildError::SupervisorRestarting`].

@@ -186,4 +186,12 @@ impl fmt::Display for ResizeError {
     }
 }
 
-impl std::error::Error for ResizeError {}
+impl std::error::Error for ResizeError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match self {
+            Self::NotStarted { reason, .. } => reason.as_source(),
+            Self::WaitInHandler(error) => Some(error),
+            _ => None,
+        }
+    }
+}

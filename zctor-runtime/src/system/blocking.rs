@@ -133,4 +133,11 @@ impl fmt::Display for BlockingError {
     }
 }
 
-impl std::error::Error for BlockingError {}
+impl std::error::Error for BlockingError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match self {
+            Self::WaitInHandler(error) => Some(error),
+            _ => None,
+        }
+    }
+}

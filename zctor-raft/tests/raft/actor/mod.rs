@@ -3,6 +3,7 @@
 mod errors;
 mod handlers;
 mod handles;
+mod replica_errors;
 mod states;
 mod versions;
 
