@@ -18,3 +18,4 @@ mod pooled_buffers;
 mod snapshots;
 mod systems;
 mod tells;
+mod worker_budgets;

@@ -20,6 +20,7 @@ mod subtasks;
 #[path = "../support/mod.rs"]
 mod support;
 mod timers;
+mod worker_budgets;
 
 use std::future::{Future, poll_fn};
 use std::pin::pin;

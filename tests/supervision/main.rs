@@ -30,3 +30,4 @@ mod stderr_reports;
 mod strategies;
 mod stress;
 mod tree_output;
+mod worker_budgets;

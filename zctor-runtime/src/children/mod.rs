@@ -15,6 +15,7 @@ pub(crate) mod pool_workers;
 pub(crate) mod queue;
 pub(crate) mod record;
 pub(crate) mod requests;
+pub(crate) mod restart_times;
 pub(crate) mod spawned;
 pub(crate) mod spec;
 pub(crate) mod stop;

@@ -15,6 +15,8 @@ use crate::system::registry::AnyActor;
 #[derive(Debug, Clone, Copy)]
 pub struct Supervision {
     pub(crate) rules: Rules,
+    /// The `max_restarts` of the rules applies to each worker of a pool, and not to their sum.
+    pub(crate) budget_per_worker: bool,
     pub(crate) children: &'static [ChildSpec],
     /// The capacity of the mailboxes of children without one of their own, unless their enums
     /// decide that.
@@ -48,6 +50,7 @@ impl Supervision {
         };
         Supervision {
             rules,
+            budget_per_worker: false,
             children,
             capacity: None,
         }

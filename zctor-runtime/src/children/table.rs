@@ -6,16 +6,16 @@
 //! group restarts, and a tree stops, in the order of the enum, whatever was started later.
 
 use std::any::Any;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
-use std::time::Duration;
 
 use crate::child_name::ChildName;
 use crate::children::info::{ChildInfo, ChildState};
 use crate::children::queue::Queue;
 use crate::children::record::{ChildRecord, Key, Origin};
+use crate::children::restart_times::RestartTimes;
 use crate::children::spec::{ChildSpec, Supervision};
 use crate::children::turns::{TURN, run_in_turns};
 use crate::deadlock::{Wait, Waiter};
@@ -35,8 +35,7 @@ pub(crate) struct ChildTable {
     pub(super) queue: Mutex<Queue>,
     pub(crate) supervisor: Weak<dyn AnyActor>,
     records: Mutex<Records>,
-    /// A copy of the planner's list of the last restarts, which other threads cannot reach.
-    pub(crate) restart_times: Mutex<VecDeque<Duration>>,
+    pub(crate) restart_times: Mutex<RestartTimes>,
     /// The engine of the supervisor, between two polls. It is never dropped under this lock.
     pub(crate) engine: Mutex<Option<Box<dyn AnyEngine>>>,
     /// The supervisor starts all children before it stops: see
@@ -258,12 +257,6 @@ impl ChildTable {
         self.records(|records| records.all.pick(|child| Some(Arc::clone(&child.actor))))
     }
 
-    /// Returns the number of restarts at `start` or later.
-    pub(crate) fn restarts_since(&self, start: Duration) -> usize {
-        let times = lock(&self.restart_times);
-        times.len() - times.partition_point(|time| *time < start)
-    }
-
     pub(crate) fn info(&self) -> Vec<ChildInfo> {
         self.records(|records| {
             records
@@ -329,6 +322,7 @@ impl ChildTable {
         let gone = lock(&self.records).forget(key);
         if let Some(worker) = gone.as_ref().filter(|gone| gone.spec.together) {
             past.add(&worker.actor.stats());
+            lock(&self.restart_times).forget(key);
         }
         drop(past);
         self.invalidate_list(key);

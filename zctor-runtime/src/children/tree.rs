@@ -54,6 +54,8 @@ pub struct Node {
     pub(crate) protocol: &'static str,
     /// None for a worker.
     pub(crate) supervises: Option<Rules>,
+    /// The restart limit in `supervises` applies to each worker of a pool.
+    pub(crate) budget_per_worker: bool,
     /// None for the root.
     pub(crate) child: Option<Terms>,
     /// None in a declared tree.
@@ -155,6 +157,7 @@ impl Node {
             name: None,
             protocol,
             supervises: None,
+            budget_per_worker: false,
             child: None,
             now: None,
             children: Vec::new(),
@@ -179,7 +182,9 @@ impl Node {
     /// Adds the rules and the children of a running supervisor. It locks one table at a time.
     fn add_running(&mut self, actor: &dyn AnyActor) {
         if let Some(table) = actor.child_table() {
-            self.supervises = Some(table.supervision().rules);
+            let supervision = table.supervision();
+            self.supervises = Some(supervision.rules);
+            self.budget_per_worker = supervision.budget_per_worker;
             for (mut node, child) in running(table) {
                 node.add_running(&*child);
                 self.children.push(node);

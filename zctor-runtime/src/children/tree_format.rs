@@ -199,7 +199,11 @@ impl Node {
         if let Some(rules) = self.supervises {
             let (most, within) = (rules.max_restarts, rules.within);
             parts.push(rules.strategy.to_string());
-            parts.push(format!("max {most} restarts within {within:?}"));
+            let scope = match self.budget_per_worker {
+                true => " per worker",
+                false => "",
+            };
+            parts.push(format!("max {most} restarts{scope} within {within:?}"));
             if rules.auto_shutdown != AutoShutdown::Never {
                 parts.push(format!("auto_shutdown {}", rules.auto_shutdown));
             }

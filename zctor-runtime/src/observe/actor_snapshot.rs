@@ -40,10 +40,13 @@ pub struct ActorSnapshot {
     pub incarnation: u64,
     /// The number of times that its supervisor has started it again, for any reason.
     pub restarts: u64,
-    /// The restart limit of a supervisor or pool, which all its children share.
+    /// The restart limit of a supervisor or pool, which all its children share. None for a pool
+    /// with [`max_restarts_per_worker`](crate::ActorPoolBuilder::max_restarts_per_worker), whose
+    /// workers share no limit.
     pub restart_budget: Option<RestartBudget>,
-    /// The [`left`](RestartBudget::left) of its supervisor. None for an actor that is never
-    /// restarted: one without a supervisor, or a temporary child.
+    /// The [`left`](RestartBudget::left) of its supervisor, or of its own budget in a pool that has
+    /// one for each worker. None for an actor that is never restarted: one without a supervisor, or
+    /// a temporary child.
     pub restarts_left: Option<u32>,
     /// The actors that it waits for: at most 64 of a handler. Waits in piped futures do not block
     /// the actor, and are not listed.

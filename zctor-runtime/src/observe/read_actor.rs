@@ -9,6 +9,7 @@ use crate::cell::parent_link::ParentLink;
 use crate::child_name::ChildName;
 use crate::children::options::Restart;
 use crate::children::queue::Stage;
+use crate::children::record::Key;
 use crate::children::table::ChildTable;
 use crate::deadlock::Waiter;
 use crate::deadlock::cycle::Awaited;
@@ -19,6 +20,7 @@ use crate::observe::actor_snapshot::{
 };
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
+use crate::util::lock::lock;
 
 /// The most waits of one handler that are listed.
 const MAX_WAITS: usize = 64;
@@ -33,9 +35,11 @@ pub(super) fn read<'a>(
     let link = core.parent_link();
     let supervisor = link.and_then(|link| link.supervisor.upgrade());
     let (child_name, restarts) = supervisor.as_ref().and_then(|by| record(core, by)).unzip();
-    let parent = supervisor.and_then(|supervisor| earlier(supervisor.id));
+    let parent = supervisor.as_ref().and_then(|by| earlier(by.id));
     let is_restarted = link.is_some_and(|link| link.restart != Restart::Temporary);
-    let parent_budget = parent.and_then(|parent| parent.restart_budget);
+    // A supervisor without a shared budget has one for each worker.
+    let own_budget = || Some(budget(supervisor.as_ref()?.child_table()?, Some(link?.key)));
+    let charged_budget = parent.and_then(|parent| parent.restart_budget.or_else(own_budget));
     let state = state(&**actor);
     ActorSnapshot {
         label: core.label(),
@@ -54,8 +58,10 @@ pub(super) fn read<'a>(
         collected: core.collected() as u64,
         incarnation: core.incarnation(),
         restarts: restarts.unwrap_or(0),
-        restart_budget: table.map(|table| budget(table)),
-        restarts_left: parent_budget
+        restart_budget: table
+            .filter(|table| !table.supervision().budget_per_worker)
+            .map(|table| budget(table, None)),
+        restarts_left: charged_budget
             .filter(|_| is_restarted)
             .map(|budget| budget.left),
         waits_for: waits(actor),
@@ -70,14 +76,16 @@ fn record(child: &Core, supervisor: &Core) -> Option<(ChildName, u64)> {
     table.record(key, |record| (record.name.clone(), record.restarts))
 }
 
-fn budget(table: &ChildTable) -> RestartBudget {
+/// Returns the budget of one worker, or for None the budget that all children share.
+fn budget(table: &ChildTable, worker: Option<Key>) -> RestartBudget {
     let rules = table.supervision().rules;
     let start = table
         .system
         .events
         .since_start()
         .saturating_sub(rules.within);
-    let used = u32::try_from(table.restarts_since(start)).unwrap_or(u32::MAX);
+    let used = lock(&table.restart_times).count_since(worker, start);
+    let used = u32::try_from(used).unwrap_or(u32::MAX);
     RestartBudget {
         left: rules.max_restarts.saturating_sub(used),
         max: rules.max_restarts,

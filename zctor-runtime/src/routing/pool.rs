@@ -83,6 +83,11 @@ use crate::routing::pool_selection::PoolWorkers;
 /// (or the limit of the [builder](crate::SpawnPool::pool_builder)) the pool gives
 /// up: all its workers are stopped, and [`stopped`](ActorPool::stopped) says why.
 ///
+/// By default the restarts of all workers add up, so a pool of 50 ends at its fourth
+/// crash in a minute, even if four different workers crashed. With
+/// [`max_restarts_per_worker`](crate::ActorPoolBuilder::max_restarts_per_worker) each
+/// worker has its own budget, and the pool gives up only if one worker keeps crashing.
+///
 /// # Life
 ///
 /// A clone is the same pool. The pool stops when its last handle is dropped, unless

@@ -34,6 +34,10 @@ pub trait SpawnPool: Spawn {
     /// [`ActorPool::started`] returns the result: if one does not start, the pool
     /// ends. On a system that is shutting down the pool is dead from the start.
     ///
+    /// All workers share one restart budget: the fourth crash within 60 seconds ends the
+    /// pool, whatever its size. For a large pool, use [`pool_builder`](SpawnPool::pool_builder)
+    /// with [`max_restarts_per_worker`](ActorPoolBuilder::max_restarts_per_worker).
+    ///
     /// # Panics
     /// If `size` is zero. [`pool_builder`](SpawnPool::pool_builder) has an error
     /// for that.
@@ -223,8 +227,53 @@ where
     /// Sets how many restarts of workers are allowed within the time of
     /// [`within`](ActorPoolBuilder::within). With one more the pool gives up. 3 by
     /// default.
+    ///
+    /// All workers share this budget, whatever the size of the pool. To count each worker
+    /// separately, use [`max_restarts_per_worker`](ActorPoolBuilder::max_restarts_per_worker).
     pub fn max_restarts(mut self, most: u32) -> Self {
         self.pool.supervision.rules.max_restarts = most;
+        self.pool.supervision.budget_per_worker = false;
+        self
+    }
+
+    /// Gives each worker its own restart budget: `most` restarts within the time of
+    /// [`within`](ActorPoolBuilder::within), 60 seconds by default. Crashes of different
+    /// workers then do not add up, so the pool survives a fault that hits many workers
+    /// once, such as the loss of a node.
+    ///
+    /// If one worker needs more restarts, the whole pool gives up, and the reason from
+    /// [`stopped`](ActorPool::stopped) names that worker. A restart that fails counts too,
+    /// and is retried immediately, so set a [`backoff`](ActorPoolBuilder::backoff) if
+    /// workers need something that can be down for a while. A worker that a
+    /// [`resize`](ActorPool::resize) adds starts with a full budget.
+    ///
+    /// This replaces the shared budget of [`max_restarts`](ActorPoolBuilder::max_restarts).
+    /// If you call both, the last call decides.
+    ///
+    /// ```
+    /// # use zctor::prelude::*;
+    /// # #[actor] enum Parser { Crash, #[reply(())] Ping }
+    /// # struct ParserState;
+    /// # #[handlers] impl ParserActor for ParserState {
+    /// #     fn crash(&mut self) -> Result<(), Failure> { Err(Failure::msg("bad input")) }
+    /// #     fn ping(&self) {}
+    /// # }
+    /// # fn main() -> zctor::Result<()> {
+    /// # let system = System::builder().quiet().build()?;
+    /// let parsers = Parser::pool_builder(|_index| ParserState)
+    ///     .size(50)
+    ///     .max_restarts_per_worker(3)
+    ///     .spawn(&system)?;
+    /// // With the default budget, the fourth crash would end the pool.
+    /// for parser in parsers.workers() {
+    ///     parser.crash()?;
+    ///     parser.ping().wait()?;
+    /// }
+    /// # system.shutdown().wait() }
+    /// ```
+    pub fn max_restarts_per_worker(mut self, most: u32) -> Self {
+        self.pool.supervision.rules.max_restarts = most;
+        self.pool.supervision.budget_per_worker = true;
         self
     }
 
@@ -336,11 +385,15 @@ where
 
 impl<P: Protocol, S, F> fmt::Debug for ActorPoolBuilder<P, S, F> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let budget = match self.pool.supervision.budget_per_worker {
+            true => "max_restarts_per_worker",
+            false => "max_restarts",
+        };
         f.debug_struct("ActorPoolBuilder")
             .field("protocol", &P::NAME)
             .field("name", &self.name)
             .field("size", &self.pool.size)
-            .field("max_restarts", &self.pool.supervision.rules.max_restarts)
+            .field(budget, &self.pool.supervision.rules.max_restarts)
             .field("within", &self.pool.supervision.rules.within)
             .field("mailbox", &self.pool.supervision.capacity)
             .field("shutdown", &self.pool.shutdown)

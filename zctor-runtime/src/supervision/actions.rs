@@ -170,9 +170,11 @@ impl Engine {
     fn retry(&mut self, child: Key, token: u64, attempt: Option<u32>) {
         self.table
             .record(child, |child| child.state = ChildState::Restarting);
-        let backoff = self.table.supervision().rules.backoff;
-        let (Some(attempt), Some(backoff)) = (attempt, backoff) else {
-            self.inputs.push_back(Input::Due { child, token });
+        let supervision = self.table.supervision();
+        let (Some(attempt), Some(backoff)) = (attempt, supervision.rules.backoff) else {
+            // Other workers may exit before the retry, and must not be blamed for this budget.
+            let last = self.last.clone().filter(|_| supervision.budget_per_worker);
+            self.inputs.push_back(Input::Due { child, token, last });
             return;
         };
         let executor = &self.table.system.executor;

@@ -72,8 +72,17 @@ pub(crate) enum Step {
 }
 
 pub(crate) enum Input {
-    Exited { child: Key, start: u64, last: Last },
-    Due { child: Key, token: u64 },
+    Exited {
+        child: Key,
+        start: u64,
+        last: Last,
+    },
+    /// A retry. If the pool gives up at it, `last` is the failed start that the reason names.
+    Due {
+        child: Key,
+        token: u64,
+        last: Option<Last>,
+    },
     Command(Command),
 }
 
@@ -170,8 +179,12 @@ impl Engine {
     }
 
     fn new(table: &Arc<ChildTable>) -> Engine {
+        let supervision = table.supervision();
         let mut engine = Engine {
-            planner: Planner::new(table.supervision().rules),
+            planner: match supervision.budget_per_worker {
+                true => Planner::with_budget_per_worker(supervision.rules),
+                false => Planner::new(supervision.rules),
+            },
             plan: Vec::new().into_iter(),
             step: Step::Next,
             inputs: VecDeque::new(),
@@ -324,8 +337,8 @@ impl Engine {
             }
             if let Some(child) = self.retries.remove(&first) {
                 *left -= 1;
-                let token = first.number;
-                self.inputs.push_back(Input::Due { child, token });
+                let (token, last) = (first.number, None);
+                self.inputs.push_back(Input::Due { child, token, last });
             }
         }
     }
@@ -338,7 +351,12 @@ impl Engine {
                 self.plan(Event::Exited { child, start, kind });
                 self.report_kill(supervisor);
             }
-            Input::Due { child, token } => self.plan(Event::Due { child, token }),
+            Input::Due { child, token, last } => {
+                if last.is_some() {
+                    self.last = last;
+                }
+                self.plan(Event::Due { child, token });
+            }
             Input::Command(command) => self.begin_command(command, supervisor),
         }
     }
@@ -354,13 +372,14 @@ impl Engine {
         self.step = Step::Next;
         let now = self.table.system.events.since_start();
         self.plan = self.planner.handle(event, now).into_iter();
-        // The list only loses times at its front, and grows at its end.
-        let times = self.planner.restart_times();
         let mut copy = lock(&self.table.restart_times);
-        let gone = copy.partition_point(|time| times.front().is_none_or(|first| time < first));
-        copy.drain(..gone);
-        let known = copy.len();
-        copy.extend(times.iter().skip(known));
+        copy.update(None, self.planner.restart_times());
+        if let Event::Exited { child, .. } | Event::Due { child, .. } | Event::StartFailed(child) =
+            event
+            && let Some(times) = self.planner.worker_restart_times(child)
+        {
+            copy.update(Some(child), times);
+        }
     }
 
     /// Begins the plan of a command, which says when the command is answered.
@@ -431,5 +450,10 @@ impl Drop for Engine {
         drop_in_turns(executor, take(&mut self.inputs).into_iter());
         drop_in_turns(executor, take(&mut self.retries).into_values());
         drop_in_turns(executor, take(&mut self.planner.children).into_values());
+        if let Some(budgets) = self.planner.worker_budgets.take() {
+            let copies = lock(&self.table.restart_times).take_workers();
+            drop_in_turns(executor, budgets.into_values());
+            drop_in_turns(executor, copies.into_values());
+        }
     }
 }

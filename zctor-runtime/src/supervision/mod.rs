@@ -12,6 +12,8 @@ pub(crate) mod handle;
 pub(crate) mod handle_calls;
 pub(crate) mod plan;
 pub(crate) mod planner;
+#[cfg(test)]
+mod planner_budget_tests;
 pub(crate) mod planner_commands;
 #[cfg(test)]
 pub(crate) mod planner_model;

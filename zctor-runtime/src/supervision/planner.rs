@@ -22,7 +22,11 @@ use crate::util::ordered_map::OrderedMap;
 
 pub(crate) struct Planner {
     rules: Rules,
+    /// The restart budget that all children share, unless there are `worker_budgets`.
     intensity: RestartIntensity,
+    /// The budgets of a pool that has one for each worker. A worker gets its entry at its first
+    /// restart, so a pool without crashes needs no memory for them.
+    pub(crate) worker_budgets: Option<OrderedMap<Key, RestartIntensity>>,
     pub(crate) children: OrderedMap<Key, Child>,
     /// The purpose of the plan that is carried out.
     pub(crate) purpose: Purpose,
@@ -81,6 +85,7 @@ impl Planner {
     pub(crate) fn new(rules: Rules) -> Planner {
         Planner {
             intensity: RestartIntensity::new(rules.max_restarts, rules.within),
+            worker_budgets: None,
             rules,
             children: OrderedMap::new(),
             significant: 0,
@@ -91,6 +96,14 @@ impl Planner {
             now: Duration::ZERO,
             parts: VecDeque::new(),
             piece_steps: TURN,
+        }
+    }
+
+    /// Returns a planner that counts the restarts of each child separately.
+    pub(crate) fn with_budget_per_worker(rules: Rules) -> Planner {
+        Planner {
+            worker_budgets: Some(OrderedMap::new()),
+            ..Planner::new(rules)
         }
     }
 
@@ -184,7 +197,7 @@ impl Planner {
 
     /// Restarts a child that has ended, with its group: at once, or after a delay.
     fn restart(&mut self, key: Key) {
-        if !self.intensity.charge(self.now) {
+        if !self.charge(key) {
             return self.give_up(key);
         }
         self.stop_group(key);
@@ -192,6 +205,17 @@ impl Planner {
             None => self.start_group(key),
             backoff => self.retry(key, backoff),
         }
+    }
+
+    /// Counts a restart against the budget of a child. Returns false if it is one too many.
+    #[must_use]
+    fn charge(&mut self, key: Key) -> bool {
+        let unused = || RestartIntensity::new(self.rules.max_restarts, self.rules.within);
+        let budget = match &mut self.worker_budgets {
+            Some(budgets) => budgets.get_or_insert_with(key, unused),
+            None => &mut self.intensity,
+        };
+        budget.charge(self.now)
     }
 
     fn give_up(&mut self, key: Key) {
@@ -229,7 +253,7 @@ impl Planner {
             && let State::Restarting { charged } = child.state
             && child.token == token
         {
-            if !charged && !self.intensity.charge(self.now) {
+            if !charged && !self.charge(key) {
                 return self.give_up(key);
             }
             self.stop_group(key);
@@ -305,6 +329,9 @@ impl Planner {
         if let Some(mut child) = self.children.remove(&key) {
             child.set(State::Stopped, &mut self.significant);
         }
+        if let Some(budgets) = &mut self.worker_budgets {
+            budgets.remove(&key);
+        }
     }
 
     /// Returns true if a child runs with this start. Once that start is over, it never does again.
@@ -317,6 +344,11 @@ impl Planner {
     /// Returns the times of the restarts that counted for the intensity at the last restart.
     pub(crate) fn restart_times(&self) -> &VecDeque<Duration> {
         &self.intensity.restarts
+    }
+
+    /// Returns the same for one worker. None unless it has its own budget, and was restarted.
+    pub(crate) fn worker_restart_times(&self, key: Key) -> Option<&VecDeque<Duration>> {
+        Some(&self.worker_budgets.as_ref()?.get(&key)?.restarts)
     }
 
     pub(crate) fn state(&self, key: Key) -> Option<State> {
@@ -332,7 +364,7 @@ impl Planner {
 
 /// The times of the restarts in the last `within`, of which `most` are allowed. Both ends of the
 /// window belong to it, as in OTP's `supervisor:add_restart/1`.
-struct RestartIntensity {
+pub(crate) struct RestartIntensity {
     most: usize,
     within: Duration,
     restarts: VecDeque<Duration>,

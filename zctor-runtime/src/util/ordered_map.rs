@@ -61,7 +61,6 @@ impl<K: Key, V> OrderedMap<K, V> {
         None
     }
 
-    #[cfg(any(test, feature = "test"))]
     pub(crate) fn get_or_insert_with(&mut self, key: K, make: impl FnOnce() -> V) -> &mut V {
         let position = match self.positions.get(&key.rank()) {
             Some(position) => *position,

@@ -1,0 +1,58 @@
+//! The times of a supervisor's recent restarts, for snapshots. They are a copy of the planner's
+//! lists, which other threads cannot reach.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use crate::children::record::Key;
+use crate::util::ordered_map::OrderedMap;
+
+/// The restart times of each budget, oldest first. A budget is named by the key of its worker, or
+/// by None if all children share it.
+#[derive(Default)]
+pub(crate) struct RestartTimes {
+    shared: VecDeque<Duration>,
+    /// Has only the workers that were restarted.
+    by_worker: OrderedMap<Key, VecDeque<Duration>>,
+}
+
+impl RestartTimes {
+    /// Makes the copy of a budget equal to `times`.
+    pub(crate) fn update(&mut self, worker: Option<Key>, times: &VecDeque<Duration>) {
+        let Some(worker) = worker else {
+            return catch_up(&mut self.shared, times);
+        };
+        match self.by_worker.get_mut(&worker) {
+            Some(copy) => catch_up(copy, times),
+            None => drop(self.by_worker.insert(worker, times.clone())),
+        }
+    }
+
+    /// Returns the number of restarts of a budget at `start` or later.
+    pub(crate) fn count_since(&self, worker: Option<Key>, start: Duration) -> usize {
+        let times = match worker {
+            Some(worker) => self.by_worker.get(&worker),
+            None => Some(&self.shared),
+        };
+        times.map_or(0, |times| {
+            times.len() - times.partition_point(|time| *time < start)
+        })
+    }
+
+    pub(crate) fn forget(&mut self, worker: Key) {
+        self.by_worker.remove(&worker);
+    }
+
+    /// Removes the lists of all workers, and returns them to be dropped in turns.
+    pub(crate) fn take_workers(&mut self) -> OrderedMap<Key, VecDeque<Duration>> {
+        std::mem::take(&mut self.by_worker)
+    }
+}
+
+/// Copies only the change, since a list only loses times at its front and grows at its end.
+fn catch_up(copy: &mut VecDeque<Duration>, times: &VecDeque<Duration>) {
+    let gone = copy.partition_point(|time| times.front().is_none_or(|first| time < first));
+    copy.drain(..gone);
+    let known = copy.len();
+    copy.extend(times.iter().skip(known));
+}
