@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use zctor::{Handle, System};
+use zctor::{ExitReason, Handle, StartError, System};
 
 use crate::actors::handles::{decode, encode};
 use crate::actors::host::MAX_STARTS;
@@ -17,6 +17,10 @@ use crate::error::ClusterError;
 use crate::guard::{catch, lock, plain};
 use crate::names::directory::{Directory, Factory, Start, check_name};
 use crate::names::find::{Subject, request};
+
+/// The reason of a start that fails because the node's system is shutting down. Pools on other
+/// nodes compare it, so it must not change.
+const SHUT_DOWN: &str = "it was shut down before it had started";
 
 pub(crate) fn factory<P, A>(
     spawn: impl Fn(&System, A) -> P::Handle + Send + Sync + 'static,
@@ -34,8 +38,12 @@ where
             let actor = catch(|| spawn(&host.system, argument))
                 .map_err(|panic| format!("its function {panic}"))?;
             let actor: &Handle<P> = &actor;
-            actor.started().await.map_err(|error| {
-                catch(|| plain(&error.to_string())).unwrap_or_else(|panic| panic)
+            actor.started().await.map_err(|error| match error {
+                StartError::Ended {
+                    reason: ExitReason::Shutdown,
+                    ..
+                } => SHUT_DOWN.to_owned(),
+                error => catch(|| plain(&error.to_string())).unwrap_or_else(|panic| panic),
             })?;
             let lent = host.export(actor, None);
             lent.ok_or_else(|| "it is in another system than the cluster's".to_owned())
@@ -185,6 +193,10 @@ impl Directory {
             match self.spawn_on(&node, kind, argument, true).await {
                 Err(ClusterError::Unreachable { .. } | ClusterError::NodeLeft { .. })
                     if !nodes.is_empty() => {}
+                // A node stays in the cluster while its system shuts down, and each restart of
+                // this worker would choose it again.
+                Err(ClusterError::SpawnFailed { reason, .. })
+                    if reason == SHUT_DOWN && !nodes.is_empty() => {}
                 started => return started,
             }
         }

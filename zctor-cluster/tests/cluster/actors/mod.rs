@@ -13,3 +13,4 @@ mod net;
 mod shutdown;
 mod store;
 mod threads;
+mod worker_budgets;
