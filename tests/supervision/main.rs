@@ -11,6 +11,7 @@ mod support;
 
 mod backoff;
 mod child_mailboxes;
+mod concurrent_stop;
 mod deadlocks;
 mod dynamic_children;
 mod end_of_parent;

@@ -360,7 +360,8 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 /// - A supervisor handles its messages while children start, stop and are restarted.
 /// - Dynamic children have the place of their declaration among the others. Those of one
 ///   declaration are told to stop at the same time, the last one first, each with its own time
-///   limit, like those of a `simple_one_for_one` supervisor. All others stop one after the other.
+///   limit, like those of a `simple_one_for_one` supervisor. All others stop one after the other,
+///   unless they are made with `Child::stops_concurrently`.
 /// - A kill of a supervisor kills its whole tree. In OTP the children receive an exit signal; those
 ///   that trap exits, such as nested supervisors, stop within their time limits.
 /// - When a group is restarted, its temporary children are stopped without a restart, and handle

@@ -111,6 +111,55 @@ impl<P: Protocol> Child<P> {
         self
     }
 
+    /// Lets the child stop concurrently with its siblings when the parent exits or restarts.
+    ///
+    /// By default a parent stops its children one by one, the last one first, because a child may
+    /// need an earlier one. The times then add up: 3,000 children whose `on_stop` takes 5 ms need
+    /// 15 seconds. With this option they need about 5 ms. Use it for children that do not depend on
+    /// each other, such as one for each connection.
+    ///
+    /// Consecutive children with this option are told to stop together, and the parent waits for
+    /// all of them. A child without the option keeps its position in the order: it stops after all
+    /// later children have exited, and before any earlier one is told to stop.
+    ///
+    /// Each child has its own [`shutdown`](Child::shutdown) timeout. The timeouts run concurrently
+    /// too, so allow more time if the children compete for the CPU or for another resource.
+    ///
+    /// The option works for [`spawn_child`](crate::Context::spawn_child),
+    /// [`start_child`](crate::Handle::start_child) and the factories of a supervisor. In a group
+    /// restart, only children with the same [`Restart`] stop together. The option has no effect on
+    /// the dynamic children of one declaration, which always stop concurrently, as the workers of a
+    /// pool do.
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor] enum Connection { Write(String) }
+    /// struct ConnectionState;
+    /// #[handlers] impl ConnectionActor for ConnectionState { fn write(&mut self, _value: String) {} }
+    ///
+    /// #[actor] enum Server { #[reply(ConnectionHandle)] Accept }
+    /// struct ServerState;
+    /// #[handlers]
+    /// impl ServerActor for ServerState {
+    ///     fn accept(&mut self, ctx: &mut Context<Server>) -> Result<ConnectionHandle, Failure> {
+    ///         Ok(ctx.spawn_child(Connection::child(ConnectionState).stops_concurrently())?)
+    ///     }
+    /// }
+    /// # fn main() -> zctor::Result<()> {
+    /// # let system = System::new()?;
+    /// let server = Server::spawn(&system, ServerState);
+    /// let (first, second) = (server.accept().wait()?, server.accept().wait()?);
+    /// server.stop();
+    /// server.stopped().wait()?;
+    /// assert!(!first.is_alive() && !second.is_alive());
+    /// # system.shutdown().wait() }
+    /// ```
+    pub fn stops_concurrently(mut self) -> Self {
+        self.any.settings.stops_concurrently = true;
+        self
+    }
+
     /// Stops the child when its last handle is dropped and its mail is handled. This is for
     /// [`spawn_child`](crate::Context::spawn_child), whose children live as long as their parent
     /// otherwise. A [`name`](Child::name) does not keep such a child alive.
@@ -149,6 +198,7 @@ impl<P: Protocol> fmt::Debug for Child<P> {
             .field("restart", &settings.restart)
             .field("significant", &settings.significant)
             .field("ends_with_last_handle", &settings.ends_with_last_handle)
+            .field("stops_concurrently", &settings.stops_concurrently)
             .finish_non_exhaustive()
     }
 }

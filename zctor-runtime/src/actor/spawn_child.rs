@@ -58,6 +58,10 @@ impl<P: Protocol> Context<P> {
     /// are killed at once only if a supervisor above them is killed, or if this actor is killed
     /// because it did not stop within its own limit.
     ///
+    /// The stop times add up: 3,000 children whose `on_stop` takes 5 ms need 15 seconds. If the
+    /// children do not depend on each other, spawn them with
+    /// [`stops_concurrently`](Child::stops_concurrently), and they are all told to stop together.
+    ///
     /// The end of a child, also a crash, does nothing to this actor, unless it
     /// [monitors](Context::monitor) the child.
     ///
@@ -118,6 +122,7 @@ impl<P: Protocol> Context<P> {
             limit: settings.limit.unwrap_or(LIMIT),
             keep: false,
             held: !ends_with_last_handle,
+            concurrent: settings.stops_concurrently,
         };
         let ended = lock(&self.cell().links().children).add(entry);
         drop(ended);

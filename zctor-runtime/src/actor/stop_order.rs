@@ -23,10 +23,20 @@ pub(super) fn stop_order(
         }
         supervised = Some(Arc::clone(table).stop_order(goes_on));
     }
-    let parent = Arc::clone(actor);
-    let spawned = std::iter::from_fn(move || lock(&parent.links().children).take_last());
-    let order = spawned
-        .map(Next::Afterwards)
-        .chain(supervised.into_iter().flatten());
-    Box::new(order)
+    Box::new(spawned(Arc::clone(actor)).chain(supervised.into_iter().flatten()))
+}
+
+/// Returns the children of `spawn_child`, the last one first. Consecutive children with
+/// `stops_concurrently` stop together.
+fn spawned(parent: Arc<dyn AnyActor>) -> impl Iterator<Item = Next> {
+    let mut follows_concurrent = false;
+    std::iter::from_fn(move || {
+        let entry = lock(&parent.links().children).take_last()?;
+        // The list keeps exited children for a while, and they must not split a concurrent stop.
+        if follows_concurrent && (entry.concurrent || entry.child.has_ended()) {
+            return Some(Next::Together(entry));
+        }
+        follows_concurrent = entry.concurrent;
+        Some(Next::Afterwards(entry))
+    })
 }

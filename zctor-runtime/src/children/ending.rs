@@ -89,7 +89,7 @@ impl Records {
 
 impl ChildTable {
     /// Returns all children, the last one first, to be stopped: for good, or until the supervisor
-    /// has its next state. Dynamic children of one declaration are stopped at once.
+    /// has its next state. Consecutive children of one kind are stopped together.
     pub(crate) fn stop_order(self: Arc<Self>, keep: bool) -> impl Iterator<Item = Next> {
         let (mut keys, mut last_kind) = (ALL_KEYS, None);
         let pieces = std::iter::from_fn(move || {

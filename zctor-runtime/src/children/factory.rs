@@ -29,6 +29,7 @@ pub(crate) struct ChildSettings {
     pub(crate) restart: Option<Restart>,
     pub(crate) significant: bool,
     pub(crate) ends_with_last_handle: bool,
+    pub(crate) stops_concurrently: bool,
 }
 
 /// A state, as the function that begins an incarnation of an actor with it. It returns None for

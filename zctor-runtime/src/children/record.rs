@@ -73,6 +73,7 @@ impl ChildRecord {
             limit: self.spec.patience(),
             keep,
             held: false,
+            concurrent: false,
         }
     }
 

@@ -93,8 +93,26 @@ pub struct ChildSpec {
 pub(crate) struct ChildRules {
     pub(crate) restart: Restart,
     pub(crate) significant: bool,
-    /// The declaration of children that are stopped together.
+    /// Consecutive children of one kind are stopped together. The kind is the declaration of
+    /// dynamic children and of workers, or [`CONCURRENT`].
     pub(crate) kind: Option<&'static str>,
+}
+
+/// The kind of children with `stops_concurrently`. No declaration has this name.
+const CONCURRENT: &str = "(concurrent)";
+
+impl ChildRules {
+    /// Returns true for a dynamic child and for a worker of a pool.
+    pub(crate) fn is_dynamic(&self) -> bool {
+        self.kind.is_some_and(|kind| kind != CONCURRENT)
+    }
+
+    /// Applies the setting `stops_concurrently`. Dynamic children keep their kind.
+    pub(crate) fn set_concurrent(&mut self, concurrent: bool) {
+        if !self.is_dynamic() {
+            self.kind = concurrent.then_some(CONCURRENT);
+        }
+    }
 }
 
 /// The functions that a supervisor calls for a child and that depend on its protocol. They are

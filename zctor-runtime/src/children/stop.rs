@@ -26,6 +26,9 @@ pub(crate) struct Entry {
     pub(crate) keep: bool,
     /// The entry counts as a handle, so the child lives without others.
     pub(crate) held: bool,
+    /// The child was spawned with `stops_concurrently`. Supervised children have
+    /// [`ChildRules::kind`](crate::children::spec::ChildRules::kind) for that.
+    pub(crate) concurrent: bool,
 }
 
 impl Drop for Entry {

@@ -104,6 +104,7 @@ impl Engine {
                 child.start = start;
                 child.state = ChildState::Running;
                 child.spec.shutdown = settings.limit.or(child.spec.shutdown);
+                child.spec.rules.set_concurrent(settings.stops_concurrently);
             }
             // A temporary child is started once, and needs nothing more.
             let is_last = child.spec.rules.restart == Restart::Temporary && child.is_passing;
@@ -112,6 +113,10 @@ impl Engine {
         });
         catch_panic::dispose(unneeded.ok_or(ExitReason::Shutdown)?);
         let (settings, state) = made?;
+        // The planner has its own copy of the rules, by which it stops a group for a restart.
+        if let Some(child) = self.planner.children.get_mut(&key) {
+            child.rules.set_concurrent(settings.stops_concurrently);
+        }
         if actor.has_ended() || !actor.is_settled() {
             actor = self.table.replace(key).ok_or(ExitReason::Shutdown)?;
         }

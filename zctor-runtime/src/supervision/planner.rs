@@ -169,7 +169,7 @@ impl Planner {
         }
         // A transient child can be started by a command. A dynamic one is forgotten, as that of a
         // `simple_one_for_one` supervisor is.
-        if rules.restart == Restart::Transient && rules.kind.is_none() {
+        if rules.restart == Restart::Transient && !rules.is_dynamic() {
             child.set(State::Stopped, &mut self.significant);
             self.push(Action::Release(key));
         } else {
