@@ -209,6 +209,7 @@ pub mod guide {
     pub mod snapshots {}
 
     #[doc = "[flow control]: crate::guide::flow_control"]
+    #[doc = "[routing]: crate::guide::routing"]
     #[doc = include_str!("../docs/supervision.md")]
     pub mod supervision {}
 
