@@ -196,6 +196,8 @@ pub mod guide {
 
     #[doc = "[Supervision]: crate::guide::supervision"]
     #[doc = "[snapshot]: crate::guide::snapshots"]
+    #[doc = "[tokio]: crate::guide::tokio"]
+    #[doc = "[tracing]: crate::guide::tracing#reports"]
     #[doc = include_str!("../docs/lifecycle.md")]
     pub mod lifecycle {}
 

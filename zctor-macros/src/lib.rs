@@ -110,8 +110,8 @@ use proc_macro::TokenStream;
 /// Messages of high priority have a queue of their own. They are handled before all ordinary
 /// messages and in order among themselves, and no overflow policy drops them. Their methods return
 /// at once, also under `overflow = wait`. Ordinary messages wait until none of high priority is
-/// queued, so reserve the attribute for rare messages. It is not needed for a stop or a kill:
-/// signals never wait behind messages.
+/// queued, so reserve the attribute for rare messages. A kill needs no priority, since it does not
+/// wait for queued messages. A stop does wait for them.
 ///
 /// # Replication
 ///
