@@ -5,9 +5,9 @@ use crate::executors;
 use crate::support::{rounds, within};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
+use zctor::Retry;
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{Retry, System};
 
 const MS: Duration = Duration::from_millis(1);
 

@@ -354,8 +354,8 @@ fn repeated_drops_are_merged_into_one_event() {
         for number in 0..10_004 {
             actor.number(number).unwrap();
         }
-        gate.open();
         actor.kill();
+        gate.open();
         actor.stopped().wait().unwrap();
         let mut dropped = 0;
         for event in events.try_iter() {

@@ -9,6 +9,7 @@ use std::time::Duration;
 use zctor::prelude::*;
 use zctor::{ActorLabel, BreakerSettings, CircuitBreaker, ExitReason, GuardedError, StartError};
 
+use crate::executors;
 use crate::support::{Gate, within};
 
 #[actor(mailbox = 1, overflow = reject)]
@@ -69,7 +70,7 @@ impl DeskActor for DeskState {
 /// Runs `test` with `Archive#1` and `Desk#2`.
 fn with_actors(test: fn(&System, ArchiveHandle, DeskHandle)) {
     within(10, move || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         let archive = Archive::spawn(&system, ArchiveState::default());
         test(&system, archive, Desk::spawn(&system, DeskState));
     });

@@ -7,6 +7,7 @@ use std::time::Duration;
 use zctor::prelude::*;
 use zctor::{BreakerSettings, CircuitBreaker, Retry};
 
+use crate::executors;
 use crate::support::{Gate, within};
 
 const MOMENT: Duration = Duration::from_millis(5);
@@ -83,7 +84,7 @@ impl WorkerActor for WorkerState {
 
 fn with_worker(test: fn(&System, WorkerHandle)) {
     within(10, move || {
-        let system = System::builder().quiet().build().unwrap();
+        let system = executors::builder().quiet().build().unwrap();
         test(&system, Worker::spawn(&system, WorkerState));
     });
 }

@@ -1,5 +1,6 @@
 //! The error of a child or a worker that did not start offers the exit reason.
 
+use crate::executors;
 use std::error::Error;
 
 use zctor::prelude::*;
@@ -19,7 +20,7 @@ impl LampActor for LampState {
 
 #[test]
 fn exit_reason_is_the_source() {
-    let system = System::new().unwrap();
+    let system = executors::system();
     let label = Lamp::spawn(&system, LampState).label();
     let child = ChildError::NotStarted {
         supervisor: label.clone(),

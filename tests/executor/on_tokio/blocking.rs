@@ -88,6 +88,27 @@ fn task_that_asks_a_killed_and_blocked_actor_gets_an_error() {
 }
 
 #[test]
+fn task_times_out_if_the_first_handler_of_a_new_actor_blocks() {
+    within(60, || {
+        let runtime = multi_thread(2);
+        let system = runtime.block_on(async { impatient().quiet().build().unwrap() });
+        for _ in 0..5 {
+            let (system, gate) = (system.clone(), Gate::default());
+            let blocking = gate.clone();
+            let ask = async move {
+                clerk(&system)
+                    .block(blocking, Vec::new())
+                    .timeout(MOMENT)
+                    .await
+            };
+            let answer = runtime.block_on(runtime.spawn(ask)).unwrap();
+            assert!(matches!(answer, Err(AskError::Timeout { .. })));
+            gate.open();
+        }
+    });
+}
+
+#[test]
 fn timeouts_and_the_shutdown_keep_their_time_while_every_worker_is_blocked() {
     within(60, || {
         for runtime in [current_thread(), multi_thread(1)] {

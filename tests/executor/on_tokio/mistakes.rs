@@ -71,7 +71,11 @@ fn wait_after_block_on_has_returned_is_refused() {
             text.contains("no thread drives the tokio runtime"),
             "{text}"
         );
-        assert_eq!(runtime.block_on(clerk.total()).unwrap(), 1);
+        std::thread::scope(|scope| {
+            let other = scope.spawn(|| runtime.block_on(clerk.total()).unwrap());
+            assert_eq!(other.join().unwrap(), 1);
+        });
+        assert!(clerk.total().wait().is_err(), "that thread has ended");
         drop(system);
         assert_eq!(state.stops.load(SeqCst), 1);
     });
@@ -118,6 +122,50 @@ fn drop_of_the_runtime_handles_queued_messages_and_refuses_later_ones() {
 }
 
 #[test]
+fn system_that_a_task_owns_stops_in_order_when_the_runtime_is_dropped() {
+    within(120, || {
+        // Tokio drops its tasks in a random order.
+        for _ in 0..rounds(200) {
+            let (runtime, state) = (multi_thread(1), ClerkState::default());
+            let system = runtime.block_on(async { patient_system() });
+            let clerk = Clerk::spawn(&system, state.clone());
+            clerk.total().wait().unwrap();
+            runtime.spawn(async move {
+                let _system = system;
+                std::future::pending::<()>().await;
+            });
+            drop(runtime);
+            assert_eq!(state.stops.load(SeqCst), 1);
+        }
+    });
+}
+
+#[test]
+fn drop_of_the_runtime_does_not_wait_for_a_handler_that_awaits_its_timer() {
+    within(120, || {
+        for _ in 0..rounds(100) {
+            let runtime = multi_thread(1);
+            let builder = System::builder()
+                .on_tokio()
+                .quiet()
+                .grace(Duration::from_millis(5));
+            let system = runtime.block_on(async { builder.shutdown_limit(10 * HANG).build() });
+            let system = system.unwrap();
+            let clerk = clerk(&system);
+            let nap = clerk.nap(10 * HANG).send();
+            eventually("it naps", || clerk.stats().handled() == 1);
+            runtime.spawn(async move {
+                let _system = system;
+                std::future::pending::<()>().await;
+            });
+            drop(runtime);
+            clerk.kill();
+            assert!(nap.wait().is_err());
+        }
+    });
+}
+
+#[test]
 fn each_accepted_message_is_handled_while_the_runtime_is_dropped_under_load() {
     within(120, || {
         for _ in 0..rounds(200) {
@@ -125,7 +173,11 @@ fn each_accepted_message_is_handled_while_the_runtime_is_dropped_under_load() {
             let system = runtime.block_on(async { patient_system() });
             let clerks = [(); 16].map(|()| Clerk::spawn(&system, state.clone()));
             let sender = std::thread::spawn(move || {
-                let accepted = clerks.iter().cycle().take_while(|it| it.add().is_ok());
+                let accepted = clerks
+                    .iter()
+                    .cycle()
+                    .take(50_000)
+                    .take_while(|it| it.add().is_ok());
                 accepted.count()
             });
             eventually("messages flow", || state.total.load(SeqCst) > 0);

@@ -47,7 +47,9 @@ impl Host {
 
     /// Returns true if all messages and replies are sent, and all tells are confirmed.
     pub(crate) fn has_delivered_all(&self) -> bool {
-        let is_done = |tables: &mut Tables| tables.outbox.bytes() == 0 && tables.tells.runs() == 0;
+        let is_done = |tables: &mut Tables| {
+            tables.outbox.bytes() == 0 && !tables.is_sending && tables.tells.runs() == 0
+        };
         let peers = self.peers();
         peers.iter().all(|peer| peer.with(is_done) != Some(false))
     }

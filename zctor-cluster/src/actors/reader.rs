@@ -290,6 +290,7 @@ impl Reader {
                         .push(&Record::Taken { tells: self.tells }, &[]);
                 }
                 let payload = tables.outbox.pop(|| host.micros(host.system.now()));
+                tables.is_sending = payload.is_some();
                 tables.driver = payload.is_none().then(|| cx.waker().clone());
                 (payload, !tables.relayed.is_empty())
             }) else {

@@ -32,7 +32,7 @@ pub(crate) struct Limits {
 /// This node, as all its sessions share it.
 pub(crate) struct Host {
     pub(crate) system: System,
-    /// The system for the timers of the node itself, which go by real time.
+    /// The system for the timers of the node itself, which ignore tokio's paused clock.
     pub(crate) services: System,
     pub(crate) name: String,
     pub(crate) limits: Limits,
@@ -64,6 +64,8 @@ pub(crate) struct Peer {
 pub(crate) struct Tables {
     pub(crate) outbox: Outbox,
     pub(super) driver: Option<Waker>,
+    /// A payload has left the outbox, and the link has not taken all of it yet.
+    pub(super) is_sending: bool,
     /// Senders that wait for room.
     pub(super) senders: Vec<Waker>,
     pub(super) is_closing: bool,

@@ -150,7 +150,8 @@ mod with_tokio {
         /// runtime would never fire. So stop hooks have another runtime, made when it is needed.
         /// Not generic, since the caller is compiled for each actor.
         pub(crate) fn enter_to_stop(&self, work: &mut dyn FnMut()) {
-            if !self.borrows_thread {
+            // After a replacement, a worker of the old runtime may still be in its last poll.
+            if !self.borrows_thread && !self.is_replaced() {
                 return work();
             }
             let handle = self.handle_to_stop(&mut lock(&self.state));

@@ -143,7 +143,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// answers with an error, so does the `Reply`. If this ask fails in any other
     /// way, the caller gets [`AskError::NoReply`], or `Stopped` if the actor that it
     /// asked is stopping. The message of that error names the failure of this ask, and
-    /// its `source()` is this ask's [`AskError`].
+    /// its `source()` is this ask's error, as an [`AskError`] of `Infallible`.
     ///
     /// The message is queued before this returns, so order is kept. It waits only
     /// where an awaited ask would: for room in a full mailbox with the policy

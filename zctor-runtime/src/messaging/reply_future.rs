@@ -184,10 +184,11 @@ impl<T, E> Answer<T, E> {
     /// [`poll`](Answer::poll), which handles all cases.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn take_value(&mut self) -> Option<T> {
-        if !self.reply.is_sent() || !self.is_plain() {
+        if !self.reply.is_sent() || self.deadline.is_some() || self.rare.is_some() {
             return None;
         }
         let value = self.reply.take_if(Result::is_ok)?.ok();
+        self.watch.clear();
         self.note.clear();
         value
     }
@@ -309,7 +310,7 @@ impl<T, E> Answer<T, E> {
                 actor: hold(),
                 ticket: None,
             });
-            let _ = actor.stage.poll_ended(&mut watch.ticket, cx);
+            actor.stage.watch_for_caller(&mut watch.ticket, cx);
         }
         actor.is_given_up()
     }

@@ -102,7 +102,7 @@ impl SystemBuilder {
     }
 
     /// Sets the number of worker threads that run the actors. One for each processor unless
-    /// set.
+    /// set. With `on_tokio` these threads run only clusters and replicas, and the default is one.
     pub fn workers(mut self, workers: usize) -> Self {
         self.workers = Some(workers);
         self
@@ -116,7 +116,8 @@ impl SystemBuilder {
     }
 
     /// Writes nothing to stderr: no reports of crashes, children or blocked workers. For tests that
-    /// expect them, and for programs that write the [`events`](System::events) to a log. (The
+    /// expect them, and for services that log JSON: with the feature `tracing` the reports are still
+    /// events of that crate. (The
     /// output of a panic itself is up to [`std::panic::set_hook`].)
     ///
     /// ```
@@ -153,7 +154,7 @@ impl SystemBuilder {
     /// # Large messages
     /// A message is moved by value until its handler has it, and each move may take
     /// room on the stack. If that is too much, the process aborts with a stack
-    /// overflow. In a stack of 16 MiB a message of 256 KiB fits without optimization,
+    /// overflow; the first spawn of such a protocol warns of that. In a stack of 16 MiB a message of 256 KiB fits without optimization,
     /// and one of 1 MiB with it. Each message takes as much room as the largest of
     /// its enum. The thread that sends needs room in the same way, and those that the
     /// standard library starts have 2 MiB.

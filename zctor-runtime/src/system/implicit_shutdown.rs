@@ -69,10 +69,10 @@ fn report_unfinished(system: &SystemInner) {
         system.report(
             LogEntry::warn("shutdown").actor(&first),
             format_args!(
-                "{} actors, {first} among them, have not stopped within {:?}; they continue in the \
-                 background, and their {queued} queued messages are lost if the process exits \
+                "{first} and {} other actors have not stopped within {:?}; they continue in the \
+                 background, and about {queued} queued messages are lost if the process exits \
                  first; end with `system.shutdown().await`",
-                actors.len(),
+                actors.len() - 1,
                 system.grace,
             ),
         );

@@ -24,7 +24,7 @@ use crate::util::lock::lock;
 const PER_SECOND: u32 = 100;
 /// The allowance for children, of which thousands may be killed at once.
 const CHILDREN_PER_SECOND: u32 = 20;
-/// The longest wait for the write of an error. Without a wait, a program that calls `exit` as soon
+/// The most time in a second that errors wait for their writes. Without a wait, a program that calls `exit` as soon
 /// as it learns of a crash would not show the reason.
 const CATCH_UP: Duration = Duration::from_millis(25);
 /// The longest wait for each destination at the end of a system.

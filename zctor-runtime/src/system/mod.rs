@@ -68,6 +68,9 @@ pub(crate) const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 /// ```
 ///
 /// # With tokio
+/// In a tokio program use `System::on_tokio`, whose actors run on the workers of that program's
+/// runtime. The rest of this section is about systems with workers of their own.
+///
 /// With the feature `tokio`, handlers, hooks, piped futures and blocking work run
 /// inside the context of a tokio runtime, so that they can use `tokio::time`,
 /// `tokio::net`, `tokio::spawn` and all that is built on them. Each system has a
@@ -77,7 +80,7 @@ pub(crate) const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 ///
 /// That runtime has one thread, which sleeps while it has no work. A program that needs more,
 /// or wants to share its own, says so: `System::builder().tokio()`, `.tokio_handle(handle)`.
-/// The features of `tokio` in your own manifest, such as `net` and `time`, decide which parts of
+/// The features of `tokio` in your own manifest, such as `net`, decide which parts of
 /// tokio there are. When the system has shut down, tasks that are still on its runtime are dropped.
 ///
 /// - **Loops over channels do not yield.** Tokio interrupts a task that finds
@@ -277,8 +280,8 @@ impl System {
     /// A reader changes nothing on stderr. Unless the system is
     /// [`quiet`](crate::SystemBuilder::quiet), stderr gets a line for each crash, for each child
     /// that was killed, could not be made or did not stop in time, and for each supervisor that
-    /// gives up. Lines about children are limited to 20 in a second; the number of omitted ones is
-    /// written later. There is no line for what the program does itself: the kill of an actor
+    /// gives up. Lines of a kind are limited to 100 in a second, 20 for children; the number of
+    /// omitted ones is written later. There is no line for what the program does itself: the kill of an actor
     /// without a supervisor, a stop, a shutdown.
     ///
     /// ```
@@ -296,8 +299,8 @@ impl System {
     /// # system.shutdown().wait() }
     /// ```
     ///
-    /// To write the events to the log of a program, with [tracing] or another library, read them on
-    /// a thread. It ends with the system:
+    /// With the feature `tracing` those lines are events of [tracing] too. To write all events to
+    /// the log of a program, read them on a thread. It ends with the system:
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -351,7 +354,8 @@ impl System {
 
     /// Shuts the system down. From now on no actor can be spawned. All actors are stopped at once:
     /// each handles its queued messages and runs `on_stop`. Actors that have not ended within the
-    /// limit are killed. Then the threads end.
+    /// limit are killed. Replicas and the node of a cluster stop after the actors, which may still need
+    /// them, in the time that is left. Then the threads end.
     ///
     /// A killed actor that blocks its thread is abandoned after the
     /// [`grace`](crate::SystemBuilder::grace). Actors that waited for that thread end then. So a

@@ -131,7 +131,8 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
     let real = in_real_time(&system.executor);
     let mut end = real.now().checked_add(system.shutdown_limit);
     let mut in_time = stop_actors(&system).await;
-    if !in_time {
+    let was_orderly = in_time;
+    if !was_orderly {
         // An actor that blocks a thread is given up after the grace. Only then do the actors
         // that waited for that thread get another, and their own grace.
         end = real.now().checked_add(system.grace.saturating_mul(2));
@@ -142,6 +143,14 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
         system.executor.leave_runtime();
         in_time = actors_end_before(&system, vec![Deadline::new(Arc::clone(&real), end)]).await;
     }
+    // Services get a moment even after actors that were just in time. On a test's clock they get no
+    // more than that, since their timers stand still.
+    let moment = real.now().checked_add(system.grace);
+    let end = match system.services.real_time() {
+        Some(_) => moment,
+        None if was_orderly => end.zip(moment).map(|(end, moment)| end.max(moment)),
+        None => end,
+    };
     for phase in Phase::OF_SERVICES {
         finish_phase(&system, phase, &real, end).await;
     }

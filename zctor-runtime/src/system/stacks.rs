@@ -69,11 +69,15 @@ impl Stacks {
             ),
             false => ("its thread has", "`System::builder().stack_size(…)`"),
         };
+        let needed = bytes.saturating_mul(COPIES);
+        let or_else = match needed <= *ALLOWED.end() {
+            true => format!("or set {setting} to {} MiB", needed.div_ceil(1 << 20)),
+            false => format!("since it is too large for {setting}"),
+        };
         Some(format!(
             "takes {bytes} bytes, which may overflow the stack of {} KiB that {threads}, and abort \
-             the process; put its large fields into a `Box`, or set {setting} to {} MiB",
+             the process; put its large fields into a `Box`, {or_else}",
             stack >> 10,
-            bytes.saturating_mul(COPIES).div_ceil(1 << 20),
         ))
     }
 }

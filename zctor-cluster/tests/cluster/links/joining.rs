@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use zctor::System;
 use zctor_cluster::link::{Direct, Endpoint, Link, Opening, Tls};
 use zctor_cluster::{Cluster, Config};
 

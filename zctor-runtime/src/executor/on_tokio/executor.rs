@@ -8,6 +8,7 @@ use std::time::{Instant, SystemTime};
 
 use tokio::runtime::Handle;
 
+use crate::executor::block_on::on_actor_thread;
 use crate::executor::coarse_clock::CoarseClock;
 use crate::executor::load::WorkerMetrics;
 use crate::executor::on_tokio::clock::TokioClock;
@@ -51,9 +52,7 @@ pub(crate) fn start(runtime: &Handle, own: ThreadExecutor) -> Option<Arc<dyn Exe
     // A runtime tells of its drop only by dropping its tasks.
     let watched = scopeguard::guard(Arc::clone(&executor), |it| it.watch_dropped());
     runtime.spawn(async move {
-        if watched.host.seats.has_one_thread {
-            watched.host.seats.sit();
-        }
+        watched.host.seats.sit();
         let _ = has_left.await;
     });
     if executor.has_lost_runtime() {
@@ -200,6 +199,10 @@ impl Executor for TokioExecutor {
     }
 
     fn in_actor_task(&self) -> bool {
+        // Each ask of a tokio task comes here.
+        if !on_actor_thread() {
+            return false;
+        }
         let task = self
             .host
             .seats
@@ -227,7 +230,11 @@ impl Executor for TokioExecutor {
     }
 
     fn needs_this_thread(&self) -> bool {
-        self.context().needs_this_thread() || self.host.seats.has_this_driver()
+        // The context alone does not recognize a worker while tokio drops its tasks.
+        // Tokio fails the timers and sockets of handlers only after the last of those drops.
+        let seats = &self.host.seats;
+        let is_dropped_with_a_task = seats.is_closed() && tokio::task::try_id().is_some();
+        self.context().needs_this_thread() || seats.need_this_thread() || is_dropped_with_a_task
     }
 
     fn leave_runtime(&self) {

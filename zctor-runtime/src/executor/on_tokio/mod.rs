@@ -5,7 +5,7 @@
 //! is ready, a *runner* polls it: a tokio task that is used again and again. This has three reasons:
 //!
 //! - An actor that wakes another one has it polled next by the same runner. Tokio would move such
-//!   a pair between its workers after every third message, which takes four times as long.
+//!   a pair between its workers after every third message, which takes several times as long.
 //! - A runtime that is dropped drops its runners, but no actor, so no message is lost.
 //! - An idle actor needs no more memory than on our own workers.
 //!

@@ -2,7 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
-use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
@@ -34,6 +34,7 @@ pub(super) struct Seat {
     pub(super) woken_runner: AtomicU64,
     /// The turn of `progress` in which the monitor thread has last woken another worker.
     pub(super) nudged_at: AtomicUsize,
+    has_thread_ended: AtomicBool,
     /// The row of this thread in the counters of the metrics, or `usize::MAX`.
     pub(super) row: usize,
 }
@@ -55,6 +56,7 @@ pub(super) struct Local {
 
 impl Drop for Local {
     fn drop(&mut self) {
+        self.seat.has_thread_ended.store(true, SeqCst);
         self.idle_runners.take().iter().for_each(|it| it.retire());
     }
 }
@@ -63,8 +65,9 @@ impl Drop for Local {
 pub(super) struct Seats {
     pub(super) runtime: Handle,
     pub(super) has_one_thread: bool,
-    /// In the order in which the threads came.
     all: Mutex<Vec<SeatRef>>,
+    /// The address of the seat that a runtime with one thread has used last.
+    driver: AtomicUsize,
     /// The tasks run on our own threads from now on.
     is_closed: AtomicBool,
 }
@@ -75,6 +78,7 @@ impl Seats {
             has_one_thread: runtime.runtime_flavor() == RuntimeFlavor::CurrentThread,
             runtime,
             all: Mutex::default(),
+            driver: AtomicUsize::new(0),
             is_closed: AtomicBool::new(false),
         })
     }
@@ -93,13 +97,17 @@ impl Seats {
     /// Returns the seat of this thread, which is made if there is none.
     #[inline]
     pub(super) fn sit(self: &Arc<Seats>) -> Rc<Local> {
-        self.local().unwrap_or_else(|| self.add())
+        let local = self.local().unwrap_or_else(|| self.add());
+        if self.has_one_thread {
+            self.driver.store(Arc::as_ptr(&local.seat).addr(), Relaxed);
+        }
+        local
     }
 
     #[cold]
     fn add(self: &Arc<Seats>) -> Rc<Local> {
         let mut all = lock(&self.all);
-        all.retain(|seat| Arc::strong_count(seat) > 1);
+        all.retain(|seat| !seat.has_thread_ended.load(SeqCst));
         let is_free = |row: &usize| all.iter().all(|seat| seat.row != *row);
         let row = (0..self.runtime.metrics().num_workers()).find(is_free);
         let seat = Arc::new(CachePadded::new(Seat {
@@ -139,14 +147,17 @@ impl Seats {
         self.is_closed.load(SeqCst)
     }
 
-    /// Returns true if the runtime has no thread of its own, and this thread was the last one to
-    /// begin driving it, or has built the system before any did.
-    pub(super) fn has_this_driver(self: &Arc<Seats>) -> bool {
-        let is_last = |local: Rc<Local>| {
-            let all = lock(&self.all);
-            all.last().is_some_and(|it| Arc::ptr_eq(it, &local.seat))
+    /// Returns true if the actors may depend on this thread: it is a worker, or the runtime has one
+    /// thread, and no other living thread has driven it since this one did or built the system.
+    pub(super) fn need_this_thread(self: &Arc<Seats>) -> bool {
+        let Some(local) = self.local().filter(|_| !self.is_closed()) else {
+            return false;
         };
-        self.has_one_thread && !self.is_closed() && self.local().is_some_and(is_last)
+        let drives = |seat: &SeatRef| {
+            let is_other = !Arc::ptr_eq(seat, &local.seat) && !seat.has_thread_ended.load(SeqCst);
+            is_other && Arc::as_ptr(seat).addr() == self.driver.load(Relaxed)
+        };
+        !lock(&self.all).iter().any(drives)
     }
 
     /// Returns true if another thread polls a task of the runtime while this one waits.
@@ -176,6 +187,9 @@ fn forget_closed() {
 /// system, and no other thread drives that runtime. A wait for one of its actors would never end.
 pub(crate) fn would_stall_a_host() -> bool {
     let locals = LOCALS.try_with(|locals| locals.borrow().clone());
-    let is_stalled = |local: &Rc<Local>| local.seats.has_this_driver() && !local.seats.is_driven();
+    let is_stalled = |local: &Rc<Local>| {
+        let seats = &local.seats;
+        seats.has_one_thread && seats.need_this_thread() && !seats.is_driven()
+    };
     locals.is_ok_and(|locals| locals.iter().any(is_stalled))
 }

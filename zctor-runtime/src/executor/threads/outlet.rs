@@ -14,8 +14,8 @@ use crate::util::lock::lock;
 
 /// The most writes that wait.
 const CAPACITY: usize = 1024;
-/// A destination is slow if its last write took longer.
-const SLOW: Duration = Duration::from_millis(5);
+/// The period for which `catch_up` has its limit.
+const PERIOD: Duration = Duration::from_secs(1);
 
 pub(crate) struct Outlet {
     thread_name: String,
@@ -30,7 +30,8 @@ struct State {
     busy_since: Option<Instant>,
     /// The start of the write that the thread is in.
     writing_since: Option<Instant>,
-    is_slow: bool,
+    /// The start of the current period, and the time that callers have waited in it.
+    waited: Option<(Instant, Duration)>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -64,24 +65,27 @@ impl Outlet {
     fn write_all(&self) {
         let mut state = lock(&self.state);
         while let Some(write) = state.writes.pop_front() {
-            let began = Instant::now();
-            state.writing_since = Some(began);
+            state.writing_since = Some(Instant::now());
             drop(state);
             catch_panic::catch(write);
             state = lock(&self.state);
-            (state.writing_since, state.is_slow) = (None, began.elapsed() > SLOW);
+            state.writing_since = None;
         }
         state.busy_since = None;
         self.changed.notify_all();
     }
 
-    /// Waits for the queued writes if the destination is fast, but only until the thread has been
-    /// busy for `limit`. So a destination that stalls costs that time once, and not for each write.
+    /// Waits for the queued writes. All calls together wait for `limit` in a period, and none waits
+    /// once the thread has been busy for that long, so a slow destination costs its callers little.
     pub(crate) fn catch_up(&self, limit: Duration) {
         let state = lock(&self.state);
-        if let Some(since) = state.busy_since.filter(|_| !state.is_slow) {
-            drop(self.wait_until(state, since + limit));
-        }
+        let (Some(since), now) = (state.busy_since, Instant::now()) else {
+            return;
+        };
+        let current = state.waited.filter(|(began, _)| now < *began + PERIOD);
+        let (began, waited) = current.unwrap_or((now, Duration::ZERO));
+        let end = (since + limit).min(now + limit.saturating_sub(waited));
+        self.wait_until(state, end).waited = Some((began, waited + now.elapsed()));
     }
 
     /// Waits for the queued writes, and for the end of the thread, for `limit` at most. The time of
