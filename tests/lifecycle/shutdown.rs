@@ -376,9 +376,12 @@ fn drop_of_the_last_owner_in_a_handler_shuts_the_system_down() {
     });
 }
 
+/// Counts the threads of the process, except those of the tokio runtimes that the tests keep.
 #[cfg(target_os = "linux")]
 fn threads() -> usize {
-    std::fs::read_dir("/proc/self/task").unwrap().count()
+    let threads = std::fs::read_dir("/proc/self/task").unwrap();
+    let names = threads.filter_map(|it| std::fs::read_to_string(it.ok()?.path().join("comm")).ok());
+    names.filter(|name| !name.starts_with("tokio")).count()
 }
 
 #[cfg(target_os = "linux")]

@@ -378,7 +378,12 @@ fn link_ends_with_the_incarnation_that_created_it() {
 fn blocked_child_is_replaced_by_a_new_actor() {
     within(60, || {
         let grace = Duration::from_millis(50);
-        let system = executors::builder_with(1).grace(grace).build().unwrap();
+        // Tokio does not replace a blocked worker, so there it needs one to spare.
+        let workers = 1 + usize::from(executors::is_on_tokio());
+        let system = executors::builder_with(workers)
+            .grace(grace)
+            .build()
+            .unwrap();
         let office = Office::start(&system, Floor::default()).wait().unwrap();
         let (desk, gate) = (office.desk(), Gate::default());
         desk.wait(gate.clone()).unwrap();

@@ -317,7 +317,12 @@ fn blocked_child_is_replaced_in_a_group_restart() {
     }
     within(60, || {
         let grace = Duration::from_millis(50);
-        let system = executors::builder_with(2).grace(grace).build().unwrap();
+        // Tokio does not replace a blocked worker, so there it needs one to spare.
+        let workers = 2 + usize::from(executors::is_on_tokio());
+        let system = executors::builder_with(workers)
+            .grace(grace)
+            .build()
+            .unwrap();
         let log = Log::default();
         let pair = Pair::start(&system, Two(log.clone())).wait().unwrap();
         let stubborn = pair.stubborn();
