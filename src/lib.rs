@@ -256,8 +256,8 @@ pub mod guide {
 #[doc(inline)]
 pub use guide::common_mistakes;
 
-/// The programs in README.md, as doc tests.
-#[cfg(doctest)]
+/// The programs in README.md, as doc tests. One of them needs the feature `tokio`.
+#[cfg(all(doctest, feature = "tokio"))]
 #[doc = include_str!("../README.md")]
 struct Readme;
 
