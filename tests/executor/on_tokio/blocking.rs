@@ -68,6 +68,42 @@ fn actors_that_a_blocked_handler_has_woken_run_on_another_worker() {
     });
 }
 
+#[actor]
+enum Spinner {
+    Spin,
+    #[reply(())]
+    Ping,
+}
+
+struct SpinnerState;
+
+#[handlers]
+impl SpinnerActor for SpinnerState {
+    fn spin(&mut self, ctx: &mut Context<Spinner>) -> Result<(), Failure> {
+        Ok(ctx.send(Spinner::Spin)?)
+    }
+    fn ping(&self) {}
+}
+
+#[test]
+fn actors_that_have_yielded_on_a_blocked_worker_run_on_another() {
+    within(60, || {
+        let runtime = multi_thread(2);
+        let system = runtime.block_on(async { impatient().quiet().build().unwrap() });
+        let spinners = [(); 8].map(|()| Spinner::spawn(&system, SpinnerState));
+        spinners.iter().for_each(|it| it.spin().unwrap());
+        for _ in 0..10 {
+            let gate = Gate::default();
+            let blocked = clerk(&system).block(gate.clone(), Vec::new()).send();
+            gate.await_arrival();
+            spinners.iter().for_each(|it| it.ping().wait().unwrap());
+            gate.open();
+            blocked.wait().unwrap();
+        }
+        spinners.iter().for_each(|it| it.kill());
+    });
+}
+
 #[test]
 fn task_that_asks_a_killed_and_blocked_actor_gets_an_error() {
     within(60, || {

@@ -57,8 +57,7 @@ impl Host {
         } else {
             local.has_filled_slot.set(true);
             if let Some(earlier) = local.seat.slot.swap(Some(task)) {
-                let runner = self.hand_over(&local, earlier);
-                local.seat.woken_runner.store(runner, Relaxed);
+                self.hand_over(&local, earlier);
             }
             // The current task may block this thread, and then only the monitor thread can help.
             if !self.seats.has_one_thread {
@@ -67,19 +66,18 @@ impl Host {
         }
     }
 
-    /// Gives a task to an idle runner of this thread, or to a new one. Returns the runner's number.
+    /// Gives a task to an idle runner of this thread, or to a new one.
     #[inline]
-    fn hand_over(self: &Arc<Host>, local: &Local, task: Runnable) -> u64 {
+    fn hand_over(self: &Arc<Host>, local: &Local, task: Runnable) {
         let idle = local.idle_runners.borrow_mut().pop();
         let Some(runner) = idle else {
             let runner = self.runners.add(task);
-            let number = runner.number;
-            self.spawn_runner(runner);
-            return number;
+            local.seat.kept.woken(runner.number);
+            return self.spawn_runner(runner);
         };
         self.put(&runner, task);
+        local.seat.kept.woken(runner.number);
         runner.wake();
-        runner.number
     }
 
     /// Puts a task into the empty hand of a runner, unless the system leaves the host just now.
@@ -184,8 +182,8 @@ impl Host {
 
     /// Gives other workers the tasks that wait for a thread which makes no progress.
     fn rescue(self: &Arc<Host>, seat: &Seat) {
-        let woken = self.runners.rob(seat.woken_runner.swap(0, Relaxed));
-        for task in woken.into_iter().chain(seat.slot.take()) {
+        let kept = seat.kept.take().filter_map(|it| self.runners.rob(it));
+        for task in kept.chain(seat.slot.take()) {
             self.spawn_runner(self.runners.add(task));
         }
     }
@@ -232,6 +230,7 @@ impl RunnerTask {
         set_worker_index(outer);
         if let Some(next) = next {
             host.put(runner, next);
+            local.seat.kept.yielded(runner.number);
             // Unlike a plain wake, this lets tokio poll its sockets and timers first.
             let _ = pin!(tokio::task::yield_now()).poll(cx);
             return true;

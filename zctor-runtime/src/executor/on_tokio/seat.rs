@@ -1,6 +1,7 @@
 //! The state that a system keeps for each thread on which its runners are polled.
 
 use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
 use std::rc::Rc;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
@@ -14,10 +15,13 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 use crate::executor::on_tokio::runners::Runner;
 use crate::executor::task::Runnable;
 use crate::executor::threads::Progress;
-use crate::util::lock::lock;
+use crate::util::lock::{SpinMutex, lock, spin_lock};
 
 /// A runtime that polls no new task for so long has no thread that drives it.
 const UNDRIVEN_AFTER: Duration = Duration::from_secs(1);
+
+/// By default tokio releases the tasks that have yielded after 61 rounds, of up to four polls each.
+const KEPT_YIELDS: usize = 256;
 
 thread_local! {
     static LOCALS: RefCell<Vec<Rc<Local>>> = const { RefCell::new(Vec::new()) };
@@ -29,14 +33,43 @@ pub(super) struct Seat {
     pub(super) progress: Progress,
     /// The task that the current task has scheduled last. The same runner polls it next.
     pub(super) slot: AtomicCell<Option<Runnable>>,
-    /// The number of the runner that the current task has woken last, or 0. Tokio keeps that runner
-    /// for this thread, where no other worker can steal it.
-    pub(super) woken_runner: AtomicU64,
+    /// The runners that tokio may keep for this thread, where no other worker can steal them.
+    pub(super) kept: KeptRunners,
     /// The turn of `progress` in which the monitor thread has last woken another worker.
     pub(super) nudged_at: AtomicUsize,
     has_thread_ended: AtomicBool,
     /// The row of this thread in the counters of the metrics, or `usize::MAX`.
     pub(super) row: usize,
+}
+
+/// The runners that may wait for one thread: the last one that it has woken, and those that have
+/// yielded on it lately. A number may be out of date, which does no harm. 0 is no runner.
+#[derive(Default)]
+pub(super) struct KeptRunners {
+    woken: AtomicU64,
+    yielded: SpinMutex<VecDeque<u64>>,
+}
+
+impl KeptRunners {
+    #[inline]
+    pub(super) fn woken(&self, runner: u64) {
+        self.woken.store(runner, Relaxed);
+    }
+
+    pub(super) fn yielded(&self, runner: u64) {
+        let mut yielded = spin_lock(&self.yielded);
+        if yielded.back() != Some(&runner) {
+            if yielded.len() == KEPT_YIELDS {
+                yielded.pop_front();
+            }
+            yielded.push_back(runner);
+        }
+    }
+
+    pub(super) fn take(&self) -> impl Iterator<Item = u64> + use<> {
+        let yielded = std::mem::take(&mut *spin_lock(&self.yielded));
+        yielded.into_iter().chain([self.woken.swap(0, Relaxed)])
+    }
 }
 
 pub(super) type SeatRef = Arc<CachePadded<Seat>>;
