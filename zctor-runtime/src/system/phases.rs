@@ -6,6 +6,8 @@
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 
@@ -39,7 +41,11 @@ impl Phase {
 }
 
 #[derive(Default)]
-pub(crate) struct Phases(Mutex<State>);
+pub(crate) struct Phases {
+    state: Mutex<State>,
+    /// Set before the first phase begins. Services poll their hooks often, and need no lock until then.
+    has_begun: AtomicBool,
+}
 
 #[derive(Default)]
 struct State {
@@ -65,18 +71,19 @@ impl State {
 
 impl Phases {
     pub(crate) fn hook(self: &Arc<Phases>, phase: Phase, work: String) -> ShutdownHook {
-        let mut state = lock(&self.0);
+        let mut state = lock(&self.state);
         state.made += 1;
         let key = (phase, state.made);
         state.hooks.insert(key, Entry { work, waker: None });
         ShutdownHook {
             phases: Arc::clone(self),
             key,
+            waker: None,
         }
     }
 
     pub(crate) fn has_hooks_after(&self, phase: Phase) -> bool {
-        let state = lock(&self.0);
+        let state = lock(&self.state);
         state
             .hooks
             .keys()
@@ -86,7 +93,8 @@ impl Phases {
 
     /// Makes the hooks of a phase due, unless another caller of the shutdown has done so.
     pub(crate) fn begin(&self, phase: Phase) {
-        let mut state = lock(&self.0);
+        self.has_begun.store(true, SeqCst);
+        let mut state = lock(&self.state);
         state.current = state.current.max(Some(phase));
         let wakers = state
             .hooks_of(phase)
@@ -104,7 +112,7 @@ impl Phases {
         cx: &Context<'_>,
     ) -> Poll<()> {
         let waker = cx.waker().clone();
-        let mut state = lock(&self.0);
+        let mut state = lock(&self.state);
         if state.hooks_of(phase).next().is_none() {
             return Poll::Ready(());
         }
@@ -116,7 +124,7 @@ impl Phases {
 
     /// Waits no longer for the hooks of a phase. Returns the work that they have not finished.
     pub(crate) fn give_up(&self, phase: Phase) -> Vec<String> {
-        let mut state = lock(&self.0);
+        let mut state = lock(&self.state);
         let late = state.hooks.extract_if(.., |key, _| key.0 == phase);
         let late: Vec<_> = late.collect();
         let waiters = state.waiters.take_all();
@@ -132,6 +140,8 @@ impl Phases {
 pub struct ShutdownHook {
     phases: Arc<Phases>,
     key: (Phase, u64),
+    /// The waker that its entry has.
+    waker: Option<Waker>,
 }
 
 impl ShutdownHook {
@@ -142,13 +152,20 @@ impl ShutdownHook {
 
     /// Returns true if the shutdown waits for this hook no more, since its time is over.
     pub fn is_given_up(&self) -> bool {
-        !lock(&self.phases.0).hooks.contains_key(&self.key)
+        !lock(&self.phases.state).hooks.contains_key(&self.key)
     }
 
     /// Ready when the phase of this hook has begun.
     pub fn poll_due(&mut self, cx: &Context<'_>) -> Poll<()> {
-        let waker = cx.waker().clone();
-        let mut state = lock(&self.phases.0);
+        let is_registered = self
+            .waker
+            .as_ref()
+            .is_some_and(|it| it.will_wake(cx.waker()));
+        if is_registered && !self.phases.has_begun.load(SeqCst) {
+            return Poll::Pending;
+        }
+        let waker = self.waker.insert(cx.waker().clone()).clone();
+        let mut state = lock(&self.phases.state);
         if state.current >= Some(self.key.0) {
             return Poll::Ready(());
         }
@@ -162,7 +179,7 @@ impl ShutdownHook {
 
 impl Drop for ShutdownHook {
     fn drop(&mut self) {
-        let mut state = lock(&self.phases.0);
+        let mut state = lock(&self.phases.state);
         let (entry, waiters) = (state.hooks.remove(&self.key), state.waiters.take_all());
         drop(state);
         drop(entry);
