@@ -2,8 +2,10 @@
 //! replaces its worker, and counts a killed one as dead after the grace period.
 
 use crate::support::{Gate, child_process, eventually, within};
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use std::task::{Wake, Waker};
 use std::time::{Duration, Instant};
 use zctor::prelude::*;
 use zctor::{ExitReason, ShutdownError};
@@ -532,5 +534,45 @@ fn short_handler_on_busy_machine_is_not_reported_as_blocked() {
             text.contains("false: 0") && text.contains("true: 1"),
             "{text}"
         );
+    });
+}
+
+/// The callers are futures of one thread, and more than it keeps reply slots for. The thread has
+/// asked an actor of another system before, with the same slots.
+#[test]
+fn kill_of_blocked_actor_wakes_each_caller_that_is_no_actor() {
+    struct Wakes(AtomicUsize);
+    impl Wake for Wakes {
+        fn wake(self: Arc<Self>) {
+            self.0.fetch_add(1, SeqCst);
+        }
+    }
+    within(30, || {
+        let (system, other_system) = (inn(2), inn(1));
+        let gate = Gate::default();
+        let elsewhere = blocker(&other_system, &gate);
+        let guest = Guest::spawn(&system, Room::default());
+        let keeps = |guest: &GuestHandle| {
+            let wakes = Arc::new(Wakes(AtomicUsize::new(0)));
+            let waker = Waker::from(Arc::clone(&wakes));
+            let mut ask = guest.keep().send();
+            let polled = Pin::new(&mut ask).poll(&mut std::task::Context::from_waker(&waker));
+            assert!(polled.is_pending());
+            (ask, wakes)
+        };
+        let (ask, _) = keeps(&guest);
+        guest.stop();
+        assert!(ask.wait().is_err());
+        let callers: Vec<_> = (0..40).map(|_| keeps(&elsewhere)).collect();
+        elsewhere.block().unwrap();
+        gate.await_arrival();
+        elsewhere.kill();
+        for (ask, wakes) in callers {
+            eventually("the caller is woken", || wakes.0.load(SeqCst) > 0);
+            assert!(ask.wait().unwrap_err().is_stopped());
+        }
+        gate.open();
+        system.shutdown().wait().unwrap();
+        other_system.shutdown().wait().unwrap();
     });
 }

@@ -214,7 +214,8 @@ impl dyn AnyActor + '_ {
             });
         }
         core.finish(reason);
-        // Actors that asked this one are not told of its end, but check for it at each poll.
+        // Its callers are not told of its end, but check for it at each poll.
+        core.system.callers.wake_all();
         for other in core.system.registry.all() {
             other.core().wake();
         }

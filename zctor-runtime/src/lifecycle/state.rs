@@ -39,8 +39,6 @@ pub(crate) struct Stage(Mutex<Inner>);
 struct Inner {
     started: bool,
     ended: bool,
-    /// A watcher has come that is not just the caller of an ask.
-    wakes_at_start: bool,
     /// Known before the end, if it is not a normal one.
     reason: Option<ExitReason>,
     watchers: WaitQueue,
@@ -55,12 +53,7 @@ impl Inner {
 impl Stage {
     pub(crate) fn set_started(&self) {
         // An actor that was given up during its start never starts.
-        // The caller of an ask is not woken: tokio would keep its task for this very worker, where
-        // its timeout could not reach it if the handler then blocks.
-        self.change(|stage| {
-            stage.started |= !stage.ended;
-            stage.wakes_at_start
-        });
+        self.change(|stage| stage.started |= !stage.ended);
     }
 
     /// Stores the exit reason before the end, for the errors of messages that the actor does
@@ -78,7 +71,6 @@ impl Stage {
             if !std::mem::replace(&mut stage.ended, true) {
                 stage.reason = Some(reason);
             }
-            true
         });
     }
 
@@ -100,10 +92,11 @@ impl Stage {
         lock(&self.0).reason.clone()
     }
 
-    /// Changes the state, and wakes the watchers if `change` returns true.
-    fn change(&self, change: impl FnOnce(&mut Inner) -> bool) {
+    /// Changes the state, and wakes the watchers.
+    fn change(&self, change: impl FnOnce(&mut Inner)) {
         let mut stage = lock(&self.0);
-        if change(&mut stage) && stage.watchers.len() > 0 {
+        change(&mut stage);
+        if stage.watchers.len() > 0 {
             let watchers = stage.watchers.take_all();
             drop(stage);
             watchers.wake();
@@ -116,7 +109,7 @@ impl Stage {
         ticket: &mut Option<Ticket>,
         cx: &Context<'_>,
     ) -> Poll<Result<(), ExitReason>> {
-        self.poll(ticket, cx, true, |stage| match stage.ended() {
+        self.poll(ticket, cx, |stage| match stage.ended() {
             _ if stage.started => Some(Ok(())),
             ended => ended.cloned().map(Err),
         })
@@ -127,19 +120,13 @@ impl Stage {
         ticket: &mut Option<Ticket>,
         cx: &Context<'_>,
     ) -> Poll<ExitReason> {
-        self.poll(ticket, cx, true, |stage| stage.ended().cloned())
-    }
-
-    /// Wakes the caller of an ask when the actor has ended.
-    pub(crate) fn watch_for_caller(&self, ticket: &mut Option<Ticket>, cx: &Context<'_>) {
-        let _ = self.poll(ticket, cx, false, |stage| stage.ended.then_some(()));
+        self.poll(ticket, cx, |stage| stage.ended().cloned())
     }
 
     fn poll<T>(
         &self,
         ticket: &mut Option<Ticket>,
         cx: &Context<'_>,
-        wakes_at_start: bool,
         look: impl Fn(&Inner) -> Option<T>,
     ) -> Poll<T> {
         // A second poll mostly finds the change, and then needs no clone of the waker.
@@ -157,7 +144,6 @@ impl Stage {
             *ticket = None;
             return Poll::Ready(seen);
         }
-        stage.wakes_at_start |= wakes_at_start;
         let replaced = stage.watchers.register(ticket, waker);
         drop(stage);
         drop(replaced);

@@ -151,7 +151,7 @@ impl<T: Send + 'static, E: Send + 'static> AnyAnswer for Receiver<Outcome<T, E>>
             return Received::Never;
         }
         let cx = task::Context::from_waker(Waker::noop());
-        let Poll::Ready(outcome) = self.poll(&cx) else {
+        let Poll::Ready(outcome) = self.poll(None, &cx) else {
             return Received::Nothing;
         };
         match outcome {

@@ -5,7 +5,6 @@ use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
-use crate::cell::Core;
 use crate::cell::route::{Caller, Outstanding};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
@@ -20,7 +19,6 @@ use crate::messaging::send::AnyDelivery;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::cold_option::ColdOption;
-use crate::util::wait_queue::Ticket;
 
 /// The waiting side of an ask. It does not depend on the protocol: the message is in a
 /// [`Delivery`](crate::messaging::send::Delivery) until it is queued.
@@ -34,8 +32,6 @@ pub(crate) struct Answer<T, E> {
     note: Note,
     /// Set only for an ask with a deferred reply.
     handed_over: ColdOption<HandedOver>,
-    /// Wakes this task if the actor is abandoned while it owns the reply channel.
-    watch: ColdOption<EndWatch>,
 }
 
 /// The state that few asks have.
@@ -71,20 +67,6 @@ impl Crashed {
     }
 }
 
-/// A place among the tasks that are woken at an actor's end.
-struct EndWatch {
-    actor: Arc<dyn AnyActor>,
-    ticket: Option<Ticket>,
-}
-
-impl Drop for EndWatch {
-    fn drop(&mut self) {
-        if let Some(ticket) = self.ticket {
-            self.actor.stage.stop_watching(ticket);
-        }
-    }
-}
-
 impl<T, E> Answer<T, E> {
     pub(crate) fn new(
         awaited: AwaitedReply<T, E>,
@@ -100,7 +82,6 @@ impl<T, E> Answer<T, E> {
             deadline: ColdOption::NONE,
             note: Note::default(),
             handed_over: ColdOption::new(handed_over),
-            watch: ColdOption::NONE,
         }
     }
 
@@ -177,7 +158,7 @@ impl<T, E> Answer<T, E> {
     /// Returns true if the reply is all that this ask waits for, as with most asks between actors.
     #[inline]
     fn is_plain(&self) -> bool {
-        self.deadline.is_none() && self.rare.is_none() && self.watch.is_none()
+        self.deadline.is_none() && self.rare.is_none()
     }
 
     /// Takes the value if it has come, and nothing else is left to do. It is the fast path before
@@ -188,7 +169,6 @@ impl<T, E> Answer<T, E> {
             return None;
         }
         let value = self.reply.take_if(Result::is_ok)?.ok();
-        self.watch.clear();
         self.note.clear();
         value
     }
@@ -201,10 +181,16 @@ impl<T, E> Answer<T, E> {
         hold: &dyn Fn() -> Arc<dyn AnyActor>,
         cx: &mut Context<'_>,
     ) -> Poll<Result<T, AskError<E>>> {
-        match self.reply.poll(cx) {
-            Poll::Pending if self.is_plain() && self.note.is_none() && only_waits(actor) => {}
+        let is_plain_poll = tracker::is_plain_poll_in(actor.system_address());
+        let is_outside = !is_plain_poll && tracker::current_actor() == 0;
+        // The system wakes its own actors when it gives one up, and other callers through its list.
+        let is_own = is_plain_poll || !is_outside && actor.executor().in_actor_task();
+        let callers = (!is_own).then_some(&actor.system.callers);
+        let only_waits = (is_plain_poll || is_outside) && self.is_plain() && self.note.is_none();
+        match self.reply.poll(callers, cx) {
+            Poll::Pending if only_waits && !actor.is_given_up() => {}
             reply => {
-                let polled = self.poll_reply(reply, actor, hold, cx);
+                let polled = self.poll_reply(reply, actor, cx);
                 if polled.is_ready() {
                     return polled;
                 }
@@ -223,7 +209,6 @@ impl<T, E> Answer<T, E> {
         &mut self,
         reply: Poll<Option<Outcome<T, E>>>,
         actor: &dyn AnyActor,
-        hold: &dyn Fn() -> Arc<dyn AnyActor>,
         cx: &mut Context<'_>,
     ) -> Poll<Result<T, AskError<E>>> {
         if reply.is_pending() && self.reply.is_done() {
@@ -239,7 +224,8 @@ impl<T, E> Answer<T, E> {
             let refused = match cycle {
                 Some(cycle) => Refused::Deadlock(cycle),
                 None if tracker::is_leaving() && actor.is_paused() => Refused::Closed,
-                None if self.is_given_up(actor, hold, cx) => Refused::Closed,
+                // It counts as dead while it blocks a thread and owns the reply channel.
+                None if actor.is_given_up() => Refused::Closed,
                 None => return Poll::Pending,
             };
             self.finish();
@@ -295,26 +281,6 @@ impl<T, E> Answer<T, E> {
         }))
     }
 
-    /// Returns true if the actor counts as dead while it blocks a thread and owns the reply channel.
-    ///
-    /// The system wakes all its actors when it abandons one, so an ask between them costs a single
-    /// check here. All other callers register for the end of the actor.
-    fn is_given_up(
-        &mut self,
-        actor: &dyn AnyActor,
-        hold: &dyn Fn() -> Arc<dyn AnyActor>,
-        cx: &Context<'_>,
-    ) -> bool {
-        if !actor.executor().in_actor_task() {
-            let watch = self.watch.get_or_insert_with(|| EndWatch {
-                actor: hold(),
-                ticket: None,
-            });
-            actor.stage.watch_for_caller(&mut watch.ticket, cx);
-        }
-        actor.is_given_up()
-    }
-
     #[inline]
     fn poll_deadline(&mut self, actor: &dyn AnyActor, cx: &mut Context<'_>) -> Poll<AskError<E>> {
         match *self.deadline {
@@ -353,15 +319,8 @@ impl<T, E> Answer<T, E> {
         self.reply.close();
         self.rare.clear();
         self.deadline.clear();
-        self.watch.clear();
         self.note.clear();
     }
-}
-
-/// Returns true if a new ask to this actor needs no other wake-up than that of its reply.
-#[inline]
-fn only_waits(actor: &Core) -> bool {
-    tracker::is_plain_poll_in(actor.system_address()) && !actor.is_given_up()
 }
 
 /// Drops a message that was not queued, and counts it as returned. Returns true if it was queued.

@@ -5,11 +5,12 @@
 
 use std::any::{Any, TypeId};
 use std::cell::RefCell;
-use std::sync::Arc;
 use std::sync::atomic::AtomicU8;
 use std::sync::atomic::Ordering::{Acquire, Release};
+use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, Waker};
 
+use crate::messaging::callers::{Callers, Listing};
 use crate::util::catch_panic;
 use crate::util::lock::{SpinMutex, spin_lock};
 
@@ -37,6 +38,8 @@ struct Slot<V> {
     /// Changed under the lock while there is a sender.
     state: AtomicU8,
     content: SpinMutex<Content<V>>,
+    /// Holds the waker of a receiver that is not an actor of the sender's system.
+    listing: OnceLock<Listing>,
     /// [`cache`], whose bound the receiver does not have.
     cache: fn(Arc<Slot<V>>),
 }
@@ -69,6 +72,7 @@ fn allocate<V: 'static>() -> Arc<Slot<V>> {
             waker: None,
             value: None,
         }),
+        listing: OnceLock::new(),
         cache,
     })
 }
@@ -132,9 +136,13 @@ impl<V> Sender<V> {
         // An open slot has no value, so this saves the code to drop one.
         std::mem::forget(std::mem::replace(&mut content.value, value));
         self.0.state.store(SENT, Release);
-        let waker = content.waker.take();
+        // A receiver that has moved between an actor and another task has left both.
+        let (waker, listed) = (content.waker.take(), self.0.take_listed());
         drop(content);
         if let Some(waker) = waker {
+            catch_panic::wake(waker);
+        }
+        if let Some(waker) = listed {
             catch_panic::wake(waker);
         }
         None
@@ -164,10 +172,19 @@ impl<V> Receiver<V> {
         Some(value)
     }
 
-    /// Ready with the value, or with None if the sender had none.
+    /// Ready with the value, or with None if the sender had none. With `callers`, that list can wake
+    /// the receiver too.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(crate) fn poll(&mut self, cx: &Context<'_>) -> Poll<Option<V>> {
-        let Some(slot) = self.0.take_if(|slot| slot.is_sent() || !slot.register(cx)) else {
+    pub(crate) fn poll(
+        &mut self,
+        callers: Option<&Arc<Callers>>,
+        cx: &Context<'_>,
+    ) -> Poll<Option<V>> {
+        let waits = |slot: &Slot<V>| match callers {
+            None => slot.register(cx),
+            Some(callers) => slot.register_in(callers, cx),
+        };
+        let Some(slot) = self.0.take_if(|slot| slot.is_sent() || !waits(slot)) else {
             return Poll::Pending;
         };
         let value = spin_lock(&slot.content).value.take();
@@ -211,6 +228,26 @@ impl<V> Slot<V> {
         is_open
     }
 
+    /// Like [`register`](Slot::register), in the place that `callers` lists.
+    #[inline]
+    fn register_in(&self, callers: &Arc<Callers>, cx: &Context<'_>) -> bool {
+        let listing = self.listing.get().unwrap_or_else(|| self.add_listing());
+        listing.register(callers, cx.waker(), || !self.is_sent())
+    }
+
+    #[cold]
+    fn add_listing(&self) -> &Listing {
+        let listing = self.listing.get_or_init(Listing::default);
+        // Either the sender finds the listing, or the receiver finds that the sender has finished.
+        drop(spin_lock(&self.content));
+        listing
+    }
+
+    #[inline]
+    fn take_listed(&self) -> Option<Waker> {
+        self.listing.get()?.take()
+    }
+
     /// Leaves an empty slot in the cache. Its sender has finished, so the state needs no lock.
     #[inline]
     fn recycle(self: Arc<Self>) {
@@ -225,6 +262,7 @@ impl<V> Slot<V> {
         let (waker, value) = (content.waker.take(), content.value.take());
         drop(content);
         catch_panic::dispose(waker);
+        catch_panic::dispose(self.take_listed());
         catch_panic::dispose(value);
     }
 }
@@ -236,7 +274,7 @@ mod tests {
     use super::*;
 
     fn poll<V>(receiver: &mut Receiver<V>) -> Poll<Option<V>> {
-        receiver.poll(&Context::from_waker(Waker::noop()))
+        receiver.poll(None, &Context::from_waker(Waker::noop()))
     }
 
     #[test]
@@ -298,11 +336,14 @@ mod tests {
                 sender.send(Some(number));
             }
         });
+        let callers = Arc::default();
         for number in 0..5_000 {
             let (sender, mut receiver) = channel();
             assert!(requests.send((number, sender)).is_ok());
             if number % 3 > 0 {
-                let value = crate::executor::block_on::wait(&mut poll_fn(|cx| receiver.poll(cx)));
+                let callers = (number % 3 == 1).then_some(&callers);
+                let mut value = poll_fn(|cx| receiver.poll(callers, cx));
+                let value = crate::executor::block_on::wait(&mut value);
                 assert_eq!(value, Ok(Some(number)));
             }
         }

@@ -223,7 +223,7 @@ impl<T, E> PendingReply<T, E> {
         }
         let actor = self.actor.0.core();
         let stopped = || Unanswered::refused(Refused::Closed, actor);
-        Poll::Ready(match ready!(self.awaited.reply.poll(cx)) {
+        Poll::Ready(match ready!(self.awaited.reply.poll(None, cx)) {
             Some(Ok(reply)) => Ok(Ok(reply)),
             Some(Err(NoReply::Failed(error))) => Ok(Err(error)),
             Some(Err(NoReply::Crashed(crash))) => {

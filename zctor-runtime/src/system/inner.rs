@@ -12,6 +12,7 @@ use crate::executor::Executor;
 use crate::executor::ticker::Ticker;
 use crate::id::ActorId;
 use crate::lifecycle::event_log::EventLog;
+use crate::messaging::callers::Callers;
 use crate::metrics::Metrics;
 use crate::metrics::clock::MeterClock;
 use crate::metrics::system::SystemMeter;
@@ -43,6 +44,7 @@ pub(crate) struct SystemInner {
     pub(crate) meter: Option<SystemMeter>,
     pub(crate) topics: Arc<Names>,
     pub(crate) tasks: Arc<Tasks>,
+    pub(crate) callers: Arc<Callers>,
     /// The names under which this system is a node of a cluster.
     pub(crate) node_names: Mutex<BTreeSet<String>>,
     /// Forwarded asks that wait.
@@ -79,6 +81,7 @@ impl SystemInner {
             meter: None,
             topics: Arc::default(),
             tasks: Arc::default(),
+            callers: Arc::default(),
             node_names: Mutex::default(),
             forwarded: Arc::default(),
             #[cfg(feature = "tracing")]

@@ -199,7 +199,6 @@ impl Executor for TokioExecutor {
     }
 
     fn in_actor_task(&self) -> bool {
-        // Each ask of a tokio task comes here.
         if !on_actor_thread() {
             return false;
         }

@@ -78,6 +78,7 @@ impl Host {
         self.put(&runner, task);
         local.seat.kept.woken(runner.number);
         runner.wake();
+        local.last_woken.set(Some(runner));
     }
 
     /// Puts a task into the empty hand of a runner, unless the system leaves the host just now.
@@ -238,7 +239,8 @@ impl RunnerTask {
         let mut idle = local.idle_runners.borrow_mut();
         let stays = idle.len() < IDLE_RUNNERS && !host.seats.is_closed();
         if stays {
-            idle.push(Arc::clone(runner));
+            let same = local.last_woken.take().filter(|it| Arc::ptr_eq(it, runner));
+            idle.push(same.unwrap_or_else(|| Arc::clone(runner)));
         }
         stays
     }

@@ -79,6 +79,9 @@ pub(super) struct Local {
     seats: Arc<Seats>,
     pub(super) seat: SeatRef,
     pub(super) idle_runners: RefCell<Vec<Arc<Runner>>>,
+    /// The runner that was last taken from that list. Most often it comes back next, and then needs
+    /// no new reference.
+    pub(super) last_woken: Cell<Option<Arc<Runner>>>,
     /// A runner is polling a task on this thread.
     pub(super) is_running: Cell<bool>,
     /// The slot was filled during the current task. It saves an atomic swap after most tasks.
@@ -154,6 +157,7 @@ impl Seats {
             seats: Arc::clone(self),
             seat,
             idle_runners: RefCell::default(),
+            last_woken: Cell::new(None),
             is_running: Cell::new(false),
             has_filled_slot: Cell::new(false),
             yielded: Cell::new(None),

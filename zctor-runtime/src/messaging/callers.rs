@@ -1,0 +1,124 @@
+//! The callers of asks that are not actors of the system, such as tokio's tasks.
+//!
+//! A killed actor that blocks its thread still owns the reply channels of its asks, so nothing would
+//! wake their callers. The system therefore lists where such callers leave their wakers, and wakes
+//! them all when it gives an actor up. A [`Listing`] belongs to a reply slot and is reused with it,
+//! so that most asks do not touch the list.
+
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex, Weak};
+use std::task::Waker;
+
+use crate::util::catch_panic;
+use crate::util::lock::{SpinMutex, lock, spin_lock};
+use crate::util::ordered_map::OrderedMap;
+
+type WakerCell = SpinMutex<Option<Waker>>;
+
+/// The list of one system.
+#[derive(Default)]
+pub(crate) struct Callers(Mutex<Cells>);
+
+#[derive(Default)]
+struct Cells {
+    all: OrderedMap<u64, Arc<WakerCell>>,
+    made: u64,
+}
+
+impl Callers {
+    /// Wakes all callers that wait. Those that go on waiting leave their wakers again.
+    pub(crate) fn wake_all(&self) {
+        let wakers = lock(&self.0).all.pick(|it| spin_lock(it).take());
+        catch_panic::wake_all(wakers);
+    }
+}
+
+/// The place for the waker of one caller. It is in the list of the system that it was last used with.
+#[derive(Default)]
+pub(crate) struct Listing {
+    waker: Arc<WakerCell>,
+    /// The address of that list, which `entry` keeps from being reused.
+    list: AtomicUsize,
+    entry: Mutex<Option<Entry>>,
+}
+
+struct Entry {
+    list: Weak<Callers>,
+    key: u64,
+}
+
+impl Drop for Entry {
+    fn drop(&mut self) {
+        if let Some(list) = self.list.upgrade() {
+            lock(&list.0).all.remove(&self.key);
+        }
+    }
+}
+
+impl Listing {
+    /// Leaves a waker, and returns true, if `waits` holds. It is tested under the lock of the waker.
+    #[inline]
+    pub(crate) fn register(
+        &self,
+        callers: &Arc<Callers>,
+        waker: &Waker,
+        waits: impl FnOnce() -> bool,
+    ) -> bool {
+        if self.list.load(Relaxed) != Arc::as_ptr(callers).addr() {
+            self.move_to(callers);
+        }
+        // Cloned and dropped without the lock.
+        let mut waker = Some(waker.clone());
+        let mut cell = spin_lock(&self.waker);
+        let waits = waits();
+        if waits {
+            std::mem::swap(&mut *cell, &mut waker);
+        }
+        drop(cell);
+        waits
+    }
+
+    #[inline]
+    pub(crate) fn take(&self) -> Option<Waker> {
+        spin_lock(&self.waker).take()
+    }
+
+    #[cold]
+    fn move_to(&self, callers: &Arc<Callers>) {
+        let mut cells = lock(&callers.0);
+        cells.made += 1;
+        let key = cells.made;
+        cells.all.insert(key, Arc::clone(&self.waker));
+        drop(cells);
+        let list = Arc::downgrade(callers);
+        *lock(&self.entry) = Some(Entry { list, key });
+        self.list.store(Arc::as_ptr(callers).addr(), Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn len(callers: &Callers) -> usize {
+        lock(&callers.0).all.len()
+    }
+
+    #[test]
+    fn listing_is_in_one_list_until_it_is_dropped() {
+        let (first, second) = (Arc::default(), Arc::default());
+        let listing = Listing::default();
+        for callers in [&first, &second, &first, &first] {
+            assert!(listing.register(callers, Waker::noop(), || true));
+        }
+        assert_eq!((len(&first), len(&second)), (1, 0));
+        second.wake_all();
+        assert!(listing.take().is_some());
+        listing.register(&first, Waker::noop(), || true);
+        first.wake_all();
+        assert!(listing.take().is_none());
+        drop(listing);
+        assert_eq!(len(&first), 0);
+    }
+}
