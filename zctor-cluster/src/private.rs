@@ -9,7 +9,7 @@ pub use serde::{Deserialize, Deserializer, Serialize, Serializer};
 pub use crate::actors::handles::{deserialize_handle, serialize_handle};
 pub use crate::codec::{
     CodecError, Compact, Evolvable, Logged, PortSink, PortSource, Reader, Remote, ReplyCodec,
-    Schema, Tags, Writer, decode_stored, encode_value, fallible_reply, field, reply,
+    Schema, Tags, Vocabulary, Writer, decode_stored, encode_value, fallible_reply, field, reply,
 };
 pub use crate::guard::{catch, dispose, lock, plain};
 pub use crate::pending::CallError;

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
 
-use super::bounded::MAX_DEPTH;
+use super::bounded::{Dialect, MAX_DEPTH};
 use super::probe::{Shape, shape_at};
 
 /// FNV-1a with 64 bits. Unlike the hashers of std, it is the same in each build.
@@ -35,7 +35,7 @@ impl Hash {
 /// Returns the fingerprint of `T`.
 pub(super) fn fingerprint<T: DeserializeOwned>() -> u64 {
     let mut walk = Walk {
-        shape_at: shape_at::<T>,
+        shape_at: |path| shape_at::<T>(path, Dialect::Compact),
         path: Vec::new(),
         known: BTreeMap::new(),
     };

@@ -12,6 +12,7 @@ use super::budget::Budget;
 use super::error::CodecError;
 use super::fingerprint::fingerprint;
 use super::lossless::{Lossless, Refusal};
+use super::probe::{Shape, shape_at};
 
 /// An encoding of serde's values.
 pub trait Format {
@@ -29,6 +30,11 @@ pub trait Format {
 
     /// Returns a hash of those properties of the type on which two nodes must agree.
     fn fingerprint<T: DeserializeOwned>() -> u64;
+
+    /// Returns the shape at a path in the type, if nodes describe their types to one another.
+    fn shape_at<T: DeserializeOwned>(_path: &[usize]) -> Option<Shape> {
+        None
+    }
 }
 
 /// The format of `#[actor(remote)]`: postcard, with the names of variants.
@@ -144,6 +150,10 @@ impl Format for Logged {
 
     fn fingerprint<T: DeserializeOwned>() -> u64 {
         0
+    }
+
+    fn shape_at<T: DeserializeOwned>(path: &[usize]) -> Option<Shape> {
+        shape_at::<T>(path, Dialect::Evolvable)
     }
 }
 

@@ -3,7 +3,8 @@
 //! Begin with `remote.rs`: the trait that `#[actor(remote)]` implements. Generated code lists the
 //! variants and their fields, and `message.rs` lays them out. Each value is in one of the two
 //! formats of `format.rs`; it is encoded through `lossless.rs` and decoded through `bounded.rs`.
-//! Nodes compare their enums by `schema.rs`. Of the crate, the folder uses only `guard.rs`.
+//! Nodes compare their enums by `schema.rs`, and replicas theirs by `vocabulary.rs` and
+//! `conformance.rs`. Of the crate, the folder uses only `guard.rs`.
 
 #[cfg(doctest)]
 #[doc = include_str!("../../../docs/cluster-messages.md")]
@@ -11,6 +12,7 @@ struct Guide;
 
 mod bounded;
 mod budget;
+mod conformance;
 mod error;
 mod fingerprint;
 mod format;
@@ -21,6 +23,7 @@ mod remote;
 mod schema;
 mod values;
 mod variant;
+mod vocabulary;
 
 pub use error::CodecError;
 pub(crate) use format::decode_value;
@@ -29,3 +32,4 @@ pub use message::{Reader, Writer};
 pub use remote::{PortSink, PortSource, Remote, Tags};
 pub use schema::Schema;
 pub use values::{ReplyCodec, fallible_reply, field, reply};
+pub use vocabulary::Vocabulary;

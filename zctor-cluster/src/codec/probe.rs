@@ -26,7 +26,7 @@ type Names = &'static [&'static str];
 
 /// One level of a type.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Shape {
+pub struct Shape {
     pub(super) kind: &'static str,
     /// The number of inner types.
     pub(super) parts: usize,
@@ -58,12 +58,13 @@ impl Shape {
 }
 
 /// Returns the shape at `path` in `T`, or `None` if `T` does not let a probe get there.
-pub(super) fn shape_at<T: DeserializeOwned>(path: &[usize]) -> Option<Shape> {
+pub(super) fn shape_at<T: DeserializeOwned>(path: &[usize], dialect: Dialect) -> Option<Shape> {
     FILLERS.iter().find_map(|filler| {
         let found = &Cell::new(None);
         let probe = Probe {
             path,
             filler,
+            dialect,
             found,
         };
         let _ = catch_unwind(AssertUnwindSafe(|| drop(T::deserialize(probe))));
@@ -75,6 +76,7 @@ pub(super) fn shape_at<T: DeserializeOwned>(path: &[usize]) -> Option<Shape> {
 struct Probe<'a> {
     path: &'a [usize],
     filler: &'static [u8],
+    dialect: Dialect,
     found: &'a Cell<Option<Shape>>,
 }
 
@@ -187,7 +189,7 @@ impl<'de> Deserializer<'de> for Probe<'_> {
     }
 
     fn is_human_readable(&self) -> bool {
-        false
+        self.dialect == Dialect::Evolvable
     }
 }
 
@@ -297,6 +299,11 @@ impl<'a, 'de> EnumAccess<'de> for Parts<'a> {
         self,
         seed: S,
     ) -> Result<(S::Value, Probe<'a>), CodecError> {
+        // The names include aliases, so a place among them may be that of another variant.
+        if let Some(name) = self.name.filter(|_| self.probe.is_human_readable()) {
+            let name = BorrowedStrDeserializer::<CodecError>::new(name);
+            return Ok((seed.deserialize(name)?, self.probe));
+        }
         let index = U64Deserializer::<CodecError>::new(self.before.ok_or_else(done)? as u64);
         Ok((seed.deserialize(index)?, self.probe))
     }

@@ -9,6 +9,7 @@ use super::error::CodecError;
 use super::fingerprint::Hash;
 use super::format::{Compact, Format, read_all};
 use super::values::{Codec, ReplyCodec};
+use super::vocabulary::{ShapeAt, Vocabulary};
 use crate::guard::plain;
 
 /// The number of differences that a mismatch lists.
@@ -28,13 +29,28 @@ pub struct Variant {
     fields: u64,
     /// The answer of an ask, and its declared error.
     reply: Option<(u64, Option<u64>)>,
+    #[serde(skip)]
+    probes: Probes,
 }
+
+/// The ways to look into the type of each field. Only the schema's own node has them.
+#[derive(Clone, Debug, Default)]
+struct Probes(Vec<(String, ShapeAt)>);
+
+impl PartialEq for Probes {
+    fn eq(&self, _: &Probes) -> bool {
+        true
+    }
+}
+
+impl Eq for Probes {}
 
 impl Variant {
     /// Adds the next field.
     pub fn field<T>(&mut self, tag: &str, codec: Codec<T>) {
         let named = Hash::NEW.number(self.fields).text(tag);
         self.fields = named.number((codec.fingerprint)()).0;
+        self.probes.0.push((tag.to_owned(), codec.shape_at));
     }
 
     /// Makes the variant an ask.
@@ -77,6 +93,13 @@ impl Schema {
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
+    }
+
+    /// Describes the messages of a replicated actor. This calls `Deserialize` of their types.
+    #[must_use]
+    pub fn vocabulary(&self) -> Vocabulary {
+        let variants = self.variants.iter();
+        Vocabulary::of(variants.map(|(tag, variant)| (tag, &variant.probes.0[..])))
     }
 
     /// Encodes the schema.

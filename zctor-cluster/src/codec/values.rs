@@ -10,6 +10,7 @@ use serde::de::{DeserializeOwned, Deserializer, Visitor};
 
 use super::error::CodecError;
 use super::format::{Format, Read, read_all};
+use super::vocabulary::ShapeAt;
 
 /// The operations on the values of one type, in one format.
 pub struct Codec<T> {
@@ -18,6 +19,7 @@ pub struct Codec<T> {
     /// Returns the value of a field that was not sent, if the type is an `Option`.
     pub(super) absent: fn() -> Option<T>,
     pub(super) fingerprint: fn() -> u64,
+    pub(super) shape_at: ShapeAt,
 }
 
 /// Type that can be a field of a message to another node.
@@ -41,6 +43,7 @@ impl<T: Serialize + DeserializeOwned> RemoteField for T {
             read: F::read,
             absent: || F::EVOLVABLE.then(|| T::deserialize(Absent).ok())?,
             fingerprint: F::fingerprint::<T>,
+            shape_at: F::shape_at::<T>,
         }
     }
 }
