@@ -49,6 +49,8 @@ struct OpenRequest {
     /// The start of the present wait for the answer.
     awaited: Instant,
     node: String,
+    /// The leader to which `node` was asked to relay.
+    relay: Option<String>,
 }
 
 pub(super) struct Lane {
@@ -154,7 +156,7 @@ impl Lane {
     pub(super) fn tick(&mut self, now: Instant) {
         if self.silent_at().is_some_and(|at| at <= now) {
             self.has_found = true;
-            self.target.timed_out(now);
+            self.target.timed_out(self.access != Access::Stale, now);
             self.rewind();
         }
         while self.give_up_at().is_some_and(|at| at <= now) {
@@ -205,7 +207,7 @@ impl Lane {
         if self.access == Access::Stale {
             self.target.prefer_home();
         }
-        self.target.choose(nodes);
+        self.target.choose(nodes, now);
         self.window.advance(self.applied);
         if self.await_again(now) {
             return self.next(before, now, nodes);
@@ -217,10 +219,18 @@ impl Lane {
             sent: now,
             awaited: now,
             node: node.to_owned(),
+            relay: self.target.relay().map(str::to_owned),
         };
         self.requests += 1;
         self.current.insert(self.requests, open);
-        Some((self.requests, node, call))
+        Some((self.requests, node, self.routed(call)))
+    }
+
+    fn routed(&self, call: Call) -> Call {
+        match self.target.relay() {
+            Some(leader) => call.relayed_to(leader),
+            None => call,
+        }
     }
 
     /// Returns true if the target still works on the next message, and waits for that request.
@@ -228,6 +238,7 @@ impl Lane {
     fn await_again(&mut self, now: Instant) -> bool {
         let is_next = |_: &u64, it: &mut OpenRequest| {
             it.node == self.target.node()
+                && it.relay.as_deref() == self.target.relay()
                 && now < it.sent + GIVE_UP_AFTER / 2
                 && self.window.skip(&it.numbers)
         };
@@ -270,7 +281,7 @@ impl Lane {
         };
         Some((
             self.target.node(),
-            Call::Propose(self.request(Operation::Close(session))),
+            self.routed(Call::Propose(self.request(Operation::Close(session)))),
         ))
     }
 
@@ -284,8 +295,11 @@ impl Lane {
         self.has_found |= !matches!(result, Err(CallError::NotSent));
         let step = match result {
             Ok(bytes) | Err(CallError::Refused(bytes)) => self.respond(&open, &bytes, now),
-            Err(CallError::Unknown) => Step::Move(None),
-            Err(CallError::NotSent) => self.refused(&open, None),
+            Err(CallError::Unknown) => Step::Bypass,
+            Err(CallError::NotSent) => {
+                self.refused(&open, None);
+                Step::Bypass
+            }
             Err(CallError::NotLeader(leader)) => self.refused(&open, leader),
             Err(CallError::DiskFull) => {
                 let step = self.refused(&open, Some(self.target.node().to_owned()));
@@ -302,6 +316,10 @@ impl Lane {
             Step::Repeat if is_current => self.rewind(),
             Step::Move(leader) if is_current => {
                 self.target.failed(leader, now);
+                self.rewind();
+            }
+            Step::Bypass if is_current => {
+                self.target.not_reached(self.access != Access::Stale, now);
                 self.rewind();
             }
             _ => {}
@@ -363,4 +381,6 @@ enum Step {
     Repeat,
     /// Send them to this node, or search for one.
     Move(Option<String>),
+    /// Search for another node, as this one was not reached.
+    Bypass,
 }

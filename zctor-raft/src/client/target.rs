@@ -1,4 +1,6 @@
 //! The choice of the node that a lane sends to, and of its pauses and time limits.
+//!
+//! If a follower names a leader that has just given no answer, that follower is asked to relay.
 
 use std::time::{Duration, Instant};
 
@@ -6,11 +8,20 @@ use std::time::{Duration, Instant};
 const MIN_SILENCE: Duration = Duration::from_millis(250);
 const MAX_SILENCE: Duration = Duration::from_secs(2);
 
+/// The time after which a leader is tried again without a relay.
+const RELAY_FOR: Duration = Duration::from_secs(10);
+
 pub(super) struct Target {
     home: String,
     node: String,
     /// The node to go back to if `home` refuses a stale query.
     fallback: Option<String>,
+    /// The leader to which `node` relays, and the end of that.
+    relay: Option<(String, Instant)>,
+    /// True if another node has named `node` as the leader.
+    is_named: bool,
+    /// The last leader that was named, and has not answered.
+    unreached: Option<String>,
     /// True if `node` has failed without naming a leader.
     must_move: bool,
     /// The node that the search has tried last.
@@ -27,6 +38,9 @@ impl Target {
             home: home.to_owned(),
             node: home.to_owned(),
             fallback: None,
+            relay: None,
+            is_named: false,
+            unreached: None,
             must_move: false,
             searched: home.to_owned(),
             failures: 0,
@@ -36,7 +50,8 @@ impl Target {
     }
 
     /// Chooses the node for the next request. The search goes through all nodes by name.
-    pub(super) fn choose(&mut self, nodes: &dyn Fn() -> Vec<String>) {
+    pub(super) fn choose(&mut self, nodes: &dyn Fn() -> Vec<String>, now: Instant) {
+        self.relay.take_if(|(_, end)| *end <= now);
         if std::mem::take(&mut self.must_move) {
             let others = nodes().into_iter().filter(|it| *it != self.node);
             if let Some((_, next)) = others.map(|it| (it <= self.searched, it)).min() {
@@ -48,6 +63,11 @@ impl Target {
 
     pub(super) fn node(&self) -> &str {
         &self.node
+    }
+
+    /// Returns the leader to which the node is to pass requests on.
+    pub(super) fn relay(&self) -> Option<&str> {
+        self.relay.as_ref().map(|(leader, _)| &**leader)
     }
 
     pub(super) fn is_home(&self, node: &str) -> bool {
@@ -81,22 +101,37 @@ impl Target {
     }
 
     pub(super) fn answered(&mut self, latency: Duration) {
-        self.failures = 0;
+        (self.failures, self.unreached) = (0, None);
         self.silence = latency.saturating_mul(3).clamp(MIN_SILENCE, MAX_SILENCE);
     }
 
     pub(super) fn failed(&mut self, leader: Option<String>, now: Instant) {
         (self.failures, self.failed_at) = (self.failures.saturating_add(1), now);
+        (self.relay, self.is_named) = (None, false);
+        if let Some(leader) = self.unreached.take_if(|it| Some(&*it) == leader.as_ref())
+            && leader != self.node
+        {
+            self.relay = Some((leader, now + RELAY_FOR));
+            return;
+        }
         let leader = self.fallback.take().or(leader);
         // Outdated replicas may name one another, so the search goes on now and then.
         match leader.filter(|_| !self.failures.is_multiple_of(7)) {
-            Some(leader) => self.node = leader,
+            Some(leader) => (self.node, self.is_named) = (leader, true),
             None => self.must_move = true,
         }
     }
 
-    pub(super) fn timed_out(&mut self, now: Instant) {
-        self.silence = (self.silence * 5 / 4).min(MAX_SILENCE);
+    /// Notes that the node has not answered. `may_relay` is false where any replica will do.
+    pub(super) fn not_reached(&mut self, may_relay: bool, now: Instant) {
+        if may_relay && self.is_named {
+            self.unreached = Some(self.node.clone());
+        }
         self.failed(None, now);
+    }
+
+    pub(super) fn timed_out(&mut self, may_relay: bool, now: Instant) {
+        self.silence = (self.silence * 5 / 4).min(MAX_SILENCE);
+        self.not_reached(may_relay, now);
     }
 }

@@ -3,6 +3,8 @@
 use std::io::{self, Read, Write};
 use std::time::SystemTime;
 
+use zctor_cluster::__private::Vocabulary;
+
 use super::format::Outcome;
 use super::halt::HaltKind;
 
@@ -34,6 +36,7 @@ pub(crate) trait Application: Send {
 pub(crate) struct Decoders {
     /// The tag of the enum.
     pub(crate) protocol: String,
+    pub(crate) vocabulary: fn() -> Vocabulary,
     /// Decodes a message, and drops it.
     pub(crate) message: fn(&[u8]) -> Result<(), String>,
     /// Decodes a state, and drops it.

@@ -4,7 +4,7 @@ use std::io::{self, Read};
 use std::time::SystemTime;
 
 use serde::de::DeserializeOwned;
-use zctor_cluster::__private::plain;
+use zctor_cluster::__private::{Vocabulary, plain};
 
 use super::application::Decoders;
 use super::format::{
@@ -20,18 +20,19 @@ impl Gate {
     /// Returns the entry for a request, or else the response that refuses it.
     ///
     /// An unknown command becomes a placeholder and is not refused here: an earlier leader may have
-    /// accepted it, and only the session can tell.
+    /// accepted it, and only the session can tell. So does a command that `admit` refuses.
     pub(crate) fn stamp(
         &self,
         request: &[u8],
         now: SystemTime,
         seed: u64,
+        admit: &dyn Fn(&[u8]) -> Result<(), String>,
     ) -> Result<Vec<u8>, Vec<u8>> {
         let mut operation = self.open(request).map_err(|refusal| encode(&refusal))?;
         if let Operation::Commands(commands) = &mut operation {
             for message in &mut commands.messages {
                 if let Message::Encoded(bytes) = message
-                    && let Err(error) = (self.0.message)(bytes)
+                    && let Err(error) = (self.0.message)(bytes).and_then(|()| admit(bytes))
                 {
                     *message = Message::Undecodable(format!("{UNDECODABLE}{error}"));
                 }
@@ -42,6 +43,11 @@ impl Gate {
             seed,
             operation,
         }))
+    }
+
+    /// Describes the messages that this version can decode.
+    pub(crate) fn vocabulary(&self) -> Vocabulary {
+        (self.0.vocabulary)()
     }
 
     /// Checks that a snapshot can be read back.

@@ -61,6 +61,7 @@ impl Group {
     pub(crate) fn new() -> Group {
         let applied = Applied::default();
         let decoders = Decoders {
+            vocabulary: Default::default,
             protocol: "Echo".to_owned(),
             message: |bytes| {
                 (bytes != b"new")
@@ -79,7 +80,11 @@ impl Group {
 
     pub(crate) fn propose(&mut self, request: &[u8]) -> Bytes {
         self.index += 1;
-        let entry = self.machine.gate().stamp(request, self.time, 7).unwrap();
+        let entry = self
+            .machine
+            .gate()
+            .stamp(request, self.time, 7, &|_| Ok(()))
+            .unwrap();
         self.machine.apply(self.index, &entry).unwrap().into()
     }
 
@@ -263,7 +268,11 @@ fn entry_of_newer_format_halts_with_its_index() {
 fn halted_machine_is_neither_read_nor_saved() {
     let mut group = Group::new();
     let bad = request(commands(group.open(), 0, 0, &["panic"]));
-    let entry = group.machine.gate().stamp(&bad, group.time, 0).unwrap();
+    let entry = group
+        .machine
+        .gate()
+        .stamp(&bad, group.time, 0, &|_| Ok(()))
+        .unwrap();
     let halt = group.machine.apply(2, &entry).unwrap_err();
     assert_eq!(group.machine.apply(3, b"\x01\x05\x07\x00"), Err(halt));
     assert_eq!(

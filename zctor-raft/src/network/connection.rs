@@ -4,11 +4,12 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
+use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::future::{BoxFuture, Either, select};
-use futures_util::stream::{BoxStream, Stream, StreamExt};
+use futures_util::future::{BoxFuture, Either, FutureExt, select};
+use futures_util::stream::{self, BoxStream, Stream, StreamExt};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption};
 use openraft::raft::{
@@ -16,12 +17,11 @@ use openraft::raft::{
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::alias::SnapshotOf;
-use openraft::{ErrorSubject, ErrorVerb};
-use openraft::{RaftNetworkFactory, RaftNetworkV2, ToStorageResult};
+use openraft::{RaftNetworkFactory, RaftNetworkV2};
 
-use super::Peers;
 use super::pipeline::{Answer, Pipeline};
 use super::wire::{Append, Request, Response, Rpc};
+use super::{Controls, Peers};
 use crate::storage::StoredSnapshot;
 use crate::types::{MemberId, Types, Vote};
 
@@ -36,8 +36,7 @@ pub(crate) struct Network {
     pub(crate) backoff: Duration,
     /// The time without an answer after which a stream of appends is given up.
     pub(crate) stall_limit: Duration,
-    /// Has one weak reference for each snapshot that a member is receiving or loading.
-    pub(crate) transfers: Arc<()>,
+    pub(crate) controls: Arc<Controls>,
     /// Called with a node that lacks entries which it has acknowledged.
     pub(crate) on_loss: Arc<dyn Fn(&str) + Send + Sync>,
 }
@@ -46,7 +45,8 @@ pub(crate) struct Connection {
     network: Network,
     member: MemberId,
     node: String,
-    append_as: fn(Append) -> Rpc,
+    /// False for the connection of the heartbeats.
+    sends_entries: bool,
     progress: Arc<Progress>,
 }
 
@@ -66,7 +66,7 @@ impl RaftNetworkFactory<Types> for Network {
             network: self.clone(),
             member,
             node: node.clone(),
-            append_as: Rpc::Append,
+            sends_entries: true,
             progress: Arc::new(Progress {
                 next: AtomicU64::new(0),
                 on_loss: Box::new(move || on_loss(&name)),
@@ -76,7 +76,7 @@ impl RaftNetworkFactory<Types> for Network {
 
     async fn new_heartbeat_client(&mut self, member: MemberId, node: &String) -> Connection {
         Connection {
-            append_as: Rpc::Heartbeat,
+            sends_entries: false,
             ..self.new_client(member, node).await
         }
     }
@@ -94,6 +94,14 @@ impl Connection {
         async { response.await.unwrap_or(Response::Refused) }
     }
 
+    /// Like [`send`](Connection::send), for a request that renews the lease of the leader of `term`.
+    fn send_as_leader(&self, term: u64, rpc: Rpc) -> impl Future<Output = Response> + Send + use<> {
+        match self.network.controls.is_muted(term, self.member) {
+            true => Either::Left(std::future::ready(Response::Refused)),
+            false => Either::Right(self.send(rpc)),
+        }
+    }
+
     fn append(&self, request: AppendEntriesRequest<Types>) -> Answer {
         // openraft 0.10.0-alpha.37 can pair the vote of an old stream with a later term's commit.
         let term = request.vote.leader_id.term;
@@ -108,12 +116,20 @@ impl Connection {
             .last()
             .map(|it| it.log_id)
             .or(request.prev_log_id);
-        let response = self.send((self.append_as)(Append {
-            vote: request.vote.into(),
-            previous: request.prev_log_id.map(Into::into),
-            committed: committed.map(Into::into),
-            entries: request.entries.into_iter().map(Into::into).collect(),
-        }));
+        let rpc = if self.sends_entries {
+            Rpc::Append
+        } else {
+            Rpc::Heartbeat
+        };
+        let response = self.send_as_leader(
+            term,
+            rpc(Append {
+                vote: request.vote.into(),
+                previous: request.prev_log_id.map(Into::into),
+                committed: committed.map(Into::into),
+                entries: request.entries.into_iter().map(Into::into).collect(),
+            }),
+        );
         Box::pin(async move {
             match response.await {
                 Response::Done => {
@@ -182,13 +198,12 @@ impl Connection {
         };
         // Nothing is read for a member that is away.
         send_part(0, Bytes::new()).await?;
-        let _counted = Arc::downgrade(&self.network.transfers);
+        let _counted = self.network.controls.count_transfer();
         let mut offset = 0;
         while offset < data.len() {
             let bytes = data.read_at(offset, self.network.snapshot_part).await;
-            let bytes = bytes
-                .map_err(std::io::Error::from)
-                .sto_res(|| (ErrorSubject::<Types>::Snapshot(None), ErrorVerb::Read))?;
+            // A storage error would stop the leader. It replaces the file, and openraft tries again.
+            let bytes = bytes.map_err(|error| Unreachable::new(&error))?;
             let length = bytes.len() as u64;
             send_part(offset, bytes.into()).await?;
             offset += length;
@@ -199,7 +214,7 @@ impl Connection {
             meta: meta.into(),
             checksum: data.checksum(),
         };
-        match self.send(end).await {
+        match self.send_as_leader(vote.leader_id.term, end).await {
             Response::Vote(vote) => Ok(SnapshotResponse::new(vote.into())),
             _ => Err(unanswered().into()),
         }
@@ -226,8 +241,18 @@ impl RaftNetworkV2<Types> for Connection {
         S: Stream<Item = AppendEntriesRequest<Types>> + Send + Unpin + 'static,
     {
         let limit = self.network.stall_limit;
-        let pipeline = Pipeline::new(input.boxed(), Box::new(|it| self.append(it)), limit);
-        Box::pin(std::future::ready(Ok(pipeline.boxed())))
+        let this = &*self;
+        let mut pipeline = Pipeline::new(input.boxed(), Box::new(|it| this.append(it)), limit);
+        let lacks = |index| this.progress.next.load(Relaxed) <= index;
+        let mut left_behind = Box::pin(this.network.controls.left_behind(lacks).fuse());
+        let answers = stream::poll_fn(move |cx| {
+            if this.sends_entries && left_behind.poll_unpin(cx).is_ready() {
+                let error = Unreachable::from_string("the member lags too far behind");
+                return Poll::Ready(Some(Err(error.into())));
+            }
+            pipeline.poll_next_unpin(cx)
+        });
+        Box::pin(std::future::ready(Ok(answers.boxed())))
     }
 
     async fn vote(

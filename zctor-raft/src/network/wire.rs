@@ -49,6 +49,22 @@ pub(crate) enum Request {
     ReadIndex {
         group: u64,
     },
+    /// Asks a voter whether it could win an election.
+    CanLead {
+        group: u64,
+    },
+    /// Asks a voter whether it could store a vote.
+    TestDisk {
+        group: u64,
+        member: MemberId,
+    },
+    /// Tells a member what the sender can decode, and asks what that member can.
+    Announce {
+        group: u64,
+        from: MemberId,
+        to: MemberId,
+        vocabulary: Bytes,
+    },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -71,6 +87,9 @@ pub(crate) enum Response {
     Identity(Identity),
     Unchanged(Unchanged),
     Index(u64),
+    /// The answer to `CanLead` and `TestDisk`.
+    Fit(bool),
+    Vocabulary(Bytes),
 }
 
 /// A request of a client, in the format of `machine/`.
@@ -79,6 +98,43 @@ pub(crate) enum Call {
     Propose(Bytes),
     Query(Bytes),
     StaleQuery(Bytes),
+    /// A proposal or query for a leader that the client does not reach. A follower passes it on.
+    Relay {
+        leader: String,
+        is_query: bool,
+        request: Bytes,
+    },
+}
+
+impl Call {
+    /// Returns a proposal or query as one that a follower passes on to `leader`.
+    pub(crate) fn relayed_to(self, leader: &str) -> Call {
+        let (is_query, request) = match self {
+            Call::Propose(request) => (false, request),
+            Call::Query(request) => (true, request),
+            other => return other,
+        };
+        Call::Relay {
+            leader: leader.to_owned(),
+            is_query,
+            request,
+        }
+    }
+
+    /// Returns the call itself, and the leader to which it is to be passed on.
+    pub(crate) fn unwrapped(self) -> (Call, Option<String>) {
+        match self {
+            Call::Relay {
+                leader,
+                is_query,
+                request,
+            } => {
+                let call = if is_query { Call::Query } else { Call::Propose };
+                (call(request), Some(leader))
+            }
+            other => (other, None),
+        }
+    }
 }
 
 /// The failure of a [`Call`]. Only after `Unknown` can it be in the log.

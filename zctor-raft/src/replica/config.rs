@@ -34,7 +34,7 @@ pub struct Config {
     pub(super) snapshot_bytes: u64,
     pub(super) snapshot_age: Duration,
     pub(super) snapshot_part: usize,
-    keep_entries: u64,
+    pub(super) keep_entries: u64,
 }
 
 impl Config {

@@ -12,6 +12,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest,
 };
 use zctor::{Reply, handlers};
+use zctor_cluster::__private::lock;
 
 use super::member::{Member, Raft};
 use super::state::Snapshot;
@@ -65,7 +66,12 @@ impl Member {
                 let raft = self
                     .raft_of(group)
                     .filter(|_| self.is_checked.load(Relaxed))?;
-                let result = self.serve(raft, call).await;
+                let result = match call.unwrapped() {
+                    (call, Some(leader)) if self.other_leader_is(&leader) => {
+                        Box::pin(self.relay(&leader, group, call)).await
+                    }
+                    (call, _) => self.serve(raft, call).await,
+                };
                 Some(Response::Client { group, result })
             }
             Request::Raft { group, member, rpc } => {
@@ -95,6 +101,25 @@ impl Member {
                 let result = Box::pin(self.lead_change(raft, change, is_repeated)).await;
                 Some(result.map_or_else(Response::Unchanged, |()| Response::Done))
             }
+            Request::CanLead { group } => Some(Response::Fit(
+                self.raft_of(group).is_some() && Box::pin(self.can_lead(group)).await,
+            )),
+            Request::TestDisk { group, member } => {
+                let is_meant = self.raft_of(group).is_some() && member == self.store.id();
+                Some(Response::Fit(
+                    is_meant && Box::pin(self.has_working_disk()).await,
+                ))
+            }
+            Request::Announce {
+                group,
+                from,
+                to,
+                vocabulary,
+            } => {
+                self.raft_of(group).filter(|it| *it.node_id() == to)?;
+                let own = lock(&self.versions).record(from, vocabulary);
+                Some(Response::Vocabulary(own))
+            }
         }
     }
 
@@ -109,27 +134,62 @@ impl Member {
                 confirmed.map_err(|_| self.not_leader())?;
                 self.query(&request, false).await
             }
+            Call::Relay { .. } => Err(CallError::NotSent),
         }
+    }
+
+    /// Returns the leader, if it is another node and was heard lately.
+    fn other_live_leader(&self) -> Option<String> {
+        let status = self.status();
+        status
+            .leader
+            .filter(|it| status.has_majority && it != self.node())
+    }
+
+    fn other_leader_is(&self, node: &str) -> bool {
+        self.other_live_leader().is_some_and(|it| it == node)
     }
 
     fn not_leader(&self) -> CallError {
-        CallError::NotLeader(self.status().leader.filter(|it| it != self.node()))
+        CallError::NotLeader(self.other_live_leader())
+    }
+
+    /// Passes a call on. It is queued in the first poll, and so keeps its order.
+    async fn relay(&self, leader: &str, group: u64, call: Call) -> Result<Bytes, CallError> {
+        let group = Some(group);
+        match self
+            .peers
+            .request(leader, &Request::Client { group, call })
+            .await?
+        {
+            Response::Client { result, .. } => result,
+            Response::Refused => Err(CallError::NotLeader(None)),
+            _ => Err(CallError::Unknown),
+        }
     }
 
     async fn propose(&self, raft: &Raft, request: &[u8]) -> Result<Bytes, CallError> {
-        if self.store.is_full() {
-            return Err(CallError::DiskFull);
-        }
-        // Followers commit without this disk, so its entries would gather in memory.
-        if self.store.is_backlogged() {
-            return Err(CallError::NotLeader(Some(self.node().to_owned())));
+        let is_full = self.store.is_full();
+        // Followers commit without a slow disk, so its entries would gather in memory.
+        if is_full || self.store.is_backlogged() {
+            // A replica that cannot store a vote does not learn that it was replaced.
+            return Err(if !self.has_majority(&self.metrics()) {
+                CallError::NotLeader(None)
+            } else if is_full && self.has_no_heir.load(Relaxed) {
+                CallError::DiskFull
+            } else {
+                CallError::NotLeader(Some(self.node().to_owned()))
+            });
         }
         // From a node with a higher limit. An entry that fits into no append would block the log.
         if request.len() > self.peers.max_bytes() {
             return Err(CallError::NotSent);
         }
         let system = self.system();
-        let payload = self.gate.stamp(request, system.time(), system.random());
+        let admit = self.majority_can_decode();
+        let payload = self
+            .gate
+            .stamp(request, system.time(), system.random(), &admit);
         let payload = payload.map_err(|answer| CallError::Refused(answer.into()))?;
         match raft.client_write(Payload(payload.into())).await {
             Ok(response) => Ok(fit(
@@ -180,7 +240,7 @@ impl Member {
             Rpc::Heartbeat(request) => {
                 let response = heartbeat(raft, request, self.admits_heartbeat()).await;
                 if let Some(Response::Done) = response {
-                    self.has_heard.store(true, Relaxed);
+                    self.heard_leader();
                     self.is_removed.store(false, Relaxed);
                 }
                 response

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 use futures_util::future::{Either, select};
-use openraft_rt::{Instant, WatchReceiver, WatchSender};
+use openraft_rt::{WatchReceiver, WatchSender};
 use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore, mpsc, oneshot};
 use zctor::__private::remote::spawn_service;
 use zctor::__private::{LogEntry, Phase, ShutdownHook};
@@ -18,10 +18,11 @@ use super::member::{Member, Raft, Topic};
 use super::seed::{self, Backup};
 use super::state::{State, Stopper};
 use super::status::voters_warning;
+use super::versions::Versions;
 use super::{Config, ReplicaError, Role, Status};
 use crate::machine::Machine;
 use crate::network::wire::{RaftEndpoint, RaftEndpointHandle};
-use crate::network::{Network, Peers};
+use crate::network::{Controls, Network, Peers};
 use crate::runtime::{Scope, sleep, watch};
 use crate::storage::Store;
 
@@ -164,6 +165,8 @@ impl Launch {
                 return Err(error);
             }
         };
+        let vocabulary = machine.gate().vocabulary();
+        let versions = Versions::new(vocabulary, store.announcements().await);
         let member = Member {
             name,
             config,
@@ -179,11 +182,14 @@ impl Launch {
             client_budget: Semaphore::new(WAITING_BYTES),
             member_budget: Semaphore::new(WAITING_BYTES),
             heartbeats: Mutex::default(),
-            transfers: Arc::default(),
+            controls: Arc::new(Controls::new()),
+            versions: Mutex::new(versions),
             group: OnceCell::new_with(group),
             adopted: Notify::new(),
             raft: OnceLock::new(),
-            has_heard: AtomicBool::new(false),
+            heard_at: Mutex::default(),
+            has_no_heir: AtomicBool::new(false),
+            is_unrepaired: AtomicBool::new(false),
             is_removed: AtomicBool::new(false),
             changing: AsyncMutex::default(),
             snapshotting: AsyncMutex::default(),
@@ -261,7 +267,7 @@ impl Member {
             }
         };
         let network = Network {
-            transfers: Arc::clone(&self.transfers),
+            controls: Arc::clone(&self.controls),
             on_loss: Arc::new(on_loss),
             peers: self.peers.clone(),
             group: group.id,
@@ -279,11 +285,16 @@ impl Member {
             self.state.clone(),
         );
         let raft = raft.await.map_err(|it| self.cause(it))?;
+        let (scope, member) = (&self.scope, || Arc::clone(self));
+        scope.spawn(member().pause_ticks_while_blocked(raft.clone()));
         // The first metrics are out when the first request is answered.
         raft.is_initialized().await.map_err(|it| self.cause(it))?;
         self.raft.set(raft.clone()).ok();
-        self.scope.spawn(Arc::clone(self).keep_snapshots());
-        self.scope.spawn(Arc::clone(self).watch_raft(raft));
+        scope.spawn(member().keep_log_short(raft.clone()));
+        scope.spawn(member().watch_contact());
+        scope.spawn(member().hand_over_when_unfit(raft.clone()));
+        scope.spawn(member().exchange_versions(group.id));
+        scope.spawn(member().watch_raft(raft));
         Ok(())
     }
 
@@ -321,14 +332,7 @@ impl Member {
             let metrics = self.metrics();
             self.drop_old_parts(metrics.current_term);
             self.complete_change(raft).await;
-            self.transfer_if_backlogged().await;
-            let limit = self.config.election_timeout;
-            let has_majority = metrics
-                .last_quorum_acked
-                .is_some_and(|it| it.elapsed() < limit);
-            if !self.has_heard.swap(false, Relaxed)
-                && (!has_majority || self.may_lead_foreign_group())
-            {
+            if !self.has_majority(&metrics) || raft.is_leader() && self.may_lead_foreign_group() {
                 self.check_group().await?;
             }
         }

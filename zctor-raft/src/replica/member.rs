@@ -5,19 +5,22 @@ use std::fmt;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Instant;
 
-use openraft::RaftMetrics;
 use openraft_rt::WatchReceiver;
 use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore};
 use zctor::__private::LogEntry;
 use zctor::System;
+use zctor_cluster::__private::lock;
 
 use super::heartbeats::Throttle;
 use super::state::{State, Stopper};
+use super::status::Metrics;
+use super::versions::Versions;
 use super::{Config, ReplicaError, Role, Status};
 use crate::machine::Gate;
-use crate::network::Peers;
 use crate::network::wire::Group;
+use crate::network::{Controls, Peers};
 use crate::runtime::Scope;
 use crate::storage::{SnapshotWriter, Store};
 use crate::types::Types;
@@ -43,16 +46,20 @@ pub(super) struct Member {
     pub(super) client_budget: Semaphore,
     pub(super) member_budget: Semaphore,
     pub(super) heartbeats: Mutex<Throttle>,
-    /// Shared with `Network::transfers`.
-    pub(super) transfers: Arc<()>,
+    pub(super) controls: Arc<Controls>,
+    pub(super) versions: Mutex<Versions>,
     /// Set when the group is on the disk.
     pub(super) group: OnceCell<Group>,
     /// Signals that `group` is set.
     pub(super) adopted: Notify,
     /// Set after `group`.
     pub(super) raft: OnceLock<Raft>,
-    /// Set by each heartbeat, and cleared by the check for silence.
-    pub(super) has_heard: AtomicBool,
+    /// The time of the last heartbeat of a leader.
+    pub(super) heard_at: Mutex<Option<Instant>>,
+    /// True while this replica leads although it is unfit, since no other voter could.
+    pub(super) has_no_heir: AtomicBool,
+    /// True while damaged data cannot be replaced by a snapshot.
+    pub(super) is_unrepaired: AtomicBool,
     /// True if other members have reported a removal that is not in this log.
     pub(super) is_removed: AtomicBool,
     /// Held by the leader during a change of the members.
@@ -81,6 +88,8 @@ pub(super) enum Topic {
     Loss,
     Disk,
     Snapshot,
+    Contact,
+    Lag,
 }
 
 impl Member {
@@ -100,15 +109,27 @@ impl Member {
             .and(self.raft.get())
     }
 
-    pub(super) fn metrics(&self) -> RaftMetrics<Types> {
+    pub(super) fn metrics(&self) -> Metrics {
         match self.raft.get() {
             Some(raft) => raft.metrics().borrow_watched().clone(),
-            None => RaftMetrics::new_initial(self.store.id()),
+            None => Metrics::new_initial(self.store.id()),
         }
     }
 
+    /// Returns false before this replica is added, and after its removal.
+    pub(super) fn is_member(&self, metrics: &Metrics) -> bool {
+        metrics.membership_config.get_node(&metrics.id).is_some() && !self.is_removed.load(Relaxed)
+    }
+
     pub(super) fn status(&self) -> Status {
-        let mut status = Status::of(&self.metrics());
+        let metrics = self.metrics();
+        let mut status = Status::of(&metrics);
+        status.has_majority = self.has_majority(&metrics);
+        let is_upgraded = |id| id == metrics.id || lock(&self.versions).is_upgraded(id);
+        let members = metrics.membership_config.nodes();
+        let outdated = members.filter(|(id, _)| !is_upgraded(**id));
+        status.outdated = outdated.map(|(_, node)| node.clone()).collect();
+        status.outdated.sort();
         if self.is_removed.load(Relaxed) {
             (status.role, status.leader) = (Role::Outside, None);
         }

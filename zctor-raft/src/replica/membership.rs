@@ -10,7 +10,6 @@ use std::sync::Arc;
 
 use futures_util::future::{Either, select};
 use openraft::{ChangeMembers, Precondition, RaftMetrics, ReadPolicy};
-use zctor::__private::LogEntry;
 
 use super::ReplicaError;
 use super::config::{MAX_MEMBERS, check_node_name};
@@ -147,45 +146,6 @@ impl Member {
                 .await
                 .ok();
         }
-    }
-
-    /// Hands over if this leader's disk delays proposals that the other voters could commit.
-    pub(super) async fn transfer_if_backlogged(&self) {
-        let status = self.status();
-        let lags = status
-            .matched
-            .get(self.node())
-            .is_some_and(|it| *it < status.committed);
-        if lags && self.store.is_backlogged() {
-            self.report(
-                LogEntry::warn("replica"),
-                "the disk is too slow for a leader: handing over",
-            );
-            let limit = self.config.election_timeout * 2;
-            self.system()
-                .timeout(limit, self.transfer_to_best())
-                .await
-                .ok();
-        }
-    }
-
-    /// Tries to make the other voter with the longest log the leader.
-    pub(super) async fn transfer_to_best(&self) -> Option<()> {
-        let raft = self.raft.get().filter(|it| it.is_leader())?;
-        let metrics = self.metrics();
-        let heard = metrics.heartbeat?;
-        let others = raft.voter_ids().filter(|id| *id != metrics.id);
-        let matched = metrics.replication?;
-        let target = others.max_by_key(|id| (matched.get(id), heard.get(id)))?;
-        let node = metrics.membership_config.get_node(&target)?;
-        self.identify([node.clone()].into()).await.get(node)?;
-        self.hand_over(raft, target).await
-    }
-
-    async fn hand_over(&self, raft: &Raft, target: MemberId) -> Option<()> {
-        raft.trigger().transfer_leader(target).await.ok()?;
-        let wait = raft.wait(Some(self.config.election_timeout));
-        wait.current_leader(target, "handover").await.ok().map(drop)
     }
 }
 

@@ -2,16 +2,20 @@
 //!
 //! Begin with `lifecycle`, the task that opens, runs and closes a `Member`. `group` decides to
 //! which group it belongs, `seed` gives it its first state, `endpoint` answers requests,
-//! `heartbeats` limits those during a sync, `state` applies entries, `snapshots` cuts the log, and
-//! `membership` changes the members. The other files are the public types.
+//! `heartbeats` limits those during a sync, `state` applies entries, `snapshots` takes and receives
+//! snapshots, and `membership` changes the members. Four tasks keep a sick member from stopping the
+//! others: `contact`, `handover`, `log_cuts` and `versions`. The other files are the public types.
 
 mod config;
+mod contact;
 mod endpoint;
 mod error;
 mod group;
 mod handle;
+mod handover;
 mod heartbeats;
 mod lifecycle;
+mod log_cuts;
 mod member;
 mod membership;
 mod pending;
@@ -23,6 +27,7 @@ mod status;
 mod storage_suite;
 #[cfg(test)]
 mod tests;
+mod versions;
 
 pub use config::Config;
 pub use error::ReplicaError;

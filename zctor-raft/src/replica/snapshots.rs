@@ -1,4 +1,4 @@
-//! Snapshots: taken by size and by age, and received in parts.
+//! Snapshots: written, checked, and received in parts.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -15,45 +15,7 @@ use crate::runtime::{Runtime, sleep};
 use crate::storage::StoredSnapshot;
 use crate::types::Vote;
 
-/// The growth of the log that a transfer may cause, in multiples of the usual log and snapshot.
-const TRANSFER_GROWTH: u64 = 4;
-
 impl Member {
-    /// Takes snapshots when they are due.
-    pub(super) async fn keep_snapshots(self: Arc<Self>) {
-        let (mut bytes_then, mut time_then) = (0, self.system().now());
-        let mut failures = 0;
-        let mut held_until = time_then;
-        loop {
-            sleep(self.config.heartbeat * (1 << failures)).await;
-            let (bytes, time) = (self.store.appended_bytes(), self.system().now());
-            // The receiver of a snapshot needs the entries after it, and time to ask for them.
-            if Arc::weak_count(&self.transfers) > 0 {
-                held_until = time + self.config.election_timeout;
-            }
-            if time < held_until && bytes - bytes_then < self.transfer_allowance() {
-                continue;
-            }
-            if bytes - bytes_then < self.config.snapshot_bytes
-                && time - time_then < self.config.snapshot_age
-            {
-                continue;
-            }
-            if self.take_snapshot().await.is_ok() {
-                (bytes_then, time_then, failures) = (bytes, time, 0);
-            } else {
-                failures = (failures + 1).min(9);
-            }
-        }
-    }
-
-    fn transfer_allowance(&self) -> u64 {
-        let snapshot = self.store.snapshot().map_or(0, |(_, data)| data.len());
-        snapshot
-            .saturating_add(self.config.snapshot_bytes)
-            .saturating_mul(TRANSFER_GROWTH)
-    }
-
     /// Takes a snapshot unless the last one is up to date, and returns its index.
     pub(super) async fn take_snapshot(&self) -> Result<u64, ReplicaError> {
         let outside = || ReplicaError::NotMember(self.node().to_owned());
@@ -98,7 +60,13 @@ impl Member {
 
     pub(super) async fn back_up(&self, path: PathBuf) -> Result<u64, ReplicaError> {
         self.take_snapshot().await?;
-        Ok(self.store.backup(path).await?)
+        let written = self.store.backup(path.clone()).await;
+        // The snapshot was up to date, and has turned out to be damaged.
+        if written.is_err() && self.store.damage().is_some() {
+            self.take_snapshot().await?;
+            return Ok(self.store.backup(path).await?);
+        }
+        Ok(written?)
     }
 
     /// Waits until all commands that are acknowledged by now are applied here.
@@ -121,7 +89,11 @@ impl Member {
     pub(super) async fn write_snapshot(&self) -> Result<(), ReplicaError> {
         let applied = Arc::clone(&self.state.applied).lock_owned().await;
         let meta = applied.meta.clone();
-        if meta.last_log_id <= self.store.snapshot().and_then(|(it, _)| it.last_log_id) {
+        let intact = self
+            .store
+            .snapshot()
+            .filter(|(_, data)| data.damage().is_none());
+        if meta.last_log_id <= intact.and_then(|(it, _)| it.last_log_id) {
             return Ok(());
         }
         let mut writer = self.store.snapshot_writer();

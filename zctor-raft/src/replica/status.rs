@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use openraft::{RaftMetrics, ServerState};
 use serde::Serialize;
 
-use crate::types::{LogId, MemberId, Types};
+use crate::types::{LogId, MemberId, StoredMembership, Types};
+
+pub(super) type Metrics = RaftMetrics<Types>;
 
 /// The part that a replica has in its group.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize)]
@@ -38,10 +40,16 @@ pub struct Status {
     pub term: u64,
     /// The node that leads this term, if it is known.
     pub leader: Option<String>,
+    /// True if this replica has led a majority, or has heard a leader, within the last two election
+    /// timeouts. Without a majority, `role` and `leader` keep their last values.
+    pub has_majority: bool,
     /// The nodes that vote, sorted. During a change, both the old and the new ones.
     pub voters: Vec<String>,
     /// The other members, sorted.
     pub learners: Vec<String>,
+    /// The members whose enum lacks a variant or field of this replica's, or that have not said what
+    /// they can decode, sorted. A rolling upgrade is complete when this is empty on an upgraded node.
+    pub outdated: Vec<String>,
     /// The index of the last entry of the log. An entry can have many commands.
     pub last_index: u64,
     /// The last index of this log that is known to be committed.
@@ -64,9 +72,23 @@ pub(super) fn index_of(id: Option<LogId>) -> u64 {
     id.map_or(0, |id| id.index)
 }
 
+/// Returns true if `counts` holds for a majority of the voters: during a change, of the old and the new.
+pub(super) fn is_majority(members: &StoredMembership, counts: impl Fn(MemberId) -> bool) -> bool {
+    let mut sets = members.membership().get_joint_config().iter();
+    sets.all(|voters| voters.iter().filter(|id| counts(**id)).count() > voters.len() / 2)
+}
+
+/// Returns the nodes of some members as text, sorted.
+pub(super) fn names(members: &StoredMembership, ids: impl IntoIterator<Item = MemberId>) -> String {
+    let nodes = ids.into_iter().filter_map(|id| members.get_node(&id));
+    let mut nodes: Vec<_> = nodes.map(|node| format!("{node:?}")).collect();
+    nodes.sort();
+    nodes.join(", ")
+}
+
 impl Status {
     /// Returns the fields that openraft knows.
-    pub(super) fn of(metrics: &RaftMetrics<Types>) -> Status {
+    pub(super) fn of(metrics: &Metrics) -> Status {
         let members = metrics.membership_config.membership();
         let name = |id: MemberId| members.get_node(&id).cloned();
         let sorted = |mut names: Vec<String>| {

@@ -17,6 +17,12 @@ impl openraft_rt::Instant for Instant {
     }
 }
 
+impl From<Instant> for std::time::Instant {
+    fn from(instant: Instant) -> std::time::Instant {
+        instant.0
+    }
+}
+
 impl Add<Duration> for Instant {
     type Output = Instant;
 

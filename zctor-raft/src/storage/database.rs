@@ -20,7 +20,7 @@ use super::volume::{Claim, Volume};
 pub(super) const LOG: &str = "log.redb";
 const ENTRIES: TableDefinition<u64, &[u8]> = TableDefinition::new("entries");
 const STATE: TableDefinition<u64, &[u8]> = TableDefinition::new("state");
-const PAGE_CACHE: usize = 16 << 20;
+const MIN_PAGE_CACHE: usize = 128 << 10;
 /// The number of purged entries that a checkpoint deletes beyond those it adds. A long purge at
 /// once would delay the appends.
 const PURGE_STEP: u64 = 1024;
@@ -133,7 +133,7 @@ impl Database {
         let rolled_back = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&rolled_back);
         let redb = redb::Builder::new()
-            .set_cache_size(PAGE_CACHE)
+            .set_cache_size(MIN_PAGE_CACHE.max(volume.cache_bytes() as usize / 2))
             .set_check_integrity_on_open(true)
             .set_repair_callback(move |repair| {
                 flag.fetch_or(repair.progress() == ROLLBACK_PROGRESS, Ordering::Relaxed);

@@ -6,9 +6,11 @@
 //! file, and block. `log` is the view in memory, `writer` commits its changes in groups, and `store`
 //! is the interface for the replica.
 
+mod announcements;
 mod backlog;
 mod backup;
 mod blocking;
+mod damage;
 mod database;
 mod error;
 mod identity;
@@ -27,6 +29,7 @@ pub(crate) mod tests;
 mod volume;
 mod writer;
 
+pub(crate) use announcements::Announcements;
 pub use error::StorageError;
 pub use location::Storage;
 pub(crate) use snapshot::{SnapshotWriter, StoredSnapshot};

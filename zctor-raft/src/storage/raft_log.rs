@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 
+use super::damage::is_corrupt;
 use super::store::Store;
 use crate::types::{Entry, LogId, Types, Vote};
 
@@ -28,9 +29,14 @@ impl RaftLogReader<Types> for Store {
         Ok(self.read(start..end, u64::MAX).await?)
     }
 
+    /// Only for other members. An error would stop the leader, whose own state is intact: it waits
+    /// with empty appends until a snapshot has replaced the damaged entries.
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         let limit = self.0.read_limit.load(Ordering::Relaxed);
-        Ok(self.read(start..end, limit).await?)
+        match self.read(start..end, limit).await {
+            Err(error) if is_corrupt(&error) => Ok(Vec::new()),
+            entries => Ok(entries?),
+        }
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {

@@ -25,6 +25,8 @@ struct SnapshotFile {
     path: PathBuf,
     open: OnceLock<Box<dyn File>>,
     kept: AtomicBool,
+    /// The error of the first read that has failed.
+    damage: OnceLock<StorageError>,
 }
 
 fn name(number: u64) -> String {
@@ -53,6 +55,7 @@ impl SnapshotFile {
             path,
             open: OnceLock::new(),
             kept: kept.into(),
+            damage: OnceLock::new(),
         })
     }
 
@@ -220,6 +223,11 @@ impl StoredSnapshot {
         self.checksum
     }
 
+    /// Returns the error of a read that has failed.
+    pub(crate) fn damage(&self) -> Option<StorageError> {
+        self.file.damage.get().cloned()
+    }
+
     /// Reads `max_len` bytes, or all up to the end.
     pub(crate) async fn read_at(&self, offset: u64, max_len: usize) -> Result<Vec<u8>> {
         let (reader, path) = (self.reader_at(offset), self.file.path.clone());
@@ -307,7 +315,12 @@ impl io::Read for Reader {
         let wanted = self.offset / BLOCK;
         let data = match &mut self.block {
             Some((block, data)) if *block == wanted => data,
-            other => &mut other.insert((wanted, self.snapshot.read_block(wanted)?)).1,
+            other => {
+                let note =
+                    |error: &StorageError| drop(self.snapshot.file.damage.set(error.clone()));
+                let data = self.snapshot.read_block(wanted).inspect_err(note)?;
+                &mut other.insert((wanted, data)).1
+            }
         };
         let count = (&data[(self.offset % BLOCK) as usize..]).read(out)?;
         self.offset += count as u64;

@@ -164,11 +164,14 @@ impl Store {
         let snapshot = snapshot.on(&self.0.shared.io).await?;
         let replaced = self.durably(|pending| {
             let current = &mut pending.log.state.snapshot;
-            // One at the same entry has the same state, so a replaced file never comes back.
-            if current
+            let is_intact = pending
+                .snapshot
                 .as_ref()
-                .is_some_and(|(current, _)| current.last >= meta.last)
-            {
+                .is_some_and(|it| it.damage().is_none());
+            // One at the same entry has the same state, so it replaces only a damaged file.
+            if current.as_ref().is_some_and(|(current, _)| {
+                current.last > meta.last || current.last == meta.last && is_intact
+            }) {
                 return None;
             }
             *current = Some((meta, snapshot.record()));

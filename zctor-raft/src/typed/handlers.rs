@@ -29,6 +29,7 @@ where
     S: Snapshot,
 {
     let decoders = Decoders {
+        vocabulary: || P::schema().vocabulary(),
         protocol: P::schema().name().to_owned(),
         message: |bytes| decode::<P>(bytes, None, false).map(dispose),
         state: |input| load::<S>(input).map(dispose),

@@ -36,7 +36,7 @@ pub(super) trait Volume: Send + Sync {
         None
     }
 
-    /// Returns the size of the recent entries that stay in memory.
+    /// Returns the size of the recent entries that stay in memory. redb caches half as much.
     fn cache_bytes(&self) -> u64 {
         32 << 20
     }

@@ -6,6 +6,7 @@ mod handles;
 mod replica_errors;
 mod states;
 mod versions;
+mod vocabulary;
 
 use std::time::{Duration, SystemTime};
 

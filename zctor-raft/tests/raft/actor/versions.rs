@@ -116,6 +116,65 @@ fn old_follower_stops_at_unknown_command_and_goes_on_after_upgrade() {
     );
 }
 
+/// Returns a group whose leader, the first node, is the only one that is upgraded.
+fn upgraded_leader(world: &World) -> (Replica<New>, [Replica<Old>; 2]) {
+    let start = |node| world.start((node, 3), Old::replicate, OldTill::default());
+    let [first, second, third] = [0, 1, 2].map(|node| start(node).unwrap());
+    world.lead(&second);
+    world.settle();
+    assert_eq!(second.status().outdated, [""; 0]);
+    let leader = upgrade(world, 0, &first);
+    world.lead(&leader);
+    (leader, [second, third])
+}
+
+fn upgrade<P: Replicated>(world: &World, node: usize, old: &Replica<P>) -> Replica<New> {
+    world.run(old.stop()).unwrap();
+    let new = world.start((node, 3), New::replicate, NewTill::default());
+    world.settle();
+    new.unwrap()
+}
+
+#[test]
+fn upgraded_leader_refuses_commands_that_no_majority_can_decode() {
+    let world = World::new();
+    let (leader, [second, third]) = upgraded_leader(&world);
+    assert_eq!(leader.status().outdated, ["b", "c"]);
+    let till = leader.handle();
+    let error = world.run(till.empty()).unwrap_err();
+    assert_says(
+        &error,
+        r#"runs on "b", "c" (the variant `Empty` is unknown)"#,
+    );
+    assert!(!error.may_have_been_handled());
+    let sell = |tip, tax| world.run(till.sell(tip, item(tax)));
+    assert_says(&sell(Some(1), None).unwrap_err(), "field `tip`");
+    assert_says(&sell(None, Some(1)).unwrap_err(), "field `tax`");
+    assert_eq!(sell(None, None).unwrap(), 10);
+
+    let _second = upgrade(&world, 1, &second);
+    assert_eq!(leader.status().outdated, ["c"]);
+    assert_eq!(sell(Some(1), Some(2)).unwrap(), 23);
+    assert_eq!(world.halt_of(&third).kind(), HaltKind::Undecodable);
+    world
+        .start((2, 3), New::replicate, NewTill::default())
+        .unwrap();
+    world.settle();
+    assert_eq!(leader.status().outdated, [""; 0]);
+}
+
+#[test]
+fn voter_that_is_down_counts_with_its_last_announcement() {
+    let world = World::new();
+    let (leader, [second, third]) = upgraded_leader(&world);
+    world.run(third.stop()).unwrap();
+    let leader = upgrade(&world, 0, &leader);
+    world.lead(&leader);
+    let error = world.run(leader.handle().empty()).unwrap_err();
+    assert_says(&error, r#"runs on "b", "c""#);
+    assert_eq!(second.status().role, Role::Follower);
+}
+
 #[test]
 fn old_version_refuses_a_snapshot_with_a_new_field() {
     let world = World::new();

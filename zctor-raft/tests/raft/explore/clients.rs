@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use futures_util::future::join_all;
-use zctor::sim::SimSystem;
-use zctor::{AskError, System};
+use zctor::AskError;
+use zctor::sim::{SimNode, SimSystem};
 
 use super::linearizability::{Model, Operation, check};
 use super::registers::{Applied, KEYS, RegistersHandle};
@@ -41,6 +42,8 @@ struct Call {
 pub struct History {
     system: SimSystem,
     calls: Arc<Mutex<Vec<Call>>>,
+    /// For each node, the time at which it sent its last command that has succeeded.
+    commits: Arc<Mutex<BTreeMap<String, Duration>>>,
 }
 
 impl History {
@@ -48,30 +51,35 @@ impl History {
         Self {
             system: system.clone(),
             calls: Arc::default(),
+            commits: Arc::default(),
         }
     }
 
     /// Makes calls, some of them pipelined, while `goes_on`. Then makes calls until one succeeds.
     pub async fn client(
         &self,
-        system: &System,
+        node: &SimNode,
         handle: RegistersHandle,
         writes: bool,
         goes_on: impl Fn() -> bool,
     ) {
+        let system = &node.system();
         let mut random = generator(system);
         let client = random.u64(..);
         while goes_on() {
             let count = if writes { random.usize(1..=3) } else { 1 };
-            join_all((0..count).map(|_| {
-                self.call(
-                    &handle,
-                    client,
-                    random.usize(..KEYS),
-                    writes && random.u8(..4) > 0,
-                )
-            }))
-            .await;
+            let sent_at = self.system.elapsed();
+            let calls = (0..count).map(|_| {
+                let (key, is_command) = (random.usize(..KEYS), writes && random.u8(..4) > 0);
+                let call = self.call(&handle, client, key, is_command);
+                async move { call.await && is_command }
+            });
+            if join_all(calls).await.contains(&true) {
+                self.commits
+                    .lock()
+                    .unwrap()
+                    .insert(node.name().to_owned(), sent_at);
+            }
             let longest = random.choice([5, 500]).unwrap();
             system.sleep(random.u32(1..longest) * MS).await;
         }
@@ -81,6 +89,11 @@ impl History {
         {
             system.sleep(10 * MS).await;
         }
+    }
+
+    /// Returns true if a command has succeeded that the node has sent since a time.
+    pub fn has_committed(&self, node: &str, since: Duration) -> bool {
+        self.commits.lock().unwrap().get(node) >= Some(&since)
     }
 
     async fn call(&self, handle: &RegistersHandle, client: u64, key: usize, writes: bool) -> bool {

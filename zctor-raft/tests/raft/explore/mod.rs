@@ -2,6 +2,7 @@
 //!
 //! `world.rs` runs the nodes through the faults of `faults.rs` and the changes of `operator.rs`.
 //! `invariants.rs` watches terms and logs, `registers.rs` the states, and `clients.rs` the replies.
+//! `sickness.rs` checks that a healthy majority commits while the others stay sick.
 //! `scripts/put-bugs-back` checks that they find the bugs `tests/bugs/raft-*`.
 
 mod checker;
@@ -12,6 +13,7 @@ mod invariants;
 mod linearizability;
 mod operator;
 mod registers;
+mod sickness;
 mod world;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -120,6 +122,29 @@ fn broken_links_keep_histories_linearizable() {
 fn isolated_leader_serves_no_old_value() {
     let faults = &[Fault::Isolate, Fault::Clock];
     explore(6, Plan { faults, ..THREE });
+}
+
+#[test]
+fn majority_of_three_commits_whatever_the_other_does() {
+    explore(
+        4,
+        Plan {
+            faults: &[],
+            ..THREE
+        },
+    );
+}
+
+#[test]
+fn majority_of_five_commits_whatever_the_others_do() {
+    explore(
+        3,
+        Plan {
+            voters: 5,
+            faults: &[],
+            ..THREE
+        },
+    );
 }
 
 #[test]

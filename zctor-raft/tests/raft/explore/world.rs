@@ -17,6 +17,7 @@ use super::faults::Fault;
 use super::invariants::Invariants;
 use super::operator::change_members;
 use super::registers::{Applied, Registers, State, Step};
+use super::sickness::sicken_a_minority;
 use super::{ELECTION, MS, generator};
 
 const NAMES: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
@@ -25,6 +26,7 @@ const GROUP: &str = "registers";
 #[derive(Clone, Copy)]
 pub struct Plan {
     pub voters: usize,
+    /// Faults that end by themselves. Without any, a minority is sick until commands have committed.
     pub faults: &'static [Fault],
     /// The number of changes of the members.
     pub changes: usize,
@@ -70,14 +72,19 @@ impl Plan {
     async fn script(self, world: &World) -> Vec<Step> {
         let mut random = generator(&world.system);
         let changes = change_members(world, self.changes, random.fork());
-        let faults = (0..random.usize(3..=8)).map(|_| {
-            random
-                .choice(self.faults)
-                .unwrap()
-                .inject(world, random.fork())
-        });
         let faults = async {
-            join_all(faults).await;
+            if self.faults.is_empty() {
+                sicken_a_minority(world, random.fork()).await;
+            } else {
+                let count = random.usize(3..=8);
+                let inject = |_| {
+                    random
+                        .choice(self.faults)
+                        .unwrap()
+                        .inject(world, random.fork())
+                };
+                join_all((0..count).map(inject)).await;
+            }
             // A replica may stop a little after the error of its disk.
             world.system.sleep(ELECTION).await;
             world.revive();
@@ -118,7 +125,7 @@ pub struct World {
     /// The seed of the settings, which all nodes share.
     settings: u64,
     running: Arc<Mutex<Running>>,
-    history: History,
+    pub history: History,
     is_working: Arc<AtomicBool>,
     /// A token to which each process has a weak reference until its clients are done.
     clients: Arc<()>,
@@ -163,14 +170,13 @@ impl World {
                 .seeds(world.servers.iter().map(SimNode::name))
                 .failure_timeout(ELECTION * settings.choice([3, 10]).unwrap())
                 .join_timeout(100 * ELECTION);
-            let system = node.system();
-            let cluster = Cluster::join(&system, config).await.unwrap();
+            let cluster = Cluster::join(&node.system(), config).await.unwrap();
             // Readers have their own handles, so that no stuck command delays them.
             let clients = join_all([true, false].map(|writes| {
                 let handle = Registers::connect(&cluster, GROUP);
                 world
                     .history
-                    .client(&system, handle, writes, || world.is_working.load(Relaxed))
+                    .client(&node, handle, writes, || world.is_working.load(Relaxed))
             }));
             let clients = async {
                 clients.await;
@@ -251,7 +257,7 @@ impl World {
         self.running.lock().unwrap().get(node.name())?.0.upgrade()
     }
 
-    fn statuses(&self) -> Vec<(Status, Storage)> {
+    pub fn statuses(&self) -> Vec<(Status, Storage)> {
         let running = self.running.lock().unwrap();
         running
             .values()

@@ -1,5 +1,6 @@
 //! Replicas as operators see them: starts, stops, members, snapshots and backups.
 
+mod availability;
 mod backups;
 mod bad_input;
 mod failures;

@@ -1,0 +1,88 @@
+//! The description of an enum that replicas exchange, against the decoder that it describes.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use zctor_cluster::__private::{Logged, Remote, Writer, field};
+
+use super::*;
+
+macro_rules! version {
+    ($name:ident, $count:ty, [$($variant:tt)*], [$($field:tt)*]) => {
+        mod $name {
+            use super::*;
+
+            #[actor(replicated)]
+            pub enum Shop {
+                Order(Order),
+            }
+
+            #[derive(Default, Serialize, Deserialize)]
+            pub struct Order {
+                pub parts: Vec<Order>,
+                pub by_store: BTreeMap<u32, (String, Option<Pay>)>,
+                pub from: Option<IpAddr>,
+                pub count: Count,
+                $($field)*
+            }
+
+            #[derive(Default, Serialize, Deserialize)]
+            pub struct Count(pub $count);
+
+            #[derive(Serialize, Deserialize)]
+            pub enum Pay {
+                #[serde(alias = "Coins")]
+                Cash,
+                Card { digits: Vec<u8> },
+                $($variant)*
+            }
+        }
+    };
+}
+
+version!(old, u8, [], []);
+version!(new, u32, [Later, Voucher(f64)], [pub note: Option<String>]);
+
+/// Returns the verdict of the old version's description, which its decoder must share.
+fn verdict(change: impl FnOnce(&mut new::Order)) -> Result<(), String> {
+    let mut part = new::Order::default();
+    change(&mut part);
+    let order = new::Order {
+        parts: vec![new::Order::default(), part],
+        ..Default::default()
+    };
+    let mut message = Vec::new();
+    let mut writer = Writer::<Logged>::begin("Order", &mut message).unwrap();
+    writer.field("0", field::<_, Logged>(), &order).unwrap();
+    new::Shop::schema().vocabulary().check(&message).unwrap();
+    let verdict = old::Shop::schema().vocabulary().check(&message);
+    let mut value = Vec::new();
+    zctor_cluster::__private::encode_value(&order, &mut value).unwrap();
+    let decoded = zctor_cluster::__private::decode_stored::<old::Order>(&value);
+    assert_eq!(verdict.is_ok(), decoded.is_ok(), "{verdict:?}");
+    verdict.map_err(|error| error.to_string())
+}
+
+fn pays(pay: new::Pay) -> Result<(), String> {
+    verdict(|it| it.by_store = [(7, ("north".to_owned(), Some(pay)))].into())
+}
+
+#[test]
+fn description_refuses_what_the_decoder_refuses_at_any_depth() {
+    verdict(|it| it.from = Some([127, 0, 0, 1].into())).unwrap();
+    verdict(|it| it.count.0 = 255).unwrap();
+    pays(new::Pay::Cash).unwrap();
+    pays(new::Pay::Card { digits: vec![4] }).unwrap();
+    assert_says(&pays(new::Pay::Later).unwrap_err(), "variant `Later`");
+    assert_says(&pays(new::Pay::Voucher(0.5)).unwrap_err(), "`Voucher`");
+    let note = verdict(|it| it.note = Some(String::new()));
+    assert_says(&note.unwrap_err(), "field `note`");
+    assert_says(&verdict(|it| it.count.0 = 256).unwrap_err(), "range");
+}
+
+#[test]
+fn newer_version_covers_the_older_one() {
+    let (old, new) = (old::Shop::schema(), new::Shop::schema());
+    let (old, new) = (old.vocabulary(), new.vocabulary());
+    assert!(new.covers(&old) && new.covers(&new) && !old.covers(&new));
+}
