@@ -2,7 +2,8 @@
 //!
 //! After any failure a lane sends again from its oldest unanswered message, which the session makes
 //! safe. Earlier requests stay open, as their answers are as good as new ones. A node that has a
-//! request open gets no copy of it, so a time limit that is too short costs only a redirect.
+//! request open gets no copy of it, so a time limit that is too short costs only a redirect. Only
+//! after several timeouts in a row does a follower relay a copy.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -334,6 +335,9 @@ impl Lane {
 
     fn answered(&mut self, open: &OpenRequest, now: Instant) {
         self.answered_at = now;
+        if open.relay.is_none() {
+            self.target.reached(&open.node);
+        }
         self.target
             .answered(now.saturating_duration_since(open.sent));
     }

@@ -1,6 +1,6 @@
 //! The choice of the node that a lane sends to, and of its pauses and time limits.
 //!
-//! If a follower names a leader that has just given no answer, that follower is asked to relay.
+//! If a follower names a leader that this node does not reach, that follower is asked to relay.
 
 use std::time::{Duration, Instant};
 
@@ -8,8 +8,15 @@ use std::time::{Duration, Instant};
 const MIN_SILENCE: Duration = Duration::from_millis(250);
 const MAX_SILENCE: Duration = Duration::from_secs(2);
 
+/// Outdated replicas may name one another, so after this many failures the search goes on anyway.
+const SEARCH_EVERY: u32 = 7;
+
 /// The time after which a leader is tried again without a relay.
 const RELAY_FOR: Duration = Duration::from_secs(10);
+
+/// The timeouts in a row after which a connected leader counts as not reached. It may only be slow,
+/// and would get each relayed command a second time.
+const RELAY_AFTER_TIMEOUTS: u32 = 4;
 
 pub(super) struct Target {
     home: String,
@@ -28,6 +35,8 @@ pub(super) struct Target {
     searched: String,
     /// The number of failures since the last answer.
     failures: u32,
+    /// The number of timeouts among them.
+    timeouts: u32,
     failed_at: Instant,
     silence: Duration,
 }
@@ -44,6 +53,7 @@ impl Target {
             must_move: false,
             searched: home.to_owned(),
             failures: 0,
+            timeouts: 0,
             failed_at: now,
             silence: MIN_SILENCE,
         }
@@ -101,13 +111,24 @@ impl Target {
     }
 
     pub(super) fn answered(&mut self, latency: Duration) {
-        (self.failures, self.unreached) = (0, None);
+        (self.failures, self.timeouts, self.unreached) = (0, 0, None);
         self.silence = latency.saturating_mul(3).clamp(MIN_SILENCE, MAX_SILENCE);
+    }
+
+    /// Notes the answer to a request that was not relayed.
+    pub(super) fn reached(&mut self, node: &str) {
+        if let Some((leader, _)) = self.relay.take_if(|(leader, _)| leader == node) {
+            self.node = leader;
+        }
     }
 
     pub(super) fn failed(&mut self, leader: Option<String>, now: Instant) {
         (self.failures, self.failed_at) = (self.failures.saturating_add(1), now);
-        (self.relay, self.is_named) = (None, false);
+        self.is_named = false;
+        // The next follower may be able to relay: one of an earlier release cannot.
+        if let Some((behind, _)) = self.relay.take().filter(|_| leader.is_none()) {
+            self.unreached = Some(behind);
+        }
         if let Some(leader) = self.unreached.take_if(|it| Some(&*it) == leader.as_ref())
             && leader != self.node
         {
@@ -115,8 +136,7 @@ impl Target {
             return;
         }
         let leader = self.fallback.take().or(leader);
-        // Outdated replicas may name one another, so the search goes on now and then.
-        match leader.filter(|_| !self.failures.is_multiple_of(7)) {
+        match leader.filter(|_| !self.failures.is_multiple_of(SEARCH_EVERY)) {
             Some(leader) => (self.node, self.is_named) = (leader, true),
             None => self.must_move = true,
         }
@@ -132,6 +152,7 @@ impl Target {
 
     pub(super) fn timed_out(&mut self, may_relay: bool, now: Instant) {
         self.silence = (self.silence * 5 / 4).min(MAX_SILENCE);
-        self.not_reached(may_relay, now);
+        self.timeouts = self.timeouts.saturating_add(1);
+        self.not_reached(may_relay && self.timeouts >= RELAY_AFTER_TIMEOUTS, now);
     }
 }

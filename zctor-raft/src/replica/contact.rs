@@ -28,7 +28,7 @@ const WARN_AFTER: u32 = 5;
 /// member whose answers are lost or late may hear each call.
 const CALL_EVERY: u32 = 4;
 
-/// The members to which a leader sends nothing.
+/// The state from which a leader decides whom to mute.
 struct Muting {
     term: u64,
     /// The time at which the leader was elected or has resumed.
@@ -100,6 +100,11 @@ impl Member {
 
     /// Returns the last time at which this replica had a leader with a majority.
     fn contact_at(&self, metrics: &Metrics) -> Option<Instant> {
+        let members = &metrics.membership_config;
+        // openraft notes only the answers of others.
+        if metrics.state == ServerState::Leader && is_majority(members, |id| id == metrics.id) {
+            return Some(self.system().now());
+        }
         let as_leader = metrics.last_quorum_acked.map(|it| it.into_inner().into());
         as_leader.max(*lock(&self.heard_at))
     }
@@ -149,7 +154,10 @@ impl Member {
                 .unwrap_or(contact_at)
                 .max(contact_at);
             let is_lost = now >= contact_at + timeout * WARN_AFTER && self.is_member(&metrics);
-            let warning = warning(leads, is_lost, &names(members, silent));
+            let warning = match is_lost && self.store.is_full() {
+                true => Some(CANNOT_FOLLOW.to_owned()),
+                false => warning(leads, is_lost, &names(members, silent)),
+            };
             self.warn(Topic::Contact, warning);
         }
     }
@@ -191,6 +199,8 @@ fn warning(leads: bool, is_lost: bool, silent: &str) -> Option<String> {
     }
 }
 
+const CANNOT_FOLLOW: &str =
+    "this replica cannot follow an election while its disk is full, so its role may be outdated";
 const STOPPED: &str = "this leader serves only stale queries";
 
 #[cfg(test)]

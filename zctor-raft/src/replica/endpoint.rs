@@ -25,6 +25,9 @@ use crate::types::{Payload, Vote};
 /// An estimate of the memory of a waiting request, without its bytes.
 const TASK_BYTES: usize = 4096;
 
+/// The election timeouts for which a relayed call may hold its part of the budget for clients.
+const RELAY_TIMEOUTS: u32 = 10;
+
 pub(super) struct Endpoint(pub(super) Arc<Member>);
 
 #[handlers]
@@ -52,7 +55,11 @@ impl Member {
         let cost = u32::try_from(bytes.len() + TASK_BYTES).ok()?;
         drop(bytes);
         let _permit = match &request {
+            // These never wait for openraft.
             Request::Identify
+            | Request::CanLead { .. }
+            | Request::TestDisk { .. }
+            | Request::Announce { .. }
             | Request::Client {
                 call: Call::StaleQuery(_),
                 ..
@@ -157,11 +164,10 @@ impl Member {
     /// Passes a call on. It is queued in the first poll, and so keeps its order.
     async fn relay(&self, leader: &str, group: u64, call: Call) -> Result<Bytes, CallError> {
         let group = Some(group);
-        match self
-            .peers
-            .request(leader, &Request::Client { group, call })
-            .await?
-        {
+        let response = self.peers.request(leader, &Request::Client { group, call });
+        let limit = self.config.election_timeout * RELAY_TIMEOUTS;
+        let response = self.system().timeout(limit, response).await;
+        match response.unwrap_or(Err(CallError::Unknown))? {
             Response::Client { result, .. } => result,
             Response::Refused => Err(CallError::NotLeader(None)),
             _ => Err(CallError::Unknown),

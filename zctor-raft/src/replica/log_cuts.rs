@@ -33,8 +33,14 @@ impl Member {
             if is_cut {
                 at_cut = at_snapshot;
             }
+            // Until the cut, openraft keeps reading the damaged entry.
+            let is_repairing = index_of(metrics.purged) < damaged_up_to;
+            if damaged_up_to > 0 && !is_repairing {
+                damaged_up_to = 0;
+                self.store.forget_log_damage();
+            }
             let is_overgrown = bytes - at_cut >= self.allowance();
-            if !is_cut && (is_overgrown || index_of(metrics.purged) < damaged_up_to) {
+            if !is_cut && (is_overgrown || is_repairing) {
                 self.controls.leave_behind(cut.max(damaged_up_to));
             }
             self.warn_of_lag(&metrics, (!is_cut && is_overgrown).then_some(cut));
@@ -44,7 +50,8 @@ impl Member {
             }
             let is_due = bytes - at_snapshot >= self.config.snapshot_bytes
                 || now - taken_at >= self.config.snapshot_age;
-            let damage = self.store.damage();
+            let damage = self.store.damage().filter(|_| !is_repairing);
+            self.is_unrepaired.fetch_and(damage.is_some(), Relaxed);
             if damage.is_none() && (!is_due || now < held_until && !is_overgrown) {
                 continue;
             }

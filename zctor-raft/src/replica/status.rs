@@ -47,8 +47,9 @@ pub struct Status {
     pub voters: Vec<String>,
     /// The other members, sorted.
     pub learners: Vec<String>,
-    /// The members whose enum lacks a variant or field of this replica's, or that have not said what
-    /// they can decode, sorted. A rolling upgrade is complete when this is empty on an upgraded node.
+    /// The members that cannot decode all messages of this replica's enum, or that have not said what
+    /// they can decode, sorted. When it is empty on an upgraded node, new variants and fields can be
+    /// sent. It says nothing about changes of the state, of replies or of handlers.
     pub outdated: Vec<String>,
     /// The index of the last entry of the log. An entry can have many commands.
     pub last_index: u64,

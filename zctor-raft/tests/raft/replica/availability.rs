@@ -5,10 +5,15 @@ use std::time::Duration;
 use zctor::sim::SimNode;
 use zctor_raft::{Config, Role, Storage};
 
-use super::world::{ABC, SECOND, World, others, simulate};
+use super::world::{ABC, Journal, SECOND, World, others};
 
 const FIVE: [&str; 5] = ["a", "b", "c", "d", "e"];
 const HUNG: Duration = Duration::from_secs(1000);
+
+/// Runs one seed: `explore/sickness.rs` has many.
+fn simulate(scenario: fn(&mut World) -> zctor::Result<()>) {
+    scenario(&mut World::new(0)).unwrap();
+}
 
 fn on_disk(machine: &SimNode) -> Config {
     Config::new(ABC, Storage::simulated(machine))
@@ -68,6 +73,7 @@ fn leader_with_a_full_disk_hands_over_and_no_command_fails() {
         }
         assert!(world.at(&leader).status().disk_full);
         ABC.into_iter().for_each(|node| assert_commits(world, node));
+        world.until_warned(&leader, "its role may be outdated");
         world.machine(&leader).disk().set_capacity(u64::MAX);
         assert_eq!(world.count_on(&leader), count + 3);
         Ok(())
@@ -267,6 +273,55 @@ fn status_shows_a_silent_voter_and_a_lost_majority() {
         for node in FIVE {
             world.until(node, |it| it.has_majority && it.warnings.is_empty());
         }
+        Ok(())
+    });
+}
+
+#[test]
+fn sole_voter_has_a_majority_and_refuses_commands_on_a_full_disk() {
+    simulate(|world| {
+        let machine = world.machine("a");
+        world.start("a", Config::new(["a"], Storage::simulated(&machine)))?;
+        world.write();
+        world.sim.advance(SECOND * 6);
+        let status = world.at("a").status();
+        assert!(
+            status.has_majority && status.warnings.is_empty(),
+            "{status:?}"
+        );
+        machine.disk().set_capacity(0);
+        let write = || {
+            world
+                .client
+                .write("x".repeat(30_000))
+                .timeout(SECOND * 2)
+                .wait()
+        };
+        while !world.at("a").status().disk_full {
+            write().ok();
+        }
+        let other = Journal::connect(&world.cluster("a"), "journal");
+        let error = other.write("line".into()).wait().unwrap_err();
+        assert!(
+            error.to_string().contains("disk of the leader is full"),
+            "{error}"
+        );
+        Ok(())
+    });
+}
+
+#[test]
+fn slow_commit_is_not_relayed_into_the_log_again() {
+    simulate(|world| {
+        let leader = world.found_with(on_disk);
+        world.write();
+        let before = world.at(&leader).status().last_index;
+        for node in ABC {
+            let delay = SECOND * 3 / 10;
+            world.machine(node).disk().set_sync_delay(delay..=delay);
+        }
+        world.write();
+        assert_eq!(world.at(&leader).status().last_index, before + 1);
         Ok(())
     });
 }
