@@ -194,6 +194,8 @@ pub mod guide {
     #[doc = include_str!("../docs/messages.md")]
     pub mod messages {}
 
+    #[doc = "[runtime]: crate::guide::tokio#mistakes-with-the-runtime"]
+    #[doc = "[stop order]: crate::guide::supervision#stop-order"]
     #[doc = "[Supervision]: crate::guide::supervision"]
     #[doc = "[snapshot]: crate::guide::snapshots"]
     #[doc = "[tokio]: crate::guide::tokio"]
@@ -210,11 +212,12 @@ pub mod guide {
     #[doc = include_str!("../docs/snapshots.md")]
     pub mod snapshots {}
 
-    #[doc = "[flow control]: crate::guide::flow_control"]
-    #[doc = "[routing]: crate::guide::routing"]
+    #[doc = "[pool budget]: crate::guide::routing#restart-budget"]
+    #[doc = "[retry]: crate::guide::flow_control#retries"]
     #[doc = include_str!("../docs/supervision.md")]
     pub mod supervision {}
 
+    #[doc = "[cluster]: https://docs.rs/zctor-cluster"]
     #[doc = include_str!("../docs/routing.md")]
     pub mod routing {}
 
@@ -236,6 +239,8 @@ pub mod guide {
 
     #[doc = "[flow control]: crate::guide::flow_control"]
     #[doc = "[Common mistakes]: crate::guide::common_mistakes"]
+    #[doc = "[replicated actor]: https://docs.rs/zctor-raft"]
+    #[doc = "[supervisor]: crate::guide::supervision"]
     #[doc = include_str!("../docs/errors.md")]
     pub mod errors {}
 
