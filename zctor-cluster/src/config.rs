@@ -25,6 +25,8 @@ pub struct Config {
     pub(crate) name: String,
     pub(crate) link: Arc<dyn Link>,
     pub(crate) seeds: Vec<String>,
+    pub(crate) cluster_name: Option<String>,
+    pub(crate) requires_cluster_name: bool,
     pub(crate) failure_timeout: Duration,
     join_timeout: Option<Duration>,
     pub(crate) message_limit: usize,
@@ -42,6 +44,8 @@ impl Config {
             name: name.into(),
             link: Arc::new(link),
             seeds: Vec::new(),
+            cluster_name: None,
+            requires_cluster_name: false,
             failure_timeout: Duration::from_secs(5),
             join_timeout: None,
             message_limit: 16 << 20,
@@ -55,6 +59,10 @@ impl Config {
     /// A node that is among its own seeds starts alone if no other seed lets it in, so all nodes
     /// can share one list; it fails if all the others refuse its version or certificate. A seed
     /// that is not connected is dialed for as long as the node runs.
+    ///
+    /// A seed may be a host name with many or changing addresses, such as a headless service of
+    /// Kubernetes, or the address of a load balancer. The node keeps looking for other nodes behind
+    /// such a seed, so nodes that have started alone become one cluster.
     pub fn seed(mut self, address: impl Into<String>) -> Self {
         self.seeds.push(address.into());
         self
@@ -63,6 +71,34 @@ impl Config {
     /// Adds several [seeds](Self::seed), up to 256 in all.
     pub fn seeds(self, addresses: impl IntoIterator<Item = impl Into<String>>) -> Self {
         addresses.into_iter().fold(self, Self::seed)
+    }
+
+    /// Names the cluster, so that this node refuses the nodes of a cluster with another name.
+    ///
+    /// Give each environment its own name, because an address that was a seed of staging can belong
+    /// to production a moment later. The name has 1 to 255 ASCII letters, digits, `-`, `_` and `.`.
+    /// It is not a secret, and does not replace TLS.
+    ///
+    /// Nodes without a cluster name are accepted, so a running cluster can get its name one node at
+    /// a time. After that, add [`require_cluster_name`](Self::require_cluster_name).
+    ///
+    /// ```
+    /// use zctor_cluster::{Config, link::Direct};
+    ///
+    /// let config = Config::new("shop-0", Direct::new("127.0.0.1:0"))
+    ///     .cluster_name("shop.production")
+    ///     .require_cluster_name();
+    /// ```
+    pub fn cluster_name(mut self, name: impl Into<String>) -> Self {
+        self.cluster_name = Some(name.into());
+        self
+    }
+
+    /// Refuses nodes that have no [cluster name](Self::cluster_name), including those of releases
+    /// that cannot send one. The join fails if this node has no cluster name itself.
+    pub fn require_cluster_name(mut self) -> Self {
+        self.requires_cluster_name = true;
+        self
     }
 
     /// Sets the time after which a silent node has left: 10 ms to 1 hour, 5 seconds by default.
@@ -113,6 +149,13 @@ impl Config {
     pub(crate) fn check(&self) -> Result<(), String> {
         Err(if !limits::is_name(&self.name) {
             format!("a name must have 1 to {MAX_TEXT} ASCII letters, digits, `-`, `_` and `.`")
+        } else if let Some(name) = self.cluster_name.as_ref().filter(|it| !limits::is_name(it)) {
+            let name = plain(name);
+            format!(
+                "cluster_name `{name}` must have 1 to {MAX_TEXT} ASCII letters, digits, `-`, `_` and `.`"
+            )
+        } else if self.requires_cluster_name && self.cluster_name.is_none() {
+            "require_cluster_name needs a cluster_name for this node too".to_owned()
         } else if self.seeds.len() > MAX_PEERS {
             format!("there must be at most {MAX_PEERS} seeds")
         } else if let Some(seed) = self.seeds.iter().find(|seed| !limits::is_address(seed)) {

@@ -48,7 +48,10 @@ pub enum ClusterEvent {
         /// The other node.
         node: Node,
     },
-    /// A connection has failed or was refused.
+    /// A known node or a seed cannot be reached, a node was refused, or the link has failed.
+    ///
+    /// The text names the node, if it is known. Health checks and scanners at the port cause no
+    /// event. A problem that lasts is reported again, at most once a minute.
     #[non_exhaustive]
     Problem {
         /// The description, for a log.

@@ -1,4 +1,4 @@
-//! The task of a node: accepts lanes, dials, and gives the membership its ticks.
+//! The task of a node: accepts lanes, dials, looks up seeds, and gives the membership its ticks.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use super::lane_task::{LaneTask, dial};
 use super::shared::{Registration, Shared};
 use super::upper::Upper;
 use crate::link::Endpoint;
-use crate::session::{Action, JoinError};
+use crate::session::{Action, End, JoinError};
 
 /// The lanes that one poll accepts before other tasks have a turn.
 const ACCEPTS: usize = 16;
@@ -41,12 +41,26 @@ impl NodeTask {
                     }
                 }
                 Poll::Ready(Err(error)) => {
-                    let text = format!("could not accept a link: {error}");
-                    shared.update(|membership, now| membership.problem(now, &text));
+                    shared.update(|membership, now| membership.accept_failed(now, &error));
                 }
             }
         }
         cx.waker().wake_by_ref();
+    }
+
+    fn look_up(&self, seed: String) {
+        let (shared, lookup) = (Arc::clone(&self.shared), self.endpoint.resolve(&seed));
+        self.shared.clock.system.spawn(async move {
+            let (system, limit) = (&shared.clock.system, shared.local.timing.handshake());
+            let found = match lookup {
+                Some(lookup) => match system.timeout(limit, lookup).await {
+                    Ok(found) => found.map_err(End::Link),
+                    Err(_) => Err(End::SlowLookup),
+                },
+                None => Ok(vec![seed.clone()]),
+            };
+            shared.input(|membership, now| membership.looked_up(now, &seed, found));
+        });
     }
 
     fn act(&mut self, cx: &Context<'_>) {
@@ -57,6 +71,7 @@ impl NodeTask {
                     let task = dial(registration, self.endpoint.open(&address));
                     self.shared.clock.system.spawn(task);
                 }
+                Action::LookUp(seed) => self.look_up(seed),
                 Action::Problem(text) => self.upper.problem(text),
                 Action::Joined(result) => _ = self.joined.take().map(|it| it.send(result)),
                 Action::Command(..) => unreachable!("commands go to the inboxes of lanes"),

@@ -56,9 +56,17 @@ impl Driver {
             address: endpoint.address().to_owned(),
             timing: Timing(config.failure_timeout),
             message_limit: config.message_limit,
+            is_extended: true,
+            cluster: config.cluster_name.clone(),
+            requires_cluster: config.requires_cluster_name,
         };
         let deadline = clock.now().saturating_add(config.join_limit());
         let mut membership = Membership::new(local.clone(), &config.seeds, deadline);
+        for seed in &config.seeds {
+            if endpoint.resolve(seed).is_some() {
+                membership.look_up(seed);
+            }
+        }
         if !endpoint.has_exclusive_address() {
             membership.look_for_namesake();
         }

@@ -12,6 +12,17 @@ pub struct LinkError {
     message: Arc<str>,
     /// True if the peer has refused the certificate of this node.
     pub(crate) blames_own_certificate: bool,
+    /// The caller whose handshake has failed, if the error is one of accepting.
+    pub(crate) caller: Option<Caller>,
+}
+
+/// A caller that has not become a lane.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Caller {
+    /// It has shown no certificate, like a health check or a scanner.
+    Anonymous,
+    /// It has shown a certificate that this node does not accept.
+    Refused,
 }
 
 /// The kinds of [`LinkError`].
@@ -42,7 +53,21 @@ impl LinkError {
             kind,
             message: plain(&message).into(),
             blames_own_certificate: false,
+            caller: None,
         }
+    }
+
+    /// Marks the error of a TLS handshake as one that a caller has caused.
+    pub(super) fn of_caller(mut self) -> Self {
+        // An HTTPS client refuses this node's certificate, or has none of its own.
+        let is_refused = self.kind == LinkErrorKind::Authentication
+            && !self.blames_own_certificate
+            && !self.message.contains("has no certificate");
+        self.caller = Some(match is_refused {
+            true => Caller::Refused,
+            false => Caller::Anonymous,
+        });
+        self
     }
 
     /// Returns the kind of the error.

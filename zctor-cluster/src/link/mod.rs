@@ -16,6 +16,7 @@ mod tls;
 mod traits;
 
 pub use direct::Direct;
+pub(crate) use error::Caller;
 pub use error::{LinkError, LinkErrorKind};
 #[cfg(feature = "nats")]
 pub use nats::Nats;

@@ -43,6 +43,16 @@ pub trait Endpoint: Send + Sync + 'static {
         Ok(())
     }
 
+    /// Looks up the addresses that a seed stands for now, if it is a name that can have several.
+    ///
+    /// A node repeats the lookup for as long as it runs, and [opens](Self::open) a lane to each
+    /// address. It sets the time limit, and may drop the future without polling it. With `None`,
+    /// the default, the node opens the seed itself.
+    fn resolve(&self, seed: &str) -> Option<Opening<Vec<String>>> {
+        let _ = seed;
+        None
+    }
+
     /// Opens a lane to the endpoint at `address`. The caller sets the time limit.
     ///
     /// Only a frame from the peer proves that the peer has accepted the lane: with TLS 1.3, a

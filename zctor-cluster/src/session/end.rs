@@ -18,7 +18,13 @@ pub(crate) enum End {
     Itself,
     /// The peer is another node with the name of this one.
     SameName,
+    /// A node of this name answers at the address of a known node, and is not that node.
+    Stranger(String),
     NoAnswer,
+    /// The lookup of a seed has returned no address.
+    NoAddress,
+    /// The lookup of a seed has taken too long.
+    SlowLookup,
     Evicted,
     Silent(Duration),
     /// This node did not run for so long.
@@ -48,6 +54,12 @@ pub(crate) enum Violation {
         claimed: String,
         certified: String,
     },
+    /// The hello names another cluster, or none where a name is required.
+    OtherCluster {
+        node: String,
+        theirs: Option<String>,
+        ours: String,
+    },
     Truncated,
     LongFrame(usize),
     UnknownKind(u8),
@@ -65,6 +77,23 @@ pub(crate) enum Violation {
 }
 
 impl End {
+    /// Returns true if the lane has only lost against another lane between the same nodes.
+    pub(super) fn is_duplicate(&self) -> bool {
+        use Refusal::Duplicate;
+        matches!(
+            self,
+            Self::RefusedHere(Duplicate) | Self::RefusedThere(Duplicate)
+        )
+    }
+
+    /// Returns true if the address of a known node belongs to another node now.
+    pub(super) fn is_wrong_node(&self) -> bool {
+        matches!(
+            self,
+            Self::SameName | Self::Stranger(_) | Self::Violation(Violation::OtherCluster { .. })
+        )
+    }
+
     /// Returns true if the peer refuses the version or the certificate of this node.
     pub(super) fn rejects_this_node(&self) -> bool {
         match self {
@@ -111,6 +140,12 @@ impl fmt::Display for End {
             Self::RefusedThere(refusal) => write!(f, "it refused this node: {refusal}"),
             Self::Itself => f.write_str("it is this node"),
             Self::SameName => f.write_str("it has the name of this node"),
+            Self::Stranger(name) => write!(
+                f,
+                "another process answers there as `{name}`, and has not joined through a seed"
+            ),
+            Self::NoAddress => f.write_str("the name has no address"),
+            Self::SlowLookup => f.write_str("the lookup of the name took too long"),
             Self::NoAnswer => f.write_str("it did not answer in time"),
             Self::Evicted => write!(f, "more than {MAX_UNFINISHED} handshakes were unfinished"),
             Self::Silent(time) => write!(f, "it was silent for {time:?}"),
@@ -150,6 +185,16 @@ impl fmt::Display for Violation {
                     "the name `{claimed}` with a certificate for `{certified}`"
                 )
             }
+            Self::OtherCluster { node, theirs, ours } => match theirs {
+                Some(theirs) => write!(
+                    f,
+                    "the hello of node `{node}` with the cluster_name `{theirs}` instead of `{ours}`"
+                ),
+                None => write!(
+                    f,
+                    "the hello of node `{node}` without a cluster_name, where `{ours}` is required"
+                ),
+            },
             Self::Truncated => f.write_str("a truncated frame"),
             Self::LongFrame(length) => {
                 write!(

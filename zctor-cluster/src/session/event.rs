@@ -45,6 +45,8 @@ pub(crate) enum Command {
 #[derive(Debug)]
 pub(crate) enum Action {
     Dial(LaneId, String),
+    /// Finds the addresses of a seed.
+    LookUp(String),
     Command(LaneId, Command),
     Problem(String),
     /// The result of the join. After an error the node leaves.

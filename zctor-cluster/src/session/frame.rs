@@ -13,7 +13,7 @@ use crate::link::MAX_FRAME;
 /// The first bytes of a hello. They and the version behind them stay in all versions.
 const MAGIC: &[u8] = b"zctor";
 const TRAILER: usize = 6;
-const _: () = assert!(MAX_PEERS * 2 * (MAX_TEXT + 1) + TRAILER <= MAX_FRAME);
+const _: () = assert!(MAX_PEERS * (2 * (MAX_TEXT + 1) + 8) + TRAILER <= MAX_FRAME);
 
 /// The first frame in each direction.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,6 +22,12 @@ pub(crate) struct Hello {
     pub(crate) address: String,
     pub(crate) timing: Timing,
     pub(crate) message_limit: usize,
+    /// False for the hello of the first release, which ends after the address. Such a node names no
+    /// cluster, and cannot read a list of peers with instances.
+    pub(crate) is_extended: bool,
+    pub(crate) cluster: Option<String>,
+    /// True if this node refuses peers that name no cluster. It is not sent.
+    pub(crate) requires_cluster: bool,
 }
 
 /// The name of a node, and the address at which it listens.
@@ -29,6 +35,8 @@ pub(crate) struct Hello {
 pub(crate) struct Contact {
     pub(super) name: String,
     pub(super) address: String,
+    /// The number that the node drew at its start. The first release does not list it.
+    pub(super) instance: Option<u64>,
 }
 
 /// The fields that each frame after the hello has.
@@ -48,6 +56,7 @@ pub(super) enum Frame<'a> {
     Heartbeat,
     Accept,
     Refuse(Refusal),
+    /// Either all contacts have an instance, or none has.
     Peers(Vec<Contact>),
     Ping(u64),
     Pong(u64),
@@ -64,6 +73,9 @@ impl Hello {
         out.extend((self.message_limit as u32).to_le_bytes());
         put_text(&mut out, self.node.name());
         put_text(&mut out, &self.address);
+        if self.is_extended {
+            put_text(&mut out, self.cluster.as_deref().unwrap_or_default());
+        }
         out
     }
 
@@ -77,7 +89,11 @@ impl Hello {
         let instance = u64::from_le_bytes(reader.array()?);
         let timeout = Duration::from_nanos(u64::from_le_bytes(reader.array()?));
         let message_limit = u32::from_le_bytes(reader.array()?) as usize;
-        let Contact { name, address } = reader.contact()?;
+        let Contact { name, address, .. } = reader.contact()?;
+        let is_extended = !reader.0.is_empty();
+        let is_cluster = |text: &str| text.is_empty() || limits::is_name(text);
+        let cluster = is_extended.then(|| reader.text("cluster name", is_cluster));
+        let cluster = cluster.transpose()?.filter(|name| !name.is_empty());
         if !FAILURE_TIMEOUTS.contains(&timeout) {
             return Err(Violation::Invalid("failure timeout"));
         }
@@ -89,6 +105,9 @@ impl Hello {
             address,
             timing: Timing(timeout),
             message_limit,
+            is_extended,
+            cluster,
+            requires_cluster: false,
         })
     }
 
@@ -96,6 +115,7 @@ impl Hello {
         Contact {
             name: self.node.name().to_owned(),
             address: self.address.clone(),
+            instance: Some(self.node.instance()),
         }
     }
 }
@@ -111,6 +131,7 @@ impl<'a> Frame<'a> {
                 for contact in contacts {
                     put_text(out, &contact.name);
                     put_text(out, &contact.address);
+                    out.extend(contact.instance.into_iter().flat_map(u64::to_le_bytes));
                 }
             }
             Self::Ping(probe) | Self::Pong(probe) => out.extend(probe.to_le_bytes()),
@@ -127,6 +148,7 @@ impl<'a> Frame<'a> {
             Self::Heartbeat => 2,
             Self::Accept => 3,
             Self::Refuse(_) => 4,
+            Self::Peers(contacts) if contacts.iter().any(|it| it.instance.is_some()) => 10,
             Self::Peers(_) => 5,
             Self::Ping(_) => 6,
             Self::Pong(_) => 7,
@@ -148,7 +170,7 @@ impl<'a> Frame<'a> {
             2 => Self::Heartbeat,
             3 => Self::Accept,
             4 => Self::Refuse(Refusal::from_code(u8::from_le_bytes(reader.array()?))?),
-            5 => Self::Peers(reader.contacts()?),
+            5 | 10 => Self::Peers(reader.contacts(kind == 10)?),
             6 => Self::Ping(u64::from_le_bytes(reader.array()?)),
             7 => Self::Pong(u64::from_le_bytes(reader.array()?)),
             8 => Self::Goodbye,
@@ -195,16 +217,21 @@ impl<'a> Reader<'a> {
         Ok(Contact {
             name: self.text("node name", limits::is_name)?,
             address: self.text("address", limits::is_address)?,
+            instance: None,
         })
     }
 
-    fn contacts(&mut self) -> Result<Vec<Contact>, Violation> {
+    fn contacts(&mut self, with_instances: bool) -> Result<Vec<Contact>, Violation> {
         let mut contacts = Vec::new();
         while !self.0.is_empty() {
             if contacts.len() == MAX_PEERS {
                 return Err(Violation::Invalid("number of peers"));
             }
-            contacts.push(self.contact()?);
+            let mut contact = self.contact()?;
+            if with_instances {
+                contact.instance = Some(u64::from_le_bytes(self.array()?));
+            }
+            contacts.push(contact);
         }
         Ok(contacts)
     }

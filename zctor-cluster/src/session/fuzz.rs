@@ -18,6 +18,9 @@ pub(super) fn hello(name: &str, instance: u64) -> Hello {
         address: format!("{name}:1"),
         timing: Timing(TIMEOUT),
         message_limit: MESSAGE_LIMIT,
+        is_extended: true,
+        cluster: None,
+        requires_cluster: false,
     }
 }
 

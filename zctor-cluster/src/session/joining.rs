@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::end::{End, Refusal, Violation};
+use super::end::{End, Violation};
 use super::frame::Hello;
 use super::join_error::JoinError;
 use super::limits::VERSION;
-use super::targets::{Target, Targets};
+use super::seeds::Outcome;
+use super::targets::Targets;
 
 pub(super) struct Joining {
     pub(super) deadline: Duration,
@@ -31,41 +32,38 @@ impl Joining {
         &mut self,
         now: Duration,
         local: &Hello,
+        seeds: &[Outcome<'_>],
         targets: &Targets,
     ) -> Option<Result<(), JoinError>> {
         let node = local.node.name().to_owned();
         if let Some(by) = self.name_refused_by.take() {
             return Some(Err(JoinError::NameTaken { node, by }));
         }
-        let welcomed = |it: &Target| {
-            it.name
-                .as_ref()
-                .is_some_and(|it| self.welcomed_by.contains(it))
-        };
-        let is_own = |it: &Target| it.is_local() || it.is_shared;
-        let seeds = || targets.iter().filter(|(_, it)| it.is_seed && !is_own(it));
-        let is_in = seeds().any(|(_, seed)| welcomed(seed));
+        let welcomed = |it: &Outcome<'_>| it.name.is_some_and(|it| self.welcomed_by.contains(it));
+        let others = || seeds.iter().filter(|it| !it.is_own);
+        let is_in = seeds.iter().any(welcomed);
         if is_in {
             // The other nodes get a moment, so that a join usually returns with all of them.
             self.deadline = self.deadline.min(now + local.timing.heartbeat());
         }
         let is_late = now >= self.deadline;
-        let all_ended =
-            |test: fn(&End) -> bool| seeds().all(|(_, it)| it.failure.as_ref().is_some_and(test));
+        let all_ended = |test: fn(&End) -> bool| others().all(|it| it.failure.is_some_and(test));
         let all_refuse = all_ended(End::is_lasting);
-        let is_own_seed = targets.iter().any(|(_, it)| it.is_seed && is_own(it));
-        if is_in || seeds().next().is_none() || (is_own_seed && !all_ended(End::rejects_this_node))
+        let is_own_seed = seeds.iter().any(|it| it.is_own);
+        if is_in || others().next().is_none() || (is_own_seed && !all_ended(End::rejects_this_node))
         {
-            let all_tried = targets.iter().all(|(_, it)| welcomed(it) || has_failed(it));
+            let all_tried = seeds.iter().all(|it| welcomed(it) || it.has_failed)
+                && (targets.iter())
+                    .all(|it| self.welcomed_by.contains(&it.name) || it.retry.has_failed());
             return (all_tried || is_late).then_some(Ok(()));
         }
         if !all_refuse && !is_late {
             return None;
         }
-        let mut errors = Vec::new();
-        for (seed, target) in seeds() {
-            let seed = seed.clone();
-            match target.failure.as_ref().unwrap_or(&End::NoAnswer) {
+        let mut errors: Vec<(String, String)> = Vec::new();
+        for outcome in others() {
+            let seed = outcome.seed.to_owned();
+            let error = match outcome.failure.unwrap_or(&End::NoAnswer) {
                 &End::Violation(Violation::Version(theirs)) if all_refuse => {
                     return Some(Err(JoinError::Version {
                         node,
@@ -74,7 +72,12 @@ impl Joining {
                         theirs,
                     }));
                 }
-                end => errors.push((seed, end.to_string())),
+                end if outcome.address == seed => end.to_string(),
+                end => format!("at {}: {end}", outcome.address),
+            };
+            match errors.last_mut().filter(|(last, _)| *last == seed) {
+                Some((_, errors)) => *errors = format!("{errors}; {error}"),
+                None => errors.push((seed, error)),
             }
         }
         Some(Err(JoinError::NoSeed {
@@ -82,13 +85,4 @@ impl Joining {
             seeds: errors,
         }))
     }
-}
-
-/// Returns true if an attempt has failed, and not only lost against another lane to that node.
-pub(super) fn has_failed(target: &Target) -> bool {
-    use Refusal::Duplicate;
-    !matches!(
-        target.failure,
-        None | Some(End::RefusedHere(Duplicate) | End::RefusedThere(Duplicate))
-    )
 }

@@ -11,6 +11,8 @@ pub(crate) const MAX_TEXT: usize = u8::MAX as usize;
 pub(crate) const MAX_PEERS: usize = 256;
 /// The most lanes that wait for the end of an incoming handshake, or for their own close.
 pub(crate) const MAX_UNFINISHED: usize = 128;
+/// The most dials at a time of seeds, and again of nodes that peers have listed.
+pub(super) const MAX_DIALS: usize = 64;
 /// The highest message limit.
 pub(crate) const MAX_MESSAGE: usize = 1 << 30;
 /// The room that a payload has beyond the message limit, for headers and the rest of a batch.
@@ -66,6 +68,16 @@ impl Timing {
 
     pub(crate) fn longest_backoff(self) -> Duration {
         (self.0 / 4).min(Duration::from_secs(2))
+    }
+
+    /// Returns the time for which dials fail before that is reported.
+    pub(crate) fn patience(self) -> Duration {
+        2 * self.longest_backoff()
+    }
+
+    /// Returns the longest time between two looks for other nodes behind a seed.
+    pub(crate) fn sample(self) -> Duration {
+        4 * self.longest_backoff()
     }
 
     pub(crate) fn leave(self) -> Duration {

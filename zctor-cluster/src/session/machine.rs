@@ -21,9 +21,12 @@ use crate::link::LinkError;
 pub(crate) struct Session {
     local: Node,
     certified: Option<String>,
+    cluster: Option<String>,
+    requires_cluster: bool,
     timing: Timing,
     message_limit: usize,
     peer_limit: usize,
+    peer_reads_instances: bool,
     state: State,
     /// The time limit of the state. Each frame of an established session moves it.
     expires: Duration,
@@ -73,9 +76,12 @@ impl Session {
         Self {
             local: local.node.clone(),
             certified: certified.map(plain),
+            cluster: local.cluster.clone(),
+            requires_cluster: local.requires_cluster,
             timing: local.timing,
             message_limit: local.message_limit,
             peer_limit: 0,
+            peer_reads_instances: false,
             state: State::AwaitHello,
             expires: now + local.timing.handshake(),
             last_heard: now,
@@ -171,6 +177,8 @@ impl Session {
             let claimed = peer.name().to_owned();
             return Err(Violation::Uncertified { claimed, certified });
         }
+        self.check_cluster(&hello)?;
+        self.peer_reads_instances = hello.is_extended;
         self.timing = self.timing.min(hello.timing);
         self.peer_limit = hello.message_limit;
         self.events.push_back(Event::Greeted(hello));
@@ -184,6 +192,22 @@ impl Session {
             self.ask_membership(false);
         }
         Ok(())
+    }
+
+    /// A refusal is an abort, because the first release knows no other way to state a new reason.
+    fn check_cluster(&self, hello: &Hello) -> Result<(), Violation> {
+        let differs = |ours: &&String| match &hello.cluster {
+            Some(theirs) => theirs != *ours,
+            None => self.requires_cluster,
+        };
+        match self.cluster.as_ref().filter(differs) {
+            Some(ours) => Err(Violation::OtherCluster {
+                node: hello.node.name().to_owned(),
+                theirs: hello.cluster.clone(),
+                ours: ours.clone(),
+            }),
+            None => Ok(()),
+        }
     }
 
     fn receive_frame<'a>(
@@ -257,7 +281,10 @@ impl Session {
                 }
             }
             (Command::Refuse(refusal), _) => self.refuse(now, refusal),
-            (Command::Introduce(peers), State::Up) => {
+            (Command::Introduce(mut peers), State::Up) => {
+                if !self.peer_reads_instances {
+                    peers.iter_mut().for_each(|peer| peer.instance = None);
+                }
                 self.outgoing.push_control(Frame::Peers(peers));
             }
             (Command::Probe(probe), State::Up) => self.outgoing.push_control(Frame::Ping(probe)),

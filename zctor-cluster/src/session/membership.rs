@@ -9,12 +9,14 @@ use std::time::Duration;
 use super::end::{End, Refusal};
 use super::event::{Action, Command, Event, LaneId};
 use super::frame::{Contact, Hello};
-use super::joining::{Joining, has_failed};
+use super::joining::Joining;
 use super::limits::{MAX_PEERS, MAX_UNFINISHED};
 use super::node::{Incarnations, Node};
-use super::problems::Problems;
+use super::problems::{Problem, Problems};
+use super::seeds::Seeds;
 use super::targets::Targets;
 use crate::guard::plain;
+use crate::link::LinkError;
 
 /// The membership as one node sees it. After each input the caller calls [`tick`](Self::tick), and
 /// takes all [actions](Self::next_action).
@@ -26,6 +28,7 @@ pub(crate) struct Membership {
     unfinished: BTreeSet<LaneId>,
     last_lane: LaneId,
     last_probe: u64,
+    seeds: Seeds,
     targets: Targets,
     incarnations: Incarnations,
     joining: Option<Joining>,
@@ -39,9 +42,22 @@ pub(crate) struct Membership {
 struct LaneRecord {
     /// The address that was dialed, or the one from which the lane was accepted.
     address: String,
-    dialed: bool,
+    origin: Origin,
     peer: Option<(Node, Contact)>,
+    /// True if the peer is not the node that was dialed.
+    is_stranger: bool,
+    /// True if one of the two nodes leaves.
+    is_closing: bool,
     phase: Phase,
+}
+
+#[derive(PartialEq, Eq)]
+enum Origin {
+    Accepted,
+    /// A dial of an address of this seed, at which any node may answer.
+    Seed(String),
+    /// A dial of a known node.
+    Target,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -66,7 +82,8 @@ impl Membership {
             unfinished: BTreeSet::new(),
             last_lane: 0,
             last_probe: 0,
-            targets: Targets::new(&local, seeds),
+            seeds: Seeds::new(&local, seeds),
+            targets: Targets::new(&local),
             incarnations: Incarnations::default(),
             joining: Some(Joining::new(join_deadline)),
             leaving: false,
@@ -80,7 +97,18 @@ impl Membership {
 
     /// Makes the join look for another node at this node's address.
     pub(crate) fn look_for_namesake(&mut self) {
-        self.targets.dial_own(&self.local.address);
+        self.seeds.dial_own();
+    }
+
+    /// Marks a seed as a name, whose addresses the driver [looks up](Action::LookUp).
+    pub(crate) fn look_up(&mut self, seed: &str) {
+        self.seeds.look_up(seed);
+    }
+
+    pub(crate) fn looked_up(&mut self, now: Duration, seed: &str, found: Result<Vec<String>, End>) {
+        let is_linked = |name: &str| self.holders.contains_key(name);
+        let problem = self.seeds.looked_up(now, seed, found, &is_linked);
+        self.seed_problem(now, problem);
     }
 
     pub(crate) fn next_action(&mut self) -> Option<Action> {
@@ -94,7 +122,14 @@ impl Membership {
 
     /// Returns the time of the next [`tick`](Self::tick).
     pub(crate) fn deadline(&self) -> Option<Duration> {
-        let dial = self.next_dial().map(|(due, _)| due);
+        let is_linked = |name: &str| self.holders.contains_key(name);
+        let seed = self.seeds.next(&is_linked).map(|step| step.due);
+        let target = self.targets.next(&is_linked).map(|(due, _)| due);
+        let dial = seed
+            .into_iter()
+            .chain(target)
+            .min()
+            .filter(|_| !self.leaving);
         let join = self.joining.as_ref().map(|joining| joining.deadline);
         let gossip = (self.holders.len() > 1).then_some(self.next_gossip);
         [dial, join, gossip].into_iter().flatten().min()
@@ -102,7 +137,8 @@ impl Membership {
 
     pub(crate) fn tick(&mut self, now: Duration) {
         if let Some(joining) = &mut self.joining
-            && let Some(result) = joining.decide(now, &self.local, &self.targets)
+            && let Some(result) =
+                joining.decide(now, &self.local, &self.seeds.outcomes(), &self.targets)
         {
             self.joining = None;
             if result.is_err() {
@@ -110,12 +146,7 @@ impl Membership {
             }
             self.actions.push_back(Action::Joined(result));
         }
-        while let Some((_, address)) = self.next_dial().filter(|(due, _)| *due <= now) {
-            let address = address.clone();
-            self.targets.set_dialing(&address, true);
-            let lane = self.add_lane(&address, true);
-            self.actions.push_back(Action::Dial(lane, address));
-        }
+        while !self.leaving && (self.dial_target(now) || self.try_seed(now)) {}
         if self.holders.len() > 1 && now >= self.next_gossip {
             // One peer after another hears the list again, in case that it has given up on a node.
             self.next_gossip = now + self.local.timing.0;
@@ -129,7 +160,7 @@ impl Membership {
     /// Registers a lane that a peer has opened. None if the lane is to be dropped.
     pub(crate) fn accepted(&mut self, address: &str) -> Option<LaneId> {
         (!self.leaving).then(|| {
-            let lane = self.add_lane(address, false);
+            let lane = self.add_lane(address, Origin::Accepted);
             self.add_unfinished(lane);
             lane
         })
@@ -141,18 +172,30 @@ impl Membership {
         };
         match event {
             Event::Greeted(hello) => {
-                if record.dialed {
-                    self.targets.answered(&record.address, hello.node.name());
+                let contact = hello.contact();
+                if let Origin::Seed(seed) = &record.origin {
+                    self.seeds.answered(seed, &record.address, &contact);
                 }
-                record.peer = Some((hello.node.clone(), hello.contact()));
+                record.is_stranger = record.origin == Origin::Target
+                    && !self.targets.expects(now, &record.address, &hello);
+                record.peer = Some((hello.node, contact));
+                if record.is_stranger {
+                    self.command(lane, Command::Refuse(Refusal::WrongNode));
+                }
             }
             Event::Candidate => self.decide(lane),
             Event::Up { .. } => {
                 record.phase = Phase::Up { since: now };
-                if record.dialed {
-                    self.targets.set_dialing(&record.address, false);
+                match &record.origin {
+                    Origin::Accepted => {}
+                    Origin::Seed(seed) => {
+                        let is_linked = |name: &str| self.holders.contains_key(name);
+                        (self.seeds).dialed(now, (seed, &record.address), None, &is_linked);
+                    }
+                    Origin::Target => self.targets.succeeded(&record.address),
                 }
                 if let Some((_, contact)) = &record.peer {
+                    self.seeds.connected(contact);
                     self.targets.connected(contact);
                 }
                 self.introduce(lane);
@@ -163,14 +206,19 @@ impl Membership {
                 if let (Some(joining), Some((_, peer))) = (&mut self.joining, &record.peer) {
                     joining.welcomed_by.insert(peer.name.clone());
                 }
-                contacts.iter().for_each(|contact| self.learn(now, contact));
+                for contact in contacts
+                    .iter()
+                    .filter(|it| it.name != self.local.node.name())
+                {
+                    self.targets.learn(now, contact);
+                }
             }
             Event::Alive(probe) => {
                 for newcomer in self.take_waiting(lane, probe) {
                     self.command(newcomer, Command::Refuse(Refusal::NameTaken));
                 }
             }
-            Event::Closing => {}
+            Event::Closing => record.is_closing = true,
             Event::Ended(end) => self.ended(now, lane, &end),
         }
     }
@@ -190,29 +238,66 @@ impl Membership {
         }
     }
 
+    /// Takes an error that the endpoint has returned in place of a lane.
+    pub(crate) fn accept_failed(&mut self, now: Duration, error: &LinkError) {
+        self.problem(now, Problem::of_accept(error));
+    }
+
     /// Reports a problem, within the rate limit.
-    pub(crate) fn problem(&mut self, now: Duration, text: &str) {
-        if self.problems.admit(now, text) {
-            let text = format!("node `{}` {text}", self.local.node);
+    fn problem(&mut self, now: Duration, problem: Option<Problem>) {
+        if let Some(problem) = problem.filter(|it| !self.leaving && self.problems.admit(now, it)) {
+            let text = format!("node `{}` {}", self.local.node, problem.text);
             self.actions.push_back(Action::Problem(text));
         }
+    }
+
+    /// During the join, the failure of a seed is part of its result.
+    fn seed_problem(&mut self, now: Duration, problem: Option<Problem>) {
+        self.problem(now, problem.filter(|_| self.joining.is_none()));
     }
 
     fn command(&mut self, lane: LaneId, command: Command) {
         self.actions.push_back(Action::Command(lane, command));
     }
 
-    fn next_dial(&self) -> Option<(Duration, &String)> {
-        (!self.leaving).then(|| self.targets.next(|name| self.holders.contains_key(name)))?
+    /// Dials a known node. Returns false if none is due.
+    fn dial_target(&mut self, now: Duration) -> bool {
+        let next = self.targets.next(&|name| self.holders.contains_key(name));
+        let Some((_, address)) = next.filter(|(due, _)| *due <= now) else {
+            return false;
+        };
+        let address = address.to_owned();
+        self.targets.begin(now, &address);
+        let lane = self.add_lane(&address, Origin::Target);
+        self.actions.push_back(Action::Dial(lane, address));
+        true
     }
 
-    fn add_lane(&mut self, address: &str, dialed: bool) -> LaneId {
+    /// Dials a seed, or looks it up. Returns false if none is due.
+    fn try_seed(&mut self, now: Duration) -> bool {
+        let next = self.seeds.next(&|name| self.holders.contains_key(name));
+        let Some(step) = next.filter(|step| step.due <= now) else {
+            return false;
+        };
+        let (seed, address) = (step.seed.to_owned(), step.address.map(str::to_owned));
+        self.seeds.begin(now, &seed, address.as_deref());
+        let action = match address {
+            Some(address) => Action::Dial(self.add_lane(&address, Origin::Seed(seed)), address),
+            None => Action::LookUp(seed),
+        };
+        self.actions.push_back(action);
+        true
+    }
+
+    fn add_lane(&mut self, address: &str, origin: Origin) -> LaneId {
         self.last_lane += 1;
         let address = plain(address);
         let record = LaneRecord {
             address,
-            dialed,
+            origin,
             peer: None,
+            is_stranger: false,
+            is_closing: false,
             phase: Phase::Handshake,
         };
         self.lanes.insert(self.last_lane, record);
@@ -235,13 +320,11 @@ impl Membership {
         let Some((node, Contact { name, .. })) = &record.peer else {
             return;
         };
-        let target = self.targets.get(&record.address);
-        let expected = target.is_some_and(|it| it.is_seed || it.name.as_ref() == Some(name));
         let holder = self.holders.get(name).copied();
         let holding = holder.and_then(|holder| self.lanes[&holder].peer.as_ref());
         let command = if self.leaving {
             Command::Refuse(Refusal::Leaving)
-        } else if record.dialed && !expected {
+        } else if record.is_stranger {
             Command::Refuse(Refusal::WrongNode)
         } else if holding.is_some_and(|(holding, _)| holding == node) {
             Command::Refuse(Refusal::Duplicate)
@@ -282,28 +365,14 @@ impl Membership {
         waiting
     }
 
-    /// Sends the list of all other peers on an established lane.
+    /// Sends the list of the other peers that stay on an established lane.
     fn introduce(&mut self, lane: LaneId) {
         let is_up = |id: &LaneId| matches!(self.lanes[id].phase, Phase::Up { .. });
         if is_up(&lane) {
-            let others = self.holders.values().filter(|id| **id != lane && is_up(id));
+            let stays = |id: &LaneId| is_up(id) && !self.lanes[id].is_closing;
+            let others = self.holders.values().filter(|id| **id != lane && stays(id));
             let contacts = others.filter_map(|id| Some(self.lanes[id].peer.as_ref()?.1.clone()));
             self.command(lane, Command::Introduce(contacts.collect()));
-        }
-    }
-
-    fn learn(&mut self, now: Duration, contact: &Contact) {
-        let Contact { name, address } = contact;
-        if name != self.local.node.name()
-            && let Some(target) = self.targets.learn(now, contact)
-            && let Some(end) = &target.failure
-            && has_failed(target)
-            && !target.was_connected
-            && !target.is_seed
-            && !self.holders.contains_key(name)
-        {
-            let text = format!("cannot reach node `{name}` at {address}, as others do: {end}");
-            self.problem(now, &text);
         }
     }
 
@@ -311,19 +380,18 @@ impl Membership {
         let Some(record) = self.lanes.get_mut(&lane) else {
             return;
         };
-        match (
-            std::mem::replace(&mut record.phase, Phase::Ended),
-            &record.peer,
-        ) {
+        let phase = std::mem::replace(&mut record.phase, Phase::Ended);
+        self.holders.retain(|_, holder| *holder != lane);
+        match (phase, &record.peer) {
             (Phase::Ended, _) => return,
             (Phase::Up { since }, Some((node, contact))) => {
+                let session = (now.saturating_sub(since), end);
                 self.incarnations.record_departure(node);
-                self.targets
-                    .disconnected(now, contact, now.saturating_sub(since), end);
+                self.seeds.disconnected(now, &contact.name, session);
+                self.targets.disconnected(now, contact, session);
             }
             _ => self.handshake_failed(now, lane, end),
         }
-        self.holders.retain(|_, holder| *holder != lane);
         if *end != End::Evicted && !self.leaving {
             self.add_unfinished(lane);
         }
@@ -331,34 +399,28 @@ impl Membership {
     }
 
     fn handshake_failed(&mut self, now: Duration, lane: LaneId, end: &End) {
-        let LaneRecord {
-            address,
-            dialed,
-            peer,
-            ..
-        } = &self.lanes[&lane];
-        if *dialed {
-            self.targets.failed(now, address, end);
-        }
-        let seed = self.targets.get(address).filter(|it| *dialed && it.is_seed);
-        let address = peer
-            .as_ref()
-            .map_or(address, |(_, contact)| &contact.address);
+        let record = &self.lanes[&lane];
+        let (address, peer) = (&record.address, record.peer.as_ref().map(|it| &it.1));
+        let stranger = peer.filter(|_| record.is_stranger && *end != End::Itself);
+        let stranger = stranger.map(|peer| End::Stranger(peer.name.clone()));
+        let end = stranger.as_ref().unwrap_or(end);
         if let Some(joining) = &mut self.joining {
-            let seed_has_name = seed.is_some() && *end == End::SameName;
+            let seed_has_name = matches!(record.origin, Origin::Seed(_)) && *end == End::SameName;
             if seed_has_name || *end == End::RefusedThere(Refusal::NameTaken) {
-                joining.name_refused_by = Some(address.clone());
+                joining.name_refused_by = Some(peer.map_or(address, |it| &it.address).clone());
             }
-            return;
         }
-        let is_dead_seed = peer.is_none() && seed.is_some_and(|seed| !seed.was_connected);
-        let text = match peer {
-            _ if *end == End::Evicted => format!("has dropped a connection: {end}"),
-            _ if self.leaving || !(end.is_lasting() || is_dead_seed) => return,
-            Some((node, _)) => format!("has no link with node `{node}` at {address}: {end}"),
-            None if seed.is_some() => format!("has no link with seed {address}: {end}"),
-            None => format!("has no link with {address}: {end}"),
-        };
-        self.problem(now, &text);
+        let is_linked = |name: &str| self.holders.contains_key(name);
+        match &record.origin {
+            Origin::Accepted => self.problem(now, Problem::of_caller(address, peer, end)),
+            Origin::Seed(seed) => {
+                let problem = (self.seeds).dialed(now, (seed, address), Some(end), &is_linked);
+                self.seed_problem(now, problem);
+            }
+            Origin::Target => {
+                let problem = self.targets.failed(now, address, end, &is_linked);
+                self.problem(now, problem);
+            }
+        }
     }
 }

@@ -1,9 +1,9 @@
 //! The protocol between nodes, as state machines without clock, tasks or sockets.
 //!
 //! A [`Session`] runs one lane: hello, numbered frames, heartbeats, goodbye. The [`Membership`] of
-//! a node decides which addresses to dial, and which session holds a name. Sessions report
-//! [`Event`]s to the membership, which answers with [`Command`]s. A point in time is the duration
-//! since the start of the node.
+//! a node decides which session holds a name, and by `seeds.rs` and `targets.rs` which addresses to
+//! dial. Sessions report [`Event`]s to the membership, which answers with [`Command`]s. A point in
+//! time is the duration since the start of the node.
 //!
 //! Begin with `docs/cluster-protocol.md`, then read `machine.rs` and `membership.rs`. The folder
 //! uses only the error type and the frame limit of `link`.
@@ -21,6 +21,8 @@ mod membership;
 mod node;
 mod outgoing;
 mod problems;
+mod retry;
+mod seeds;
 mod targets;
 #[cfg(test)]
 mod tests;

@@ -1,183 +1,289 @@
-//! The addresses that a node dials: seeds, former peers, and the peers of its peers.
+//! The nodes that a node knows by name and dials: former peers, and the peers of its peers.
+//!
+//! A dead node looks like one that is cut off, so both are dialed for an hour. Where pods come and
+//! go, most are dead. So only the latest losses are dialed at the full rate, and the others share a
+//! few slots, which no other dial waits for.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::end::{End, Refusal};
+use super::end::End;
 use super::frame::{Contact, Hello};
-use super::limits::{MAX_PEERS, Timing};
+use super::limits::{MAX_DIALS, MAX_PEERS, Timing};
+use super::problems::{self, Problem, Source};
+use super::retry::Retry;
+use super::seeds::IsLinked;
 
-const FIRST_BACKOFF: Duration = Duration::from_millis(10);
 /// The time for which a node that vanished without a goodbye is dialed.
 const REMEMBERED: Duration = Duration::from_secs(3600);
 const MAX_TARGETS: usize = 4 * MAX_PEERS;
-const MAX_DIALS: usize = 64;
+/// The number of lost nodes that are dialed at the full rate.
+const LATEST: usize = 8;
+const MAX_SLOW_DIALS: usize = 16;
+const LONGEST_SLOW_BACKOFF: Duration = Duration::from_secs(300);
 
-#[derive(Default)]
-pub(super) struct Target {
-    pub(super) is_seed: bool,
-    /// True for the address of this node, if another node may listen there too.
-    pub(super) is_shared: bool,
-    /// The node that is expected at the address. Of a seed, the node that answered last.
-    pub(super) name: Option<String>,
-    /// The reason for which the last attempt has failed.
-    pub(super) failure: Option<End>,
-    pub(super) was_connected: bool,
-    dialing: bool,
-    due: Duration,
-    backoff: Duration,
-    /// The time after which a failure removes the target, unless it is a seed.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Queue {
+    /// A node that was just lost, or is one of the latest that were. It never waits for a slot.
+    Latest,
+    /// A node that a peer is connected to.
+    #[default]
+    Listed,
+    Slow,
+}
+
+/// The mention of a node in the list of a peer.
+struct Listing {
+    /// None if the peer is of a release that lists no instances.
+    instance: Option<u64>,
     expires: Duration,
 }
 
+/// The end of a session with a node.
+struct Loss {
+    instance: u64,
+    time: Duration,
+    /// True for each kind of failure that was reported: a passing one, and a lasting one.
+    is_reported: [bool; 2],
+}
+
+#[derive(Default)]
+pub(super) struct Target {
+    pub(super) name: String,
+    pub(super) retry: Retry,
+    queue: Queue,
+    listing: Option<Listing>,
+    loss: Option<Loss>,
+    next_report: Duration,
+}
+
 impl Target {
-    pub(super) fn is_local(&self) -> bool {
-        self.failure == Some(End::Itself)
+    fn is_listed(&self, now: Duration) -> bool {
+        self.listing.as_ref().is_some_and(|it| now < it.expires)
     }
 
-    fn is_wanted(&self, is_linked: &impl Fn(&str) -> bool) -> bool {
-        !self.dialing && !self.is_local() && !self.name.as_deref().is_some_and(is_linked)
+    /// Returns the time after which a failure removes the target.
+    fn expires(&self) -> Duration {
+        let listed = self.listing.as_ref().map(|it| it.expires);
+        let lost = self.loss.as_ref().map(|it| it.time + REMEMBERED);
+        listed.max(lost).unwrap_or_default()
     }
 
-    /// Doubles the backoff, and waits for 50 to 100 % of it, so that nodes do not dial in step.
-    fn postpone(&mut self, now: Duration, timing: Timing, random: &mut fastrand::Rng) {
-        self.backoff = FIRST_BACKOFF
-            .max(self.backoff * 2)
-            .min(timing.longest_backoff());
-        self.due = now + self.backoff * random.u32(50..=100) / 100;
+    /// Returns the source of a report that is due, and plans the next one.
+    fn report(&mut self, now: Duration, is_lasting: bool) -> Option<Source> {
+        let is_first = (self.loss.as_mut()).is_some_and(|it| {
+            !std::mem::replace(&mut it.is_reported[usize::from(is_lasting)], true)
+        });
+        if !is_first && now < self.next_report {
+            return None;
+        }
+        // Reminders of a node that no peer sees come ever more rarely.
+        let unseen = self.loss.as_ref().filter(|_| !self.is_listed(now));
+        let gone_for = unseen.map(|it| now.saturating_sub(it.time));
+        self.next_report = now + problems::WINDOW.max(gone_for.unwrap_or_default());
+        Some(match gone_for {
+            _ if is_first => Source::Loss,
+            Some(_) => Source::Reminder,
+            None => Source::Node,
+        })
     }
 }
 
 pub(super) struct Targets {
     by_address: BTreeMap<String, Target>,
+    cluster: Option<String>,
     timing: Timing,
     random: fastrand::Rng,
 }
 
 impl Targets {
-    pub(super) fn new(local: &Hello, seeds: &[String]) -> Self {
-        let target = |seed: &String| Target {
-            is_seed: true,
-            failure: (*seed == local.address).then_some(End::Itself),
-            ..Target::default()
-        };
+    pub(super) fn new(local: &Hello) -> Self {
         Self {
-            by_address: seeds.iter().map(|it| (it.clone(), target(it))).collect(),
+            by_address: BTreeMap::new(),
+            cluster: local.cluster.clone(),
             timing: local.timing,
             random: fastrand::Rng::with_seed(local.node.instance()),
         }
     }
 
-    /// Plans to dial the node's own address, unless a seed has to let the node in anyway.
-    pub(super) fn dial_own(&mut self, address: &str) {
-        if self.by_address.is_empty() || self.by_address.contains_key(address) {
-            let own = Target {
-                is_seed: true,
-                is_shared: true,
-                ..Target::default()
-            };
-            self.by_address.insert(address.to_owned(), own);
-        }
-    }
-
-    pub(super) fn get(&self, address: &str) -> Option<&Target> {
-        self.by_address.get(address)
-    }
-
-    pub(super) fn iter(&self) -> impl Iterator<Item = (&String, &Target)> + Clone {
-        self.by_address.iter()
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Target> {
+        self.by_address.values()
     }
 
     /// Returns the address to dial next, and its time.
-    pub(super) fn next(&self, is_linked: impl Fn(&str) -> bool) -> Option<(Duration, &String)> {
-        if self.iter().filter(|(_, it)| it.dialing).count() >= MAX_DIALS {
-            return None;
+    pub(super) fn next(&self, is_linked: IsLinked<'_>) -> Option<(Duration, &str)> {
+        let mut slots = [usize::MAX, MAX_DIALS, MAX_SLOW_DIALS];
+        for target in self.iter().filter(|it| it.retry.is_running) {
+            let free = &mut slots[target.queue as usize];
+            *free = free.saturating_sub(1);
         }
-        let wanted = self.iter().filter(|(_, it)| it.is_wanted(&is_linked));
-        wanted.map(|(address, it)| (it.due, address)).min()
+        let mut first = None;
+        for (address, target) in &self.by_address {
+            if !target.retry.is_running
+                && slots[target.queue as usize] > 0
+                && first.is_none_or(|(due, _)| target.retry.due < due)
+                && !is_linked(&target.name)
+            {
+                first = Some((target.retry.due, address.as_str()));
+            }
+        }
+        first
     }
 
-    pub(super) fn set_dialing(&mut self, address: &str, dialing: bool) {
+    pub(super) fn begin(&mut self, now: Duration, address: &str) {
         if let Some(target) = self.by_address.get_mut(address) {
-            target.dialing = dialing;
+            target.retry.begin(now);
+        }
+    }
+
+    pub(super) fn succeeded(&mut self, address: &str) {
+        if let Some(target) = self.by_address.get_mut(address) {
+            target.retry.finish(None);
         }
     }
 
     /// Adds a node that a peer has named. A node that has left since is soon forgotten.
-    pub(super) fn learn(&mut self, now: Duration, contact: &Contact) -> Option<&Target> {
-        let expires = now + 2 * self.timing.handshake();
-        let target = self.entry(contact)?;
-        target.expires = target.expires.max(expires);
-        Some(target)
-    }
-
-    /// Records the name that has answered at a dialed address.
-    pub(super) fn answered(&mut self, address: &str, name: &str) {
-        if let Some(seed) = self.by_address.get_mut(address).filter(|it| it.is_seed) {
-            seed.name = Some(name.to_owned());
+    pub(super) fn learn(&mut self, now: Duration, contact: &Contact) {
+        let (instance, expires) = (contact.instance, now + 2 * self.timing.handshake());
+        if let Some(target) = self.entry(contact) {
+            target.listing = Some(Listing { instance, expires });
+            target.next_report = target.next_report.min(now + problems::WINDOW);
+            if target.queue == Queue::Slow {
+                (target.queue, target.retry.due) = (Queue::Listed, now);
+            }
         }
     }
 
-    pub(super) fn failed(&mut self, now: Duration, address: &str, end: &End) {
-        let Some(target) = self.by_address.get_mut(address) else {
-            return;
+    /// Returns true if the node that answers at `address` is the one that was dialed.
+    ///
+    /// Its name does not prove that, since another cluster may have the same names and get the
+    /// same addresses. A node that was restarted joins through its own seeds.
+    pub(super) fn expects(&self, now: Duration, address: &str, peer: &Hello) -> bool {
+        let target = self.by_address.get(address);
+        let Some(target) = target.filter(|it| it.name == peer.node.name()) else {
+            return false;
         };
-        target.dialing = false;
-        target.failure = Some(end.clone());
-        target.postpone(now, self.timing, &mut self.random);
-        let moved = matches!(
-            end,
-            End::Itself | End::SameName | End::RefusedHere(Refusal::WrongNode)
-        );
-        if !target.is_seed && (moved || now >= target.expires) {
+        let instance = peer.node.instance();
+        let is_listed = |it: &Listing| it.instance.map_or(now < it.expires, |it| it == instance);
+        target
+            .loss
+            .as_ref()
+            .is_some_and(|it| it.instance == instance)
+            || target.listing.as_ref().is_some_and(is_listed)
+            || (self.cluster.is_some() && self.cluster == peer.cluster)
+    }
+
+    /// Plans the next attempt. Returns a problem if the node has been unreachable for a while.
+    pub(super) fn failed(
+        &mut self,
+        now: Duration,
+        address: &str,
+        end: &End,
+        is_linked: IsLinked<'_>,
+    ) -> Option<Problem> {
+        let later = self.count_later_losses(address);
+        let target = self.by_address.get_mut(address)?;
+        let mut longest = self.timing.longest_backoff();
+        target.queue = match later / LATEST {
+            _ if target.is_listed(now) && target.loss.is_none() => Queue::Listed,
+            0 => Queue::Latest,
+            _ if target.is_listed(now) => Queue::Listed,
+            rank => {
+                // With squares, the rates of any number of nodes add up to a constant.
+                let seconds = Duration::from_secs((rank as u64 + 1).pow(2));
+                longest = (2 * seconds).min(LONGEST_SLOW_BACKOFF);
+                Queue::Slow
+            }
+        };
+        if end.is_wrong_node() {
+            // If it is the node after a restart, its own dials must not collide with these.
+            target.retry.backoff = longest;
+        }
+        target.retry.finish(Some(end));
+        target.retry.postpone(now, longest, &mut self.random);
+        let is_problem = target.retry.is_problem(now, self.timing.patience());
+        let is_expired = now >= target.expires();
+        let is_over = is_expired || (is_problem && end.is_wrong_node()) || *end == End::Itself;
+        let source = (is_problem && !is_linked(&target.name))
+            .then(|| target.report(now, end.is_lasting()))
+            .flatten();
+        let problem = source.map(|source| {
+            let name = &target.name;
+            let others = match target.loss.is_none() {
+                true => ", as others do",
+                false => "",
+            };
+            let text = format!("cannot reach node `{name}` at {address}{others}: {end}");
+            Problem::new(source, format!("{name} {}", end.is_lasting()), text)
+        });
+        if is_over {
             self.by_address.remove(address);
         }
+        problem
     }
 
-    /// Forgets the other addresses of a node that has joined.
+    /// Forgets the other addresses of a node that has joined, and its loss.
     pub(super) fn connected(&mut self, peer: &Contact) {
         self.by_address.retain(|address, target| {
-            let is_peer = target.name.as_ref() == Some(&peer.name);
-            !is_peer || target.is_seed || *address == peer.address
+            if target.name == peer.name {
+                target.loss = None;
+            }
+            target.name != peer.name || *address == peer.address
         });
     }
 
-    /// Plans to dial a node whose session has ended after `lasted`.
+    /// Plans to dial a node whose session has ended, unless it has said goodbye.
     pub(super) fn disconnected(
         &mut self,
         now: Duration,
         peer: &Contact,
-        lasted: Duration,
-        end: &End,
+        session: (Duration, &End),
     ) {
+        if *session.1 == End::PeerLeft {
+            return self.by_address.retain(|_, it| it.name != peer.name);
+        }
         self.entry(peer);
-        self.by_address.retain(|_, target| {
-            if target.name.as_ref() != Some(&peer.name) || target.is_local() {
-                return true;
-            }
-            // Sessions that end at once, again and again, are spaced like failed attempts.
-            if lasted >= self.timing.longest_backoff() {
-                target.backoff = Duration::ZERO;
-            }
-            target.postpone(now, self.timing, &mut self.random);
-            target.failure = Some(end.clone());
-            target.was_connected = true;
-            target.expires = now + REMEMBERED;
-            target.is_seed || *end != End::PeerLeft
+        let Some(target) = self.by_address.get_mut(&peer.address) else {
+            return;
+        };
+        (target.retry).resume(now, session, self.timing, &mut self.random);
+        target.queue = Queue::Latest;
+        // Peers have listed the node all along, which says nothing about its address from now on.
+        target
+            .listing
+            .take_if(|it| it.instance.is_none() || it.instance == peer.instance);
+        target.loss = peer.instance.map(|instance| Loss {
+            instance,
+            time: now,
+            is_reported: [false; 2],
         });
     }
 
+    /// Returns the number of nodes that were lost after the one at `address`, and are still gone.
+    fn count_later_losses(&self, address: &str) -> usize {
+        fn order<'a>((address, it): (&'a String, &Target)) -> Option<(Duration, &'a String)> {
+            Some((it.loss.as_ref()?.time, address))
+        }
+        let own = self.by_address.get_key_value(address).and_then(order);
+        self.by_address.iter().filter(|it| order(*it) > own).count()
+    }
+
     fn entry(&mut self, contact: &Contact) -> Option<&mut Target> {
-        if self.by_address.len() >= MAX_TARGETS && self.get(&contact.address).is_none() {
+        if self.by_address.len() >= MAX_TARGETS && !self.by_address.contains_key(&contact.address) {
             // Nodes that vanished long ago must not keep new ones out.
-            let failed = self
-                .iter()
-                .filter(|(_, it)| !it.is_seed && !it.dialing && it.failure.is_some());
-            let oldest = failed.min_by_key(|(_, it)| it.expires)?.0.clone();
+            let failed = (self.by_address.iter())
+                .filter(|(_, it)| !it.retry.is_running && it.retry.failure.is_some());
+            let key = |it: &Target| (it.queue != Queue::Slow, it.expires());
+            let oldest = failed.min_by_key(|(_, it)| key(it))?.0.clone();
             self.by_address.remove(&oldest);
         }
         let target = self.by_address.entry(contact.address.clone()).or_default();
-        target.name = Some(contact.name.clone());
+        if target.name != contact.name {
+            let is_running = target.retry.is_running;
+            *target = Target::default();
+            target.name.clone_from(&contact.name);
+            target.retry.is_running = is_running;
+        }
         Some(target)
     }
 }

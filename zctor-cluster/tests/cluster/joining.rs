@@ -11,26 +11,26 @@ use crate::executors;
 use crate::links::certificates::Authority;
 use crate::links::support::{PATIENCE, accept, receive, send, within};
 
-fn link() -> Direct {
+pub fn link() -> Direct {
     Direct::new("127.0.0.1:0")
 }
 
 /// Returns settings whose time limits outlast the test, so that no result comes from one.
-fn config(name: &str, link: Direct) -> Config {
+pub fn config(name: &str, link: Direct) -> Config {
     Config::new(name, link).failure_timeout(PATIENCE * 10)
 }
 
-fn system() -> System {
+pub fn system() -> System {
     executors::builder_with(1).build().unwrap()
 }
 
-async fn start(config: Config) -> (System, Cluster) {
+pub async fn start(config: Config) -> (System, Cluster) {
     let system = system();
     let cluster = Cluster::join(&system, config).await.unwrap();
     (system, cluster)
 }
 
-async fn refused(system: &System, config: Config, words: &[&str]) -> JoinError {
+pub async fn refused(system: &System, config: Config, words: &[&str]) -> JoinError {
     let Err(ClusterError::Join(error)) = Cluster::join(system, config).await else {
         panic!("no error of the join, expected {words:?}")
     };
@@ -43,7 +43,7 @@ async fn refused(system: &System, config: Config, words: &[&str]) -> JoinError {
 }
 
 /// Opens a lane to `node`, and reads its hello.
-async fn open(from: &dyn Endpoint, node: &Cluster) -> Box<dyn Lane> {
+pub async fn open(from: &dyn Endpoint, node: &Cluster) -> Box<dyn Lane> {
     let mut lane = from.open(&node.address()).await.unwrap();
     assert!(
         receive(&mut lane)
@@ -54,8 +54,8 @@ async fn open(from: &dyn Endpoint, node: &Cluster) -> Box<dyn Lane> {
     lane
 }
 
-/// Returns the hello of node `a`, as docs/cluster-protocol.md describes it.
-fn hello(address: &str) -> Vec<u8> {
+/// Returns the hello of node `a`, as the first release sends it.
+pub fn hello(address: &str) -> Vec<u8> {
     let mut hello = b"zctor\x01\x00".to_vec();
     hello.extend(7u64.to_le_bytes());
     hello.extend(3_600_000_000_000u64.to_le_bytes());
@@ -65,12 +65,12 @@ fn hello(address: &str) -> Vec<u8> {
     hello
 }
 
-fn frame(body: &[u8], number: u32, kind: u8) -> Vec<u8> {
+pub fn frame(body: &[u8], number: u32, kind: u8) -> Vec<u8> {
     [body, &number.to_le_bytes(), &[0, kind]].concat()
 }
 
 /// Reads to the end of the lane, and returns the last frame as text.
-async fn last_words(mut lane: Box<dyn Lane>) -> String {
+pub async fn last_words(mut lane: Box<dyn Lane>) -> String {
     let mut last = Vec::new();
     while let Ok(frame) = receive(&mut lane).await {
         last = frame;
@@ -191,6 +191,9 @@ fn invalid_setting_is_named() {
             (config(&"a".repeat(256), link()), "a name must"),
             (valid().seed("no port"), "no port"),
             (valid().seed(""), "seed ``"),
+            (valid().cluster_name(""), "cluster_name ``"),
+            (valid().cluster_name("shop/eu"), "cluster_name `shop/eu`"),
+            (valid().require_cluster_name(), "needs a cluster_name"),
             (valid().failure_timeout(Duration::MAX), "failure_timeout"),
             (valid().join_timeout(Duration::ZERO), "join_timeout"),
             (valid().message_limit(usize::MAX), "message_limit"),

@@ -14,3 +14,4 @@ mod links;
 mod partitions;
 #[cfg(unix)]
 mod processes;
+mod strangers;

@@ -1,4 +1,4 @@
-//! Connects to the first IP address of a host that answers.
+//! Finds the IP addresses of a host, and connects to the first that answers.
 
 use std::io;
 use std::net::SocketAddr;
@@ -8,8 +8,31 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
+use super::address::Address;
+use crate::link::{LinkError, LinkErrorKind};
+
 /// The time after which the next address is tried beside those that have not answered.
 const HEAD_START: Duration = Duration::from_millis(250);
+
+/// Returns false for an IP address, and for `localhost`, which is never looked up.
+pub(super) fn is_host_name(address: &Address) -> bool {
+    let text = address.to_string();
+    text.parse::<SocketAddr>().is_err() && Address::parse(&text, true).is_err()
+}
+
+/// Returns all addresses of a host name, in the form that can be dialed.
+pub(super) async fn look_up(name: Address) -> Result<Vec<String>, LinkError> {
+    let found = name.resolve().await.map_err(|error| {
+        let message = format!("cannot look up {name}: {error}");
+        LinkError::new(LinkErrorKind::Unreachable, message)
+    })?;
+    let text = |address: SocketAddr| match address {
+        // The text of an address cannot name an interface, so this one is dialed by its name.
+        SocketAddr::V6(address) if address.scope_id() != 0 => name.to_string(),
+        _ => address.to_string(),
+    };
+    Ok(found.into_iter().map(text).collect())
+}
 
 pub(super) async fn dial(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
     first_success(addresses.into_iter().map(connect).collect()).await

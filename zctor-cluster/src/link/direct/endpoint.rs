@@ -13,7 +13,7 @@ use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Sleep, sleep, timeout};
 
 use super::address::Address;
-use super::dial::dial;
+use super::dial::{dial, is_host_name, look_up};
 use super::socket::Socket;
 use crate::link::framed::Framed;
 use crate::link::io_thread::IoThread;
@@ -94,6 +94,11 @@ impl Endpoint for DirectEndpoint {
         self.settings.address(address).map(drop)
     }
 
+    fn resolve(&self, seed: &str) -> Option<Opening<Vec<String>>> {
+        let name = self.settings.address(seed).ok().filter(is_host_name)?;
+        Some(self.thread.run(look_up(name)))
+    }
+
     fn open(&self, address: &str) -> Opening<Box<dyn Lane>> {
         let address = self.settings.address(address);
         let (settings, thread) = (self.settings.clone(), self.thread.clone());
@@ -123,7 +128,7 @@ impl Endpoint for DirectEndpoint {
             // A handshake that was ended to make room has no result.
             while let Poll::Ready(Some(joined)) = incoming.handshakes.poll_join_next(cx) {
                 if let Ok(result) = joined {
-                    return Poll::Ready(result);
+                    return Poll::Ready(result.map_err(LinkError::of_caller));
                 }
             }
             if incoming.handshakes.len() > MAX_HANDSHAKES {

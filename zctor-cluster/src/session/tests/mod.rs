@@ -1,5 +1,6 @@
 //! Tests of the state machines: one session by itself, and several nodes on a model of a network.
 
+mod lost_nodes;
 mod model;
 mod one_session;
 mod several_nodes;

@@ -23,6 +23,10 @@ pub struct Network {
     pub sockets: Vec<Socket>,
     /// The pairs of hosts, from and to, between which frames are held back.
     pub blocked: BTreeSet<(usize, usize)>,
+    /// The addresses that refuse new connections.
+    pub refusing: BTreeSet<String>,
+    /// The addresses at which new connections get no answer.
+    pub silent: BTreeSet<String>,
     /// The payloads that were handled after their sender had declared the receiver dead.
     pub stale: usize,
 }
@@ -76,14 +80,27 @@ impl Network {
             hosts: Vec::new(),
             sockets: Vec::new(),
             blocked: BTreeSet::new(),
+            refusing: BTreeSet::new(),
+            silent: BTreeSet::new(),
             stale: 0,
         }
     }
 
     /// Starts a node, and returns the index of its host.
     pub fn start(&mut self, name: &str, address: &str, seeds: &[&str]) -> usize {
+        self.start_with(name, address, seeds, |_| {})
+    }
+
+    pub fn start_with(
+        &mut self,
+        name: &str,
+        address: &str,
+        seeds: &[&str],
+        change: impl FnOnce(&mut Hello),
+    ) -> usize {
         let mut hello = hello(name, self.random.u64(..));
         hello.address = address.to_owned();
+        change(&mut hello);
         let seeds: Vec<_> = seeds.iter().map(|seed| seed.to_string()).collect();
         let deadline = self.now + Duration::from_secs(10);
         self.hosts.push(Host {
@@ -107,6 +124,11 @@ impl Network {
     /// Ends a process and closes its sockets. A loss of power only clears `alive`.
     pub fn kill(&mut self, host: usize) {
         self.hosts[host].alive = false;
+        self.reset(host);
+    }
+
+    /// Closes the sockets of a host. Its peers notice first.
+    pub fn reset(&mut self, host: usize) {
         for socket in 0..self.sockets.len() {
             if self.sockets[socket].host == host {
                 self.transmit(socket, None);
@@ -146,7 +168,11 @@ impl Network {
             let known = host.peers.values().chain([&host.hello.node]);
             assert_eq!(known.map(Node::instance).collect::<BTreeSet<_>>(), all);
             assert_eq!(host.joined, Some(Ok(())));
-            assert_eq!(host.lanes.len(), host.peers.len());
+            let answered = |(_, socket): &&(_, usize)| self.sockets[socket ^ 1].host != usize::MAX;
+            assert_eq!(
+                host.lanes.values().filter(answered).count(),
+                host.peers.len()
+            );
         }
     }
 
@@ -182,6 +208,7 @@ impl Network {
                     session.command(self.now, command);
                 }
             }
+            Action::LookUp(seed) => unreachable!("{seed} is no name"),
             Action::Problem(text) => host.problems.push(text),
             Action::Joined(result) => assert_eq!(host.joined.replace(result), None),
             Action::Dial(lane, address) => {
@@ -189,7 +216,14 @@ impl Network {
                 let socket = self.sockets.len();
                 let session = Session::new(self.now, &host.hello, None);
                 let listens = |host: &Host| host.alive && host.hello.address == address;
-                if let Some(to) = self.hosts.iter().position(listens) {
+                let listener = self.hosts.iter().position(listens);
+                if self.silent.contains(&address) {
+                    self.sockets.extend([at, usize::MAX].map(|host| Socket {
+                        host,
+                        ..Socket::default()
+                    }));
+                    self.hosts[at].lanes.insert(lane, (session, socket));
+                } else if let Some(to) = listener.filter(|_| !self.refusing.contains(&address)) {
                     self.sockets.extend([at, to].map(|host| Socket {
                         host,
                         ..Socket::default()

@@ -133,9 +133,13 @@ fn bad_frame_ends_the_session_and_tells_the_peer() {
 fn bad_hello_ends_the_session() {
     let new = || Session::new(START, &hello("a", 1), Some("b"));
     let good = hello("b", 2).encode();
-    for length in 5..good.len() {
+    // Without its last byte, it is the hello of the first release.
+    for length in 5..good.len() - 1 {
         assert_violates(new(), &good[..length], Violation::Truncated);
     }
+    let named = |end: &[u8]| [&good[..good.len() - 1], end].concat();
+    assert_violates(new(), &named(b"\x05shop"), Violation::Truncated);
+    assert_violates(new(), &named(b"\x01\n"), Violation::Invalid("cluster name"));
     assert_violates(new(), b"GET / HTTP/1.1", Violation::NoHello);
     assert_violates(new(), b"zctor\x02\x00", Violation::Version(2));
     assert_violates(

@@ -8,6 +8,7 @@ mod dialing;
 mod faults;
 mod handles;
 mod messages;
+mod seeds;
 mod world;
 
 use std::time::Duration;
