@@ -1,5 +1,8 @@
 //! Partitions and lost packets, in the network namespaces that `scripts/test-partitions` makes.
 
+mod deployment;
+mod service;
+
 use crate::processes::process::{Process, Site, shell};
 
 const NODES: [&str; 3] = ["a", "b", "c"];
