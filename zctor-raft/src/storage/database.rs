@@ -15,7 +15,7 @@ use super::identity::{IDENTITY, Identity};
 use super::journal::{JOURNAL, Journal};
 use super::mark::{MARK, Mark};
 use super::records::{Change, EntryRecord, FORMAT, State, after, seal, unseal};
-use super::volume::{Claim, Volume};
+use super::volume::{Claim, File, Volume};
 
 pub(super) const LOG: &str = "log.redb";
 const ENTRIES: TableDefinition<u64, &[u8]> = TableDefinition::new("entries");
@@ -55,24 +55,25 @@ pub(super) fn open(volume: &dyn Volume, identity: &Identity) -> Result<Opened> {
     let names = volume.names().at(path)?;
     let has = |name: &str| names.iter().any(|known| known == name);
     let missing = |name| StorageError::corrupt(&path.join(name), "the file is missing");
+    // Before the first write, in case the file of the claim was deleted under a running replica.
+    let log = has(LOG).then(|| lock_log(volume)).transpose()?;
     let (database, member, format) = if has(IDENTITY) {
         let (member, format) = identity.stored(volume)?;
-        if !has(LOG) {
-            return Err(missing(LOG));
-        }
+        let log = log.ok_or_else(|| missing(LOG))?;
         if format == 1 {
             // The journal is all that format 2 adds.
             Journal::create(volume)?;
         } else if !has(JOURNAL) {
             return Err(missing(JOURNAL));
         }
-        (Database::open(volume)?, member, format)
+        (Database::open(volume, log)?, member, format)
     } else {
         // A creation that was cut short has left an empty mark, or no log.
         if has(LOG) && !(has(MARK) && Mark::open(volume)?.is_empty()?) {
             return Err(missing(IDENTITY));
         }
-        (Database::create(volume, identity)?, identity.member, FORMAT)
+        let database = Database::create(volume, log, identity)?;
+        (database, identity.member, FORMAT)
     };
     volume.sync().at(path)?;
     let (state, torn) = database.recover(member, path)?;
@@ -102,18 +103,29 @@ pub(super) fn open(volume: &dyn Volume, identity: &Identity) -> Result<Opened> {
     })
 }
 
+fn lock_log(volume: &dyn Volume) -> Result<Box<dyn File>> {
+    let path = volume.path();
+    let file = volume.open_locked(LOG).at(&path.join(LOG))?;
+    file.ok_or_else(|| StorageError::InUse { path: path.into() })
+}
+
 impl Database {
-    fn create(volume: &dyn Volume, identity: &Identity) -> Result<Self> {
-        for name in [MARK, LOG] {
-            let empty = volume.open(name).and_then(|file| {
-                file.set_len(0)?;
-                file.sync()?;
-                volume.sync()
-            });
-            empty.at(&volume.path().join(name))?;
-        }
+    fn create(
+        volume: &dyn Volume,
+        log: Option<Box<dyn File>>,
+        identity: &Identity,
+    ) -> Result<Self> {
+        let empty = |file: &dyn File| {
+            file.set_len(0)?;
+            file.sync()?;
+            volume.sync()
+        };
+        let mark = volume.open(MARK).and_then(|file| empty(&*file));
+        mark.at(&volume.path().join(MARK))?;
+        let log = log.map_or_else(|| lock_log(volume), Ok)?;
+        empty(&*log).at(&volume.path().join(LOG))?;
         Journal::create(volume)?;
-        let database = Self::open(volume)?;
+        let database = Self::open(volume, log)?;
         let state = State {
             member: identity.member,
             ..State::default()
@@ -124,9 +136,8 @@ impl Database {
         Ok(database)
     }
 
-    fn open(volume: &dyn Volume) -> Result<Self> {
+    fn open(volume: &dyn Volume, file: Box<dyn File>) -> Result<Self> {
         let path = volume.path().join(LOG);
-        let file = volume.open(LOG).at(&path)?;
         // A killed process may have left a commit that is readable, and not yet durable.
         file.sync().at(&path)?;
         let backlog = Backlog::new(file);

@@ -35,7 +35,7 @@ impl Storage {
     pub fn directory(path: impl Into<PathBuf>) -> Self {
         let path = path.into();
         let path = std::path::absolute(&path).unwrap_or(path);
-        Self::new(move |_| Arc::new(Directory(path.clone())))
+        Self::new(move |_| Arc::new(Directory::new(path.clone())))
     }
 
     /// Stores in memory, for tests. A replica that starts again with a clone finds its data.

@@ -178,6 +178,9 @@ impl Writer {
             let (shared, batch) = (Arc::clone(&self.0), Arc::clone(&batch));
             let attempt = io.run(move || {
                 let (changes, state) = &*batch;
+                // A write to a deleted file would succeed, and be lost.
+                let volume = &shared.io.volume;
+                volume.check_in_place().at(volume.path())?;
                 shared.with_database(|database| {
                     match shared.full.load(Ordering::Relaxed) {
                         false => database.commit(changes, state)?,

@@ -28,6 +28,55 @@ fn storage_in_use_is_refused_until_its_user_ends() {
 }
 
 #[test]
+fn directory_in_use_is_refused_after_its_lock_is_deleted_or_replaced() {
+    for (name, is_replaced) in [("lock", false), ("lock", true), ("identity", false)] {
+        simulate(0, async |node| {
+            let scratch = Scratch::new();
+            let storage = Storage::directory(&scratch.0);
+            let mut first = open_at(&node, &storage).await.unwrap();
+            let _ = fs::remove_file(scratch.0.join(name));
+            let _ = fs::remove_file(scratch.0.join("lock"));
+            if is_replaced {
+                fs::write(scratch.0.join(name), "").unwrap();
+            }
+            assert_refused(open_at(&node, &storage).await, "is in use");
+            append(&mut first, entries(1, 0..2, 1)).await.unwrap();
+        });
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn store_whose_directory_is_moved_or_emptied_writes_no_more() {
+    for is_moved in [false, true] {
+        simulate(0, async |node| {
+            let scratch = Scratch::new();
+            let (path, moved) = (scratch.0.join("data"), scratch.0.join("moved"));
+            let storage = Storage::directory(&path);
+            let mut first = open_at(&node, &storage).await.unwrap();
+            append(&mut first, entries(1, 0..2, 1)).await.unwrap();
+            match is_moved {
+                true => fs::rename(&path, &moved).unwrap(),
+                false => fs::remove_dir_all(&path).unwrap(),
+            }
+            let _second = open_at(&node, &storage).await.unwrap();
+            let files = fs::read_dir(&path).unwrap().count();
+            let phrase = "moved, deleted or replaced";
+            assert_refused(save_snapshot(&first, id(1, 1), b"state").await, phrase);
+            assert_eq!(fs::read_dir(&path).unwrap().count(), files);
+            append(&mut first, entries(1, 2..3, 1)).await.unwrap_err();
+            assert_refused(first.flush().await, phrase);
+            first.close().await;
+            if is_moved {
+                let mut back = open_at(&node, &Storage::directory(moved)).await.unwrap();
+                let found = back.try_get_log_entries(..).await.unwrap();
+                assert_eq!(found, entries(1, 0..2, 1));
+            }
+        });
+    }
+}
+
+#[test]
 fn directory_of_another_replica_is_refused_with_its_names() {
     simulate(0, async |node| {
         let scratch = Scratch::new();

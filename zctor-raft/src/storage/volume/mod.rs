@@ -26,6 +26,16 @@ pub(super) trait Volume: Send + Sync {
     fn names(&self) -> io::Result<Vec<String>>;
     /// Opens a file, and creates it if needed.
     fn open(&self, name: &str) -> io::Result<Box<dyn File>>;
+    /// Opens the file that holds the data, and creates it if needed. It stays locked while it is
+    /// open, since the lock of `claim` can be deleted. Returns `None` if it is in use.
+    fn open_locked(&self, name: &str) -> io::Result<Option<Box<dyn File>>> {
+        self.open(name).map(Some)
+    }
+    /// Fails if the file of `open_locked` has lost its name. The path may then lead to the volume
+    /// of another process, so the calls that take a name fail too.
+    fn check_in_place(&self) -> io::Result<()> {
+        Ok(())
+    }
     fn rename(&self, from: &str, to: &str) -> io::Result<()>;
     fn remove(&self, name: &str) -> io::Result<()>;
     /// Makes the names of the files durable.
