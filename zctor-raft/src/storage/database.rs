@@ -1,12 +1,13 @@
 //! The log and the state in redb and its journal: creation, recovery, commits and reads. All calls
 //! block.
 
+use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-use redb::{ReadableDatabase, ReadableTable, TableDefinition};
+use redb::{CompactionMode, ReadableDatabase, ReadableTable, StorageBackend, TableDefinition};
 use zctor_cluster::__private::lock;
 
 use super::backlog::Backlog;
@@ -14,6 +15,7 @@ use super::error::{At, Result, StorageError};
 use super::identity::{IDENTITY, Identity};
 use super::journal::{JOURNAL, Journal};
 use super::mark::{MARK, Mark};
+use super::reclaim::Space;
 use super::records::{Change, EntryRecord, FORMAT, State, after, seal, unseal};
 use super::volume::{Claim, File, Volume};
 
@@ -34,6 +36,8 @@ pub(super) struct Database {
     mark: Mark,
     path: PathBuf,
     rolled_back: bool,
+    /// The size of the entries in redb, purged ones included.
+    entry_bytes: AtomicU64,
 }
 
 pub(super) struct Opened {
@@ -85,7 +89,7 @@ pub(super) fn open(volume: &dyn Volume, identity: &Identity) -> Result<Opened> {
         .write(volume)?;
         volume.sync().at(path)?;
     }
-    let bytes = database.bytes_after_snapshot(&state).at(&database.path)?;
+    let bytes = database.count_bytes(&state).at(&database.path)?;
     let recovery = torn.then(|| {
         format!(
             "{path:?} had a torn tail: an unfinished write was dropped, and the log ends before index {}",
@@ -160,6 +164,7 @@ impl Database {
             mark,
             path,
             rolled_back,
+            entry_bytes: AtomicU64::new(0),
         })
     }
 
@@ -195,22 +200,34 @@ impl Database {
             .ok_or_else(|| redb::Error::Corrupted("the record with the vote is damaged".into()))
     }
 
-    fn bytes_after_snapshot(&self, state: &State) -> Result<u64, redb::Error> {
+    /// Sets `entry_bytes`, and returns the size of the entries after the snapshot.
+    fn count_bytes(&self, state: &State) -> Result<u64, redb::Error> {
         let transaction = self.redb.begin_read()?;
         let start = after(state.snapshot.as_ref().and_then(|(meta, _)| meta.last));
-        let mut bytes = 0;
-        for row in transaction.open_table(ENTRIES)?.range(start..)? {
-            bytes += row?.1.value().len() as u64;
+        let (mut all, mut after_snapshot) = (0, 0);
+        for row in transaction.open_table(ENTRIES)?.range(0..)? {
+            let (index, bytes) = row?;
+            let len = bytes.value().len() as u64;
+            all += len;
+            if index.value() >= start {
+                after_snapshot += len;
+            }
         }
-        Ok(bytes)
+        self.entry_bytes.store(all, Ordering::Relaxed);
+        Ok(after_snapshot)
     }
 
     /// Commits with one sync. After `Full`, `finish` must succeed before the next commit.
-    pub(super) fn commit(&self, changes: &[Change], state: &State) -> Result<()> {
+    pub(super) fn commit(
+        &self,
+        changes: &[Change],
+        state: &State,
+        is_checkpoint: bool,
+    ) -> Result<()> {
         self.mark.write(state, false)?;
         let mut journal = lock(&self.journal);
         // After a start on a full disk, the journal may have the only durable copy of its commits.
-        if !self.backlog.is_empty() || !journal.append(changes, state)? {
+        if is_checkpoint || !self.backlog.is_empty() || !journal.append(changes, state)? {
             let mut all = journal.take_changes();
             all.extend_from_slice(changes);
             self.transact(&all, state).at(&self.path)?;
@@ -232,20 +249,57 @@ impl Database {
     fn transact(&self, changes: &[Change], state: &State) -> Result<(), redb::Error> {
         let transaction = self.redb.begin_write()?;
         let mut entries = transaction.open_table(ENTRIES)?;
+        let (mut added, mut removed) = (0, 0);
+        let mut remove = |_: u64, bytes: &[u8]| {
+            removed += bytes.len() as u64;
+            false
+        };
         for change in changes {
             match change {
-                Change::Append(entry) => drop(entries.insert(entry.id.index, &*seal(entry))?),
-                Change::RemoveFrom(index) => entries.retain_in(*index.., |_, _| false)?,
+                Change::Append(entry) => {
+                    let bytes = seal(entry);
+                    added += bytes.len() as u64;
+                    entries.insert(entry.id.index, &*bytes)?;
+                }
+                Change::RemoveFrom(index) => entries.retain_in(*index.., &mut remove)?,
             }
         }
         let first = entries.first()?.map(|(index, _)| index.value());
         if let Some(first) = first.filter(|first| *first < after(state.purged)) {
             let end = first.saturating_add(PURGE_STEP + changes.len() as u64);
-            entries.retain_in(..end.min(after(state.purged)), |_, _| false)?;
+            entries.retain_in(..end.min(after(state.purged)), &mut remove)?;
         }
         drop(entries);
         transaction.open_table(STATE)?.insert(0, &*seal(state))?;
-        Ok(transaction.commit()?)
+        transaction.commit()?;
+        let bytes = self.entry_bytes.load(Ordering::Relaxed) + added;
+        self.entry_bytes
+            .store(bytes.saturating_sub(removed), Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Returns the use of the file, for a log that begins at the index `start`.
+    pub(super) fn space(&self, start: u64) -> Result<Space> {
+        let first = || -> Result<_, redb::Error> {
+            let table = self.redb.begin_read()?.open_table(ENTRIES)?;
+            Ok(table.first()?.map(|(index, _)| index.value()))
+        };
+        let in_redb = first().at(&self.path)?;
+        let in_journal = lock(&self.journal).first_index();
+        let file_bytes = self.backlog.len().map_err(io::Error::other);
+        Ok(Space {
+            file_bytes: file_bytes.at(&self.path)?,
+            entry_bytes: self.entry_bytes.load(Ordering::Relaxed),
+            has_purged: in_redb.into_iter().chain(in_journal).any(|it| it < start),
+        })
+    }
+
+    /// Moves the entries to the start of the file, and shortens it. After `Full`, the next commit
+    /// completes the work.
+    pub(super) fn compact(&mut self) -> Result<()> {
+        let compacted = self.redb.compact(CompactionMode::Balanced);
+        compacted.map_err(redb::Error::from).at(&self.path)?;
+        self.backlog.drain().at(&self.path)
     }
 
     /// Reads entries until their size exceeds `limit`.

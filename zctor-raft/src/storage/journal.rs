@@ -159,6 +159,14 @@ impl Journal {
         self.end == 0
     }
 
+    /// Returns the index of the first entry that redb does not have.
+    pub(super) fn first_index(&self) -> Option<u64> {
+        self.changes.iter().find_map(|change| match change {
+            Change::Append(entry) => Some(entry.id.index),
+            Change::RemoveFrom(_) => None,
+        })
+    }
+
     /// Takes the changes for a checkpoint, which must be durable before the next `append`.
     pub(super) fn take_changes(&mut self) -> Vec<Change> {
         self.end = 0;

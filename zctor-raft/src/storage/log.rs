@@ -5,6 +5,13 @@ use std::ops::Range;
 
 use super::records::{Change, EntryRecord, LogIdRecord, State, after};
 
+/// The memory of a cached entry beside its content: its share of the map, and two allocations.
+const CACHE_OVERHEAD: u64 = 192;
+
+fn memory(entry: &EntryRecord) -> u64 {
+    entry.size() + CACHE_OVERHEAD
+}
+
 pub(super) struct Log {
     /// The state with all changes. Its `commit` is the last one that has begun.
     pub(super) state: State,
@@ -37,13 +44,14 @@ impl Log {
         }
     }
 
-    pub(super) fn append(&mut self, entry: EntryRecord) {
+    pub(super) fn append(&mut self, mut entry: EntryRecord) {
+        entry.shrink_to_fit();
         if entry.id.index < after(self.state.last) {
             self.remove_from(entry.id.index);
         }
         self.state.last = Some(entry.id);
         self.appended += entry.size();
-        self.cached_bytes += entry.size();
+        self.cached_bytes += memory(&entry);
         self.cache
             .insert(entry.id.index, (self.state.commit + 1, entry.clone()));
         self.changes.push(Change::Append(entry));
@@ -58,7 +66,7 @@ impl Log {
 
     fn remove_from(&mut self, index: u64) {
         for (_, entry) in self.cache.split_off(&index).into_values() {
-            self.cached_bytes -= entry.size();
+            self.cached_bytes -= memory(&entry);
         }
         self.cached_from = self.cached_from.min(index);
         self.changes.push(Change::RemoveFrom(index));
@@ -96,7 +104,7 @@ impl Log {
             && (self.cached_bytes > keep_bytes || *oldest.key() < after(self.state.purged))
         {
             let (_, entry) = oldest.remove();
-            self.cached_bytes -= entry.size();
+            self.cached_bytes -= memory(&entry);
             self.cached_from = after(Some(entry.id));
         }
     }

@@ -3,8 +3,8 @@
 //! `docs/replication-storage.md` describes the files. From the lowest layer: `volume/` has
 //! files in a directory, in memory or on a simulated disk. `records` has the stored types.
 //! `backlog`, `mark`, `identity`, `journal`, `database`, `snapshot` and `backup` each handle one
-//! file, and block. `log` is the view in memory, `writer` commits its changes in groups, and `store`
-//! is the interface for the replica.
+//! file, and block. `log` is the view in memory, `writer` commits its changes in groups and frees
+//! space by the rules of `reclaim`, and `store` is the interface for the replica.
 
 mod announcements;
 mod backlog;
@@ -21,6 +21,7 @@ mod location;
 mod log;
 mod mark;
 mod raft_log;
+mod reclaim;
 pub(crate) mod records;
 mod snapshot;
 mod store;

@@ -2,31 +2,65 @@
 
 use std::fmt::Debug;
 use std::io;
-use std::ops::{Bound, RangeBounds};
+use std::ops::{Bound, Range, RangeBounds};
 use std::sync::atomic::Ordering;
 
+use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 
 use super::damage::is_corrupt;
+use super::records::after;
 use super::store::Store;
 use crate::types::{Entry, LogId, Types, Vote};
+
+fn indexes(range: impl RangeBounds<u64>) -> Range<u64> {
+    let start = match range.start_bound() {
+        Bound::Included(index) => *index,
+        Bound::Excluded(index) => index.saturating_add(1),
+        Bound::Unbounded => 0,
+    };
+    let end = match range.end_bound() {
+        Bound::Included(index) => index.saturating_add(1),
+        Bound::Excluded(index) => *index,
+        Bound::Unbounded => u64::MAX,
+    };
+    start..end
+}
 
 impl RaftLogReader<Types> for Store {
     async fn try_get_log_entries<R>(&mut self, range: R) -> io::Result<Vec<Entry>>
     where
         R: RangeBounds<u64> + Clone + Debug + Send,
     {
-        let start = match range.start_bound() {
-            Bound::Included(index) => *index,
-            Bound::Excluded(index) => index.saturating_add(1),
-            Bound::Unbounded => 0,
-        };
-        let end = match range.end_bound() {
-            Bound::Included(index) => index.saturating_add(1),
-            Bound::Excluded(index) => *index,
-            Bound::Unbounded => u64::MAX,
-        };
-        Ok(self.read(start..end, u64::MAX).await?)
+        Ok(self.read(indexes(range), u64::MAX).await?)
+    }
+
+    /// Reads in parts, since a replica may have more entries to apply than fit in memory.
+    async fn entries_stream<R>(&mut self, range: R) -> impl Stream<Item = io::Result<Entry>> + Send
+    where
+        R: RangeBounds<u64> + Clone + Debug + Send,
+    {
+        let Range { start, end } = indexes(range);
+        let parts = stream::try_unfold((self, None), move |(store, next)| async move {
+            let from = next.unwrap_or(start);
+            if from >= end {
+                return Ok(None);
+            }
+            let limit = store.0.read_limit.load(Ordering::Relaxed);
+            let part = store.read(from..end, limit).await?;
+            let is_purged = || after(store.0.shared.pending().log.state.purged) > from;
+            let first = part.first().map(|it| it.log_id.index);
+            if next.is_some() && first != next && is_purged() {
+                let text = format!("entry {from} was cut from the log before it was applied");
+                return Err(io::Error::other(text));
+            }
+            let Some(last) = part.last() else {
+                return Ok(None);
+            };
+            let next = Some(last.log_id.index + 1);
+            Ok(Some((stream::iter(part).map(Ok), (store, next))))
+        });
+        parts.try_flatten()
     }
 
     /// Only for other members. An error would stop the leader, whose own state is intact: it waits

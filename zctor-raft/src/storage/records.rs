@@ -116,6 +116,13 @@ impl EntryRecord {
         };
         content as u64 + 32
     }
+
+    /// Copies the payload, whose buffer may be twice as large.
+    pub(super) fn shrink_to_fit(&mut self) {
+        if let Content::Payload(bytes) = &mut self.content {
+            *bytes = Bytes::copy_from_slice(bytes);
+        }
+    }
 }
 
 /// Encodes a record, and appends its checksum.

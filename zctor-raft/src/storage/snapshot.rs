@@ -18,12 +18,12 @@ const CHECKSUM: u64 = 4;
 /// The number of blocks between two syncs. One large sync at the end would delay those of the log.
 const SYNC_EVERY: u64 = 128;
 
-/// A file that is opened at its first use, and removed with its last user unless it is kept.
+/// A file that is removed with its last user unless it is kept. Only its writer and its readers hold
+/// it open, so that an idle replica needs no descriptor for it.
 struct SnapshotFile {
     io: Io,
     number: u64,
     path: PathBuf,
-    open: OnceLock<Box<dyn File>>,
     kept: AtomicBool,
     /// The error of the first read that has failed.
     damage: OnceLock<StorageError>,
@@ -53,27 +53,24 @@ impl SnapshotFile {
             io,
             number,
             path,
-            open: OnceLock::new(),
             kept: kept.into(),
             damage: OnceLock::new(),
         })
     }
 
-    fn with<T>(&self, work: impl FnOnce(&dyn File) -> io::Result<T>) -> Result<T> {
-        let file = match self.open.get() {
-            Some(file) => file,
-            None => {
-                let file = self.io.volume.open(&name(self.number)).at(&self.path)?;
-                self.open.get_or_init(|| file)
-            }
-        };
-        work(&**file).at(&self.path)
+    fn open_to_read(&self) -> Result<Box<dyn File>> {
+        let (volume, name) = (&self.io.volume, name(self.number));
+        // `open` would create it.
+        if !volume.names().at(&self.path)?.contains(&name) {
+            return Err(StorageError::corrupt(&self.path, "the file is missing"));
+        }
+        volume.open(&name).at(&self.path)
     }
 }
 
 impl Drop for SnapshotFile {
     fn drop(&mut self) {
-        if self.open.take().is_some() && !*self.kept.get_mut() {
+        if !*self.kept.get_mut() {
             let (volume, name) = (Arc::clone(&self.io.volume), name(self.number));
             // If this fails, the next start removes the file.
             drop(self.io.system.spawn_blocking(move || volume.remove(&name)));
@@ -84,6 +81,7 @@ impl Drop for SnapshotFile {
 /// A snapshot that is being written. Its `io::Write` blocks. Drop it after an error.
 #[derive(Clone)]
 pub(crate) struct SnapshotWriter {
+    open: Option<Arc<dyn File>>,
     file: Arc<SnapshotFile>,
     block: Vec<u8>,
     written: u64,
@@ -95,6 +93,7 @@ impl SnapshotWriter {
         let number = io.system.random();
         let file = SnapshotFile::new(io, number, false);
         Self {
+            open: None,
             file,
             block: Vec::new(),
             written: 0,
@@ -125,7 +124,7 @@ impl SnapshotWriter {
         if !self.block.is_empty() {
             self.write_block()?;
         }
-        self.file.with(|file| file.sync())?;
+        self.with_file(|file| file.sync())?;
         self.file.io.volume.sync().at(&self.file.path)?;
         Ok(StoredSnapshot {
             file: self.file,
@@ -134,13 +133,25 @@ impl SnapshotWriter {
         })
     }
 
+    /// Creates the file at the first call.
+    fn with_file(&mut self, work: impl FnOnce(&dyn File) -> io::Result<()>) -> Result<()> {
+        let file = &self.file;
+        let open = match &mut self.open {
+            Some(open) => open,
+            none => {
+                let created = file.io.volume.open(&name(file.number));
+                none.insert(created.at(&file.path)?.into())
+            }
+        };
+        work(&**open).at(&file.path)
+    }
+
     fn write_block(&mut self) -> Result<()> {
         let block = self.written / BLOCK;
         let bytes = [&self.block[..], &block_checksum(block, &self.block)].concat();
-        self.file
-            .with(|file| file.write(block * (BLOCK + CHECKSUM), &bytes))?;
+        self.with_file(|file| file.write(block * (BLOCK + CHECKSUM), &bytes))?;
         if (block + 1).is_multiple_of(SYNC_EVERY) {
-            self.file.with(|file| file.sync())?;
+            self.with_file(|file| file.sync())?;
         }
         self.checksum.update(&self.block);
         self.written += self.block.len() as u64;
@@ -193,12 +204,11 @@ impl StoredSnapshot {
         );
         if let Some(current) = &current {
             let (name, path) = (name(current.file.number), &current.file.path);
-            if others.extract_if(.., |other| *other == name).count() == 0 {
-                return Err(StorageError::corrupt(path, "the file is missing"));
-            }
+            others.retain(|other| *other != name);
+            let file = current.file.open_to_read()?;
             let mut whole = crc32fast::Hasher::new();
             for block in 0..current.len.div_ceil(BLOCK) {
-                whole.update(&current.read_block(block)?);
+                whole.update(&current.read_block(&*file, block)?);
             }
             if whole.finalize() != current.checksum {
                 return Err(StorageError::corrupt(
@@ -247,6 +257,7 @@ impl StoredSnapshot {
     fn reader_at(&self, offset: u64) -> Reader {
         Reader {
             snapshot: self.clone(),
+            open: None,
             offset,
             block: None,
         }
@@ -278,13 +289,13 @@ impl StoredSnapshot {
         self.file.kept.store(kept, Ordering::Relaxed);
     }
 
-    fn read_block(&self, block: u64) -> Result<Vec<u8>> {
+    fn read_block(&self, file: &dyn File, block: u64) -> Result<Vec<u8>> {
         let (at, len) = (
             block * (BLOCK + CHECKSUM),
             BLOCK.min(self.len - block * BLOCK),
         );
         let mut data = vec![0; (len + CHECKSUM) as usize];
-        self.file.with(|file| file.read(at, &mut data))?;
+        file.read(at, &mut data).at(&self.file.path)?;
         if data.split_off(len as usize) != block_checksum(block, &data) {
             let damage = format!("the block at byte {at} is damaged");
             return Err(StorageError::corrupt(&self.file.path, damage));
@@ -302,6 +313,7 @@ impl fmt::Debug for StoredSnapshot {
 }
 
 struct Reader {
+    open: Option<Box<dyn File>>,
     snapshot: StoredSnapshot,
     offset: u64,
     block: Option<(u64, Vec<u8>)>,
@@ -313,12 +325,18 @@ impl io::Read for Reader {
             return Ok(0);
         }
         let wanted = self.offset / BLOCK;
+        let note = |error: &StorageError| drop(self.snapshot.file.damage.set(error.clone()));
+        let file = match &mut self.open {
+            Some(file) => file,
+            none => none.insert(self.snapshot.file.open_to_read().inspect_err(note)?),
+        };
         let data = match &mut self.block {
             Some((block, data)) if *block == wanted => data,
             other => {
-                let note =
-                    |error: &StorageError| drop(self.snapshot.file.damage.set(error.clone()));
-                let data = self.snapshot.read_block(wanted).inspect_err(note)?;
+                let data = self
+                    .snapshot
+                    .read_block(&**file, wanted)
+                    .inspect_err(note)?;
                 &mut other.insert((wanted, data)).1
             }
         };

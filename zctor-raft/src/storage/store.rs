@@ -132,6 +132,11 @@ impl Store {
         self.0.read_limit.store(bytes as u64, Ordering::Relaxed);
     }
 
+    /// Sets the growth of the log between two purges. A log that is in use keeps the space for it.
+    pub(crate) fn set_usual_bytes(&self, bytes: u64) {
+        self.0.shared.usual_bytes.store(bytes, Ordering::Relaxed);
+    }
+
     /// Waits until all changes so far are durable.
     pub(crate) async fn flush(&self) -> Result<()> {
         self.durably(|_| ()).await
@@ -162,7 +167,7 @@ impl Store {
     ) -> Result<()> {
         let meta = SnapshotMetaRecord::from(meta.clone());
         let snapshot = snapshot.on(&self.0.shared.io).await?;
-        let replaced = self.durably(|pending| {
+        let replace = |pending: &mut Pending| {
             let current = &mut pending.log.state.snapshot;
             let is_intact = pending
                 .snapshot
@@ -177,11 +182,13 @@ impl Store {
             *current = Some((meta, snapshot.record()));
             snapshot.keep(true);
             pending.snapshot.replace(snapshot.clone())
-        });
-        if let Some(replaced) = replaced.await? {
-            replaced.keep(false);
-        }
-        Ok(())
+        };
+        let free = |replaced: Option<StoredSnapshot>| {
+            if let Some(replaced) = replaced {
+                replaced.keep(false);
+            }
+        };
+        self.durably_then(replace, free).await
     }
 
     /// Writes the current snapshot to a file atomically, and returns its last index.
@@ -215,15 +222,25 @@ impl Store {
         &self,
         change: impl FnOnce(&mut Pending) -> T,
     ) -> Result<T> {
+        self.durably_then(change, std::convert::identity).await
+    }
+
+    /// Like `durably`. `then` runs when the change is durable, even if this future is dropped.
+    async fn durably_then<T: Send + 'static, U: Send + 'static>(
+        &self,
+        change: impl FnOnce(&mut Pending) -> T,
+        then: impl FnOnce(T) -> U + Send + 'static,
+    ) -> Result<U> {
         let (sender, durable) = oneshot::channel();
         self.0.shared.submit(|pending| {
             let value = change(pending);
-            Box::new(move |result| drop(sender.send(result.map(|()| value))))
+            Box::new(move |result| drop(sender.send(result.map(|()| then(value)))))
         })?;
         durable.await.unwrap_or(Err(StorageError::Closed))
     }
 
-    pub(super) async fn read(&self, range: Range<u64>, limit: u64) -> Result<Vec<Entry>> {
+    /// Reads the first entries of `range` that fit in `limit` bytes, and at least one.
+    pub(crate) async fn read(&self, range: Range<u64>, limit: u64) -> Result<Vec<Entry>> {
         let shared = &self.0.shared;
         let (on_disk, mut entries) = shared.pending().log.read(range.clone(), limit);
         if !on_disk.is_empty() {

@@ -1,18 +1,22 @@
 //! The task that commits: all changes that gather during one commit share the next one.
 
 use std::ops::Range;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::pin::pin;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::Duration;
 
+use futures_util::future::{Either, select};
 use tokio::sync::{Notify, Semaphore};
+use zctor::Sleep;
 use zctor_cluster::__private::lock;
 
 use super::blocking::Io;
 use super::database::{Database, LOG, Opened};
 use super::error::{At, Result, StorageError};
 use super::log::{Log, within};
-use super::records::EntryRecord;
+use super::reclaim::{LOOK_AFTER, PAUSE, Space, Step};
+use super::records::{EntryRecord, after};
 use super::snapshot::StoredSnapshot;
 use super::volume::Claim;
 
@@ -25,6 +29,8 @@ pub(super) type Done = Box<dyn FnOnce(Result<()>) + Send>;
 pub(super) struct Shared {
     pub(super) io: Io,
     pub(super) full: AtomicBool,
+    /// The growth of the log between two purges.
+    pub(super) usual_bytes: AtomicU64,
     /// A semaphore without permits, which is closed when the files are free.
     pub(super) closed: Semaphore,
     pending: Mutex<Pending>,
@@ -48,6 +54,7 @@ impl Shared {
         let shared = Arc::new(Self {
             io,
             full: AtomicBool::new(false),
+            usual_bytes: AtomicU64::new(0),
             closed: Semaphore::new(0),
             pending: Mutex::new(Pending {
                 log,
@@ -121,6 +128,19 @@ impl Shared {
         }
     }
 
+    /// Returns the use of the database file. It blocks.
+    pub(super) fn space(&self) -> Result<Space> {
+        let start = after(self.pending().log.state.purged);
+        self.with_database(|database| database.space(start))
+    }
+
+    /// Shortens the database file. It blocks, and reads from the disk wait meanwhile.
+    fn compact(&self) -> Result<()> {
+        let open = self.database.write();
+        let mut open = open.unwrap_or_else(PoisonError::into_inner);
+        open.as_mut().ok_or(StorageError::Closed)?.0.compact()
+    }
+
     fn with_database<T>(&self, work: impl FnOnce(&Database) -> Result<T>) -> Result<T> {
         let open = self.database.read().unwrap_or_else(PoisonError::into_inner);
         work(&open.as_ref().ok_or(StorageError::Closed)?.0)
@@ -143,6 +163,13 @@ impl Shared {
 /// Guard of the writer task. Its drop frees the files, also when the system drops the task.
 struct Writer(Arc<Shared>);
 
+/// The next look for space that can be freed.
+struct Look {
+    due: Sleep,
+    /// The value of `Log::appended` when the wait of `LOOK_AFTER` began.
+    appended: u64,
+}
+
 impl Writer {
     async fn run(self) {
         if let Err(error) = self.commit_until_closed().await {
@@ -153,11 +180,24 @@ impl Writer {
     }
 
     async fn commit_until_closed(&self) -> Result<()> {
+        let (mut look, mut purged) = (None::<Look>, None);
         loop {
-            self.0.changed.notified().await;
+            let latest = self.0.pending().log.state.purged;
+            if look.is_none() && latest != purged {
+                (look, purged) = (Some(self.later_look()), latest);
+            }
+            let changed = pin!(self.0.changed.notified());
+            if let Some(Look { due, appended }) = &mut look {
+                // The timer comes first, so that constant commits do not put it off.
+                if let Either::Left(_) = select(due, changed).await {
+                    look = self.reclaim(*appended).await?;
+                }
+            } else {
+                changed.await;
+            }
             let closing = self.0.pending().closing;
             if closing || !self.0.pending().waiting.is_empty() {
-                self.commit().await?;
+                self.commit(false).await?;
             }
             if closing {
                 return Ok(());
@@ -165,7 +205,41 @@ impl Writer {
         }
     }
 
-    async fn commit(&self) -> Result<()> {
+    fn later_look(&self) -> Look {
+        Look {
+            due: self.0.io.system.sleep(LOOK_AFTER),
+            appended: self.0.pending().log.appended,
+        }
+    }
+
+    /// Takes one step to free space, and returns the time of the next one.
+    async fn reclaim(&self, appended: u64) -> Result<Option<Look>> {
+        let (io, shared) = (&self.0.io, Arc::clone(&self.0));
+        let space = io.run(move || shared.space()).await?;
+        let growth = match self.0.pending().log.appended == appended {
+            true => 0,
+            false => self.0.usual_bytes.load(Ordering::Relaxed),
+        };
+        match space.next_step(growth) {
+            Step::Delete => {
+                self.commit(true).await?;
+                let due = io.system.sleep(PAUSE);
+                Ok(Some(Look { due, appended }))
+            }
+            Step::Compact => {
+                let shared = Arc::clone(&self.0);
+                match io.run(move || shared.compact()).await {
+                    Err(StorageError::Full { .. }) => self.commit(true).await?,
+                    compacted => compacted?,
+                }
+                Ok(None)
+            }
+            Step::Wait => Ok(Some(self.later_look())),
+            Step::Done => Ok(None),
+        }
+    }
+
+    async fn commit(&self, is_checkpoint: bool) -> Result<()> {
         let io = &self.0.io;
         let (batch, count) = {
             let mut pending = self.0.pending();
@@ -183,7 +257,7 @@ impl Writer {
                 volume.check_in_place().at(volume.path())?;
                 shared.with_database(|database| {
                     match shared.full.load(Ordering::Relaxed) {
-                        false => database.commit(changes, state)?,
+                        false => database.commit(changes, state, is_checkpoint)?,
                         true => database.finish(state)?,
                     }
                     // On this thread, which saves a task switch on the way to the reply.

@@ -3,6 +3,7 @@
 mod corruption;
 mod crashes;
 mod directory;
+mod space;
 mod writes;
 
 use std::io;

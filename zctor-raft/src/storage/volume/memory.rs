@@ -65,7 +65,9 @@ impl File for MemoryFile {
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        lock(&self.0).resize(position(len)?, 0);
+        let mut file = lock(&self.0);
+        file.resize(position(len)?, 0);
+        file.shrink_to_fit();
         Ok(())
     }
 
