@@ -33,7 +33,7 @@ fn name(number: u64) -> String {
     format!("{PREFIX}{number:016x}")
 }
 
-fn is_name(name: &str) -> bool {
+pub(super) fn is_name(name: &str) -> bool {
     name.strip_prefix(PREFIX).is_some_and(|number| {
         number.len() == 16 && number.bytes().all(|digit| digit.is_ascii_hexdigit())
     })

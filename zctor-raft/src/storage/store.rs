@@ -194,10 +194,20 @@ impl Store {
     /// Writes the current snapshot to a file atomically, and returns its last index.
     pub(crate) async fn backup(&self, path: PathBuf) -> Result<u64> {
         let (meta, snapshot) = self.snapshot().ok_or(StorageError::NoSnapshot)?;
+        self.backup_of(meta, snapshot, path).await
+    }
+
+    /// Like `backup`, for any snapshot.
+    pub(crate) async fn backup_of(
+        &self,
+        meta: SnapshotMeta,
+        snapshot: StoredSnapshot,
+        path: PathBuf,
+    ) -> Result<u64> {
         let index = meta.last_log_id.ok_or(StorageError::NoSnapshot)?.index;
         let io = &self.0.shared.io;
-        let random = io.system.random();
-        io.run(move || backup::write(&path, random, meta.into(), &snapshot))
+        let (random, now) = (io.system.random(), io.system.time());
+        io.run(move || backup::write(&path, random, now, meta.into(), &snapshot))
             .await?;
         Ok(index)
     }

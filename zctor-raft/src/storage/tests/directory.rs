@@ -105,7 +105,14 @@ fn backup_is_read_back_unless_damaged() {
         save_snapshot(&store, id(2, 7), &b"state".repeat(250_000))
             .await
             .unwrap();
+        let leftover = scratch.0.join("backup.0123456789abcdef.new");
+        fs::write(&leftover, "half").unwrap();
         assert_eq!(store.backup(path()).await.unwrap(), 7);
+        assert!(!leftover.exists());
+        for name in ["log.redb", "lock"] {
+            let written = store.backup(scratch.0.join(name)).await;
+            assert_refused(written, "it is a file of a replica");
+        }
 
         let mut other = open(&node).await.unwrap();
         let (meta, snapshot) = other.read_backup(path()).await.unwrap();

@@ -10,6 +10,7 @@ use redb::{BackendError, StorageBackend};
 
 use super::{Claim, File, Volume};
 
+pub(crate) const LOCK: &str = "lock";
 /// The byte that `open_locked` locks. It is behind all data, since Windows blocks reads of locked
 /// bytes. redb locks it for a writer too, so a tool cannot change the database meanwhile.
 const LOCKED_BYTE: u64 = 1 << 62;
@@ -80,7 +81,7 @@ impl Volume for Directory {
         let missing: Vec<_> = path.ancestors().take_while(|path| !path.exists()).collect();
         fs::create_dir_all(&path)?;
         missing.into_iter().try_for_each(sync_parent)?;
-        let file = self.file("lock")?;
+        let file = self.file(LOCK)?;
         match file.try_lock() {
             Ok(()) => Ok(Some(Box::new(Locked(file)))),
             Err(fs::TryLockError::WouldBlock) => Ok(None),
@@ -135,7 +136,7 @@ impl Volume for Directory {
     }
 
     fn sync(&self) -> io::Result<()> {
-        sync_parent(&self.path.join("lock"))
+        sync_parent(&self.path.join(LOCK))
     }
 }
 

@@ -10,7 +10,7 @@ use std::path::Path;
 
 use futures_util::future::BoxFuture;
 
-pub(super) use directory::{Directory, sync_parent};
+pub(super) use directory::{Directory, LOCK, sync_parent};
 pub(super) use memory::Memory;
 #[cfg(feature = "test")]
 pub(super) use simulated::Simulated;
