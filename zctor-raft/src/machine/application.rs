@@ -18,6 +18,9 @@ pub(crate) struct Stamp {
 /// A function that writes a state as it was at an earlier time.
 pub(crate) type Saver = Box<dyn FnOnce(&mut dyn Write) -> io::Result<()> + Send>;
 
+/// A function that reads a saved state, and makes a `T` of it.
+pub(crate) type Loader<T> = Box<dyn FnOnce(&mut dyn Read) -> io::Result<T> + Send>;
+
 /// A state with its handlers.
 pub(crate) trait Application: Send {
     /// Applies a command. After an error the state must not be used.
@@ -29,6 +32,9 @@ pub(crate) trait Application: Send {
 
     /// Replaces the state. After an error it is unchanged.
     fn load(&mut self, input: &mut dyn Read) -> io::Result<()>;
+
+    /// Returns the loader of a second application, which shares no state with this one.
+    fn loader(&self) -> Loader<Box<dyn Application>>;
 }
 
 /// The part of an application that needs no state.

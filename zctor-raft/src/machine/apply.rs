@@ -3,7 +3,7 @@
 use std::io::{self, Read};
 use std::time::SystemTime;
 
-use super::application::{Application, Decoders, Stamp};
+use super::application::{Application, Decoders, Loader, Stamp};
 use super::changes::{Changes, Publisher};
 use super::format::{
     Commands, Entry, Message, Operation, Outcome, Response, SessionId, decode, encode, from_nanos,
@@ -154,6 +154,19 @@ impl Machine {
                 changed: self.changes.index(),
                 sessions: self.sessions.to_list(),
             },
+        })
+    }
+
+    /// Returns the loader of a second machine, whose changes no subscriber sees.
+    pub(crate) fn loader(&self) -> Loader<Machine> {
+        let (load, gate) = (self.application.loader(), self.gate());
+        Box::new(move |snapshot| {
+            let header = image::read_header(snapshot, &gate.0.protocol)?;
+            let mut machine = Machine::new(load(snapshot)?, gate.0);
+            machine.nanos = header.nanos;
+            machine.sessions = Sessions::from_list(header.sessions);
+            machine.changes.publish(header.changed);
+            Ok(machine)
         })
     }
 

@@ -22,6 +22,14 @@ static LARGE: [u8; 1 << 20] = [0; 1 << 20];
 struct Echo(Applied);
 
 impl Application for Echo {
+    fn loader(&self) -> super::application::Loader<Box<dyn Application>> {
+        Box::new(|input| {
+            let mut copy = Echo(Applied::default());
+            copy.load(input)?;
+            Ok(Box::new(copy))
+        })
+    }
+
     fn command(&mut self, message: &[u8], stamp: Stamp) -> Result<Outcome, (HaltKind, String)> {
         if message == b"panic" {
             return Err((HaltKind::Panicked, "it panicked".to_owned()));

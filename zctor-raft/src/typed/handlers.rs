@@ -10,7 +10,7 @@ use zctor_cluster::__private::{PortSource, ReplyCodec, catch, dispose, plain};
 use zctor_cluster::Remote;
 
 use super::snapshot::Snapshot;
-use crate::machine::application::{Application, Decoders, Saver, Stamp};
+use crate::machine::application::{Application, Decoders, Loader, Saver, Stamp};
 use crate::machine::format::{MAX_REPLY, Outcome};
 use crate::machine::{HaltKind, Machine};
 
@@ -133,6 +133,17 @@ impl<P: Remote + HandledBy<S>, S: Snapshot> Application for Handlers<P, S> {
     fn load(&mut self, input: &mut dyn Read) -> io::Result<()> {
         dispose(std::mem::replace(&mut self.state, load(input)?));
         Ok(())
+    }
+
+    fn loader(&self) -> Loader<Box<dyn Application>> {
+        let applier = self.applier.for_copy();
+        Box::new(|input| {
+            Ok(Box::new(Handlers::<P, S> {
+                applier,
+                state: load(input)?,
+                equal: None,
+            }))
+        })
     }
 }
 

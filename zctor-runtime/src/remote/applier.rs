@@ -13,6 +13,7 @@ use crate::failure::Failure;
 use crate::protocol::Protocol;
 use crate::remote::actor::Actor;
 use crate::system::System;
+use crate::system::inner::SystemInner;
 use crate::util::lock::lock;
 
 /// The context of a replica's handlers. Its cell is outside the registry.
@@ -20,7 +21,17 @@ pub struct Applier<P: Protocol>(Context<P>);
 
 impl<P: Protocol> Applier<P> {
     pub fn new(system: &System, name: &str) -> Applier<P> {
-        let cell = Cell::<P>::supervising(Arc::clone(system.inner()), None, P::MAILBOX, None);
+        Applier::on(Arc::clone(system.inner()), name)
+    }
+
+    /// Returns an applier for a copy of the state.
+    pub fn for_copy(&self) -> Applier<P> {
+        let cell = self.0.cell();
+        Applier::on(Arc::clone(&cell.system), cell.name().map_or("", |it| it))
+    }
+
+    fn on(system: Arc<SystemInner>, name: &str) -> Applier<P> {
+        let cell = Cell::<P>::supervising(system, None, P::MAILBOX, None);
         let values = EntryValues(Mutex::new((SystemTime::UNIX_EPOCH, 0)));
         // The cell is new, so neither is set yet.
         let _ = cell.rare().name.set(name.into());
