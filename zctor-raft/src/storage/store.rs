@@ -16,7 +16,7 @@ use super::records::SnapshotMetaRecord;
 use super::snapshot::{SnapshotWriter, StoredSnapshot};
 use super::writer::{Pending, Shared};
 use super::{backup, database};
-use crate::types::{Entry, MemberId, SnapshotMeta};
+use crate::types::{Entry, LogId, MemberId, SnapshotMeta};
 
 /// An open storage. It closes in the background when the last clone is dropped.
 #[derive(Clone)]
@@ -125,6 +125,16 @@ impl Store {
     /// Returns the size of the entries after the snapshot at the start, and of all later ones.
     pub(crate) fn appended_bytes(&self) -> u64 {
         self.0.shared.pending().log.appended
+    }
+
+    /// Returns the id of the last entry of the log, or of the last purged one.
+    pub(crate) fn last_log_id(&self) -> Option<LogId> {
+        self.0.shared.pending().log.state.last.map(Into::into)
+    }
+
+    /// Returns the number of truncations and purges. Reads between two equal results see one log.
+    pub(crate) fn cuts(&self) -> u64 {
+        self.0.shared.pending().log.cuts
     }
 
     /// Limits the encoded size of the entries that `limited_get_log_entries` returns.
