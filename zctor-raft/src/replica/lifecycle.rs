@@ -150,6 +150,7 @@ impl Launch {
         let cluster = peers.cluster();
         let store = Store::open(&config.storage, scope.system(), &name, cluster.name()).await?;
         store.set_read_limit(APPEND_BYTES.min(cluster.message_limit() / 4));
+        store.set_usual_bytes(config.snapshot_bytes);
         let group = group::stored(&store);
         // By now the file may be gone, or a later backup.
         let is_restored =

@@ -134,6 +134,7 @@ impl Member {
             (status.role, status.leader) = (Role::Outside, None);
         }
         status.node = self.node().to_owned();
+        status.last_term = self.store.last_log_id().map_or(0, |it| it.leader_id.term);
         status.disk_full = self.store.is_full();
         status.warnings = self.warnings().values().cloned().collect();
         status

@@ -89,7 +89,7 @@ impl Applied {
         self.machine.as_ref().ok_or_else(stopped)?.capture()
     }
 
-    fn apply(&mut self, entry: Entry) -> Result<Bytes, ReplicaError> {
+    pub(super) fn apply(&mut self, entry: Entry) -> Result<Bytes, ReplicaError> {
         let machine = self.machine.as_mut().ok_or(ReplicaError::Stopped)?;
         let mut reply = Bytes::new();
         match entry.payload {

@@ -53,6 +53,9 @@ pub struct Status {
     pub outdated: Vec<String>,
     /// The index of the last entry of the log. An entry can have many commands.
     pub last_index: u64,
+    /// The term of that entry. The log with the highest `(last_term, last_index)` is the most
+    /// complete one.
+    pub last_term: u64,
     /// The last index of this log that is known to be committed.
     pub committed: u64,
     /// The last index that the state includes.
