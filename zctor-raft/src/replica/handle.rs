@@ -147,17 +147,25 @@ impl<P: Replicated> Replica<P> {
     /// [`ReplicaError::Timeout`] if no leader confirms that within [`Config::change_timeout`], and
     /// those of [`snapshot`](Replica::snapshot). An earlier file at `path` is then kept.
     pub fn backup(&self, path: impl Into<PathBuf>) -> Pending<u64> {
-        self.control.backup(path.into(), true)
+        self.control.backup(path.into())
     }
 
-    /// Writes a backup without asking a leader, for a group that has lost its majority. It has the
-    /// commands that this replica has applied, and **can lack acknowledged ones**.
+    /// Writes a backup without asking a leader, for a group that has lost its majority. Returns the
+    /// index of the last entry in it.
+    ///
+    /// It has every command in this replica's log, committed or not. So it **can lack acknowledged
+    /// commands** that had not reached this replica, and **can have commands whose callers got a
+    /// timeout**. Of several survivors, use the one with the highest [`Status::last_term`], and
+    /// among equals the highest [`Status::last_index`].
+    ///
+    /// The commands are applied to a copy of the state, so the replica itself does not change. If an
+    /// entry cannot be applied, the backup ends before that entry, and a warning goes to stderr.
     ///
     /// # Errors
     ///
-    /// As [`snapshot`](Replica::snapshot).
+    /// As [`snapshot`](Replica::snapshot). An earlier file at `path` is then kept.
     pub fn backup_unconfirmed(&self, path: impl Into<PathBuf>) -> Pending<u64> {
-        self.control.backup(path.into(), false)
+        self.control.rescue(path.into())
     }
 
     /// Stops this replica, and waits until its tasks, state and files are freed. A leader first
@@ -214,13 +222,15 @@ impl Control {
         self.call(|member| async move { member.take_snapshot().await })
     }
 
-    fn backup(&self, path: PathBuf, must_confirm: bool) -> Pending<u64> {
+    fn backup(&self, path: PathBuf) -> Pending<u64> {
         self.call(move |member| async move {
-            if must_confirm {
-                member.confirm().await?;
-            }
+            member.confirm().await?;
             member.back_up(path).await
         })
+    }
+
+    fn rescue(&self, path: PathBuf) -> Pending<u64> {
+        self.call(move |member| async move { member.rescue(path).await })
     }
 
     fn stop(&self) -> Pending<()> {

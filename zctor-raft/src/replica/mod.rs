@@ -4,7 +4,8 @@
 //! which group it belongs, `seed` gives it its first state, `endpoint` answers requests,
 //! `heartbeats` limits those during a sync, `state` applies entries, `snapshots` takes and receives
 //! snapshots, and `membership` changes the members. Four tasks keep a sick member from stopping the
-//! others: `contact`, `handover`, `log_cuts` and `versions`. The other files are the public types.
+//! others: `contact`, `handover`, `log_cuts` and `versions`. `rescue` backs up a log without a
+//! majority. The other files are the public types.
 
 mod config;
 mod contact;
@@ -19,6 +20,7 @@ mod log_cuts;
 mod member;
 mod membership;
 mod pending;
+mod rescue;
 mod seed;
 mod snapshots;
 mod state;

@@ -5,7 +5,7 @@ use zctor_raft::{Config, Storage};
 use super::threads::Folder;
 use super::world::{ABC, SECOND, assert_fails, others, simulate};
 
-fn folder(test: &str) -> Folder {
+pub fn folder(test: &str) -> Folder {
     let folder = Folder::new(test);
     fs::create_dir_all(&folder.0).unwrap();
     folder

@@ -8,6 +8,7 @@ mod founding;
 mod latency;
 mod load;
 mod membership;
+mod rescue;
 mod shutdown;
 mod snapshots;
 mod threads;
