@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 /// `T` is the address of a tell. Tells in a row with one address are one run.
 pub(crate) struct Ledger<T> {
     runs: VecDeque<(T, u64)>,
+    added: u64,
     settled: u64,
     /// The number of all tells, less the revoked ones.
     revocable: u64,
@@ -14,6 +15,7 @@ impl<T> Default for Ledger<T> {
     fn default() -> Self {
         Ledger {
             runs: VecDeque::new(),
+            added: 0,
             settled: 0,
             revocable: 0,
         }
@@ -21,12 +23,19 @@ impl<T> Default for Ledger<T> {
 }
 
 impl<T: Clone> Ledger<T> {
-    pub(crate) fn add(&mut self, is_same: impl FnOnce(&T) -> bool, make: impl FnOnce() -> T) {
+    /// Returns the number of earlier tells.
+    pub(crate) fn add(
+        &mut self,
+        is_same: impl FnOnce(&T) -> bool,
+        make: impl FnOnce() -> T,
+    ) -> u64 {
+        self.added += 1;
         self.revocable += 1;
         match self.runs.back_mut().filter(|(last, _)| is_same(last)) {
             Some((_, count)) => *count += 1,
             None => self.runs.push_back((make(), 1)),
         }
+        self.added - 1
     }
 
     /// Takes the runs that remain of the first `tells` of the session.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
-use zctor::__private::remote::Unanswered;
+use zctor::__private::remote::{Serial, Unanswered, trace_arrival};
 use zctor::Sleep;
 
 use crate::actors::clock::ClockOffset;
@@ -252,6 +252,8 @@ impl Reader {
             self.last = held(peer, actor);
         }
         let export = self.last.as_ref().ok_or(Unanswered::Stopped(None))?;
+        let serial = ask.map_or(Serial::Tell(self.tells), |(it, _)| Serial::Ask(it));
+        let _sender = trace_arrival(&peer.host.system, peer.name(), actor, serial);
         let actor = &export.actor;
         export
             .target

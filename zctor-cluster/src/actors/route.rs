@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use zctor::__private::TypedPort;
 use zctor::__private::remote::{
-    Actor, Caller, Command, Problem, Route, Unanswered, WeakActor, is_awaited, settle,
+    Actor, Caller, Command, Problem, Route, Serial, Unanswered, WeakActor, is_awaited, settle,
+    trace_departure,
 };
 use zctor::Kind;
 
@@ -110,12 +111,18 @@ impl RemoteActor {
             tables.lend(&encoded.handles, |outbox| {
                 outbox.push(&record, &encoded.bytes)
             });
-            tables.tells.add(is_same, address);
+            tables.tells.add(is_same, address)
         });
-        if queued.is_none() {
+        match queued {
+            Some(number) => self.trace(Serial::Tell(number)),
             // The session has ended while the message was encoded.
-            self.lose(address(), &self.peer.unreachable().to_string());
+            None => self.lose(address(), &self.peer.unreachable().to_string()),
         }
+    }
+
+    fn trace(&self, serial: Serial) {
+        let host = &self.peer.host;
+        trace_departure(&host.system, &host.name, self.actor, serial);
     }
 
     fn ask(&self, encoded: &Encoded, caller: Caller, waiting: Box<dyn Waiting>) -> Option<u64> {
@@ -133,6 +140,7 @@ impl RemoteActor {
             deadline,
         };
         let request = peer.request(record, &encoded.bytes, &encoded.handles, waiting)?;
+        self.trace(Serial::Ask(request));
         if let Caller::Relays(_) = caller {
             // The driver sets the timer by which it looks at these.
             let driver = peer.with(|tables| {

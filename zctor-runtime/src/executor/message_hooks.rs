@@ -8,7 +8,7 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use crate::executor::task::TaskTag;
-use crate::id::ActorId;
+use crate::id::{ActorId, ActorLabel};
 
 thread_local! {
     /// How many simulations have enabled the hooks on this thread.
@@ -67,6 +67,18 @@ pub(crate) trait MessageHooks {
     /// An actor has ended, and receives no more messages.
     fn on_actor_end(&self, _actor: ActorId) {}
 
+    /// An actor belongs to a service of the library, so a trace hides its messages.
+    fn on_service(&self, _actor: ActorId) {}
+
+    /// A message leaves for another node.
+    fn on_departure(&self, _parcel: Parcel) {}
+
+    /// A message of another node is about to be delivered. None when that is done.
+    fn on_arrival(&self, _parcel: Option<Parcel>) {}
+
+    /// A message is sent to a replicated actor, or one of its replicas begins to handle it.
+    fn on_replicated(&self, _message: Shown, _at: Replicated) {}
+
     /// Returns true if a trace shows the fields of messages.
     fn is_traced(&self) -> bool {
         false
@@ -101,6 +113,36 @@ pub(crate) struct Handling {
     /// The fields of a single message, if they are traced.
     #[cfg_attr(not(feature = "test"), allow(dead_code))]
     pub(crate) content: String,
+}
+
+/// A message between two nodes, as both know it.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Parcel {
+    /// The name of the sender's node in its cluster.
+    pub(crate) node: String,
+    pub(crate) to: u64,
+    pub(crate) is_ask: bool,
+    pub(crate) number: u64,
+}
+
+/// A message of a replicated actor, which passes no mailbox.
+#[cfg_attr(not(feature = "test"), allow(dead_code))]
+pub(crate) struct Shown {
+    pub(crate) actor: ActorLabel,
+    pub(crate) message: &'static str,
+    pub(crate) content: String,
+    /// The protocol is one of the library's.
+    pub(crate) is_internal: bool,
+}
+
+/// The point that a message of a replicated actor has reached.
+#[derive(Clone, Copy)]
+#[cfg_attr(not(feature = "test"), allow(dead_code))]
+pub(crate) enum Replicated {
+    Sent,
+    /// With the index of its log entry.
+    Applied(u64),
+    Queried,
 }
 
 /// The source of a message that does not come from the mailbox.

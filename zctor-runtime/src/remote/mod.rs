@@ -8,7 +8,8 @@
 //!
 //! Begin with `cell/route.rs`. Here, `actor.rs` and `inbound.rs` act for other nodes, and `relay.rs`,
 //! `credit.rs` and `predecessors.rs` are for the child of a supervisor whose state is elsewhere.
-//! `applier.rs` calls the handlers of a replica. The folder uses all up to `routing`.
+//! `applier.rs` calls the handlers of a replica, and `sim_trace.rs` shows remote messages in the
+//! trace of a simulation. The folder uses all up to `routing`.
 
 pub(crate) mod actor;
 pub(crate) mod applier;
@@ -17,6 +18,7 @@ pub(crate) mod inbound;
 pub(crate) mod predecessors;
 pub(crate) mod relay;
 pub(crate) mod service;
+pub(crate) mod sim_trace;
 
 pub use crate::cell::route::{Caller, Command, Route};
 pub use crate::cell::watchers::Observer;
@@ -28,3 +30,4 @@ pub use crate::remote::inbound::{Inlet, Outcome, PendingReply, is_awaited, no_ca
 pub use crate::remote::predecessors::Predecessors;
 pub use crate::remote::relay::{child, pool};
 pub use crate::remote::service::spawn_service;
+pub use crate::remote::sim_trace::{Serial, trace_arrival, trace_departure, trace_request};

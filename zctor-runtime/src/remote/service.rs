@@ -18,5 +18,6 @@ where
 {
     let cell = Cell::<P>::new(system.inner().clone(), None, P::MAILBOX);
     cell.set_service();
+    cell.hooks().on_service(cell.id);
     start(cell, |cell| boxed(cell, Plain(state)))
 }

@@ -4,7 +4,9 @@ use std::fmt;
 use std::sync::Arc;
 use std::task::Poll;
 
-use crate::executor::message_hooks::{Addressed, Fate, Handling, MessageHooks, Origin};
+use crate::executor::message_hooks::{
+    Addressed, Fate, Handling, MessageHooks, Origin, Parcel, Replicated, Shown,
+};
 use crate::executor::task::TaskTag;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::event_kinds::EventKinds;
@@ -13,7 +15,7 @@ use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
 use crate::testing::sim::executor::SimExecutor;
 use crate::testing::sim::fault::FaultKind;
-use crate::testing::sim::trace::{EntryKind, Sender, Trace};
+use crate::testing::sim::trace::{EntryKind, SHOW_ALL, Sender, Trace};
 use crate::testing::sim::trace_recorder::TraceRecorder;
 
 /// The text of an injected panic.
@@ -38,7 +40,11 @@ impl SimExecutor {
     pub(crate) fn trace(&self) -> Trace {
         self.trace_events();
         let trace = self.state().trace.as_ref().map(|all| all.trace.clone());
-        trace.unwrap_or_default().with_labels()
+        let trace = trace.unwrap_or_default().with_labels();
+        match std::env::var_os(SHOW_ALL).is_some_and(|it| it == "all") {
+            true => trace,
+            false => trace.without_internal(),
+        }
     }
 
     /// Moves the events of all systems to the trace.
@@ -85,6 +91,18 @@ impl SimExecutor {
     fn label(&self, actor: ActorId) -> Option<ActorLabel> {
         Some(self.find(actor)?.label())
     }
+
+    /// Returns the sender of a message that is sent now.
+    fn sender(&self) -> Sender {
+        let state = self.state();
+        if let Some(remote) = state.trace.as_ref().and_then(|all| all.arriving.clone()) {
+            return remote;
+        }
+        let actor = state.running.and_then(TaskTag::owner);
+        drop(state);
+        let label = actor.and_then(|actor| self.label(actor));
+        label.map_or(Sender::Outside, Sender::Actor)
+    }
 }
 
 impl MessageHooks for SimExecutor {
@@ -99,8 +117,7 @@ impl MessageHooks for SimExecutor {
         let running = self.state().running;
         let sender = match running.and_then(TaskTag::owner) {
             Some(actor) if actor == message.to => Sender::Itself,
-            Some(actor) => self.label(actor).map_or(Sender::Outside, Sender::Actor),
-            None => Sender::Outside,
+            _ => self.sender(),
         };
         self.change_trace(|all| all.on_queued(message, sender));
     }
@@ -124,6 +141,66 @@ impl MessageHooks for SimExecutor {
 
     fn on_batch_items(&self, contents: Vec<String>) {
         self.change_trace(|all| all.items = contents);
+    }
+
+    fn on_service(&self, actor: ActorId) {
+        self.change_trace(|all| _ = all.services.insert(actor));
+    }
+
+    fn on_departure(&self, parcel: Parcel) {
+        let sender = match self.sender() {
+            relayed @ Sender::Remote(..) => relayed,
+            local => Sender::Remote(parcel.node.as_str().into(), local.actor().cloned()),
+        };
+        self.change_trace(|all| drop(all.under_way.insert(parcel, sender)));
+    }
+
+    fn on_arrival(&self, parcel: Option<Parcel>) {
+        self.change_trace(|all| {
+            all.arriving = parcel.map(|parcel| {
+                let sender = all.under_way.remove(&parcel);
+                sender.unwrap_or_else(|| Sender::Remote(parcel.node.into(), None))
+            });
+        });
+    }
+
+    fn on_replicated(&self, shown: Shown, at: Replicated) {
+        self.trace_events();
+        let (message, contents) = (shown.message, vec![shown.content]);
+        let from = match at {
+            Replicated::Sent => self.sender(),
+            Replicated::Applied(index) => Sender::Log(index),
+            Replicated::Queried => Sender::Client,
+        };
+        let (actor, what) = match at {
+            Replicated::Sent => {
+                let sender = from.actor().cloned();
+                let to = shown.actor;
+                (
+                    sender,
+                    EntryKind::Request {
+                        message,
+                        contents,
+                        to,
+                    },
+                )
+            }
+            _ => (
+                Some(shown.actor),
+                EntryKind::Message {
+                    message,
+                    contents,
+                    from,
+                },
+            ),
+        };
+        let state = &mut *self.state();
+        let process = state.running.and(state.running_on);
+        state.record(state.elapsed, process.map(|it| it.node), actor, 1, what);
+        let recorded = state.trace.as_mut().map(|all| &mut all.trace.entries);
+        if let Some(entry) = recorded.and_then(|it| it.last_mut()) {
+            entry.is_internal = shown.is_internal;
+        }
     }
 
     fn is_traced(&self) -> bool {

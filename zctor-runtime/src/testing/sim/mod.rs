@@ -146,6 +146,12 @@
 //! a clock and a [`Disk`] of its own, and can be killed, crashed, frozen and
 //! restarted. Nodes talk by [`Connection`]s, whose faults a [`Route`] sets.
 //!
+//! In a trace, the line of an actor begins with its node, and a sender on another
+//! node of a cluster reads `from Shop#4 on b`. A message to a replicated actor has
+//! one line where it is sent, and one for each replica that handles it. The
+//! library's own messages are hidden, unless the environment has
+//! `ZCTOR_SIM_TRACE=all`.
+//!
 //! # How a run goes
 //!
 //! A simulation replaces the threads, the clock and the random numbers of a

@@ -5,7 +5,7 @@ use std::fmt;
 use crate::testing::sim::panic_hook::Failure;
 use crate::testing::sim::replay::Replay;
 use crate::testing::sim::run::Run;
-use crate::testing::sim::trace::Trace;
+use crate::testing::sim::trace::{SHOW_ALL, Trace};
 
 /// The number of lines of a trace that are shown.
 const LINES: usize = 200;
@@ -157,6 +157,12 @@ impl fmt::Display for Found {
         }
         writeln!(f)?;
         self.trace.write(f, LINES)?;
+        if let hidden @ 1.. = self.trace.hidden {
+            writeln!(
+                f,
+                "\n{hidden} lines of zctor's own traffic are hidden. {SHOW_ALL}=all shows them."
+            )?;
+        }
         if self.repeats == Repeats::Sometimes {
             write!(f, "\nIt is not the same each time: {UNSTEADY}")?;
         }

@@ -293,7 +293,10 @@ impl SimState {
     ) {
         let step = self.steps;
         if let Some(recorder) = &mut self.trace {
+            let is_service = |actor: &ActorLabel| recorder.services.contains(&actor.id());
+            let is_internal = actor.as_ref().is_some_and(is_service) && what.is_routine();
             recorder.trace.entries.push(TraceEntry {
+                is_internal,
                 at,
                 step,
                 node: node.map(|node| self.machines[node].name.clone()),

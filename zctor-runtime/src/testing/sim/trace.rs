@@ -11,11 +11,17 @@ use crate::lifecycle::event::EventKind;
 use crate::testing::sim::fault::Fault;
 use crate::util::ordered_map::OrderedMap;
 
+/// The environment variable that, set to `all`, keeps the library's own messages in traces.
+pub(crate) const SHOW_ALL: &str = "ZCTOR_SIM_TRACE";
+
 /// The messages, events and faults of a simulation, in order. A simulation
 /// records them with [`SimBuilder::trace`](crate::testing::sim::SimBuilder::trace).
 ///
 /// The text has a line for each entry. The same seed gives the same text, byte
 /// for byte, on any machine, if the actors depend on nothing else.
+///
+/// The library's own messages, such as the heartbeats of replicas, are left out
+/// unless the environment has `ZCTOR_SIM_TRACE=all`.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -38,6 +44,8 @@ use crate::util::ordered_map::OrderedMap;
 #[derive(Debug, Clone, Default)]
 pub struct Trace {
     pub(crate) entries: Vec<TraceEntry>,
+    /// The number of entries that were left out.
+    pub(crate) hidden: usize,
 }
 
 /// A message, an event or a fault in a [`Trace`].
@@ -66,6 +74,8 @@ pub struct TraceEntry {
     pub(crate) actor: Option<ActorLabel>,
     pub(crate) incarnation: u64,
     pub(crate) what: EntryKind,
+    /// The entry is part of the library's own traffic.
+    pub(crate) is_internal: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -76,6 +86,12 @@ pub(crate) enum EntryKind {
         /// The fields of each message. Empty for one that shows none.
         contents: Vec<String>,
         from: Sender,
+    },
+    /// A message is sent to a replicated actor. It may never reach a replica.
+    Request {
+        message: &'static str,
+        contents: Vec<String>,
+        to: ActorLabel,
     },
     Event(EventKind),
     Fault(Fault),
@@ -91,9 +107,42 @@ pub(crate) enum Sender {
     /// A timer, pipe, stream, monitor or link of the actor itself.
     Local(Origin),
     Actor(ActorLabel),
+    /// Another node of a cluster, with the actor unless a task has sent the message.
+    Remote(Arc<str>, Option<ActorLabel>),
+    /// The entry of a replica's log with this index.
+    Log(u64),
+    /// A handle that queries a replica.
+    Client,
+}
+
+impl Sender {
+    /// Returns the sender, if it is another actor than the receiver.
+    pub(crate) fn actor(&self) -> Option<&ActorLabel> {
+        match self {
+            Sender::Actor(actor) | Sender::Remote(_, Some(actor)) => Some(actor),
+            _ => None,
+        }
+    }
+}
+
+impl EntryKind {
+    /// Returns false for a fault or a failure, which matters even in an actor of the library.
+    pub(crate) fn is_routine(&self) -> bool {
+        match self {
+            EntryKind::Message { .. } | EntryKind::Request { .. } => true,
+            EntryKind::Event(event) => !matches!(event, EventKind::Crashed(_)),
+            EntryKind::Fault(_) | EntryKind::NodeFault(_) => false,
+        }
+    }
 }
 
 impl Trace {
+    /// Leaves out the library's own traffic.
+    pub(crate) fn without_internal(mut self) -> Trace {
+        self.hidden = self.entries.extract_if(.., |it| it.is_internal).count();
+        self
+    }
+
     /// Sets the actors of faults, which are recorded by number alone.
     pub(crate) fn with_labels(mut self) -> Trace {
         for place in 0..self.entries.len() {
@@ -153,7 +202,7 @@ impl Trace {
                 actors.insert(actor.id().get(), entry.on_node(actor));
             }
             if let EntryKind::Message { from, .. } = &entry.what
-                && let Sender::Actor(from) = from
+                && let Some(from) = from.actor()
             {
                 actors.get_or_insert_with(from.id().get(), || from.to_string());
             }
@@ -173,12 +222,14 @@ impl Trace {
                     from,
                 } => {
                     let from = match from {
-                        Sender::Outside => "outside".to_owned(),
-                        Sender::Itself | Sender::Local(_) => at.clone(),
-                        Sender::Actor(from) => number(from),
+                        Sender::Itself | Sender::Local(_) | Sender::Log(_) => at.clone(),
+                        other => other.actor().map_or("outside".to_owned(), number),
                     };
                     let message = message_text(message, contents);
                     format!("{from}->>{at}: {}", escaped(&message))
+                }
+                request @ EntryKind::Request { .. } => {
+                    format!("Note over {at}: {}", escaped(&request.to_string()))
                 }
                 EntryKind::Event(event) => {
                     format!("Note over {at}: {}", escaped(&event.to_string()))
@@ -286,16 +337,16 @@ impl TraceEntry {
     }
 
     /// Returns the sender of the message, which may be its receiver. None if it
-    /// was sent from outside of all actors, or this is no message.
+    /// was sent from outside of all actors, if a replica handles it, or if this is
+    /// no message.
     #[must_use]
     pub fn from(&self) -> Option<&ActorLabel> {
         let EntryKind::Message { from, .. } = &self.what else {
             return None;
         };
         match from {
-            Sender::Outside => None,
             Sender::Itself | Sender::Local(_) => self.actor.as_ref(),
-            Sender::Actor(from) => Some(from),
+            other => other.actor(),
         }
     }
 
@@ -371,7 +422,22 @@ impl fmt::Display for EntryKind {
                     Sender::Local(Origin::Monitor) => f.write_str("its monitor"),
                     Sender::Local(Origin::Link) => f.write_str("its link"),
                     Sender::Actor(from) => write!(f, "{from}"),
+                    Sender::Remote(node, Some(from)) => {
+                        write!(f, "{from} on {}", node.escape_debug())
+                    }
+                    Sender::Remote(node, None) => write!(f, "node {}", node.escape_debug()),
+                    Sender::Log(index) => write!(f, "log entry {index}"),
+                    Sender::Client => f.write_str("a client"),
                 }
+            }
+            EntryKind::Request {
+                message,
+                contents,
+                to,
+            } => {
+                let (message, group) = (message_text(message, contents), to.name());
+                let (protocol, group) = (to.protocol(), group.unwrap_or_default());
+                write!(f, "sends {message} to {protocol} {group:?}")
             }
             EntryKind::Event(event) => f.write_str(&one_line(&event.to_string())),
             EntryKind::Fault(fault) => write!(f, "on purpose: {}", fault.phrase()),

@@ -1,8 +1,8 @@
 //! The recorder of a trace.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::executor::message_hooks::{Addressed, Handling, Origin};
+use crate::executor::message_hooks::{Addressed, Handling, Origin, Parcel};
 use crate::id::ActorId;
 use crate::lifecycle::event_log::ReaderId;
 use crate::testing::sim::trace::{Sender, Trace};
@@ -18,6 +18,12 @@ pub(crate) struct TraceRecorder {
     pub(crate) origin: Option<Origin>,
     /// The fields of the messages in the next batch.
     pub(crate) items: Vec<String>,
+    /// The actors of the library's services.
+    pub(crate) services: BTreeSet<ActorId>,
+    /// The senders of the messages between nodes. A lost message stays until its number is reused.
+    pub(crate) under_way: BTreeMap<Parcel, Sender>,
+    /// The sender of the message that arrives from another node now.
+    pub(crate) arriving: Option<Sender>,
     /// The queued messages of each actor.
     queued: OrderedMap<u64, VecDeque<Queued>>,
 }
