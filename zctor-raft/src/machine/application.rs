@@ -11,6 +11,8 @@ use super::halt::HaltKind;
 /// The values of the context for one message.
 #[derive(Clone, Copy)]
 pub(crate) struct Stamp {
+    /// The index of the log entry. None for a query.
+    pub(crate) entry: Option<u64>,
     pub(crate) time: SystemTime,
     pub(crate) seed: u64,
 }

@@ -106,6 +106,7 @@ impl Machine {
                 continue;
             }
             let stamp = Stamp {
+                entry: Some(index),
                 time,
                 seed: seed.wrapping_add(number),
             };
@@ -134,9 +135,11 @@ impl Machine {
         };
         let time = now.max(from_nanos(self.nanos));
         let outcomes = (0..).zip(messages).map(|(place, message)| {
-            let seed = seed.wrapping_add(place);
+            let (entry, seed) = (None, seed.wrapping_add(place));
             match message {
-                Message::Encoded(bytes) => self.application.query(&bytes, Stamp { time, seed }),
+                Message::Encoded(bytes) => {
+                    self.application.query(&bytes, Stamp { entry, time, seed })
+                }
                 Message::Withdrawn | Message::Undecodable(_) => Outcome::Done,
             }
         });

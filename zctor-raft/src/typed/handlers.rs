@@ -73,6 +73,7 @@ impl<P: Remote + HandledBy<S>, S: Snapshot> Handlers<P, S> {
 impl<P: Remote + HandledBy<S>, S: Snapshot> Application for Handlers<P, S> {
     fn command(&mut self, message: &[u8], stamp: Stamp) -> Result<Outcome, Failed> {
         let command = self.decode(message)?;
+        self.applier.trace(&command.envelope, stamp.entry);
         let Some(equal) = self.equal else {
             return command.handle(&mut self.applier, &mut self.state, stamp);
         };
@@ -103,6 +104,7 @@ impl<P: Remote + HandledBy<S>, S: Snapshot> Application for Handlers<P, S> {
                 kind.name()
             ));
         }
+        self.applier.trace(&query.envelope, stamp.entry);
         // The next command reports a state that cannot be copied.
         let check = self
             .equal
