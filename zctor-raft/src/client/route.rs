@@ -97,6 +97,7 @@ impl<P: Remote> Route for GroupRoute<P> {
         };
         let variant = &P::VARIANTS[P::kind(envelope).index()];
         let bytes = self.encode(envelope)?.into();
+        zctor::__private::remote::trace_request::<P>(&self.actor, envelope);
         let mut port = TakenPort(None);
         // A panic in the drop of a field has no consequence.
         let _ = catch(|| slot.take().map(|it| P::into_port(it, &mut port)));
