@@ -7,4 +7,5 @@ mod actor;
 mod coordination;
 mod explore;
 mod replica;
+mod reports;
 mod stored;
