@@ -37,19 +37,19 @@
 //! # A short tour
 //!
 //! - **Messages.** [`#[actor]`](macro@actor) generates the trait `CounterActor`, which the state
-//!   implements, and `CounterHandle`, which sends. `add` is a *tell*: it queues the message and
-//!   returns. `get` has a reply, so it is an *ask*: a future that any runtime awaits, and that a
-//!   plain thread waits for with `.wait()`.
-//! - **Handlers** are a `fn` or an `async fn`. A last parameter `ctx: &mut Context<Counter>` gives
-//!   them timers, background work and the actor's own handle: see [`Context`].
+//!   implements, and `CounterHandle`, which sends the messages. `add` is a *tell*: it queues the
+//!   message and returns. `get` has a reply, so it is an *ask*: a future that you can await on any
+//!   runtime. In synchronous code, call `.wait()` on it.
+//! - **Handlers** are a `fn` or an `async fn`. Add a last parameter `ctx: &mut Context<Counter>` to
+//!   set timers, start background work or get the actor's own handle: see [`Context`].
 //! - **Mailboxes** are unbounded by default. With `#[actor(mailbox = 64)]` a sender waits while 64
-//!   messages are queued.
-//! - **Errors** name the actor and the message. A panic, or an error that a handler returns, ends
-//!   only its own actor, and callers get [`AskError::Crashed`].
-//! - **Supervisors** restart such actors with a new state. Handles and queued messages survive:
+//!   messages are queued, which gives you backpressure.
+//! - **Errors** name the actor and the message. If a handler panics, or returns an error that its
+//!   variant does not declare, only that actor crashes, and the caller gets [`AskError::Crashed`].
+//! - **Supervisors** restart crashed actors with a new state. Handles and queued messages survive:
 //!   see [supervision](guide::supervision).
-//! - **The end.** An actor stops when its last handle is dropped, and a system when
-//!   [`shutdown`](System::shutdown) is called or its last clone is dropped.
+//! - **Shutdown.** An actor stops when its last handle is dropped. A system stops when you call
+//!   [`shutdown`](System::shutdown) or drop its last clone.
 //!
 //! # Where to look
 //!
@@ -59,11 +59,11 @@
 //! | to | read |
 //! |---|---|
 //! | declare messages and their options | [`#[actor]`](macro@actor), [`#[handlers]`](macro@handlers), [messages and mailboxes](guide::messages) |
-//! | send them | [`Handle`], [`Ask`], [`Tell`], [`Recipient`] |
+//! | send messages | [`Handle`], [`Ask`], [`Tell`], [`Recipient`] |
 //! | work in a handler: timers, background work, children | [`Context`] |
 //! | start and stop actors | [`Spawn`], [`System`], [`SystemBuilder`], [lifecycle](guide::lifecycle) |
-//! | restart them | [`#[supervisor]`](macro@supervisor), [`Supervisor`], [`Child`], [supervision](guide::supervision) |
-//! | send to one of many, or to all | [`ActorPool`], [`Topic`], [routing](guide::routing) |
+//! | restart actors that crash | [`#[supervisor]`](macro@supervisor), [`Supervisor`], [`Child`], [supervision](guide::supervision) |
+//! | share a load among actors, or publish to subscribers | [`ActorPool`], [`Topic`], [routing](guide::routing) |
 //! | protect a busy or failing actor | [`CircuitBreaker`], [`RateLimiter`], [`Retry`], [`Batch`], [flow control](guide::flow_control) |
 //! | see a running system | [`observe`], [metrics](guide::metrics), [snapshots](guide::snapshots); the crate `zctor-inspector` |
 //! | use tokio | [tokio](guide::tokio) |
@@ -78,7 +78,7 @@
 //!
 //! | feature | what it adds |
 //! |---|---|
-//! | `tokio` | handlers run in the context of a [tokio](guide::tokio) runtime |
+//! | `tokio` | handlers can use [tokio](guide::tokio), and `System::on_tokio` runs actors on your runtime |
 //! | `anyhow`, `eyre` | `?` converts a [`Failure`] into their errors |
 //! | `arena` | [memory](guide::memory) for the duration of a message or a request |
 //! | `test` | [simulation, probes, test clocks](guide::testing); for dev-dependencies |
@@ -128,7 +128,7 @@ pub mod __private {
     pub use zctor_runtime::private::*;
 }
 
-/// The names that nearly every program with zctor imports.
+/// The names that nearly every program imports from zctor.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -142,11 +142,11 @@ pub mod prelude {
     };
 }
 
-/// For enums in a module with `#![no_implicit_prelude]`, or below one.
+/// Support for enums in or below a module with `#![no_implicit_prelude]`.
 ///
-/// The compiler knows no tool attributes there, and so not `#[diagnostic::…]`,
-/// which gives generated traits their error messages. This import replaces
-/// those attributes, so the compiler uses its default messages:
+/// In such a module the compiler knows no tool attributes, so it rejects the `#[diagnostic::…]`
+/// attributes that give the generated traits their error messages. This import replaces those
+/// attributes, and the compiler then uses its default messages:
 ///
 /// ```
 /// #![no_implicit_prelude]
@@ -168,9 +168,9 @@ pub mod prelude {
 /// # fn main() {}
 /// ```
 ///
-/// The same helps where something else is called `diagnostic`, which the
-/// compiler then takes the attribute to be in. The line goes before a crate of
-/// that name. A module of yours takes it in:
+/// The import also helps if something else is named `diagnostic`, because the compiler then looks
+/// for the attribute there. The import takes precedence over a crate of that name. If you have a
+/// module of that name, re-export the replacement from it:
 ///
 /// ```
 /// mod diagnostic {
@@ -185,7 +185,7 @@ pub mod without_prelude {
     }
 }
 
-/// The pages under `docs/`, one topic a page.
+/// The manual, with one topic on each page.
 #[cfg(any(doc, doctest))]
 pub mod guide {
     // Links between the files are relative. Here these definitions go before
