@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::id::ActorLabel;
 use crate::lifecycle::stats::Stats;
 
-/// A snapshot of the live actors of a system, in the order of their spawns: see
+/// A snapshot of the live actors of a system, in the order in which they were spawned: see
 /// [`System::actors`](crate::System::actors). It prints as a table.
 ///
 /// ```
@@ -40,7 +40,7 @@ pub struct ActorInfo {
 }
 
 impl ActorInfo {
-    /// Returns the actor's protocol, number and name.
+    /// Returns the actor's protocol, ID and name.
     #[must_use]
     pub fn label(&self) -> &ActorLabel {
         &self.label

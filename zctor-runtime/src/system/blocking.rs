@@ -15,10 +15,10 @@ use crate::util::catch_panic::{self, Contained};
 /// [`System::spawn_blocking`](crate::System::spawn_blocking).
 ///
 /// # Errors
-/// [`BlockingError`], if the work panicked or was not begun.
+/// [`BlockingError`], if the work panicked or never started.
 ///
 /// # Cancel safety
-/// If the future is dropped, the work goes on, and its result is dropped.
+/// If the future is dropped, the work continues, and its result is dropped.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -55,11 +55,11 @@ impl<T: Send + 'static> Blocking<T> {
         Blocking(Some(receiver))
     }
 
-    /// Waits on this thread.
+    /// Blocks this thread until the work has finished.
     ///
     /// # Errors
-    /// If the work panicked or was not done, or this is called in a handler on
-    /// a shared worker thread.
+    /// If the work panicked or never started, or this is called in a handler on a shared worker
+    /// thread.
     pub fn wait(mut self) -> Result<T, BlockingError> {
         wait(&mut self).unwrap_or_else(|refused| Err(BlockingError::WaitInHandler(refused)))
     }
@@ -113,9 +113,10 @@ impl<T> fmt::Debug for Blocking<T> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum BlockingError {
-    /// The work panicked, with this text.
+    /// The work panicked, with this message.
     Panicked(String),
-    /// The work was not begun: its system has ended, or the operating system gave no thread.
+    /// The work never started, because its system has shut down or the operating system could not
+    /// start a thread.
     NotDone,
     /// `.wait()` was called in a handler on a shared worker thread.
     WaitInHandler(WaitInHandler),

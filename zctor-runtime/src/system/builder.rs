@@ -20,12 +20,12 @@ impl System {
     /// Starts a system with one worker for each processor.
     ///
     /// # Errors
-    /// If the operating system cannot start its threads.
+    /// If the operating system cannot start the system's threads.
     pub fn new() -> Result<System, Failure> {
         System::builder().build()
     }
 
-    /// Returns the settings of a new system.
+    /// Returns a builder, to configure a new system.
     pub fn builder() -> SystemBuilder {
         SystemBuilder {
             name: "zctor".to_owned(),
@@ -47,7 +47,7 @@ impl System {
     }
 }
 
-/// The settings of a [`System`].
+/// A builder that configures a [`System`].
 ///
 /// ```
 /// use std::time::Duration;
@@ -95,30 +95,32 @@ pub(super) enum Tokio {
 }
 
 impl SystemBuilder {
-    /// Sets the name in reports, and of the threads. `zctor` unless set.
+    /// Sets the name of the system, which appears in reports and in thread names. The default is
+    /// `zctor`.
     pub fn name(mut self, name: impl Into<String>) -> Self {
         self.name = name.into();
         self
     }
 
-    /// Sets the number of worker threads that run the actors. One for each processor unless
-    /// set. With `on_tokio` these threads run only clusters and replicas, and the default is one.
+    /// Sets the number of worker threads that run the actors. The default is one for each
+    /// processor. With `on_tokio` these threads run only clusters and replicas, and the default is
+    /// one.
     pub fn workers(mut self, workers: usize) -> Self {
         self.workers = Some(workers);
         self
     }
 
-    /// Sets the time that a [`shutdown`](System::shutdown) waits for actors to stop before it
-    /// kills them. 10 seconds unless set.
+    /// Sets the shutdown timeout: how long a [`shutdown`](System::shutdown) waits for actors to
+    /// stop before it kills them. The default is 10 seconds.
     pub fn shutdown_limit(mut self, limit: Duration) -> Self {
         self.limit = limit;
         self
     }
 
-    /// Writes nothing to stderr: no reports of crashes, children or blocked workers. For tests that
-    /// expect them, and for services that log JSON: with the feature `tracing` the reports are still
-    /// events of that crate. (The
-    /// output of a panic itself is up to [`std::panic::set_hook`].)
+    /// Turns off the reports on stderr about crashes, children and blocked workers. Use it in tests
+    /// that expect crashes, and in services that log JSON: with the feature `tracing`, the reports
+    /// are still `tracing` events. The message of a panic itself is still printed, unless you
+    /// change that with [`std::panic::set_hook`].
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -139,28 +141,27 @@ impl SystemBuilder {
         self
     }
 
-    /// Counts and times the messages of each protocol and variant, for
-    /// [`System::metrics`] and the inspector. Off unless set; [`Metrics::Sampled`] is meant for
-    /// production.
+    /// Counts and times the messages of each protocol and variant, for [`System::metrics`] and the
+    /// inspector. Metrics are off by default. In production, use [`Metrics::Sampled`].
     pub fn metrics(mut self, metrics: Metrics) -> Self {
         self.metrics = metrics;
         self
     }
 
-    /// Sets the size of the stack of each thread that runs actors or blocking work, in bytes:
-    /// 64 KiB to 1 GiB. Unless set it is the value of `RUST_MIN_STACK`, or 16 MiB (2 MiB on
-    /// 32-bit targets). The operating system gives memory only for the part that is used.
+    /// Sets the stack size of each thread that runs actors or blocking work, in bytes: 64 KiB to 1
+    /// GiB. The default is the value of `RUST_MIN_STACK`, or 16 MiB (2 MiB on 32-bit targets). The
+    /// operating system commits memory only for the part that is used.
     ///
     /// # Large messages
-    /// A message is moved by value until its handler has it, and each move may take
-    /// room on the stack. If that is too much, the process aborts with a stack
-    /// overflow; the first spawn of such a protocol warns of that. In a stack of 16 MiB a message of 256 KiB fits without optimization,
-    /// and one of 1 MiB with it. Each message takes as much room as the largest of
-    /// its enum. The thread that sends needs room in the same way, and those that the
-    /// standard library starts have 2 MiB.
+    /// A message is moved by value until it reaches its handler, and each move may use stack space.
+    /// Every message is as large as the largest variant of its enum. If the stack overflows, the
+    /// process aborts, so the first spawn of a protocol with such large messages prints a warning.
+    /// A stack of 16 MiB fits a message of 256 KiB in an unoptimized build, and of 1 MiB in an
+    /// optimized build. The sending thread needs stack space too, and threads that the standard
+    /// library starts have only 2 MiB.
     ///
-    /// Larger values belong into a `Box`, a `Vec` or an `Arc`, which is also faster
-    /// from some kilobytes on.
+    /// Put larger values in a `Box`, a `Vec` or an `Arc`. Above a few kilobytes, that is also
+    /// faster.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -191,13 +192,15 @@ impl SystemBuilder {
         self
     }
 
-    /// Sets the time that a killed actor may block its thread. After that it counts as ended,
-    /// although its handler still runs: its mail is dropped, its name is free, and
-    /// [`stopped`](crate::Handle::stopped) returns. If the handler returns later, the state is
-    /// dropped. 500 milliseconds unless set.
+    /// Sets the grace period: how long a killed actor may keep blocking its thread. The default is
+    /// 500 milliseconds.
     ///
-    /// A parent or a supervisor waits twice that time for a child that it has killed, and then
-    /// continues without it.
+    /// After the grace period the actor is considered dead, although its handler still runs: its
+    /// queued messages are dropped, its name is free, and [`stopped`](crate::Handle::stopped)
+    /// returns. If the handler returns later, the state is dropped then.
+    ///
+    /// A parent or a supervisor waits two grace periods for a child that it has killed, and then
+    /// continues without the child.
     ///
     /// ```
     /// use std::time::Duration;
@@ -225,12 +228,12 @@ impl SystemBuilder {
         self
     }
 
-    /// Sets the time that a handler may block a worker thread. After that it is reported on stderr,
-    /// and another thread replaces the worker, so that other actors can run. One second unless set;
-    /// `Duration::MAX` for never.
+    /// Sets how long a handler may block a worker thread. After that time the handler is reported
+    /// on stderr, and another thread replaces the worker, so that other actors can run. The default
+    /// is one second, and `Duration::MAX` turns the check off.
     ///
-    /// At most 512 workers are replaced at a time. A worker that is not blocked any more takes its
-    /// place back.
+    /// At most 512 workers are replaced at a time. A worker that is no longer blocked takes over
+    /// again from its replacement.
     ///
     /// ```
     /// use std::time::Duration;
@@ -281,10 +284,10 @@ impl SystemBuilder {
     /// Starts the system.
     ///
     /// # Errors
-    /// If there are to be no workers, or more than 1024, the name contains a
-    /// zero byte, the [`stack_size`](SystemBuilder::stack_size) is out of range, or
-    /// the operating system cannot start the threads. With `on_tokio`, also if there is no tokio
-    /// runtime, or the system is to have the clock of a test.
+    /// If the number of workers is zero or more than 1024, the name contains a zero byte, the
+    /// [`stack_size`](SystemBuilder::stack_size) is out of range, or the operating system cannot
+    /// start the threads. With `on_tokio`, it also fails if there is no tokio runtime, or the
+    /// builder has a test clock.
     pub fn build(self) -> Result<System, Failure> {
         let workers = self.workers.unwrap_or_else(|| match self.on_tokio {
             true => 1,

@@ -17,25 +17,25 @@ use crate::resilience::rate::{InvalidRate, Rate};
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::System;
 
-/// The future that [`System::sleep`] returns. Plain code passes it to
+/// The future that [`System::sleep`] returns. In synchronous code, pass it to
 /// [`wait`](crate::wait()).
 ///
 /// # Cancel safety
-/// Dropped, it leaves nothing behind.
+/// Dropping the future cancels its timer.
 #[derive(Debug)]
 #[must_use = "nothing sleeps unless it is awaited"]
 pub struct Sleep(Deadline);
 
 pin_project! {
-    /// A future with a time limit, returned by [`Context::timeout`](crate::Context::timeout)
-    /// and [`System::timeout`].
+    /// A future with a timeout, returned by [`Context::timeout`](crate::Context::timeout) and
+    /// [`System::timeout`].
     ///
     /// # Errors
-    /// [`TimedOut`], when the limit is over. The future inside is dropped with
-    /// this one.
+    /// [`TimedOut`], if the timeout expires. The inner future is dropped only when this future is
+    /// dropped.
     ///
     /// # Cancel safety
-    /// That of the future inside.
+    /// This future is cancel safe if the inner future is.
     #[must_use = "the future inside does nothing unless this is awaited"]
     pub struct Timeout<F> {
         #[pin]
@@ -46,25 +46,26 @@ pin_project! {
 }
 
 impl System {
-    /// Returns the time by the clock of this system: in a simulation that is virtual time.
+    /// Returns the current time on this system's clock, which is virtual in a simulation.
     #[must_use]
     pub fn now(&self) -> Instant {
         self.executor().now()
     }
 
-    /// Returns the time of day. Unlike [`now`](System::now) it can be stored and sent, and it can
-    /// jump. In a simulation and on a test clock it starts on 1 January 2000, 00:00 UTC.
+    /// Returns the wall-clock time. Unlike [`now`](System::now) it can be stored and sent to other
+    /// nodes, but it can jump. In a simulation and on a test clock it starts on 1 January 2000,
+    /// 00:00 UTC.
     #[must_use]
     pub fn time(&self) -> SystemTime {
         self.executor().time()
     }
 
-    /// Waits for `duration`, by the clock of this system: in a simulation that
-    /// is virtual time. It counts from this call. A handler that awaits it
-    /// handles nothing else meanwhile; to go on and be reminded, set a timer.
+    /// Waits for `duration`, counted from this call on the system's clock, which is virtual in a
+    /// simulation. An actor handles no other message while its handler sleeps. To keep handling
+    /// messages, set a timer instead.
     ///
-    /// A duration beyond the clock's range never ends. When the system has
-    /// shut down it is over at once, since no clock runs any more.
+    /// A sleep beyond the clock's range never completes. After the system has shut down, a sleep
+    /// completes immediately, because the clock no longer runs.
     ///
     /// ```
     /// use std::time::Duration;
@@ -92,12 +93,12 @@ impl System {
         Sleep(Deadline::new(executor.clone(), at))
     }
 
-    /// Gives `future` no more time than `limit`, by the clock of this system: see
-    /// [`Context::timeout`](crate::Context::timeout). Plain code passes it to
-    /// [`wait`](crate::wait()).
+    /// Runs `future` with a timeout of `limit`, on this system's clock: see
+    /// [`Context::timeout`](crate::Context::timeout). In synchronous code, pass the returned future
+    /// to [`wait`](crate::wait()).
     ///
-    /// When the system has shut down, the limit is over at once, since no clock
-    /// runs any more.
+    /// After the system has shut down, the timeout expires immediately, because the clock no longer
+    /// runs.
     ///
     /// ```
     /// use std::time::Duration;
@@ -137,7 +138,7 @@ impl CircuitBreaker {
     /// Returns a closed circuit breaker that uses the clock of this system.
     ///
     /// # Errors
-    /// If the settings make no sense.
+    /// If the settings are invalid.
     pub fn new(settings: BreakerSettings, system: &System) -> Result<Self, InvalidBreaker> {
         settings.check()?;
         Ok(CircuitBreaker::checked(settings, &system.inner().executor))
@@ -145,10 +146,10 @@ impl CircuitBreaker {
 }
 
 impl RateLimiter {
-    /// Returns a rate limiter with all its permits that uses the clock of this system.
+    /// Returns a rate limiter that starts with all its permits, and uses the clock of this system.
     ///
     /// # Errors
-    /// If the rate makes no sense.
+    /// If the rate is invalid.
     pub fn new(rate: Rate, system: &System) -> Result<RateLimiter, InvalidRate> {
         rate.check()?;
         Ok(RateLimiter::checked(rate, &system.inner().executor))
@@ -177,7 +178,7 @@ impl<F> fmt::Debug for Timeout<F> {
     }
 }
 
-/// The error of a future that was not ready within its time limit.
+/// The error of a future that was not ready within its timeout.
 ///
 /// ```
 /// use std::time::Duration;
@@ -197,7 +198,7 @@ pub struct TimedOut {
 }
 
 impl TimedOut {
-    /// Returns the time limit.
+    /// Returns the timeout.
     #[must_use]
     pub fn limit(self) -> Duration {
         self.limit

@@ -16,15 +16,13 @@ use crate::lifecycle::event_log::{EventLog, ReaderId};
 /// The number of events that are kept for a reader unless it sets another.
 const CAPACITY: usize = 1024;
 
-/// The events of a system from now on, in order: see
-/// [`System::events`](crate::System::events).
+/// A reader of a system's events, in order: see [`System::events`](crate::System::events).
 ///
-/// Actors never wait for a reader. One that has not read the last 1024 events
-/// (or as many as [`capacity`](Events::capacity) says) loses the oldest, and
-/// gets an [`EventKind::Missed`](crate::EventKind::Missed) in their place.
+/// Actors never wait for a reader. A reader that falls more than 1024 events behind (or its
+/// [`capacity`](Events::capacity)) loses the oldest events, and gets an
+/// [`EventKind::Missed`](crate::EventKind::Missed) instead.
 ///
-/// The events end when the system has shut down. A reader does not keep it
-/// running.
+/// The events end when the system has shut down. A reader does not keep the system running.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -89,11 +87,11 @@ impl Events {
         self
     }
 
-    /// Waits for the next event. None when the system has shut down and all
-    /// events are read.
+    /// Waits for the next event. Returns `None` when the system has shut down and all events are
+    /// read.
     ///
     /// # Cancel safety
-    /// Dropped before it is ready, it has taken no event.
+    /// If the future is dropped before it completes, no event is lost.
     #[expect(
         clippy::should_implement_trait,
         reason = "it is the `next` of a stream, and an iterator would block"
@@ -110,7 +108,7 @@ impl Events {
         }
     }
 
-    /// Returns an iterator over the events that are there now.
+    /// Returns an iterator over the events that are available now.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -185,7 +183,7 @@ impl fmt::Debug for Events {
 pub struct NextEvent<'a>(&'a mut Events);
 
 impl NextEvent<'_> {
-    /// Waits on this thread.
+    /// Blocks this thread until the next event arrives.
     ///
     /// # Errors
     /// If it is called in a handler on a shared worker thread.

@@ -44,11 +44,16 @@ pub(crate) const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 
 /// A set of actors and the worker threads that run them.
 ///
-/// A clone refers to the same system. The drop of the last clone shuts the system down, with a time
-/// limit of 10 seconds unless [`shutdown_limit`](crate::SystemBuilder::shutdown_limit) sets
-/// another. That drop blocks its thread, also one of another async runtime, until the shutdown is
-/// complete; in a handler it does not. Values returned by
-/// [`Context::system`](crate::Context::system) do not keep the system running.
+/// A clone refers to the same system. To shut the system down, call `system.shutdown().await`.
+/// Dropping the last clone also shuts it down, with a timeout of 10 seconds unless
+/// [`shutdown_limit`](crate::SystemBuilder::shutdown_limit) sets another. That drop blocks its
+/// thread until the shutdown is complete, even a thread of another async runtime. There are two
+/// exceptions: in a handler the drop does not block, and on a tokio thread that the handlers need,
+/// such as a worker under `System::on_tokio` or the only thread of their runtime, it blocks for the
+/// grace period at most.
+///
+/// The values that [`Context::system`](crate::Context::system) returns do not keep the system
+/// running.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -68,39 +73,38 @@ pub(crate) const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 /// ```
 ///
 /// # With tokio
-/// In a tokio program use `System::on_tokio`, whose actors run on the workers of that program's
-/// runtime. The rest of this section is about systems with workers of their own.
+/// In a tokio program, use `System::on_tokio`, which runs the actors on the workers of your
+/// runtime. The rest of this section is about systems that have their own workers, as with
+/// `System::new`.
 ///
-/// With the feature `tokio`, handlers, hooks, piped futures and blocking work run
-/// inside the context of a tokio runtime, so that they can use `tokio::time`,
-/// `tokio::net`, `tokio::spawn` and all that is built on them. Each system has a
-/// runtime of its own for that, which ends with it; it makes no difference
-/// whether the system is built in a `#[tokio::main]` program or in a plain one.
-/// The handlers themselves still run on the system's workers.
+/// With the feature `tokio`, handlers, hooks, piped futures and blocking work run inside the
+/// context of a tokio runtime, so that they can use `tokio::time`, `tokio::net`, `tokio::spawn` and
+/// any library that is built on them. Each system creates a separate runtime for this purpose, even
+/// in a `#[tokio::main]` program, and shuts the runtime down with itself. The handlers themselves
+/// still run on the system's workers.
 ///
-/// That runtime has one thread, which sleeps while it has no work. A program that needs more,
-/// or wants to share its own, says so: `System::builder().tokio()`, `.tokio_handle(handle)`.
-/// The features of `tokio` in your own manifest, such as `net`, decide which parts of
-/// tokio there are. When the system has shut down, tasks that are still on its runtime are dropped.
+/// That runtime has one thread, which sleeps while it has no work. For more threads, use
+/// `System::builder().tokio()`. To share your own runtime, use `.tokio_handle(handle)`. The
+/// features of `tokio` in your own manifest, such as `net`, decide which parts of tokio are
+/// available. When the system has shut down, the tasks that remain on its runtime are dropped.
 ///
-/// - **Loops over channels do not yield.** Tokio interrupts a task that finds
-///   everything it awaits ready, but only its own tasks. A handler that receives
-///   from a full channel in a loop keeps its worker until the channel is empty.
-///   Await `tokio::task::yield_now()` in such a loop, or let the items come as
-///   messages with [`attach`](crate::Context::attach).
-/// - **Each has its own clock.** `tokio::time::pause` and `start_paused` stop the
-///   timers of tokio and none of zctor. Such a clock jumps to its next timer whenever
-///   tokio has no work, though actors may be at work: a `tokio::time::timeout` around
-///   an ask is over at once. The other way round, the clocks of `zctor::sim` and
-///   `zctor::test` do not move those of tokio. So use what goes by the clock of the
-///   system: [`sleep`](System::sleep), [`timeout`](System::timeout), and the timers
-///   of the [`Context`](crate::Context).
+/// - **Loops over channels do not yield.** Tokio makes a task yield if everything that it awaits is
+///   always ready, but does so only for its own tasks. So a handler that receives from a full
+///   channel in a loop keeps its worker until the channel is empty. Await
+///   `tokio::task::yield_now()` in such a loop, or receive the items as messages with
+///   [`attach`](crate::Context::attach).
+/// - **Tokio and zctor have separate clocks.** `tokio::time::pause` and `start_paused` stop tokio's
+///   timers, but not zctor's. A paused clock jumps to its next timer whenever tokio is idle, even
+///   if actors are busy, so a `tokio::time::timeout` around an ask expires immediately. Conversely,
+///   the clocks of `zctor::sim` and `zctor::test` do not advance tokio's clock. So use the timers
+///   that follow the system's clock: [`sleep`](System::sleep), [`timeout`](System::timeout), and
+///   the timers of the [`Context`](crate::Context).
 ///
 /// # Processes that fork
-/// In the child of a fork there is only the thread that has called it. A system that was built
-/// before has no workers there, and a wait for one of its actors never ends. So build systems
-/// after a fork, such as that of a daemon. Programs that are started with
-/// [`std::process::Command`] are not concerned.
+/// If your program forks, for example to become a daemon, build the system after the fork. The
+/// child process has only the thread that called `fork`, so a system that was built earlier has no
+/// workers there, and a wait for one of its actors hangs forever. Starting programs with
+/// [`std::process::Command`] is not affected.
 #[derive(Clone)]
 pub struct System {
     inner: Arc<SystemInner>,
@@ -150,9 +154,9 @@ impl System {
 
     /// Runs `future` on the workers of this system, as a task that belongs to no actor.
     ///
-    /// A shutdown does not wait for the task: it drops the future when all actors have ended.
-    /// After the shutdown the future is dropped at once. A panic ends only the task. A clone of the
-    /// system inside the future keeps the system running, so use [`unowned`](System::unowned).
+    /// A shutdown does not wait for the task: it drops the future when all actors have exited.
+    /// After the shutdown the future is dropped immediately. A panic ends only the task. A clone of
+    /// the system inside the future keeps the system running, so use [`unowned`](System::unowned).
     ///
     /// ```
     /// # fn main() -> zctor::Result<()> {
@@ -172,7 +176,8 @@ impl System {
         self.inner.tasks.spawn(executor, Box::pin(future));
     }
 
-    /// Returns a random number, which is not fit for secrets. A simulation draws it from its seed.
+    /// Returns a random number, which is not cryptographically secure. In a simulation the number
+    /// derives from the seed.
     #[must_use]
     pub fn random(&self) -> u64 {
         self.inner.executor.random()
@@ -203,7 +208,8 @@ impl System {
         Actors(actors)
     }
 
-    /// Returns a clone that does not keep the system running, for a thread that only observes it.
+    /// Returns a clone that does not keep the system running, for example for a thread that only
+    /// observes it.
     ///
     /// ```
     /// # fn main() -> zctor::Result<()> {
@@ -229,15 +235,15 @@ impl System {
     }
 
     /// Runs `work` on a thread where it may block, and returns a future of the result. The work
-    /// begins at once.
+    /// starts without waiting for the future to be polled.
     ///
-    /// Threads are started when they are needed, up to 512 at a time, and end after ten seconds
-    /// without work. A shutdown drops work that still waits for a thread, and waits for running
-    /// work for the time of [`grace`](crate::SystemBuilder::grace) at most.
+    /// Threads are started on demand, up to 512 at a time, and exit after ten idle seconds. A
+    /// shutdown drops work that is still waiting for a thread, and waits for running work for the
+    /// [`grace`](crate::SystemBuilder::grace) period at most.
     ///
     /// # Errors
-    /// The future gives a [`BlockingError`](crate::BlockingError) if the work
-    /// panicked, or was not begun.
+    /// The future returns a [`BlockingError`](crate::BlockingError) if the work panicked, or never
+    /// started.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -266,23 +272,24 @@ impl System {
         Blocking::start(&**self.executor(), work)
     }
 
-    /// Returns a reader of the events of this system from now on. All readers get them in the same
-    /// order. [`events_of`](System::events_of) selects some kinds.
+    /// Subscribes to the events of this system, and returns a reader of all events from now on. All
+    /// readers get the events in the same order. To read only some kinds, use
+    /// [`events_of`](System::events_of).
     ///
     /// An event is recorded before its effect can be seen: the event `Stopped`, for example, before
     /// [`stopped`](crate::Handle::stopped) returns. There is one exception: if a tell drops a
-    /// message because the mailbox is full, while the actor ends, that event may come after the
-    /// end, or not at all.
+    /// message because the mailbox is full while the actor is exiting, the event for that drop may
+    /// come after the exit, or not at all.
     ///
-    /// Without a reader events cost nothing, and otherwise little, since a message that is sent and
-    /// handled has no event.
+    /// Events cost nothing without a reader. With a reader they cost little, because a message that
+    /// is sent and handled normally produces no event.
     ///
-    /// A reader changes nothing on stderr. Unless the system is
-    /// [`quiet`](crate::SystemBuilder::quiet), stderr gets a line for each crash, for each child
-    /// that was killed, could not be made or did not stop in time, and for each supervisor that
-    /// gives up. Lines of a kind are limited to 100 in a second, 20 for children; the number of
-    /// omitted ones is written later. There is no line for what the program does itself: the kill of an actor
-    /// without a supervisor, a stop, a shutdown.
+    /// A reader does not change the reports on stderr. Unless the system is
+    /// [`quiet`](crate::SystemBuilder::quiet), it writes a line for each crash, for each child that
+    /// was killed, could not be created or did not stop in time, and for each supervisor that gives
+    /// up. Each kind of line is limited to 100 per second, or 20 for lines about children, and the
+    /// number of omitted lines is written later. Deliberate actions of your program get no line: a
+    /// stop, a shutdown, or the kill of an unsupervised actor.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -299,8 +306,8 @@ impl System {
     /// # system.shutdown().wait() }
     /// ```
     ///
-    /// With the feature `tracing` those lines are events of [tracing] too. To write all events to
-    /// the log of a program, read them on a thread. It ends with the system:
+    /// With the feature `tracing`, those lines are also [tracing] events. To write all events to
+    /// your program's log, read them on a thread, which ends when the system has shut down:
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -328,9 +335,9 @@ impl System {
     }
 
     /// Like [`events`](System::events), but only for some kinds. An event that no reader wants
-    /// costs one load of an atomic. The capacity of the reader and its
-    /// [`Missed`](crate::EventKind::Missed) count only its own kinds; the
-    /// [numbers](crate::Event::number) have gaps where other readers got other events.
+    /// costs one atomic load. Only events of the selected kinds count toward the reader's capacity
+    /// and toward [`Missed`](crate::EventKind::Missed). The [numbers](crate::Event::number) have
+    /// gaps where other readers got other events.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -352,15 +359,19 @@ impl System {
         Events::new(&self.inner.events, kinds)
     }
 
-    /// Shuts the system down. From now on no actor can be spawned. All actors are stopped at once:
-    /// each handles its queued messages and runs `on_stop`. Actors that have not ended within the
-    /// limit are killed. Replicas and the node of a cluster stop after the actors, which may still need
-    /// them, in the time that is left. Then the threads end.
+    /// Shuts the system down gracefully. The shutdown begins when you await the returned future, or
+    /// call `.wait()` on it. From then on no actor can be spawned.
+    ///
+    /// The actors are told to stop at the same time, except that a supervisor stops its children in
+    /// order. Each actor handles its queued messages and runs `on_stop`. Actors that have not
+    /// exited within the shutdown timeout (`shutdown_limit`, 10 seconds by default) are killed.
+    /// Replicas and the cluster node stop after the actors, in the remaining time, because the
+    /// actors may still need them. Finally the threads exit.
     ///
     /// A killed actor that blocks its thread is abandoned after the
-    /// [`grace`](crate::SystemBuilder::grace). Actors that waited for that thread end then. So a
-    /// shutdown may exceed the limit, usually by the grace, and at most by three times the grace
-    /// and the time for dropping states and messages.
+    /// [`grace`](crate::SystemBuilder::grace) period, and the actors that were waiting for that
+    /// thread exit then. So a shutdown can exceed its timeout: usually by one grace period, and at
+    /// most by three, plus the time needed to drop states and messages.
     ///
     /// # Errors
     /// [`ShutdownError`](crate::ShutdownError), in a [`Failure`](crate::Failure), names the

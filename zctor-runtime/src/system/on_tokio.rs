@@ -10,10 +10,11 @@ impl System {
     /// Starts a system whose actors run on the workers of the current tokio runtime. Needs the
     /// feature `tokio` of zctor.
     ///
-    /// Use it in a program that calls actors from tokio tasks, or does tokio's I/O in handlers: no
-    /// call has to cross to another thread. It works on both kinds of runtime, and the timers of
-    /// actors follow a paused clock. End with `system.shutdown().await` while the runtime runs. The
-    /// guide's page on tokio lists what differs from [`System::new`].
+    /// Use it in a program that calls actors from tokio tasks, or does tokio's I/O in handlers,
+    /// because then no call has to cross to another thread. It works on both the multi-thread and
+    /// the current-thread runtime, and the timers of actors follow a paused clock. Call
+    /// `system.shutdown().await` before the runtime shuts down. The guide's page on tokio lists
+    /// what differs from [`System::new`].
     ///
     /// # Errors
     /// If it is called outside a tokio runtime, or the operating system cannot start a thread.
@@ -44,12 +45,12 @@ impl System {
 }
 
 impl SystemBuilder {
-    /// Runs the actors on the workers of a tokio runtime, like [`System::on_tokio`]. That is the
-    /// runtime of [`tokio_handle`](SystemBuilder::tokio_handle), or else the one in which
-    /// [`build`](SystemBuilder::build) is called. Needs the feature `tokio` of zctor.
+    /// Runs the actors on the workers of a tokio runtime, like [`System::on_tokio`]. The system
+    /// uses the runtime given to [`tokio_handle`](SystemBuilder::tokio_handle), or else the one in
+    /// which [`build`](SystemBuilder::build) is called. Needs the feature `tokio` of zctor.
     ///
     /// [`workers`](SystemBuilder::workers) then sets the number of threads for clusters and
-    /// replicas, one unless set, and [`stack_size`](SystemBuilder::stack_size) has no effect on
+    /// replicas, one by default, and [`stack_size`](SystemBuilder::stack_size) has no effect on
     /// tokio's workers.
     ///
     /// # Examples
@@ -69,12 +70,11 @@ impl SystemBuilder {
         self
     }
 
-    /// Gives the system's own tokio runtime as many threads as the system has workers, in place of
+    /// Gives the system's own tokio runtime as many threads as the system has workers, instead of
     /// one. These threads run the tasks of `tokio::spawn`; handlers run on the workers in any case.
-    /// So this is for systems whose handlers spawn tasks that need much CPU time.
+    /// So use it if your handlers spawn tasks that need much CPU time.
     ///
-    /// See [`System`](System#with-tokio) for what a system has without it. Needs the
-    /// feature `tokio` of zctor.
+    /// See [`System`](System#with-tokio) for the default. Needs the feature `tokio` of zctor.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -99,25 +99,24 @@ impl SystemBuilder {
         self
     }
 
-    /// Runs handlers inside the context of an existing tokio runtime, in place of the system's own.
-    /// This is for handlers that share sockets, or other values bound to a runtime, with the rest
+    /// Runs handlers inside the context of an existing tokio runtime, instead of the system's own
+    /// runtime. Use it if handlers share sockets, or other values bound to a runtime, with the rest
     /// of the program. The runtime must outlive the system's actors.
     ///
     /// Needs the feature `tokio` of zctor.
     ///
     /// # A runtime of one thread
-    /// `#[tokio::test]` and `flavor = "current_thread"` make one. While that
-    /// thread blocks, handlers that await anything of tokio cannot go on. So
-    /// `.wait()` is [refused](crate::WaitInHandler) there, and `.await` is right;
-    /// a thread that has only called [`enter`](tokio::runtime::Handle::enter) may
-    /// wait.
+    /// `#[tokio::test]` and `flavor = "current_thread"` create such a runtime. While its thread is
+    /// blocked, no handler that awaits a tokio timer, socket or task can continue. So `.wait()` is
+    /// [refused](crate::WaitInHandler) on that thread: use `.await`. A thread that has only called
+    /// [`enter`](tokio::runtime::Handle::enter) may use `.wait()`.
     ///
-    /// End with `system.shutdown().await`. The last [`System`] may be dropped on that
-    /// thread as well, as where a test returns: the hook `on_stop` always runs inside
-    /// another runtime, which is made for it, and the drop waits until all actors have
-    /// stopped. But a handler that waits for the shared runtime can go on only after
-    /// the drop, which therefore returns after the [`grace`](SystemBuilder::grace) at
-    /// the latest, and leaves the rest to the threads of the system.
+    /// Finish with `system.shutdown().await`. You may also drop the last [`System`] on the
+    /// runtime's thread, for example when a test returns. The `on_stop` hooks then run inside
+    /// another runtime, which is created for them, and the drop waits until all actors have
+    /// stopped. But a handler that is waiting for the shared runtime cannot continue until the drop
+    /// returns. So the drop waits for the [`grace`](SystemBuilder::grace) period at most, and the
+    /// system's threads finish the shutdown in the background.
     ///
     /// ```
     /// use zctor::prelude::*;

@@ -28,12 +28,12 @@ use crate::system::phases::Phase;
 use crate::system::registry::AnyActor;
 use crate::system::shutdown_result::ShutdownError;
 
-/// Waits until a system has shut down: see
+/// A future that shuts a system down and waits for the result: see
 /// [`System::shutdown`](crate::System::shutdown).
 ///
-/// A handler that awaits the end of its own system waits for itself. It gets an error, and the
-/// system ends when the handler has returned. (One that blocks a thread of its own, by
-/// `.wait()`, is killed when the limit is over.)
+/// A handler that awaits the shutdown of its own system would wait for itself. So it gets an error,
+/// and the shutdown completes when the handler has returned. A handler that blocks its dedicated
+/// thread with `.wait()` instead is killed when the shutdown timeout expires.
 ///
 /// # Errors
 /// [`ShutdownError`] in a [`Failure`], if actors had to be killed; and the error of a handler
@@ -41,8 +41,8 @@ use crate::system::shutdown_result::ShutdownError;
 ///
 /// # Cancel safety
 /// If the future is dropped before it was polled, nothing happens. If it is dropped later, the
-/// actors have been told to stop, but nothing enforces the limit until the system is shut down
-/// again or dropped.
+/// actors have been told to stop, but nothing enforces the shutdown timeout until the system is
+/// shut down again or dropped.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -80,12 +80,11 @@ impl Shutdown {
         }
     }
 
-    /// Waits on this thread.
+    /// Blocks this thread until the system has shut down.
     ///
     /// # Errors
-    /// [`ShutdownError`] in a [`Failure`], if actors had to be killed; and at
-    /// once if this is called in a handler on a shared worker thread, in
-    /// which case nothing happens.
+    /// [`ShutdownError`] in a [`Failure`], if actors had to be killed. In a handler on a shared
+    /// worker thread it fails immediately, and does not start the shutdown.
     pub fn wait(self) -> Result<(), Failure> {
         wait(self)?
     }

@@ -72,7 +72,8 @@ impl ShutdownState {
     }
 }
 
-/// The error of a system that shut down, but had actors that did not stop within the limit.
+/// The error of a shutdown in which some actors did not stop within the timeout. The system has
+/// shut down nevertheless.
 ///
 /// ```
 /// use std::time::Duration;
@@ -105,14 +106,14 @@ pub struct ShutdownError {
 }
 
 impl ShutdownError {
-    /// Returns the actors that had not stopped within the limit, and were killed.
+    /// Returns the actors that had not stopped within the timeout, and were killed.
     #[must_use]
     pub fn killed(&self) -> &[ActorLabel] {
         &self.killed
     }
 
-    /// Returns the killed actors that block a thread, so that even a kill could not end them.
-    /// They count as ended, and their threads are left behind.
+    /// Returns the killed actors that block a thread, so that even a kill could not interrupt them.
+    /// They are considered dead, and their threads are left running.
     #[must_use]
     pub fn stuck(&self) -> &[ActorLabel] {
         &self.stuck
