@@ -23,21 +23,22 @@ use crate::system::forward_order::Route;
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
 
-/// Future of a message that has a reply. Handle methods of variants with
-/// `#[reply(T)]` return it.
+/// A future that sends a message and waits for its reply. The handle's method for a variant with
+/// `#[reply(T)]` returns it.
 ///
-/// It is lazy: the message is queued when the future is first polled, or by
-/// [`wait`](Ask::wait) or [`send`](Ask::send). Its order among other messages and
-/// its time limit count from then. It keeps the actor alive.
+/// An ask is lazy: the message is queued when the future is first polled, or when you call
+/// [`wait`](Ask::wait) or [`send`](Ask::send). That moment decides its order among other messages,
+/// and starts its timeout. The future keeps the actor alive.
 ///
 /// # Errors
-/// An ask always ends: with the reply, or with an [`AskError`] when the actor
-/// has stopped or crashed, the time is over, the mailbox is full, or the actor
-/// itself waits for the caller.
+/// An ask fails with an [`AskError`], for example if the actor has stopped or crashed, the timeout
+/// expires, the mailbox is full, or the actor is itself waiting for the caller. Without a timeout,
+/// an ask waits for as long as the actor takes to reply.
 ///
 /// # Cancel safety
-/// If it is dropped before the message is queued, nothing is sent. Later, the
-/// actor skips the message unless it handles it already, and a reply is discarded.
+/// If the future is dropped before the message is queued, nothing is sent. If it is dropped later,
+/// the actor skips the message. A handler that has already started is not interrupted, and its
+/// reply is discarded.
 ///
 /// ```
 /// use std::time::Duration;
@@ -107,10 +108,11 @@ pub fn ignores_none<E>(_: &AskError<E>) -> bool {
 }
 
 impl<P: Protocol, T, E> Ask<P, T, E> {
-    /// Limits the time until the reply, in place of the limit that
-    /// `#[timeout]` or `#[actor(timeout = …)]` set. It counts from when the
-    /// message is queued, or begins to wait for room. A limit of zero fails
-    /// at once; one beyond the clock's range never ends.
+    /// Sets the timeout of this ask, overriding `#[timeout]` and `#[actor(timeout = …)]`.
+    ///
+    /// The timeout starts when the message is queued, or starts to wait for a free slot in the
+    /// mailbox. It does not interrupt a handler that is already running. A timeout of zero fails
+    /// immediately, and one beyond the clock's range never expires.
     pub fn timeout(mut self, limit: Duration) -> Self {
         self.answer.limit = Some(limit);
         self
@@ -123,11 +125,11 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         self
     }
 
-    /// Waits for the reply on this thread.
+    /// Blocks this thread until the reply arrives. In async code, use `.await` instead.
     ///
     /// # Errors
-    /// The errors of the ask; and at once if this is called in a handler on a
-    /// shared worker thread, in which case nothing was sent.
+    /// Returns the errors of the ask. In a handler on a shared worker thread it fails immediately
+    /// and sends nothing, because blocking there would stall other actors.
     pub fn wait(mut self) -> Result<T, AskError<E>> {
         match wait(&mut self) {
             Ok(answer) => answer,
@@ -138,20 +140,20 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         }
     }
 
-    /// Sends the answer to a [`Reply`], without waiting for it here: for a handler
-    /// with a deferred reply that leaves the answer to another actor. If that
-    /// answers with an error, so does the `Reply`. If this ask fails in any other
-    /// way, the caller gets [`AskError::NoReply`], or `Stopped` if the actor that it
-    /// asked is stopping. The message of that error names the failure of this ask, and
-    /// its `source()` is this ask's error, as an [`AskError`] of `Infallible`.
+    /// Sends this ask and passes its result to a [`Reply`], without waiting here. Use it in a
+    /// handler with a deferred reply, to let another actor answer.
     ///
-    /// The message is queued before this returns, so order is kept. It waits only
-    /// where an awaited ask would: for room in a full mailbox with the policy
-    /// `wait`, and for a rate limit with `overflow = wait`. It does so in the
-    /// background, and the handler goes on. Asks that an actor forwards to the same one then
-    /// still arrive in order (those with a rate limit in order with others of their
-    /// variant), but messages that the handler sends there in another way may come before
-    /// them.
+    /// If the other actor replies with an error, the original caller gets that error. If this ask
+    /// fails in any other way, the caller gets [`AskError::NoReply`], or `Stopped` if the
+    /// forwarding actor is stopping. The message of the caller's error names the failure of this
+    /// ask, and its `source()` is this ask's error, as an [`AskError`] of `Infallible`.
+    ///
+    /// The message is normally queued before this method returns, so the order of messages is kept.
+    /// It is delayed only where an awaited ask would wait: by a full mailbox or a rate limit with
+    /// `overflow = wait`. The ask then waits in the background, while the handler continues. Asks
+    /// that one actor forwards to the same target still arrive in order (rate-limited asks only
+    /// among those of their variant), but messages that the handler sends to the target in another
+    /// way may overtake them.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -220,9 +222,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         spawn_detached(Arc::clone(&system.executor), forwarded);
     }
 
-    /// Queues the message now, without waiting for the reply. If there is no
-    /// room, or the actor has ended, the error comes when the reply is
-    /// awaited.
+    /// Queues the message now, and returns a future of the reply. This method never waits: if the
+    /// mailbox is full or the actor has exited, you get the error when you await that future.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -370,11 +371,11 @@ impl<P: Protocol, T, E> fmt::Debug for Ask<P, T, E> {
     }
 }
 
-/// Future of the reply to an ask that was sent with [`Ask::send`]. It does not
-/// keep the actor alive; queued messages are handled in any case.
+/// A future of the reply to an ask that was sent with [`Ask::send`]. It does not keep the actor
+/// alive, but an actor that loses its last handle still handles its queued messages.
 ///
 /// # Cancel safety
-/// If it is dropped, the actor skips the message unless it handles it already.
+/// If the future is dropped, the actor skips the message, unless the handler has already started.
 #[must_use = "dropping it withdraws the ask; await it, or wait for it with `.wait()`"]
 pub struct Sent<T, E = Infallible> {
     answer: Answer<T, E>,
@@ -386,11 +387,10 @@ pub struct Sent<T, E = Infallible> {
 impl<T, E> Unpin for Sent<T, E> {}
 
 impl<T, E> Sent<T, E> {
-    /// Waits for the reply on this thread.
+    /// Blocks this thread until the reply arrives.
     ///
     /// # Errors
-    /// The errors of the ask; and at once if this is called in a handler on a
-    /// shared worker thread.
+    /// Returns the errors of the ask. In a handler on a shared worker thread it fails immediately.
     pub fn wait(mut self) -> Result<T, AskError<E>> {
         match wait(&mut self) {
             Ok(answer) => answer,

@@ -8,10 +8,10 @@ use crate::deadlock::cycle::WaitCycle;
 use crate::exit::{Crash, ExitReason};
 use crate::id::ActorLabel;
 
-/// Error of an ask: it was not answered, or answered with the error `E` of its
-/// `#[reply(T, error = E)]`.
+/// The error of an ask. Either no reply arrived, or the handler returned the error `E` that the
+/// variant declares with `#[reply(T, error = E)]`.
 ///
-/// It is an error whenever `E` is `Debug`.
+/// It implements `std::error::Error` whenever `E` is `Debug`.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -46,25 +46,25 @@ use crate::id::ActorLabel;
 /// ```
 #[non_exhaustive]
 pub enum AskError<E = Infallible> {
-    /// The handler answered with an error. It is shown by its `Debug`.
+    /// The handler returned its declared error, which is displayed with its `Debug` format.
     Failed(E),
-    /// The time limit was over before there was an answer.
+    /// The timeout expired before the reply arrived. The message may still be handled.
     Timeout {
         /// The actor that was asked.
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
-        /// The time limit.
+        /// The timeout.
         limit: Duration,
     },
-    /// The actor has stopped, or stopped before it came to the message.
+    /// The actor had already stopped, or stopped before it replied.
     Stopped {
         /// The actor that was asked.
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
-        /// How it has ended, or is about to, where that is known by now. None
-        /// as well if its supervisor restarts it.
+        /// The actor's exit reason, if it is known yet. It is also `None` if a supervisor is
+        /// restarting the actor.
         reason: Option<ExitReason>,
     },
     /// The actor crashed while it handled the message.
@@ -73,42 +73,45 @@ pub enum AskError<E = Infallible> {
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
-        /// The reason. None if that is not known, as when the reply was lost to a
-        /// panic outside of actors.
+        /// The crash, or `None` if it is not known, for example because a panic outside any actor
+        /// dropped the reply.
         crash: Option<Crash>,
     },
-    /// The mailbox was full, or became full and its policy dropped the message.
+    /// The mailbox was full, or became full and its overflow policy dropped the message.
     Full {
         /// The actor that was asked.
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
     },
-    /// The actor lives, but dropped the message without an answer, or
-    /// [forwarded](crate::Ask::forward) it and got none. In the second case `source()`
-    /// is the error of the forwarded ask.
+    /// The actor is alive, but dropped the message without replying, or
+    /// [forwarded](crate::Ask::forward) it and got no reply. In the second case `source()` is the
+    /// error of the forwarded ask.
     NoReply {
         /// The actor that was asked.
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
     },
-    /// The actor that was asked waits for the one that asks, directly or not,
-    /// so it will never answer.
+    /// The actor that was asked is waiting for the caller, directly or through other actors, so it
+    /// can never reply.
     ///
-    /// It is found where all of them wait in handlers or hooks, and none of them can
-    /// go on: for an answer, for room in a mailbox, for the start or the
-    /// end of an actor, or for a supervisor to start, restart or stop a child. An
-    /// ask counts although it has a time limit, or is raced against something
-    /// else; one with a deferred reply counts until its handler has got the
-    /// [`Reply`](crate::Reply), since that may be answered from anywhere. The other
-    /// waits do not count beside a [`timeout`](crate::Context::timeout) or a sleep of
-    /// zctor's: they end by themselves. Several
-    /// asks may be awaited together, as by `join!` or `FuturesUnordered`; beyond 64
-    /// at a time a cycle is found when fewer are left.
+    /// zctor detects a cycle if all its actors wait in handlers or hooks, and none can continue. An
+    /// actor may be waiting for a reply, for a free slot in a mailbox, for the start or exit of an
+    /// actor, or for a supervisor to start, restart or stop a child.
     ///
-    /// A cycle is not found if it leads through a wait that zctor does not see: a channel, a lock,
-    /// a blocked thread, or a task of another runtime, such as in a `JoinSet`.
+    /// An ask counts as waiting even if it has a timeout, or is raced against another future. An
+    /// ask with a deferred reply counts only until its handler has received the
+    /// [`Reply`](crate::Reply), because from then on the reply can come from anywhere. The other
+    /// kinds of wait do not count if they are raced against a zctor
+    /// [`timeout`](crate::Context::timeout) or sleep, because they then end by themselves.
+    ///
+    /// Detection also works for asks that are awaited together, for example with `join!` or
+    /// `FuturesUnordered`. With more than 64 concurrent asks, a cycle is detected once fewer
+    /// remain.
+    ///
+    /// A cycle is not detected if it leads through a wait that zctor does not see: a channel, a
+    /// lock, a blocked thread, or a task of another runtime, such as one in a `JoinSet`.
     Deadlock {
         /// The actor that was asked.
         actor: ActorLabel,
@@ -117,14 +120,14 @@ pub enum AskError<E = Infallible> {
         /// The actors that wait for one another.
         cycle: WaitCycle,
     },
-    /// The circuit breaker of `#[breaker]` is open: too many such asks have
-    /// failed. Nothing was sent.
+    /// The circuit breaker of `#[breaker]` is open: too many asks of this variant have failed.
+    /// Nothing was sent.
     CircuitOpen {
         /// The actor that was asked.
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
-        /// How long it stays open from now. None if that is not known.
+        /// How much longer the breaker stays open, or `None` if that is not known.
         retry_after: Option<Duration>,
     },
     /// The rate limit of `#[limit]` is reached. Nothing was sent.
@@ -133,10 +136,10 @@ pub enum AskError<E = Infallible> {
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
-        /// When there may be a permit again, at the earliest.
+        /// The minimum time until a permit may be available again.
         retry_after: Duration,
     },
-    /// `.wait()` was called in a handler on a shared worker thread.
+    /// `.wait()` was called in a handler on a shared worker thread. Use `.await` there.
     WaitInHandler {
         /// The actor that was asked.
         actor: ActorLabel,
@@ -151,8 +154,8 @@ pub enum AskError<E = Infallible> {
         /// The name of the message's variant.
         message: &'static str,
     },
-    /// The actor is on another node, which has left. The message was never sent, so it is safe to
-    /// look the actor up again and repeat it.
+    /// The actor is on another node, which has left the cluster. The message was never sent, so it
+    /// is safe to look the actor up again and retry.
     #[non_exhaustive]
     Unreachable {
         /// The actor that was asked.
@@ -162,8 +165,8 @@ pub enum AskError<E = Infallible> {
         /// The name of the node.
         node: Arc<str>,
     },
-    /// The actor is on another node, which left after the message was sent. The message may have
-    /// been handled or not.
+    /// The actor is on another node, which left after the message was sent. The message may or may
+    /// not have been handled.
     #[non_exhaustive]
     NodeLeft {
         /// The actor that was asked.
@@ -174,7 +177,7 @@ pub enum AskError<E = Infallible> {
         node: Arc<str>,
     },
     /// The actor is on another node, and the message or its reply could not be encoded or decoded,
-    /// or is too large. If it was the reply, the message has been handled:
+    /// or is too large. If the problem was the reply, the message has been handled:
     /// [`may_have_been_handled`](AskError::may_have_been_handled) tells the two cases apart.
     #[non_exhaustive]
     Encoding {
@@ -185,8 +188,8 @@ pub enum AskError<E = Infallible> {
         /// The description of the failure.
         problem: Arc<str>,
     },
-    /// The actor is replicated, and has no leader that takes the message. It was not applied and
-    /// never will be, so it is safe to repeat it.
+    /// The actor is replicated, and has no leader that accepts the message. The message was not
+    /// applied and never will be, so it is safe to retry.
     #[non_exhaustive]
     Unavailable {
         /// The actor that was asked.
@@ -196,8 +199,8 @@ pub enum AskError<E = Infallible> {
         /// The description of the failure.
         reason: Arc<str>,
     },
-    /// The actor is replicated, and the command may be in its log. It is applied once or never, but
-    /// a repetition would be another command.
+    /// The actor is replicated, and the command may be in its log. The command is applied at most
+    /// once, but a retry is a new command, so both could be applied.
     #[non_exhaustive]
     OutcomeUnknown {
         /// The actor that was asked.
@@ -208,7 +211,8 @@ pub enum AskError<E = Infallible> {
         reason: Arc<str>,
     },
     /// The actor is replicated, and its handler returned an error that `#[reply]` does not declare,
-    /// or the handler of a query panicked. Unlike a local actor, it goes on with its state.
+    /// or the handler of a query panicked. Unlike a local actor, the actor does not crash, and
+    /// keeps its state.
     #[non_exhaustive]
     Rejected {
         /// The actor that was asked.
@@ -221,10 +225,10 @@ pub enum AskError<E = Infallible> {
 }
 
 impl<E> AskError<E> {
-    /// Returns the error that the handler answered with.
+    /// Returns the declared error that the handler returned.
     ///
     /// # Errors
-    /// Gives every other error back.
+    /// Returns `self` for every variant other than `Failed`.
     pub fn into_failed(self) -> Result<E, Self> {
         match self {
             AskError::Failed(error) => Ok(error),
@@ -240,7 +244,7 @@ impl<E> AskError<E> {
     ///
     /// The result depends on more than the variant. `Stopped` is false if the actor had exited
     /// before the ask, and true if it was killed in the handler. The error of a
-    /// [retried](crate::IdempotentAsk::retry) ask answers for all tries. `docs/errors.md` has a
+    /// [retried](crate::IdempotentAsk::retry) ask covers all attempts. `docs/errors.md` has a
     /// table.
     ///
     /// ```
@@ -270,7 +274,7 @@ impl<E> AskError<E> {
         ))
     }
 
-    /// Returns true if the time limit was over.
+    /// Returns true if the timeout expired.
     #[must_use]
     pub fn is_timeout(&self) -> bool {
         matches!(self, AskError::Timeout { .. })
@@ -282,7 +286,7 @@ impl<E> AskError<E> {
         matches!(self, AskError::Stopped { .. })
     }
 
-    /// Returns true if the actor that was asked waits for the one that asks.
+    /// Returns true if the ask would have deadlocked, because the actor is waiting for the caller.
     #[must_use]
     pub fn is_deadlock(&self) -> bool {
         matches!(self, AskError::Deadlock { .. })
@@ -300,8 +304,8 @@ impl<E> AskError<E> {
         matches!(self, AskError::Limited { .. })
     }
 
-    /// Returns the time until another try may succeed, where an open circuit
-    /// breaker or a rate limit tells it.
+    /// Returns how long to wait before a retry may succeed, if an open circuit breaker or a rate
+    /// limit provides that time.
     #[must_use]
     pub fn retry_after(&self) -> Option<Duration> {
         match self {

@@ -40,8 +40,8 @@ pub fn configure<P: Protocol>(
     Ok(())
 }
 
-/// Error of a flush: the actor has ended. The method `flush_write` of a message
-/// `Write` with `#[batch]` returns it.
+/// The error of a flush on an actor that has exited. For example, `flush_write` returns it for a
+/// variant `Write` with `#[batch]`.
 ///
 /// ```
 /// use zctor::prelude::*;

@@ -20,13 +20,12 @@ use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::System;
 use crate::util::lock::lock;
 
-/// A handle to any actor of the protocol `P`: what the generated handles,
-/// such as `CounterHandle`, dereference to.
+/// A handle to an actor of the protocol `P`. The generated handles, such as `CounterHandle`,
+/// dereference to this type, so you can call these methods on them.
 ///
-/// A clone is cheap. Two handles are equal if they are of the same actor.
-/// When the last handle of an actor is dropped, and neither a name nor
-/// [`detach`](Handle::detach) holds it, the actor handles what is queued and
-/// stops.
+/// Cloning a handle is cheap. Two handles are equal if they refer to the same actor. When the last
+/// handle is dropped, the actor handles its queued messages and stops, unless a name, a parent or
+/// [`detach`](Handle::detach) keeps it alive.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -79,11 +78,13 @@ impl<P: Protocol> Handle<P> {
         &self.cell
     }
 
-    /// Queues a message, without waiting. The reply of an ask is discarded.
+    /// Queues a message, without waiting. If the message is an ask, its reply is discarded. `Ok`
+    /// does not promise that the message will be handled, because the actor may crash first, for
+    /// example.
     ///
     /// # Errors
-    /// If the actor has ended or was stopped, or its mailbox is full (unless
-    /// its policy is to drop messages): the message is given back.
+    /// If the actor has exited or is stopping, or its mailbox is full and the overflow policy does
+    /// not drop messages. The error contains the message.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -102,84 +103,85 @@ impl<P: Protocol> Handle<P> {
         tell(self, message.seal())
     }
 
-    /// Stops the actor: it handles what is queued now, runs `on_stop`, and
-    /// ends. Messages that come later are refused.
+    /// Stops the actor gracefully. The mailbox closes now, so later messages are refused. The actor
+    /// still handles its queued messages, runs `on_stop`, and exits.
     ///
-    /// It returns at once; [`stopped`](Handle::stopped) waits for the end.
+    /// This method returns immediately. To wait for the exit, use [`stopped`](Handle::stopped).
     ///
-    /// An actor that its supervisor is about to restart has nothing to stop:
-    /// that is left as it is. One that has not begun starts, handles what was
-    /// queued before, and stops.
+    /// The call has no effect on an actor that is waiting for its supervisor to restart it. An
+    /// actor that has not started yet starts, handles the messages that were queued before the
+    /// call, and stops.
     pub fn stop(&self) {
         if !self.cell.is_paused() && !self.cell.command_remote(Command::Stop) {
             self.cell.any().stop();
         }
     }
 
-    /// Ends the actor as soon as it can be interrupted: a handler that awaits
-    /// is dropped where it awaits, a synchronous one ends first. `on_stop`
-    /// does not run, and what is queued is dropped, unless its supervisor
-    /// restarts it: then its mail waits for the next incarnation.
+    /// Kills the actor as soon as it can be interrupted: an async handler is cancelled at its
+    /// current `.await`, and a synchronous handler finishes first. `on_stop` does not run. Queued
+    /// messages are dropped, unless a supervisor restarts the actor, in which case the new state
+    /// handles them.
     ///
-    /// One that blocks its thread cannot be interrupted. It counts as dead when
-    /// the [`grace`](crate::SystemBuilder::grace) of its system is over, and
-    /// its thread is left to it.
+    /// A handler that blocks its thread cannot be interrupted. Its actor is considered dead when
+    /// the system's [`grace`](crate::SystemBuilder::grace) period has expired, and the thread is
+    /// left running.
     ///
-    /// All that a supervisor supervises is killed with it, at once, through all
-    /// levels. What another actor has spawned with
-    /// [`spawn_child`](crate::Context::spawn_child) is stopped.
+    /// Killing a supervisor immediately kills its whole supervision tree. Children that an actor
+    /// has spawned with [`spawn_child`](crate::Context::spawn_child) are stopped gracefully
+    /// instead.
     ///
-    /// An actor that its supervisor is about to restart has nothing to kill:
-    /// that is left as it is.
+    /// The call has no effect on an actor that is waiting for its supervisor to restart it.
     pub fn kill(&self) {
         if !self.cell.is_paused() && !self.cell.command_remote(Command::Kill) {
             self.cell.any().kill();
         }
     }
 
-    /// Returns the actor's number.
+    /// Returns the actor's ID.
     #[must_use]
     pub fn id(&self) -> ActorId {
         self.cell.id
     }
 
-    /// Returns the name that it was spawned under.
+    /// Returns the name that the actor was spawned under, if any.
     #[must_use]
     pub fn name(&self) -> Option<&str> {
         self.cell.name().map(|name| &**name)
     }
 
-    /// Returns its protocol, number and name, as errors show them.
+    /// Returns the actor's protocol, ID and name, as errors show them.
     #[must_use]
     pub fn label(&self) -> ActorLabel {
         self.cell.label()
     }
 
-    /// Returns true until it has ended. A stopped actor is alive until it has
-    /// handled what was queued.
+    /// Returns true until the actor has exited. An actor that was told to stop is still alive while
+    /// it handles its queued messages.
     #[must_use]
     pub fn is_alive(&self) -> bool {
         !self.cell.has_ended()
     }
 
-    /// Returns about how many messages wait in its mailbox: the one in hand may be
-    /// counted, and so may those that were fetched together with it and are
-    /// handled already. (Without a lock, that is 128 of them at most.) Those of
-    /// high priority are counted, and those that the hook `ready` holds.
+    /// Returns the approximate number of messages in the mailbox, including high-priority messages
+    /// and those that the hook `ready` holds back.
+    ///
+    /// The number can be too high: it may include the current message, and already handled messages
+    /// that the actor fetched together with the current one (at most 128 with a `lock_free`
+    /// mailbox).
     #[must_use]
     pub fn queued(&self) -> usize {
         self.cell.queued()
     }
 
-    /// Returns how many ordinary messages may wait in its mailbox, or None if
-    /// there is no limit.
+    /// Returns the capacity of the mailbox, or `None` if it is unbounded. High-priority messages do
+    /// not count toward the capacity.
     #[must_use]
     pub fn capacity(&self) -> Option<usize> {
         self.cell.mailbox.capacity()
     }
 
-    /// Returns how many queued messages were dropped: by an overflow policy, or
-    /// because the actor ended before it came to them.
+    /// Returns how many queued messages were dropped: by an overflow policy, or because the actor
+    /// exited before it handled them.
     #[must_use]
     pub fn dropped(&self) -> u64 {
         self.stats().dropped()
@@ -192,14 +194,15 @@ impl<P: Protocol> Handle<P> {
         self.stats().skipped()
     }
 
-    /// Returns the counts of its messages, and its age.
+    /// Returns the actor's message counts and age.
     #[must_use]
     pub fn stats(&self) -> Stats {
         self.cell.any().stats()
     }
 
-    /// Returns the reference count of this actor: its handles, its name if it has
-    /// one, a parent, and each [`detach`](Handle::detach). At zero it stops.
+    /// Returns the reference count of this actor. Each handle counts as one, and so do its name,
+    /// its parent and each call of [`detach`](Handle::detach). The actor stops when the count
+    /// reaches zero.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -220,8 +223,8 @@ impl<P: Protocol> Handle<P> {
         self.cell.holders()
     }
 
-    /// Returns the number of monitors and links that other actors have on this one,
-    /// and of its subscriptions to topics.
+    /// Returns the number of monitors and links that other actors have on this actor, plus the
+    /// number of its topic subscriptions.
     #[must_use]
     pub fn watchers(&self) -> usize {
         let links = self.cell.links_if_any();
@@ -233,22 +236,21 @@ impl<P: Protocol> Handle<P> {
         Started::new(Arc::clone(&self.cell))
     }
 
-    /// Waits until the actor has ended for good, after `on_stop`. By then its
-    /// name is free and all its messages are handled or dropped. Does not
-    /// keep the actor alive.
+    /// Waits until the actor has exited permanently, so a restart does not count. By then `on_stop`
+    /// has run if the exit was orderly, the actor's name is free, and each of its messages has been
+    /// handled or dropped. The future does not keep the actor alive.
     pub fn stopped(&self) -> Stopped<P> {
         Stopped::new(Arc::clone(&self.cell))
     }
 
-    /// Lets the actor live without handles, until it is stopped or its system
-    /// shuts down.
+    /// Keeps the actor alive without handles, until it is stopped or its system shuts down.
     pub fn detach(&self) {
         self.cell.hold();
     }
 
-    /// Returns the circuit breaker of a message with `#[breaker]`, which all handles of
-    /// this actor share and which outlives its restarts: to look at it, and to
-    /// open and close it by hand. None of other messages.
+    /// Returns the circuit breaker of a variant with `#[breaker]`, or `None` for other variants.
+    /// Use it to inspect the breaker, or to open or close it manually. All handles of this actor
+    /// share the breaker, and it survives restarts.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -280,8 +282,8 @@ impl<P: Protocol> Handle<P> {
         self.cell.breaker(message).cloned()
     }
 
-    /// Returns the rate limit of a message with `#[limit]`, which all handles of this
-    /// actor share. None of other messages.
+    /// Returns the rate limiter of a variant with `#[limit]`, or `None` for other variants. All
+    /// handles of this actor share the limiter.
     #[must_use]
     pub fn limiter(&self, message: P::Kind) -> Option<RateLimiter> {
         self.cell.limiter(message).cloned()
@@ -326,7 +328,8 @@ pub(crate) fn tell_refused<P: Protocol>(
 }
 
 impl System {
-    /// The actor of the protocol `P` that was spawned under `name`.
+    /// Looks up the actor that was spawned under `name`. Returns `None` if no actor has that name,
+    /// or if its protocol is not `P`.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -405,7 +408,7 @@ pub struct WeakHandle<P: Protocol> {
 }
 
 impl<P: Protocol> WeakHandle<P> {
-    /// Returns a handle, if another one still keeps the actor alive.
+    /// Returns a handle, or `None` if nothing keeps the actor alive any more.
     #[must_use]
     pub fn upgrade(&self) -> Option<P::Handle>
     where
@@ -414,7 +417,7 @@ impl<P: Protocol> WeakHandle<P> {
         Handle::upgrade(&self.cell).map(P::Handle::from)
     }
 
-    /// Returns the actor's number.
+    /// Returns the actor's ID.
     #[must_use]
     pub fn id(&self) -> ActorId {
         self.id

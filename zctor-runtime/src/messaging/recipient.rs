@@ -14,16 +14,17 @@ use crate::protocol::Protocol;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic::Contained;
 
-/// A handle of an actor of any protocol that accepts a `T`: for actors that
-/// subscribe to the events of another. Made by [`Handle::recipient`].
+/// A sender of `T` values that hides the protocol of the receiving actor. Use it, for example, to
+/// let actors of different protocols subscribe to one actor's events. Create it with
+/// [`Handle::recipient`].
 ///
-/// A clone is cheap, and a tell allocates nothing. It keeps its actor alive as
-/// a handle does. Two recipients are equal if they are of the same actor,
-/// whatever message each of them makes of a `T`.
+/// Cloning is cheap, and a tell allocates nothing. A recipient keeps its actor alive as a handle
+/// does. Two recipients are equal if they refer to the same actor, even if they convert a `T` into
+/// different messages.
 ///
-/// A place in the mailbox is taken before the message is made. So a message of high
-/// priority is served first, but is refused like others by a full mailbox.
-/// A message with `#[latest]` takes the place of a queued one, but needs room as well.
+/// A recipient reserves a slot in the mailbox before it creates the message. So a full mailbox
+/// refuses even a high-priority message, although such a message is still handled first once it is
+/// queued. Likewise, a message with `#[latest]` replaces a queued one, but needs a free slot too.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -89,8 +90,8 @@ impl<P: Protocol> Handle<P> {
     /// Returns a recipient that converts each `T` into a message of this actor with `make`:
     /// `session.recipient(Session::Push)`.
     ///
-    /// `make` is called by the sender, when a place in the mailbox is taken,
-    /// so it should do no more than that.
+    /// The sender calls `make` while it holds a slot in the mailbox, so `make` should only build
+    /// the message.
     #[must_use]
     pub fn recipient<T: 'static>(
         &self,
@@ -152,12 +153,12 @@ where
 }
 
 impl<T> Recipient<T> {
-    /// Queues the message that is made of `value`, without waiting, whatever
-    /// the policy of the mailbox.
+    /// Converts `value` into a message and queues it. This method never waits, whatever the
+    /// mailbox's overflow policy.
     ///
     /// # Errors
-    /// If the actor has ended or was stopped, or its mailbox is full (unless its
-    /// policy is to drop messages): the value is given back.
+    /// If the actor has exited or is stopping, or its mailbox is full and the overflow policy does
+    /// not drop messages. The error contains the value.
     pub fn tell(&self, value: T) -> Result<(), RecipientError<T>> {
         self.0.tell(value).map_err(|(refused, value)| {
             RecipientError(Box::new(Returned {
@@ -167,19 +168,19 @@ impl<T> Recipient<T> {
         })
     }
 
-    /// Returns the number of the actor.
+    /// Returns the ID of the actor.
     #[must_use]
     pub fn id(&self) -> ActorId {
         self.0.actor().id
     }
 
-    /// Returns the protocol, number and name of the actor.
+    /// Returns the protocol, ID and name of the actor.
     #[must_use]
     pub fn actor(&self) -> ActorLabel {
         self.0.actor().label()
     }
 
-    /// Returns true until the actor has ended.
+    /// Returns true until the actor has exited.
     #[must_use]
     pub fn is_alive(&self) -> bool {
         !self.0.actor().has_ended()
@@ -251,7 +252,7 @@ impl<T> fmt::Debug for WeakRecipient<T> {
     }
 }
 
-/// A value that a [`Recipient`] did not accept.
+/// The error of a tell through a [`Recipient`]. It contains the value that was not delivered.
 pub struct RecipientError<T>(Box<Returned<T>>);
 
 struct Returned<T> {
@@ -270,7 +271,7 @@ impl<T> RecipientError<T> {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the reason why it was not accepted.
+    /// Returns the reason why the value was not accepted.
     #[must_use]
     pub fn reason(&self) -> Undelivered {
         Undelivered::from(&self.0.refusal.refused)
@@ -278,20 +279,20 @@ impl<T> RecipientError<T> {
 
     /// Returns false: the value is in this error, so no handler got it.
     ///
-    /// The error of each send has this method: see
+    /// Every error of a send has this method: see
     /// [`AskError::may_have_been_handled`](crate::AskError::may_have_been_handled).
     #[must_use]
     pub fn may_have_been_handled(&self) -> bool {
         false
     }
 
-    /// Returns true if the mailbox was full, so that it may work later.
+    /// Returns true if the mailbox was full, so that a later retry may succeed.
     #[must_use]
     pub fn is_full(&self) -> bool {
         self.0.refusal.refused == Refused::Full
     }
 
-    /// Returns the actor that was told.
+    /// Returns the actor that the value was sent to.
     #[must_use]
     pub fn actor(&self) -> ActorLabel {
         self.0.refusal.actor.clone()

@@ -325,12 +325,12 @@ impl<T: Send + 'static, E: Send + 'static> DeferredPort<T, E> {
     }
 }
 
-/// The reply that an ask waits for. The handler of a variant with
-/// `#[reply(T, deferred)]` gets it, to answer now or later, or to pass on.
+/// The sender of a deferred reply. The handler of a variant with `#[reply(T, deferred)]` gets it,
+/// and can reply now, reply later, or pass it on.
 ///
-/// It can be stored, and sent to another actor or thread. Answering takes it,
-/// so an ask is answered at most once. Dropped without an answer, its caller
-/// gets [`AskError::NoReply`](crate::AskError::NoReply) at once.
+/// You can store a `Reply`, or send it to another actor or thread. Replying consumes it, so an ask
+/// is answered at most once. If it is dropped without a reply, the caller immediately gets
+/// [`AskError::NoReply`](crate::AskError::NoReply).
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -382,15 +382,15 @@ impl<T: Send, E: Send> BoxedPort<T, E> for Port<T, E> {
 }
 
 impl<T, E> Reply<T, E> {
-    /// Answers. If the caller has gone the value is dropped.
+    /// Sends the reply. If the caller is no longer waiting, the value is dropped.
     pub fn send(self, value: T) {
         self.0.unbox().settle(Ok(value));
     }
 
-    /// Answers.
+    /// Sends the reply, and reports whether the caller was still waiting.
     ///
     /// # Errors
-    /// If the caller has gone: the value is given back.
+    /// Returns the value if the caller is no longer waiting.
     pub fn try_send(self, value: T) -> Result<(), T> {
         match self.0.unbox().give(Ok(value)) {
             Err(Ok(value)) => Err(value),
@@ -398,8 +398,8 @@ impl<T, E> Reply<T, E> {
         }
     }
 
-    /// Answers with the error of `#[reply(T, error = E, deferred)]`: the
-    /// caller gets [`AskError::Failed`](crate::AskError::Failed).
+    /// Replies with the error of `#[reply(T, error = E, deferred)]`: the caller gets
+    /// [`AskError::Failed`](crate::AskError::Failed).
     pub fn fail(self, error: E) {
         self.0.unbox().settle(Err(NoReply::Failed(error)));
     }

@@ -18,7 +18,8 @@ use crate::messaging::reply_channel::Reply;
 use crate::protocol::Protocol;
 use crate::resilience::retry::Retry;
 
-/// Ask of a variant with `#[idempotent]`, whose message may be handled twice.
+/// The ask of a variant with `#[idempotent]`. It can be retried, because its message is safe to
+/// handle twice.
 ///
 /// It has the methods of [`Ask`], and [`retry`](IdempotentAsk::retry).
 ///
@@ -95,7 +96,7 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
         self.ask.take().unwrap_or_else(|| self.make())
     }
 
-    /// Like [`Ask::timeout`], for each try.
+    /// Like [`Ask::timeout`], for each attempt.
     pub fn timeout(mut self, limit: Duration) -> Self {
         self.limit = Some(limit);
         self.ask = self.ask.map(|ask| ask.timeout(limit));
@@ -162,13 +163,13 @@ impl<P: Protocol, T, E> fmt::Debug for IdempotentAsk<P, T, E> {
     }
 }
 
-/// Ask that is tried again when it fails: see [`IdempotentAsk::retry`].
+/// An ask that is retried when it fails: see [`IdempotentAsk::retry`].
 ///
-/// It is lazy, like [`Ask`]: the first try begins when it is awaited, waited for
-/// with [`wait`](Retrying::wait), or sent with [`send`](Retrying::send).
+/// It is lazy, like [`Ask`]: the first attempt begins when it is awaited, waited for with
+/// [`wait`](Retrying::wait), or sent with [`send`](Retrying::send).
 ///
 /// # Cancel safety
-/// Like [`Ask`]. If it is dropped between two tries, there is no other.
+/// Like [`Ask`]. If the future is dropped between two attempts, no further attempt is made.
 #[must_use = "it does nothing unless it is awaited, waited for with `.wait()`, or sent with `.send()`"]
 pub struct Retrying<P: Protocol, T, E = Infallible> {
     ask: IdempotentAsk<P, T, E>,
@@ -199,20 +200,21 @@ enum State<P: Protocol, T, E> {
 impl<P: Protocol, T, E> Unpin for Retrying<P, T, E> {}
 
 impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
-    /// Tries again when it fails, by this policy: after the errors `Timeout`,
-    /// `Crashed`, `Full`, `NoReply`, `CircuitOpen` and `Limited`, and after `Stopped`
-    /// while a supervisor may restart the actor. So an ask survives an actor that is
-    /// killed, or crashes, and is back soon.
+    /// Retries the ask according to `policy`. By default it is retried after the errors `Timeout`,
+    /// `Crashed`, `Full`, `NoReply`, `CircuitOpen` and `Limited`, and after `Stopped` if a
+    /// supervisor may restart the actor. So the ask can succeed even if the actor crashes or is
+    /// killed, provided that it is restarted soon. `Unreachable` and `NodeLeft` are treated like
+    /// `Stopped`. An ask to a replicated actor is also retried after `Unavailable`,
+    /// `OutcomeUnknown` and `Rejected`.
     ///
-    /// An error that the handler answers with is an answer, and ends it. If the next
-    /// try may go better, say so with
-    /// [`also_when_failed`](Retrying::also_when_failed);
-    /// [`also_when`](Retrying::also_when) and [`when`](Retrying::when) choose among
-    /// all errors. An actor that has ended for good, a deadlock, and `.wait()` in a
-    /// handler end it at once, whatever these say.
+    /// A declared error from the handler is a reply, so it is not retried. If another attempt could
+    /// succeed, call [`also_when_failed`](Retrying::also_when_failed). To choose among all errors,
+    /// use [`also_when`](Retrying::also_when) or [`when`](Retrying::when). Whatever you choose,
+    /// there is no retry after a permanent exit of the actor, a deadlock, an encoding error, or
+    /// `.wait()` in a handler.
     ///
-    /// A try that timed out may still be handled, and so the message may be
-    /// handled several times: `#[idempotent]` promises that this is harmless.
+    /// An attempt that timed out may still be handled, and so the message may be handled several
+    /// times: `#[idempotent]` promises that this is harmless.
     pub fn retry(self, policy: Retry) -> Retrying<P, T, E> {
         Retrying {
             // An ask that was polled before this call may be queued already.
@@ -229,9 +231,10 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
 }
 
 impl<P: Protocol, T, E> Retrying<P, T, E> {
-    /// Tries again after these errors and no others: `again` replaces the list of
-    /// [`IdempotentAsk::retry`]. [`also_when`](Retrying::also_when) keeps that list
-    /// and adds to it. Errors that no other try can change end it in any case.
+    /// Retries only after the errors for which `again` returns true, replacing the default list of
+    /// [`IdempotentAsk::retry`]. To add to that list instead, use
+    /// [`also_when`](Retrying::also_when). Errors that a retry cannot fix, such as a deadlock, are
+    /// never retried.
     ///
     /// ```
     /// use std::time::Duration;
@@ -268,23 +271,23 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
         self
     }
 
-    /// Tries again after these errors as well as after those that count already:
-    /// the list of [`IdempotentAsk::retry`], or the choice of [`when`](Retrying::when).
+    /// Also retries after the errors for which `again` returns true, in addition to the default
+    /// list of [`IdempotentAsk::retry`] or the errors chosen with [`when`](Retrying::when).
     pub fn also_when(mut self, again: impl FnMut(&AskError<E>) -> bool + Send + 'static) -> Self {
         self.also.push(Box::new(again));
         self
     }
 
-    /// Tries again also when the handler answers with an error
-    /// ([`AskError::Failed`]), whatever the error is.
+    /// Also retries when the handler returns its declared error ([`AskError::Failed`]), whatever
+    /// the error is.
     pub fn also_when_failed(self) -> Self {
         self.also_when(|error| matches!(error, AskError::Failed(_)))
     }
 
-    /// Begins the first try now: its message is queued before this returns, in order
-    /// with other messages. Further tries are made when the returned future is awaited,
-    /// or waited for with [`wait`](Retrying::wait). If the mailbox is full and its
-    /// senders wait for room, the first try waits for it then, too.
+    /// Starts the first attempt now: its message is queued before this returns, in order with other
+    /// messages. Further attempts are made when the returned future is awaited, or waited for with
+    /// [`wait`](Retrying::wait). If the mailbox is full and has `overflow = wait`, the first
+    /// attempt is delayed until then too.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -313,11 +316,11 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
         self
     }
 
-    /// Waits for the reply on this thread.
+    /// Blocks this thread until the reply arrives.
     ///
     /// # Errors
-    /// The error of the last try; and at once if this is called in a handler
-    /// on a shared worker thread.
+    /// Returns the error of the last attempt. In a handler on a shared worker thread it fails
+    /// immediately.
     pub fn wait(mut self) -> Result<T, AskError<E>> {
         match wait(&mut self) {
             Ok(answer) => answer,

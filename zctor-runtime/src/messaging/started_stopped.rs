@@ -40,11 +40,11 @@ impl<P: Protocol> Drop for Watch<P> {
     }
 }
 
-/// Future that is ready when `on_start` has returned: see
+/// A future that completes when `on_start` has returned: see
 /// [`Handle::started`](crate::Handle::started).
 ///
 /// # Cancel safety
-/// Dropping it changes nothing.
+/// Dropping the future has no effect on the actor.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -75,11 +75,11 @@ impl<P: Protocol> Started<P> {
         Started(Watch::new(cell))
     }
 
-    /// Waits on this thread.
+    /// Blocks this thread until the actor has started.
     ///
     /// # Errors
-    /// If the actor ended before it had started, or this is called in a
-    /// handler on a shared worker thread.
+    /// If the actor exited before it had started, or this is called in a handler on a shared worker
+    /// thread.
     pub fn wait(self) -> Result<(), StartError> {
         wait(self).unwrap_or_else(|refused| Err(StartError::WaitInHandler(refused)))
     }
@@ -120,7 +120,7 @@ impl<P: Protocol> fmt::Debug for Started<P> {
     }
 }
 
-/// Error of an actor that did not start.
+/// The error of an actor that did not start.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -146,16 +146,16 @@ impl<P: Protocol> fmt::Debug for Started<P> {
 pub enum StartError {
     /// `on_start` failed or panicked.
     Crashed(Crash),
-    /// It ended before `on_start` had returned, such as on a system that was
-    /// shutting down.
+    /// The actor exited before `on_start` had returned, for example because the system was shutting
+    /// down.
     Ended {
         /// The actor.
         actor: ActorLabel,
-        /// How it ended.
+        /// The exit reason.
         reason: ExitReason,
     },
-    /// This was awaited in a handler or hook that the actor waits for, directly or
-    /// not, before it can start. It may start when that handler has returned.
+    /// The start was awaited in a handler or hook that the starting actor is itself waiting for,
+    /// directly or through other actors. The actor may still start when that handler has returned.
     Deadlock {
         /// The actor that was to start.
         actor: ActorLabel,
@@ -198,15 +198,15 @@ impl std::error::Error for StartError {
     }
 }
 
-/// Future that is ready when an actor has ended for good: see
+/// A future that completes when an actor has exited permanently: see
 /// [`Handle::stopped`](crate::Handle::stopped).
 ///
-/// It has no error. In a handler that the actor waits for, directly or not, it stays
-/// pending until another wait on that cycle ends with an error. An actor that awaits
-/// its own end waits until it is killed.
+/// This future cannot fail, so it cannot report a deadlock. If you await it in a handler that the
+/// actor is waiting for, directly or through other actors, it stays pending until another wait in
+/// that cycle fails. An actor that awaits its own exit waits until it is killed.
 ///
 /// # Cancel safety
-/// Dropping it changes nothing.
+/// Dropping the future has no effect on the actor.
 ///
 /// ```
 /// # use zctor::prelude::*;
@@ -229,7 +229,7 @@ impl<P: Protocol> Stopped<P> {
         Stopped(Watch::new(cell))
     }
 
-    /// Waits on this thread.
+    /// Blocks this thread until the actor has exited.
     ///
     /// # Errors
     /// If it is called in a handler on a shared worker thread.

@@ -16,18 +16,18 @@ use crate::protocol::Protocol;
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::util::cold_option::ColdOption;
 
-/// Future of a message to an actor with a bounded mailbox and the policy `wait`.
-/// The message is queued when this is awaited, waited for or tried.
+/// A future that sends a tell with backpressure: it waits for a free slot in a bounded mailbox, or
+/// for a permit of a rate limit, if these have `overflow = wait`. Nothing is queued until you await
+/// it, or call `wait` or `try_now`.
 ///
 /// # Errors
-/// If the actor has ended or was stopped, waits for the sender
-/// ([`Undelivered::Deadlock`](crate::Undelivered::Deadlock)), or has a rate limit
-/// with `overflow = reject` that is reached
-/// ([`Undelivered::Limited`](crate::Undelivered::Limited)): the message is given back.
+/// If the actor has exited or is stopping, is waiting for the sender
+/// ([`Undelivered::Deadlock`](crate::Undelivered::Deadlock)), or has reached a rate limit with
+/// `overflow = reject` ([`Undelivered::Limited`](crate::Undelivered::Limited)). The error contains
+/// the message.
 ///
 /// # Cancel safety
-/// If it is dropped before it is done, nothing was delivered, and its message is
-/// dropped.
+/// If the future is dropped before it completes, the message is dropped and not delivered.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -109,11 +109,11 @@ impl<P: Protocol> Tell<P> {
         Poll::Ready(sent.map_or_else(|refused| self.refused(refused), |_| Ok(())))
     }
 
-    /// Waits for room on this thread.
+    /// Blocks this thread until the message is queued.
     ///
     /// # Errors
-    /// If the actor has ended or was stopped, or this is called in a handler
-    /// on a shared worker thread: the message is given back.
+    /// If the actor has exited or is stopping, or this is called in a handler on a shared worker
+    /// thread. The error contains the message.
     pub fn wait(mut self) -> Result<(), TellError<P>> {
         match wait(&mut self) {
             Ok(told) => told,
@@ -121,11 +121,11 @@ impl<P: Protocol> Tell<P> {
         }
     }
 
-    /// Queues the message if there is room.
+    /// Queues the message if that is possible without waiting.
     ///
     /// # Errors
-    /// If there is none, or no permit of a rate limit, or the actor has ended
-    /// or was stopped: the message is given back.
+    /// If the mailbox is full, a rate limit has no permit, or the actor has exited or is stopping.
+    /// The error contains the message.
     pub fn try_now(mut self) -> Result<(), TellError<P>> {
         let permitted = match &mut *self.throttle {
             Some(throttle) => throttle.try_now().map_err(Refused::Limited),
@@ -161,7 +161,7 @@ impl<P: Protocol> fmt::Debug for Tell<P> {
     }
 }
 
-/// Method that ignores a failed tell: `counter.add(5).or_drop()`.
+/// An extension trait to ignore a failed tell: `counter.add(5).or_drop()`.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -179,9 +179,9 @@ impl<P: Protocol> fmt::Debug for Tell<P> {
 /// # system.shutdown().wait() }
 /// ```
 pub trait OrDrop {
-    /// Drops a message that could not be queued; its actor counts it among
-    /// those that it [dropped](crate::Handle::dropped). It does not wait: a
-    /// [`Tell`] is queued if there is room now.
+    /// Drops the message if it could not be queued, and adds it to the actor's
+    /// [dropped](crate::Handle::dropped) count. This method never waits, so a [`Tell`] is queued
+    /// only if the mailbox has a free slot now.
     fn or_drop(self);
 }
 

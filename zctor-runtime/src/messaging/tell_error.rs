@@ -17,10 +17,10 @@ use crate::mailbox::refused::{Problem, Refused};
 use crate::protocol::{Kind, Protocol};
 use crate::system::registry::AnyActor;
 
-/// A tell that was not delivered, with the message.
+/// The error of a tell that was not delivered. It contains the message, so that you can retry.
 ///
-/// It is an error whatever the protocol is: it needs neither `Debug` nor
-/// `Sync` of the messages.
+/// It implements `std::error::Error` for every protocol, even if the messages are neither `Debug`
+/// nor `Sync`.
 ///
 /// ```
 /// # use zctor::prelude::*;
@@ -62,11 +62,11 @@ pub(crate) struct Refusal {
     ended: Option<ExitReason>,
 }
 
-/// Reason why a tell was not delivered.
+/// The reason why a tell was not delivered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Undelivered {
-    /// The actor has ended, or takes no more messages because it was stopped.
+    /// The actor has exited, or is stopping and accepts no more messages.
     Stopped,
     /// The mailbox is full.
     Full,
@@ -77,12 +77,13 @@ pub enum Undelivered {
     WaitInRuntime,
     /// The rate limit of `#[limit]` is reached.
     Limited,
-    /// The mailbox is full, and its actor waits for this one, directly or not.
+    /// The mailbox is full, and its actor is waiting for the sender, directly or through other
+    /// actors.
     Deadlock,
-    /// The actor is on another node, which has left.
+    /// The actor is on another node, which has left the cluster.
     Unreachable,
-    /// The actor is on another node, and earlier tells did not reach its mailbox. One sender is
-    /// told of that; the next tell is sent again.
+    /// The actor is on another node, and earlier tells did not reach its mailbox. Only one sender
+    /// gets this error, and the next tell is sent normally.
     Lost,
     /// The actor is on another node, and the message cannot be encoded or is too large.
     Encoding,
@@ -116,7 +117,7 @@ impl<P> TellError<P> {
         message.unwrap_or_else(PoisonError::into_inner)()
     }
 
-    /// Returns the reason why it was not delivered.
+    /// Returns the reason why the message was not delivered.
     #[must_use]
     pub fn reason(&self) -> Undelivered {
         Undelivered::from(&self.0.facts.refusal.refused)
@@ -125,14 +126,14 @@ impl<P> TellError<P> {
     /// Returns false: the message is in this error, so no handler got it. After
     /// [`Undelivered::Lost`] the *earlier* tells may have been handled.
     ///
-    /// The error of each send has this method: see
+    /// Every error of a send has this method: see
     /// [`AskError::may_have_been_handled`](crate::AskError::may_have_been_handled).
     #[must_use]
     pub fn may_have_been_handled(&self) -> bool {
         false
     }
 
-    /// Returns true if the mailbox was full, so that it may work later.
+    /// Returns true if the mailbox was full, so that a later retry may succeed.
     #[must_use]
     pub fn is_full(&self) -> bool {
         self.0.facts.refusal.refused == Refused::Full
@@ -144,8 +145,8 @@ impl<P> TellError<P> {
         matches!(self.0.facts.refusal.refused, Refused::Limited(_))
     }
 
-    /// Returns the time until there may be a permit again, if that is the
-    /// reason ([`Undelivered::Limited`]).
+    /// Returns the time until a permit may be available again, if the reason is
+    /// [`Undelivered::Limited`].
     #[must_use]
     pub fn retry_after(&self) -> Option<Duration> {
         match &self.0.facts.refusal.refused {
@@ -154,8 +155,7 @@ impl<P> TellError<P> {
         }
     }
 
-    /// Returns the actors that wait for one another, if that is the reason
-    /// ([`Undelivered::Deadlock`]).
+    /// Returns the actors that wait for one another, if the reason is [`Undelivered::Deadlock`].
     #[must_use]
     pub fn cycle(&self) -> Option<&WaitCycle> {
         match &self.0.facts.refusal.refused {
@@ -164,14 +164,14 @@ impl<P> TellError<P> {
         }
     }
 
-    /// Returns how the actor has ended, or is about to, if that is the reason
-    /// ([`Undelivered::Stopped`]) and was known when it was told.
+    /// Returns the actor's exit reason, if the tell failed with [`Undelivered::Stopped`] and the
+    /// exit reason was known by then.
     #[must_use]
     pub fn exit_reason(&self) -> Option<&ExitReason> {
         self.0.facts.refusal.ended.as_ref()
     }
 
-    /// Returns the actor that was told.
+    /// Returns the actor that the message was sent to.
     #[must_use]
     pub fn actor(&self) -> &ActorLabel {
         &self.0.facts.refusal.actor
