@@ -19,9 +19,9 @@ impl<P: Protocol> Context<P> {
     /// [`zctor::arena`](crate::memory::arena); [`MessageArena`] describes the use in async
     /// handlers.
     ///
-    /// An actor that never calls this has no costs. A second call in a handler returns the same
-    /// memory, reset, if the first arena was dropped. Otherwise it returns a new arena, and the
-    /// memory of the one that is dropped last is kept.
+    /// An actor that never calls this pays nothing for it. A second call in a handler reuses the
+    /// same memory if the first arena was already dropped. Otherwise it returns a new arena, and
+    /// the memory of the one that is dropped last is kept.
     ///
     /// Needs the feature `arena` of zctor.
     ///
@@ -105,11 +105,11 @@ impl<P: Protocol> Context<P> {
         (MessageArena::open(self.cell().arena_slot()), self)
     }
 
-    /// Sets the number of bytes that the arena keeps from one message to the next: 64 KiB unless
-    /// set. After a message that needed more, the memory is freed. Memory that is kept now is freed
-    /// at once if it is more than `bytes`.
+    /// Sets the number of bytes that the arena keeps from one message to the next. The default is
+    /// 64 KiB. After a message that needed more, the memory is freed. Memory that the arena
+    /// currently keeps is freed immediately if it is more than `bytes`.
     ///
-    /// The limit holds until this actor ends or is restarted, so set it in `on_start`. Set it if
+    /// The limit holds until this actor exits or is restarted, so set it in `on_start`. Raise it if
     /// ordinary messages need more than the default, since freed memory has to be allocated again.
     /// (The arena keeps one chunk, which is up to twice as large as its contents.)
     ///

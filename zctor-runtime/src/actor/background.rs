@@ -25,11 +25,11 @@ impl<P: Protocol> Context<P> {
     /// the output into a message to this actor.
     ///
     /// The future runs on the system's workers, so it must not block its thread. It is aborted when
-    /// this actor ends, and does not keep the actor alive. Its message does not count against the
+    /// this actor exits, and does not keep the actor alive. Its message does not count against the
     /// mailbox's capacity.
     ///
-    /// If the future panics, so does this actor, in place of handling the message: otherwise an
-    /// actor that waits for the output would wait for ever.
+    /// If the future panics, so does this actor, instead of handling the message. Otherwise the
+    /// actor would wait forever for the output.
     ///
     /// The future is first polled after this call, and several futures are polled in any order. An
     /// ask is sent when it is polled. To send it now, and so keep the order of messages, use
@@ -82,9 +82,9 @@ impl<P: Protocol> Context<P> {
     /// output; [`pipe`](Context::pipe) delivers one as a message.
     ///
     /// The future runs on the system's workers, so it must not block its thread. It is aborted when
-    /// this actor ends, also by a crash after which the actor is restarted, and does not keep the
-    /// actor alive. [`abort`](Context::abort) ends it earlier. A future that has to run for longer
-    /// belongs to an actor that lives longer.
+    /// this actor exits, even if a supervisor restarts the actor, and does not keep the actor
+    /// alive. [`abort`](Context::abort) cancels the future earlier. If a future must outlive this
+    /// actor, spawn it from an actor that lives longer.
     ///
     /// If the future panics, so does this actor: otherwise the panic would go unnoticed.
     ///
@@ -130,14 +130,14 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Runs `work` on a thread where it may block, while this actor handles other messages. `done`
-    /// converts the result into a message to this actor. It gets a [`BlockingError`] if the work
-    /// panicked or was not begun. This is [`pipe`](Context::pipe) with
+    /// converts the result into a message to this actor. `done` gets a [`BlockingError`] if the
+    /// work panicked or never started. This is [`pipe`](Context::pipe) with
     /// [`System::spawn_blocking`](crate::System::spawn_blocking).
     ///
     /// Several calls run in parallel, each on its own thread, and their messages arrive in the
     /// order in which they finish.
     ///
-    /// Work that has begun cannot be aborted. If this actor has ended, or the pipe was aborted,
+    /// Work that has started cannot be aborted. If this actor has exited, or the pipe was aborted,
     /// only the result is dropped.
     ///
     /// ```
@@ -185,12 +185,13 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Polls `stream` in the background. `each` converts every item into a message to this actor,
-    /// and they are handled in order.
+    /// and the messages are handled in order.
     ///
-    /// At most 16 items wait at a time: then the stream is not polled until the actor has handled
-    /// some of them. The messages do not count against the mailbox's capacity. The stream is
-    /// dropped at its end, when it is aborted, and when this actor ends. It does not keep the actor
-    /// alive. If it panics, so does this actor, as with [`pipe`](Context::pipe).
+    /// The stream gets backpressure: while 16 items are pending, it is not polled until the actor
+    /// has handled some of them. The messages do not count against the mailbox's capacity. The
+    /// stream is dropped when it ends, when it is aborted, and when this actor exits. It does not
+    /// keep the actor alive. If the stream panics, so does this actor, as with
+    /// [`pipe`](Context::pipe).
     ///
     /// ```
     /// use std::pin::Pin;
@@ -260,9 +261,10 @@ impl<P: Protocol> Context<P> {
         PipeKey(tag)
     }
 
-    /// Drops a future given to [`spawn`](Context::spawn) or [`pipe`](Context::pipe), or a
-    /// stream given to [`attach`](Context::attach), soon. Its message does not come after this,
-    /// also if it was waiting already. Returns false if the pipe was over before.
+    /// Cancels a future that was given to [`spawn`](Context::spawn) or [`pipe`](Context::pipe), or
+    /// a stream that was given to [`attach`](Context::attach). The future or stream is dropped soon
+    /// afterwards. None of its messages is handled after this call, even if one was already
+    /// pending. Returns false if it had already finished or been aborted.
     #[doc(alias = "AbortHandle")]
     pub fn abort(&mut self, pipe: PipeKey) -> bool {
         not_replicated!("abort", effect);

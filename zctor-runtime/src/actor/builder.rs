@@ -13,8 +13,7 @@ use crate::protocol::{Mailbox, Protocol};
 use crate::system::System;
 use crate::system::registry::AnyActor;
 
-/// An actor to be spawned, with its settings: see
-/// [`Spawn::builder`](crate::Spawn::builder).
+/// A builder that spawns an actor with options: see [`Spawn::builder`](crate::Spawn::builder).
 #[must_use = "it does nothing until `.spawn(&system)`"]
 pub struct ActorBuilder<P: Protocol, S> {
     state: S,
@@ -41,15 +40,15 @@ where
         }
     }
 
-    /// Sets a name for [`System::whereis`] and for reports. No two live actors of a system have
-    /// the same name. A named actor lives without handles.
+    /// Sets a name for [`System::whereis`] and for reports. No two live actors of a system have the
+    /// same name. A named actor stays alive without handles.
     pub fn name(mut self, name: impl Into<Arc<str>>) -> Self {
         self.name = Some(name.into());
         self
     }
 
-    /// Sets the capacity of the mailbox, at most 2³¹ − 1. The overflow policy and the kind of
-    /// queue stay those of the enum. The policy of an enum with an unbounded mailbox is `reject`.
+    /// Sets the capacity of the mailbox, at most 2³¹ − 1. The overflow policy and the kind of queue
+    /// still come from the enum. If the enum declares an unbounded mailbox, the policy is `reject`.
     ///
     /// # Panics
     /// If `capacity` is zero.
@@ -58,8 +57,8 @@ where
         self
     }
 
-    /// Gives the actor an OS thread of its own, like `#[actor(thread = dedicated)]` does for all
-    /// actors of a protocol. Its handlers may block, also with `.wait()`.
+    /// Gives the actor a dedicated OS thread, as `#[actor(thread = dedicated)]` does for all actors
+    /// of a protocol. Its handlers may block, for example with `.wait()`.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -88,8 +87,8 @@ where
     /// Spawns the actor.
     ///
     /// # Errors
-    /// If the name is taken, if the system is shutting down, or if the operating system has no
-    /// thread for an actor with one of its own. The error has the state.
+    /// If the name is taken, the system is shutting down, or the operating system cannot start the
+    /// actor's dedicated thread. The error contains the state.
     ///
     /// ```
     /// # use zctor::prelude::*;

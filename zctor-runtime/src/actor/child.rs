@@ -11,9 +11,8 @@ use crate::lifecycle::state::MessageLoop;
 use crate::protocol::{Mailbox, Protocol};
 use crate::util::catch_panic::Contained;
 
-/// An actor that is to be a child: `Counter::child(state)` makes one, for
-/// [`Context::spawn_child`](crate::Context::spawn_child) and for the factories
-/// of supervisors.
+/// A child actor that has not been started yet. `Counter::child(state)` makes one, for
+/// [`Context::spawn_child`](crate::Context::spawn_child) and for the factories of supervisors.
 // Any `P` is allowed: so the compiler reports a type that is no protocol once, at its use.
 #[must_use = "it does nothing until its parent starts it"]
 pub struct Child<P> {
@@ -82,10 +81,9 @@ impl<P: Protocol> Child<P> {
     /// Sets the capacity of the mailbox, like
     /// [`ActorBuilder::mailbox`](crate::ActorBuilder::mailbox).
     ///
-    /// Not for the factories of a supervisor: a child that its enum declares has its
-    /// mailbox before its factory is called, with the capacity of
-    /// `#[child(mailbox = 64)]`. If the factory asks for another one, the child does
-    /// not start.
+    /// Do not use it in a supervisor's factory: write `#[child(mailbox = 64)]` instead. The mailbox
+    /// of a declared child exists before its factory is called, so if the factory asks for a
+    /// different capacity, the child does not start.
     ///
     /// # Panics
     /// If `capacity` is zero.
@@ -104,8 +102,9 @@ impl<P: Protocol> Child<P> {
         }
     }
 
-    /// Sets how long the child may take to handle its mail and stop, when its parent ends, before
-    /// it is killed. Unless set, this is the limit in `#[child]`, or 5 seconds.
+    /// Sets the shutdown timeout: when the parent exits, the child has this long to handle its
+    /// queued messages and stop, and is then killed. The default is the timeout in `#[child]`, or 5
+    /// seconds.
     pub fn shutdown(mut self, limit: impl Into<Patience>) -> Self {
         self.any.settings.limit = Some(limit.into());
         self
@@ -160,27 +159,27 @@ impl<P: Protocol> Child<P> {
         self
     }
 
-    /// Stops the child when its last handle is dropped and its mail is handled. This is for
-    /// [`spawn_child`](crate::Context::spawn_child), whose children live as long as their parent
-    /// otherwise. A [`name`](Child::name) does not keep such a child alive.
+    /// Stops the child when its last handle is dropped and its queued messages are handled. Use it
+    /// with [`spawn_child`](crate::Context::spawn_child), whose children otherwise live as long as
+    /// their parent. A [`name`](Child::name) does not keep such a child alive.
     ///
-    /// It is not for children of supervisors, which end when they stop themselves or are stopped:
-    /// a child with this setting does not start there.
+    /// Under a supervisor, a child with this setting does not start. Supervised children exit when
+    /// they stop themselves or are stopped.
     pub fn ends_with_last_handle(mut self) -> Self {
         self.any.settings.ends_with_last_handle = true;
         self
     }
 
-    /// Sets the ends after which the child is restarted, for
-    /// [`start_child`](crate::Handle::start_child). Unless set, a child made with `child_with` is
-    /// permanent, and one made with `child` temporary. For declared children `#[child]` decides.
+    /// Sets the restart type of a child for [`start_child`](crate::Handle::start_child). By
+    /// default, a child made with `child_with` is permanent, and one made with `child` is
+    /// temporary. For declared children `#[child]` decides.
     pub fn restart(mut self, restart: Restart) -> Self {
         self.any.settings.restart = Some(restart);
         self
     }
 
-    /// Lets the end of the child end the supervisor, by its `auto_shutdown`. This is for
-    /// [`start_child`](crate::Handle::start_child).
+    /// Marks the child as significant, so that its exit can shut down the supervisor, according to
+    /// the supervisor's `auto_shutdown`. Use it with [`start_child`](crate::Handle::start_child).
     pub fn significant(mut self) -> Self {
         self.any.settings.significant = true;
         self

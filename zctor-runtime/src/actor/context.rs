@@ -20,9 +20,11 @@ use crate::system::System;
 #[cfg(feature = "tracing")]
 use crate::trace::scope;
 
-/// An actor's access to itself and its system. Handlers and hooks may have it as their last
-/// parameter. Functions that they call, async ones too, may take a `&Context<P>`, or a
-/// `&mut Context<P>` for methods that change it, such as [`send_after`](Context::send_after).
+/// A handler's access to its own actor and system: timers, background work, children and monitors.
+///
+/// To use it, add `ctx: &mut Context<P>` as the last parameter of a handler or hook. Helper
+/// functions, including async ones, can take a `&Context<P>`, or a `&mut Context<P>` if they call
+/// methods such as [`send_after`](Context::send_after).
 ///
 /// ```
 /// use std::time::Duration;
@@ -62,7 +64,8 @@ impl<P: Protocol> Context<P> {
         &self.cell
     }
 
-    /// Returns a handle to this actor. It keeps the actor alive like any other.
+    /// Returns a handle to this actor. Like any handle it keeps the actor alive, so an actor that
+    /// stores it in its state does not stop when all other handles are dropped.
     #[must_use]
     pub fn handle(&self) -> P::Handle
     where
@@ -72,14 +75,14 @@ impl<P: Protocol> Context<P> {
         P::Handle::from(Handle::new(&self.cell))
     }
 
-    /// Returns the system of this actor. The value does not keep it running.
+    /// Returns the system of this actor. The value does not keep the system running.
     #[must_use]
     pub fn system(&self) -> System {
         not_replicated!("system", local);
         System::of(&self.cell.system)
     }
 
-    /// Returns this actor's number.
+    /// Returns this actor's ID.
     #[must_use]
     pub fn id(&self) -> ActorId {
         not_replicated!("id", local);
@@ -92,7 +95,7 @@ impl<P: Protocol> Context<P> {
         self.cell.name().map(|name| &**name)
     }
 
-    /// Returns this actor's protocol, number and name, as errors show them.
+    /// Returns this actor's protocol, ID and name, as errors show them.
     #[must_use]
     pub fn label(&self) -> ActorLabel {
         not_replicated!("label", local);
@@ -114,8 +117,8 @@ impl<P: Protocol> Context<P> {
         self.cell.system.executor.now()
     }
 
-    /// Returns the time of day: see [`System::time`]. In a command of a replicated actor it is the
-    /// leader's time from the log entry, which never goes back.
+    /// Returns the wall-clock time: see [`System::time`]. In a command of a replicated actor it is
+    /// the leader's time from the log entry, which never goes back.
     #[must_use]
     pub fn time(&self) -> SystemTime {
         if const { P::ZCTOR_REPLICATED }
@@ -138,16 +141,17 @@ impl<P: Protocol> Context<P> {
         self.cell.system.executor.random()
     }
 
-    /// Stops this actor: it handles the messages that are queued now, then `on_stop` runs.
+    /// Stops this actor gracefully. Later messages are refused, but the actor still handles its
+    /// queued messages, and then runs `on_stop`.
     pub fn stop(&self) {
         not_replicated!("stop", end);
         self.cell.any().stop();
     }
 
-    /// Stops this actor like [`stop`](Context::stop), but as a shutdown with a
-    /// reason: it ends with [`ExitReason::ShutdownFor`](crate::ExitReason::ShutdownFor),
-    /// and a supervisor restarts it only if it is permanent. OTP's exit reason
-    /// `{shutdown, Term}`. The first reason stays.
+    /// Stops this actor like [`stop`](Context::stop), but with a reason. The actor exits with
+    /// [`ExitReason::ShutdownFor`](crate::ExitReason::ShutdownFor), and a supervisor restarts it
+    /// only if it is permanent. This corresponds to OTP's exit reason `{shutdown, Term}`. If you
+    /// call it several times, the first reason is kept.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -176,8 +180,8 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Crashes this actor with `error` when the current handler or hook has returned: queued
-    /// messages are not handled, and `on_stop` does not run. This is for functions called by a
-    /// handler that cannot return an `Err`.
+    /// messages are not handled, and `on_stop` does not run. Use it in code that cannot return an
+    /// `Err`, such as a helper function of a handler.
     ///
     /// The return value of the handler is still sent as the reply of an ask. (If the handler
     /// returns an `Err`, the caller gets [`AskError::Crashed`](crate::AskError::Crashed).) After
@@ -215,15 +219,16 @@ impl<P: Protocol> Context<P> {
         scope::mark_failed();
     }
 
-    /// Sends `message` to this actor. So an actor can split long work into steps, such as
-    /// `#[internal]` variants.
+    /// Sends `message` to this actor. Use it to split long work into steps, for example with an
+    /// `#[internal]` variant for each step.
     ///
     /// The message does not count against the mailbox's capacity. After each such message, the
     /// actor handles one from the mailbox, if there is one. Messages sent before a stop are still
-    /// handled. `#[priority(high)]` has no effect here. The hook `ready` is called as for mail.
+    /// handled. `#[priority(high)]` has no effect here. The hook `ready` is called as for any other
+    /// message.
     ///
     /// # Errors
-    /// If the actor was stopped. The error has the message.
+    /// If the actor is stopping. The error contains the message.
     ///
     /// ```
     /// use zctor::prelude::*;

@@ -11,16 +11,15 @@ use crate::system::System;
 use crate::system::clock::Timeout;
 
 impl<P: Protocol> Context<P> {
-    /// Limits the time of `future` to `limit`, counted from this call by the clock of the system,
-    /// which is virtual in a simulation and with the clock of a test. The returned future does not
-    /// borrow the context.
+    /// Runs `future` with a timeout of `limit`. The timeout starts at this call, and follows the
+    /// system's clock, which is virtual in a simulation or with a test clock. The returned future
+    /// does not borrow the context.
     ///
-    /// The limit is checked after each poll of `future`, so a future that is ready at once succeeds
-    /// even with a limit of zero. With a limit beyond the clock's range, such as `Duration::MAX`,
-    /// there is no limit. A future that blocks its thread is not interrupted.
+    /// The timeout is checked after each poll of `future`, so a future that is immediately ready
+    /// succeeds even with a timeout of zero. A timeout beyond the clock's range, such as
+    /// `Duration::MAX`, never expires. A future that blocks its thread is not interrupted.
     ///
-    /// An ask has a limit of its own, [`Ask::timeout`](crate::Ask::timeout), whose
-    /// error names the actor.
+    /// For an ask, prefer [`Ask::timeout`](crate::Ask::timeout), because its error names the actor.
     ///
     /// ```
     /// use std::time::Duration;
@@ -57,12 +56,12 @@ impl<P: Protocol> Context<P> {
         own.timers.after(cell, delay, message, None)
     }
 
-    /// Sends a message to this actor every `period`, first after one period. `make` returns the
-    /// message.
+    /// Sends a message to this actor every `period`, starting one period from now. `make` returns
+    /// the message.
     ///
-    /// The timer fires at whole numbers of periods after this call, however long the handlers take.
-    /// At most one of its messages waits at a time: if a handler takes longer than a period, the
-    /// missed ticks are skipped, so there is never a burst of them.
+    /// The timer fires at multiples of the period after this call, however long the handlers take.
+    /// At most one of its messages is pending at a time: if a handler takes longer than a period,
+    /// the missed ticks are skipped, so there is never a burst of them.
     ///
     /// # Panics
     /// If `period` is zero.
@@ -112,8 +111,8 @@ impl<P: Protocol> Context<P> {
         }
     }
 
-    /// Cancels a timer. It does not fire after this, also if its message was waiting already.
-    /// Returns false if it had fired for the last time, or was cancelled before.
+    /// Cancels a timer. Its message is not handled after this call, even if it was already pending.
+    /// Returns false if the timer had already fired for the last time, or was already cancelled.
     ///
     /// ```
     /// use std::time::Duration;
@@ -144,9 +143,9 @@ impl<P: Protocol> Context<P> {
             .is_some_and(|(cell, own)| own.timers.cancel(cell, timer))
     }
 
-    /// Returns the timer with this name, to be set, set again, or cancelled. There is one timer
-    /// of a name at a time: to set it again cancels the earlier one, also if its message was
-    /// waiting already.
+    /// Returns the timer with this name, so that you can set, reset or cancel it. Each name has one
+    /// timer, so setting it again cancels the earlier timer, even if that timer's message was
+    /// already pending. Use it to debounce, for example.
     ///
     /// ```
     /// use std::time::Duration;
@@ -184,10 +183,13 @@ impl<P: Protocol> Context<P> {
         }
     }
 
-    /// Sends a message to this actor when it has handled no message for `limit`, and again after
-    /// each further `limit` without a message. `make` returns the message. The time counts from
-    /// this call, and starts again when a handler has returned, also for messages of timers and
-    /// pipes. There is one receive timeout at a time: a second call replaces the first.
+    /// Sets an idle timeout: sends a message to this actor when it has handled no message for
+    /// `limit`, and again after each further `limit` without a message. `make` returns the message.
+    /// For example, the actor of a customer can stop itself when the customer has gone.
+    ///
+    /// The timeout starts at this call, and starts again whenever a handler returns, including the
+    /// handlers of messages from timers and pipes. An actor has one receive timeout, so a second
+    /// call replaces the first.
     ///
     /// The message does not count against the mailbox's capacity, and the timeout does not keep the
     /// actor alive.
@@ -240,7 +242,7 @@ impl<P: Protocol> Context<P> {
     }
 }
 
-/// A timer of an actor that has a name: see [`Context::timer`].
+/// A named timer of an actor: see [`Context::timer`].
 #[must_use = "it does nothing until it is set or cancelled"]
 pub struct NamedTimer<'a, P: Protocol> {
     name: TimerName,
@@ -248,13 +250,13 @@ pub struct NamedTimer<'a, P: Protocol> {
 }
 
 impl<P: Protocol> NamedTimer<'_, P> {
-    /// Sets the timer like [`Context::send_after`], in place of the earlier timer of this name.
+    /// Sets the timer like [`Context::send_after`], replacing any earlier timer of this name.
     pub fn after(self, delay: Duration, message: P) -> TimerKey {
         let (cell, own) = self.ctx.parts();
         own.timers.after(cell, delay, message, Some(self.name))
     }
 
-    /// Sets the timer like [`Context::send_every`], in place of the earlier timer of this name.
+    /// Sets the timer like [`Context::send_every`], replacing any earlier timer of this name.
     ///
     /// # Panics
     /// If `period` is zero.
@@ -265,8 +267,8 @@ impl<P: Protocol> NamedTimer<'_, P> {
             .every(cell, period, Box::new(make), Some(self.name))
     }
 
-    /// Cancels the timer, also if its message was waiting already. Returns false if it was not
-    /// set.
+    /// Cancels the timer, even if its message was already pending. Returns false if the timer was
+    /// not set.
     pub fn cancel(self) -> bool {
         self.ctx
             .parts_if_any()

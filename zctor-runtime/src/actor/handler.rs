@@ -115,8 +115,8 @@ pub trait Running: Future<Output = Result<(), Failure>> + Send {}
 
 impl<F: Future<Output: Output<()>> + Send> Running for Hook<F> {}
 
-/// The result of a handler that has to return a `T`: `T` itself, or a `Result<T, E>` whose
-/// error converts into [`Failure`] and crashes the actor.
+/// The return types that a handler with a reply of type `T` may have: `T` itself, or a
+/// `Result<T, E>` whose error converts into [`Failure`] and crashes the actor.
 #[diagnostic::on_unimplemented(
     message = "the handler returns `{Self}` where `{T}` is expected",
     label = "expected `{T}`, or a `Result` of it",
@@ -156,9 +156,9 @@ where
     }
 }
 
-/// An error that a handler may fail with: every [`std::error::Error`] that is
-/// `Send + Sync + 'static`, a [`Failure`], and all that converts into one: boxed
-/// errors, errors of anyhow and eyre, texts.
+/// An error that a handler may return: every [`std::error::Error`] that is `Send + Sync + 'static`,
+/// a [`Failure`], and anything that converts into one, such as boxed errors, anyhow and eyre
+/// errors, and strings.
 #[diagnostic::on_unimplemented(
     message = "a handler cannot fail with `{Self}`, which is no error",
     label = "`{Self}` does not implement `std::error::Error`, or is not `Send + Sync + 'static`",

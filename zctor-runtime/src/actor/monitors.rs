@@ -19,13 +19,16 @@ use crate::util::catch_panic;
 pub struct MonitorKey(Tag);
 
 impl<P: Protocol> Context<P> {
-    /// Monitors `other`: when it has ended for good, this actor gets the message that `gone`
-    /// makes of its [`Exit`].
+    /// Monitors `other`: when `other` has exited permanently, `gone` converts its [`Exit`] into a
+    /// message to this actor. Use it, for example, to remove the handle of `other` from a map. A
+    /// restart of `other` sends no message.
     ///
-    /// There is one notice for each monitor, exactly once, and at once if `other` has ended
-    /// already. It comes after everything that `other` had sent to this actor, and is outside
-    /// the mailbox's capacity. A monitor keeps neither actor alive, and ends with the one that
-    /// set it: once that one is stopped no notice comes, and neither do messages of its timers.
+    /// Each monitor sends exactly one notification, immediately if `other` has already exited. The
+    /// notification arrives after everything that `other` had sent to this actor, and does not
+    /// count against the mailbox's capacity.
+    ///
+    /// A monitor keeps neither actor alive, and is removed when this actor exits. Once this actor
+    /// has been told to stop, it gets no more notifications, and no more messages from its timers.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -71,9 +74,8 @@ impl<P: Protocol> Context<P> {
         self.monitor_within(other, gone, Scope::Actor)
     }
 
-    /// Like [`monitor`](Context::monitor), but the notice comes also when only the current
-    /// incarnation of `other` has ended, and a supervisor restarts it: for actors that rely on
-    /// the state of `other`.
+    /// Like [`monitor`](Context::monitor), but sends the notification even if a supervisor restarts
+    /// `other`. Use it if you rely on the state of `other`, because a restart replaces that state.
     pub fn monitor_incarnation<Q: Protocol>(
         &mut self,
         other: &Handle<Q>,
@@ -106,8 +108,9 @@ impl<P: Protocol> Context<P> {
         MonitorKey(tag)
     }
 
-    /// Removes a monitor. No notice comes after this, also if it was waiting already. Returns
-    /// false if it had come, or the monitor was removed before.
+    /// Removes a monitor. Its notification is not handled after this call, even if it was already
+    /// pending. Returns false if the notification was already delivered, or the monitor was already
+    /// removed.
     pub fn demonitor(&mut self, monitor: MonitorKey) -> bool {
         not_replicated!("demonitor", local);
         self.parts_if_any()
@@ -116,14 +119,14 @@ impl<P: Protocol> Context<P> {
             .is_some()
     }
 
-    /// Links this actor and `other`: when either of them crashes, is killed, or
-    /// is ended by a link itself, the other one is ended with
-    /// [`ExitReason::Linked`](crate::ExitReason::Linked), as by a kill. An
-    /// orderly end does nothing to the other.
+    /// Links this actor and `other`. If either actor crashes, is killed, or exits because of
+    /// another link, the other actor exits too, as if killed, with
+    /// [`ExitReason::Linked`](crate::ExitReason::Linked). An orderly exit has no effect on the
+    /// other actor.
     ///
-    /// An actor that [traps exits](Context::trap_exits) gets a message instead.
-    /// If `other` has ended already, that is as if it ended now. To link twice
-    /// is to link once. A link keeps neither alive.
+    /// An actor that [traps exits](Context::trap_exits) gets a message instead. If `other` has
+    /// already exited, the link acts as if `other` exited now. Linking twice creates only one link.
+    /// A link keeps neither actor alive.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -158,9 +161,9 @@ impl<P: Protocol> Context<P> {
         link(&me, &other);
     }
 
-    /// Removes a link, whichever of the two made it. The end of `other` has no effect on this
-    /// actor after this; a message of it that was waiting does not come. Returns false if they
-    /// were not linked.
+    /// Removes the link to `other`, whichever of the two actors made it. After this call the exit
+    /// of `other` has no effect on this actor, and a pending message about that exit is discarded.
+    /// Returns false if the actors were not linked.
     pub fn unlink<Q: Protocol>(&mut self, other: &Handle<Q>) -> bool {
         not_replicated!("unlink", local);
         let (cell, own) = self.parts();
@@ -170,9 +173,10 @@ impl<P: Protocol> Context<P> {
         unlinked
     }
 
-    /// Traps exits from now on: when a linked actor ends, in whatever way, this one is not
-    /// ended but gets the message that `exited` makes of the [`Exit`]. It comes after
-    /// everything that the ended actor had sent, and is outside the mailbox's capacity.
+    /// Traps exits from now on: when a linked actor exits, for any reason, this actor keeps
+    /// running, and `exited` converts the [`Exit`] into a message to it. The message arrives after
+    /// everything that the linked actor had sent, and does not count against the mailbox's
+    /// capacity.
     ///
     /// ```
     /// use zctor::prelude::*;

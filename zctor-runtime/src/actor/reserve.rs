@@ -21,8 +21,8 @@ use crate::system::registry::{AnyActor, Refusal};
 /// Functions that reserve actors of a protocol: `Node::reserve(&system)`. It is implemented for
 /// every protocol.
 pub trait Reserve: Spawn {
-    /// Makes the handle of an actor that is spawned later, for actors that need one another's
-    /// handles. Messages that are sent to it wait.
+    /// Creates the handle of an actor that is spawned later. Use it for actors that need each
+    /// other's handles. Messages to the actor wait in its mailbox until it is spawned.
     ///
     /// On a system that is shutting down, the handle is dead from the start.
     ///
@@ -79,10 +79,10 @@ pub trait Reserve: Spawn {
 
 impl<P: Spawn> Reserve for P {}
 
-/// The place of an actor that is not spawned yet: see [`Reserve::reserve`].
+/// A reserved actor that is not spawned yet: see [`Reserve::reserve`].
 ///
-/// Dropped without a spawn, it ends its actor: messages that wait are dropped
-/// and counted, and asks get [`AskError::Stopped`](crate::AskError::Stopped).
+/// If the seat is dropped without a spawn, the actor exits: its queued messages are dropped and
+/// counted, and asks get [`AskError::Stopped`](crate::AskError::Stopped).
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -121,11 +121,11 @@ impl<P: Protocol> Seat<P> {
         P::Handle::from(self.handle.clone())
     }
 
-    /// Spawns the actor, which handles the messages that wait.
+    /// Spawns the actor, which then handles its queued messages.
     ///
     /// # Errors
-    /// If the actor has ended, because its system has shut down or it was killed. The error has
-    /// the state.
+    /// If the actor has exited, because its system has shut down or it was killed. The error
+    /// contains the state.
     pub fn spawn<S>(self, state: S) -> Result<P::Handle, SpawnError<S>>
     where
         P: HandledBy<S> + Spawn,
@@ -134,11 +134,11 @@ impl<P: Protocol> Seat<P> {
         self.begin(state, |cell, state| boxed(cell, Plain(state)))
     }
 
-    /// Like [`spawn`](Seat::spawn), but a future makes the state: see [`Spawn::spawn_from`].
+    /// Like [`spawn`](Seat::spawn), but the state comes from a future: see [`Spawn::spawn_from`].
     ///
     /// # Errors
-    /// If the actor has ended, because its system has shut down or it was killed. The error has
-    /// the future.
+    /// If the actor has exited, because its system has shut down or it was killed. The error
+    /// contains the future.
     pub fn spawn_from<F, S, E>(self, state: F) -> Result<P::Handle, SpawnError<F>>
     where
         P: HandledBy<S> + Spawn,

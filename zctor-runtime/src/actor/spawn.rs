@@ -16,15 +16,16 @@ use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::system::System;
 
-/// Functions that spawn actors of a protocol: `Counter::spawn(&system, state)`. It is implemented
-/// for every protocol.
+/// Functions that spawn actors of a protocol: `Counter::spawn(&system, state)`. This trait is
+/// implemented for every protocol.
 pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// Spawns an actor, and returns a handle to it.
     ///
-    /// It cannot fail. On a system that is shutting down the handle is dead from the start, and
-    /// so is that of an actor with its own thread if there is no thread. [`Handle::started`]
-    /// returns the result of `on_start`. The actor lives as long as it has a handle;
-    /// [`Handle::detach`] keeps it alive without one.
+    /// This function returns no error. If the system is shutting down, or a dedicated thread for
+    /// the actor cannot be started, the handle is dead from the start. To learn whether the actor
+    /// has started, await [`Handle::started`], which returns the result of `on_start`.
+    ///
+    /// The actor lives as long as it has a handle. [`Handle::detach`] keeps it alive without one.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -46,7 +47,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
         Self::Handle::from(spawn(system, Plain(state)))
     }
 
-    /// Prepares an actor with settings of its own.
+    /// Returns a builder, to spawn an actor with options such as a name or a mailbox capacity.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -67,21 +68,22 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
         ActorBuilder::new(state, Box::new(|cell, state| boxed(cell, Plain(state))))
     }
 
-    /// Spawns an actor whose state needs something that can fail or takes time: a file, a
-    /// connection, a database. `state` is a future of a `Result<State, E>`, with any error that a
-    /// handler may fail with.
+    /// Spawns an actor whose state comes from a future. Use it if creating the state takes time or
+    /// can fail, for example because it reads a file or a database. `state` is a future of a
+    /// `Result<State, E>`, where `E` is any error that a handler may return.
     ///
-    /// The actor's own task runs the future, then `on_start`. Messages can be sent at once, and
-    /// wait. If the future fails, the actor does not start: [`started`](Handle::started) returns
-    /// the error, which is reported like a crash, at [`Place::State`](crate::Place::State).
+    /// The actor's own task runs the future, then `on_start`. You can send messages immediately,
+    /// and they wait in the mailbox. If the future fails, the actor does not start:
+    /// [`started`](Handle::started) returns the error, which is reported like a crash, at
+    /// [`Place::State`](crate::Place::State).
     ///
-    /// A [`kill`](Handle::kill) drops the future. So does a stop, or the drop of the last handle,
-    /// unless messages wait, which the actor handles first.
+    /// A [`kill`](Handle::kill) drops the future. So does a stop, or dropping the last handle,
+    /// unless messages are queued: then the future completes, and the actor handles them first.
     ///
-    /// Like a handler, the future must not block its thread for long; on a
-    /// [dedicated](ActorBuilder::dedicated) one it may. With the feature `tokio` it can
-    /// use tokio's sockets and timers.
-    /// [`builder_from`](Spawn::builder_from) has these and other settings.
+    /// Like a handler, the future must not block its thread for long, unless the thread is
+    /// [dedicated](ActorBuilder::dedicated). With the feature `tokio` the future can use tokio's
+    /// sockets and timers. For a dedicated thread and other options, use
+    /// [`builder_from`](Spawn::builder_from).
     ///
     /// ```
     /// use std::fs::File;
@@ -118,8 +120,8 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// # Ok(()) }
     /// ```
     ///
-    /// The compiler cannot guess the error of an `async` block that ends with
-    /// `Ok(state)`: name it, as in `Ok::<_, Failure>(state)`.
+    /// The compiler cannot infer the error type of an `async` block that ends with `Ok(state)`, so
+    /// name the type, as in `Ok::<_, Failure>(state)`.
     #[must_use = "the actor stops when its last handle is dropped; `.detach()` lets it live on"]
     fn spawn_from<S, E>(
         system: &System,
@@ -133,7 +135,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
         Self::Handle::from(spawn_with(system, |cell| opening(cell, state)))
     }
 
-    /// Prepares an actor with settings of its own, whose state a future makes: see
+    /// Returns a builder for an actor whose state comes from a future: see
     /// [`spawn_from`](Spawn::spawn_from).
     ///
     /// ```
@@ -212,9 +214,9 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
         Child::once(Plain(state), boxed)
     }
 
-    /// Prepares a child that its supervisor can restart: `state` is called for each start. This is
-    /// for [`start_child`](crate::Handle::start_child), since the factories of a supervisor are
-    /// called for each start anyway.
+    /// Prepares a child that its supervisor can restart: `state` is called for each start. Use it
+    /// with [`start_child`](crate::Handle::start_child). A supervisor's factory does not need it,
+    /// because the factory is itself called for each start.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -245,18 +247,18 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
         Child::again(move || Plain(state()), boxed)
     }
 
-    /// Prepares a child whose state a future makes, as for
-    /// [`spawn_from`](Spawn::spawn_from). `state` is the future, or, for a child that
-    /// [`start_child`](crate::Handle::start_child) is to restart, a closure that
-    /// returns a future for each start. The factories of a supervisor are called for
-    /// each start anyway.
+    /// Prepares a child whose state comes from a future, as with [`spawn_from`](Spawn::spawn_from).
+    /// `state` is usually the future itself, even in a supervisor's factory, because the factory is
+    /// called for each start. For a restartable child of
+    /// [`start_child`](crate::Handle::start_child), pass a closure that returns a new future for
+    /// each start.
     ///
-    /// A supervisor counts it as a failed start if the future fails. When the
-    /// supervisor starts, it stops again, with the error; when it restarts the child,
-    /// it tries once more, until it has used up its `max_restarts`.
+    /// If the future fails, the child has failed to start. During the supervisor's own start, the
+    /// supervisor then stops with the error. During a restart of the child, the supervisor tries
+    /// again until it has used up its `max_restarts`.
     ///
-    /// A supervisor starts one child at a time, and restarts no other meanwhile: give a
-    /// future that may hang a limit, with [`System::timeout`].
+    /// A supervisor starts one child at a time, and restarts no other child meanwhile. So if the
+    /// future may hang, wrap it in [`System::timeout`].
     ///
     /// ```
     /// use std::fs;

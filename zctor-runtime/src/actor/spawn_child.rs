@@ -18,11 +18,12 @@ use crate::util::catch_panic::Contained;
 use crate::util::lock::lock;
 
 impl<P: Protocol> Context<P> {
-    /// Spawns an actor that ends with this one. This actor keeps it alive, also without handles.
+    /// Spawns a child: an actor that exits when this actor does. This actor keeps the child alive,
+    /// even if the child has no handles.
     ///
-    /// So a child for each request, or for each connection, has to end by itself. With
-    /// [`ends_with_last_handle`](Child::ends_with_last_handle) it stops when its last handle is
-    /// dropped, like an actor without a parent.
+    /// So a child that you spawn for each request or connection must stop itself, or the children
+    /// accumulate. Alternatively, with [`ends_with_last_handle`](Child::ends_with_last_handle) the
+    /// child stops when its last handle is dropped, like an actor without a parent.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -51,18 +52,20 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().wait() }
     /// ```
     ///
-    /// However this actor ends, its children have ended before [`stopped`](Handle::stopped) of
-    /// this actor is ready. They are stopped one by one, the last one first. A child handles its
-    /// mail and runs `on_stop`; after 5 seconds (or [`Child::shutdown`]) it is killed. The
-    /// children still run in `on_stop` of this actor, and end after its state is dropped. They
-    /// are killed at once only if a supervisor above them is killed, or if this actor is killed
-    /// because it did not stop within its own limit.
+    /// However this actor exits, its children have exited before its [`stopped`](Handle::stopped)
+    /// future completes. The children still run during this actor's `on_stop`, and are stopped
+    /// after its state is dropped, one by one, the last one first. Each child handles its queued
+    /// messages and runs `on_stop`, and is killed if that takes more than 5 seconds (or
+    /// [`Child::shutdown`]). (A system shutdown does not keep this order: it tells these children
+    /// to stop at the same time as their parent.) The children are killed immediately only if a
+    /// supervisor above them is killed, or if this actor is killed because it exceeded its own
+    /// shutdown timeout.
     ///
     /// The stop times add up: 3,000 children whose `on_stop` takes 5 ms need 15 seconds. If the
     /// children do not depend on each other, spawn them with
     /// [`stops_concurrently`](Child::stops_concurrently), and they are all told to stop together.
     ///
-    /// The end of a child, also a crash, does nothing to this actor, unless it
+    /// The exit of a child, even a crash, has no effect on this actor, unless this actor
     /// [monitors](Context::monitor) the child.
     ///
     /// # Errors

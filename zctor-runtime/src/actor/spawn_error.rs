@@ -8,9 +8,9 @@ use crate::id::ActorId;
 use crate::protocol::Protocol;
 use crate::system::registry::Refusal;
 
-/// The error of an actor that was not spawned, with its state.
+/// The error of a failed spawn. It contains the actor's state.
 ///
-/// It implements `Error` for every state, also for one that is neither `Debug` nor `Sync`.
+/// It implements `Error` for every state, even one that is neither `Debug` nor `Sync`.
 pub struct SpawnError<S>(Box<Refused<S>>);
 
 struct Refused<S> {
@@ -21,19 +21,19 @@ struct Refused<S> {
     state: Mutex<S>,
 }
 
-/// The reason for which an actor was not spawned.
+/// The reason why an actor was not spawned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NotSpawned {
-    /// A live actor, with this number, has the name.
+    /// The name belongs to the live actor with this ID.
     NameTaken(ActorId),
     /// The system is shutting down.
     ShuttingDown,
-    /// The operating system gave it no thread of its own.
+    /// The operating system could not start the actor's dedicated thread.
     NoThread(io::ErrorKind),
-    /// The actor had ended in its [`Seat`](crate::Seat) before it was spawned.
+    /// The actor had exited in its [`Seat`](crate::Seat) before it was spawned.
     Ended,
-    /// The pool was to have no workers.
+    /// The pool was configured with zero workers.
     NoWorkers,
 }
 
@@ -60,7 +60,7 @@ impl<S> SpawnError<S> {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the reason for which the actor was not spawned.
+    /// Returns the reason why the actor was not spawned.
     #[must_use]
     pub fn reason(&self) -> NotSpawned {
         match &self.0.refusal {

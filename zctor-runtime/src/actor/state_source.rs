@@ -17,10 +17,9 @@ use crate::lifecycle::state::{End, MessageLoop};
 use crate::protocol::Protocol;
 use crate::util::catch_panic;
 
-/// Futures that make the state of a child, for
-/// [`Spawn::child_from`](crate::Spawn::child_from): one future, for a child that
-/// is started once, or a closure that returns a future for each start. Both give
-/// a `Result<State, E>`.
+/// Futures that make the state of a child, for [`Spawn::child_from`](crate::Spawn::child_from): one
+/// future, for a child that is started once, or a closure that returns a future for each start. In
+/// both cases the future's output is a `Result<State, E>`.
 ///
 /// The compiler infers the `Kind`.
 #[diagnostic::on_unimplemented(

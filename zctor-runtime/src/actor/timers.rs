@@ -24,7 +24,7 @@ use crate::util::ordered_map::OrderedMap;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TimerKey(TimerId);
 
-/// The key of a timer of which there is one at a time: a text, a number, or
+/// The name of a timer, which identifies at most one timer of an actor: a string, a number, or
 /// both, such as `("retry", order)`. See [`Context::timer`](crate::Context::timer).
 ///
 /// ```
