@@ -3,9 +3,9 @@
 use std::fmt;
 use std::sync::Arc;
 
-/// The name of a child among the children of its supervisor: `stock`,
-/// `packer[2]`, `visit#17`, or the name that `start_child` was given. It is made from
-/// text, or from the enum that `#[supervisor]` generates, such as `ShopChild`.
+/// The name of a child among the children of its supervisor: `stock`, `packer[2]`, `visit#17`, or
+/// the name that `start_child` was given. Create it from a string, or from the enum that
+/// `#[supervisor]` generates, such as `ShopChild`.
 ///
 /// ```
 /// use zctor::ChildName;

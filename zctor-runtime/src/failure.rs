@@ -8,19 +8,18 @@
 use std::error::Error;
 use std::fmt;
 
-/// Any error, in a box: handlers fail with it, and every error of zctor converts
-/// into it.
+/// A boxed error of any type, similar to `anyhow::Error`. Handlers can return it, and every zctor
+/// error converts into it.
 ///
-/// `?` converts every [`std::error::Error`] that is `Send + Sync + 'static`
-/// into a `Failure`, and the errors of anyhow and eyre, boxed errors and texts
-/// as well. Like other catch-all error types it does not implement [`Error`]
-/// itself; [`as_error`](Failure::as_error) gives the one inside.
+/// `?` converts every [`std::error::Error`] that is `Send + Sync + 'static` into a `Failure`, as
+/// well as anyhow and eyre errors, boxed errors and strings. Like other catch-all error types,
+/// `Failure` does not implement [`Error`] itself; [`as_error`](Failure::as_error) returns the inner
+/// error.
 ///
-/// `?` also converts a `Failure` into a `Box<dyn Error>`, and with the features
-/// `anyhow` and `eyre` into their errors. Into a `Box<dyn Error + Send + Sync>`
-/// it is converted by [`into`](Failure::into) or
-/// [`into_error`](Failure::into_error): `result.map_err(Failure::into_error)?`.
-/// The causes survive each way.
+/// `?` also converts a `Failure` into a `Box<dyn Error>`, and with the features `anyhow` and `eyre`
+/// into their errors. To get a `Box<dyn Error + Send + Sync>`, call [`into`](Failure::into) or
+/// [`into_error`](Failure::into_error): `result.map_err(Failure::into_error)?`. Each conversion
+/// keeps the chain of causes.
 ///
 /// ```
 /// use zctor::Failure;
@@ -35,7 +34,7 @@ pub struct Failure(BoxedError);
 
 type BoxedError = Box<dyn Error + Send + Sync>;
 
-/// The result of programs that use zctor: any error converts into it with `?`.
+/// A `Result` whose error defaults to `Failure`, so that `?` works on any error.
 ///
 /// ```
 /// fn main() -> zctor::Result<()> {
@@ -47,7 +46,7 @@ type BoxedError = Box<dyn Error + Send + Sync>;
 pub type Result<T, E = Failure> = std::result::Result<T, E>;
 
 impl Failure {
-    /// Returns a failure that is only a text.
+    /// Creates a failure from a message.
     ///
     /// ```
     /// let failure = zctor::Failure::msg("the shelf is empty");
@@ -84,7 +83,7 @@ impl Failure {
     /// Returns the error inside by value, if it is an `E`.
     ///
     /// # Errors
-    /// Gives the failure back if it is something else.
+    /// Returns the failure unchanged if the inner error is not an `E`.
     ///
     /// ```
     /// let failure = zctor::Failure::from("x".parse::<u8>().unwrap_err());
@@ -95,8 +94,8 @@ impl Failure {
         self.0.downcast().map(|error| *error).map_err(Failure)
     }
 
-    /// Returns the error inside by value, as a boxed one of the standard
-    /// library, for functions that fail with `Box<dyn Error + Send + Sync>`.
+    /// Returns the inner error by value, for functions that return a
+    /// `Box<dyn Error + Send + Sync>`.
     ///
     /// ```
     /// use std::error::Error;
@@ -116,9 +115,9 @@ impl Failure {
     /// Converts into everything that a `Failure` converts into by [`Into`], and
     /// into a `Box<dyn Error + Send + Sync>`.
     ///
-    /// That one has a method of its own because it cannot have a `From`:
-    /// whatever converts into it converts into a `Failure`, and a `Failure`
-    /// would do so in two ways.
+    /// The conversion into that box needs a method, because it cannot be a `From` impl: everything
+    /// that converts into the box also converts into a `Failure`, so a `Failure` would convert into
+    /// itself in two ways.
     ///
     /// ```
     /// use std::error::Error;
@@ -161,8 +160,8 @@ impl FromFailure for BoxedError {
     }
 }
 
-/// Every [`Error`] that is `Send + Sync + 'static`, and what else converts into
-/// a boxed one: errors of anyhow and eyre, and texts.
+/// Converts every [`Error`] that is `Send + Sync + 'static`, and anything else that converts into a
+/// boxed error, such as anyhow and eyre errors and strings.
 impl<E: Into<Box<dyn Error + Send + Sync>>> From<E> for Failure {
     fn from(error: E) -> Failure {
         Failure(error.into())
@@ -248,8 +247,8 @@ impl fmt::Display for Failure {
     }
 }
 
-/// The message and its causes, for people: `main` prints this when it returns
-/// a failure. A cause that an error names itself is not repeated.
+/// Formats the message and its causes for people to read, because `main` prints this format when it
+/// returns a failure. A cause that is already part of an error's message is not repeated.
 impl fmt::Debug for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (mut written, mut before) = (Ok(()), "");

@@ -12,7 +12,7 @@ use crate::id::ActorLabel;
 use crate::util::catch_panic::Contained;
 use crate::util::lock::lock;
 
-/// The reason for which a supervisor did not carry out a command.
+/// The reason why a supervisor did not carry out a command.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -47,7 +47,7 @@ pub enum ChildError {
         /// The name.
         child: ChildName,
     },
-    /// The child runs, and has to be terminated first.
+    /// The child is running, and has to be terminated first.
     Running {
         /// The supervisor.
         supervisor: ActorLabel,
@@ -76,7 +76,7 @@ pub enum ChildError {
         child: ChildName,
         /// The actor of the child.
         actor: ActorLabel,
-        /// The reason for which it ended.
+        /// The child's exit reason.
         reason: Box<ExitReason>,
     },
     /// The child has a single state, so it can be started only once, but is not temporary.
@@ -105,13 +105,14 @@ pub enum ChildError {
         /// The arguments that the child was to be started with.
         arguments: StartArguments,
     },
-    /// The supervisor has ended.
+    /// The supervisor has exited.
     Stopped {
         /// The supervisor.
         supervisor: ActorLabel,
     },
-    /// The command was awaited in a handler or hook that the supervisor waits for, directly or
-    /// not, before it can carry it out. It does so when that handler has returned.
+    /// The command was awaited in a handler or hook that the supervisor is itself waiting for,
+    /// directly or through other actors. The supervisor still carries out the command when that
+    /// handler has returned.
     Deadlock {
         /// The supervisor.
         supervisor: ActorLabel,
@@ -184,7 +185,7 @@ impl std::error::Error for ChildError {
     }
 }
 
-/// The start arguments of a child that was not started, given back with
+/// The start arguments of a child that was not started, returned in
 /// [`ChildError::SupervisorRestarting`].
 ///
 /// ```
@@ -211,9 +212,9 @@ impl StartArguments {
     }
 
     /// Takes the arguments out: a single argument as it is, several as a tuple, and for
-    /// [`start_child`](crate::Handle::start_child) the `Child` that it was given. None if they
-    /// are of another type, were taken already (all clones of the error share them), or a
-    /// temporary child had begun with them.
+    /// [`start_child`](crate::Handle::start_child) the `Child` that it was given. Returns `None` if
+    /// the arguments are of another type, were taken already (all clones of the error share them),
+    /// or a temporary child has already consumed them.
     #[must_use]
     pub fn take<T: 'static>(&self) -> Option<T> {
         let mut left = lock(&self.0);

@@ -11,11 +11,11 @@ use crate::id::ActorLabel;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum ChildState {
-    /// The child runs, or starts.
+    /// The child is running or starting.
     Running,
-    /// The child has ended, and will be restarted.
+    /// The child has exited, and will be restarted.
     Restarting,
-    /// The child has ended and is restarted only on command, or was not started yet.
+    /// The child has exited and is restarted only on request, or was not started yet.
     Stopped,
 }
 
@@ -50,7 +50,7 @@ impl ChildInfo {
         &self.name
     }
 
-    /// Returns the actor. When it has ended for good, the next start makes another actor.
+    /// Returns the child's actor. After a permanent exit, the next start creates a new actor.
     #[must_use]
     pub fn actor(&self) -> &ActorLabel {
         &self.actor
@@ -62,7 +62,7 @@ impl ChildInfo {
         self.is_supervisor
     }
 
-    /// Returns the ends after which the child is restarted.
+    /// Returns the child's restart type.
     #[must_use]
     pub fn restart(&self) -> Restart {
         self.restart
@@ -74,7 +74,8 @@ impl ChildInfo {
         self.incarnation
     }
 
-    /// Returns how many times this supervisor has restarted the child, also on command.
+    /// Returns how many times this supervisor has restarted the child, including requested
+    /// restarts.
     #[must_use]
     pub fn restarts(&self) -> u64 {
         self.restarts
@@ -129,25 +130,26 @@ impl ChildCounts {
         }
     }
 
-    /// Returns the number of all children, also of those that do not run.
+    /// Returns the number of all children, including those that are not running.
     #[must_use]
     pub fn specs(&self) -> usize {
         self.specs
     }
 
-    /// Returns the number of children that run.
+    /// Returns the number of children that are running.
     #[must_use]
     pub fn active(&self) -> usize {
         self.active
     }
 
-    /// Returns the number of supervisors among the children, also of those that do not run.
+    /// Returns the number of supervisors among the children, including those that are not running.
     #[must_use]
     pub fn supervisors(&self) -> usize {
         self.supervisors
     }
 
-    /// Returns the number of other children, also of those that do not run.
+    /// Returns the number of children that are not supervisors, including those that are not
+    /// running.
     #[must_use]
     pub fn workers(&self) -> usize {
         self.workers

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use crate::exit::ExitKind;
 
-/// The children that a supervisor restarts when one of them has ended.
+/// The rule for which children a supervisor restarts when one of them exits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Strategy {
-    /// The child that has ended.
+    /// Restarts only the child that exited.
     OneForOne,
-    /// All children.
+    /// Restarts all children.
     OneForAll,
-    /// The child that has ended and those that were declared after it.
+    /// Restarts the child that exited, and the children that were declared after it.
     RestForOne,
 }
 
@@ -26,14 +26,14 @@ impl fmt::Display for Strategy {
     }
 }
 
-/// The ends after which a child is restarted.
+/// The restart type of a child, which says after which exits it is restarted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Restart {
-    /// All ends.
+    /// The child is restarted after any exit.
     Permanent,
-    /// Crashes and kills.
+    /// The child is restarted after a crash or a kill.
     Transient,
-    /// None: the child is never restarted.
+    /// The child is never restarted.
     Temporary,
 }
 
@@ -58,14 +58,14 @@ impl fmt::Display for Restart {
     }
 }
 
-/// The time that a child may take to stop before it is killed.
+/// The shutdown timeout of a child: how long it may take to stop before it is killed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Patience {
-    /// No time: the child is killed at once.
+    /// The child is killed immediately.
     Brutal,
-    /// This time.
+    /// The child is killed if it has not stopped within this time.
     Within(Duration),
-    /// Any time: the child is not killed.
+    /// The child has no timeout, and is not killed.
     Infinity,
 }
 
@@ -85,15 +85,15 @@ impl fmt::Display for Patience {
     }
 }
 
-/// The end of a supervisor whose significant children have ended by themselves and are not
-/// restarted.
+/// The rule for shutting down a supervisor when its significant children exit by themselves and are
+/// not restarted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum AutoShutdown {
-    /// The supervisor does not end.
+    /// The supervisor keeps running.
     Never,
-    /// It ends with the first of them.
+    /// The supervisor shuts down when any significant child has exited.
     AnySignificant,
-    /// It ends with the last of them.
+    /// The supervisor shuts down when all significant children have exited.
     AllSignificant,
 }
 

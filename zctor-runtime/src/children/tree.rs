@@ -9,12 +9,11 @@ use crate::children::table::ChildTable;
 use crate::id::ActorId;
 use crate::system::registry::AnyActor;
 
-/// A supervisor with its children and theirs, as it was declared
-/// ([`Supervisor::tree`](crate::Supervisor::tree)) or as it is now
-/// ([`Handle::running_tree`](crate::Handle::running_tree)).
+/// A supervision tree, as it was declared ([`Supervisor::tree`](crate::Supervisor::tree)) or as it
+/// is now ([`Handle::running_tree`](crate::Handle::running_tree)).
 ///
 /// It prints as text, one line for each actor; [`mermaid`](Tree::mermaid) and
-/// [`graphviz`](Tree::graphviz) are for drawings.
+/// [`graphviz`](Tree::graphviz) render it as a diagram.
 ///
 /// ```
 /// # use zctor::prelude::*;
@@ -210,13 +209,13 @@ impl Node {
         self.supervises.map(|rules| rules.strategy)
     }
 
-    /// Returns when it is restarted. The root is never restarted.
+    /// Returns the actor's restart type, or `None` for the root.
     #[must_use]
     pub fn restart(&self) -> Option<Restart> {
         self.child.map(|child| child.restart)
     }
 
-    /// Returns how long it may take to stop.
+    /// Returns the actor's shutdown timeout, or `None` for the root.
     #[must_use]
     pub fn shutdown(&self) -> Option<Patience> {
         self.child.map(|child| child.shutdown)
@@ -240,7 +239,7 @@ impl Node {
         self.now.map(|now| now.incarnation)
     }
 
-    /// Returns its children, in the order of their starts.
+    /// Returns its children, in start order.
     #[must_use]
     pub fn children(&self) -> &[Node] {
         &self.children

@@ -15,7 +15,7 @@ use crate::failure::{Failure, WithCauses};
 use crate::id::ActorLabel;
 use crate::util::catch_panic::{self, Contained};
 
-/// A panic or an error that ended an actor.
+/// The panic or error that crashed an actor.
 #[derive(Clone)]
 pub struct Crash(Arc<Report>);
 
@@ -27,7 +27,7 @@ struct Report {
     cause: Contained<Cause>,
 }
 
-/// The activity of an actor, such as the one that it crashed in.
+/// The code that an actor was running, for example when it crashed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Place {
@@ -38,8 +38,8 @@ pub enum Place {
     Start,
     /// The hook `on_restart`.
     Restart,
-    /// The factory of the actor, which is a child of a supervisor: by the name of
-    /// its declaration, or of its protocol if it has none.
+    /// The factory of a supervised child. The string is the name of the child's declaration, or of
+    /// its protocol if it has no declaration.
     Factory(&'static str),
     /// The start of the children of a supervisor.
     Children,
@@ -55,11 +55,11 @@ pub enum Place {
     Notice,
     /// The hook `on_stop`.
     Stop,
-    /// The start of the actor's own thread.
+    /// The start of the actor's dedicated thread.
     Thread,
 }
 
-/// Displays as an adverbial: ``in the handler of `Add` ``.
+/// Displays as a phrase, such as ``in the handler of `Add` ``.
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -218,14 +218,14 @@ impl Crash {
         self.0.place
     }
 
-    /// Returns how many messages the handler had, if it was that of a batch: all of them
-    /// are lost with the crash.
+    /// Returns the size of the batch, if the actor crashed in a batch handler. All messages of that
+    /// batch are lost.
     #[must_use]
     pub fn batch(&self) -> Option<usize> {
         self.0.batch
     }
 
-    /// Returns the text of the panic or of the error.
+    /// Returns the message of the panic or of the error.
     #[must_use]
     pub fn cause(&self) -> String {
         match &*self.0.cause {
@@ -240,8 +240,8 @@ impl Crash {
         matches!(*self.0.cause, Cause::Panic(..))
     }
 
-    /// Returns the place of the panic in the source, as `file:line:column`. None for a returned
-    /// error, and without [`capture_backtraces`](crate::System::capture_backtraces).
+    /// Returns the source location of the panic, as `file:line:column`. None for a returned error,
+    /// and without [`capture_backtraces`](crate::System::capture_backtraces).
     #[must_use]
     pub fn location(&self) -> Option<&str> {
         Some(&self.site()?.location)

@@ -15,7 +15,7 @@ use crate::exit::crash::truncate;
 pub use crate::exit::crash::{Crash, Place};
 use crate::id::{ActorId, ActorLabel};
 
-/// The reason of an actor's end.
+/// The reason why an actor exited.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -47,18 +47,18 @@ pub enum ExitReason {
     Shutdown,
     /// The actor was shut down for a reason, or shut itself down.
     ShutdownFor(Box<ShutdownReason>),
-    /// A handler or a hook panicked, or returned an error.
+    /// A handler or a hook panicked, or returned an undeclared error.
     Crashed(Crash),
     /// The actor was killed.
     Killed,
-    /// The actor was linked to one that crashed or was killed: to this one, or
-    /// through others to it.
+    /// A linked actor crashed or was killed. In a chain of links, the `Exit` belongs to the actor
+    /// at which the failure began.
     Linked(Exit),
-    /// The actor is on another node, which has left the cluster. It may still run there.
+    /// The actor is on another node, which has left the cluster. The actor may still run there.
     NodeLeft(Departure),
 }
 
-/// The end of the connection to another node: see [`ExitReason::NodeLeft`].
+/// The loss of the connection to another node: see [`ExitReason::NodeLeft`].
 #[derive(Clone, Debug)]
 pub struct Departure(Arc<(String, String)>);
 
@@ -73,7 +73,7 @@ impl Departure {
         &self.0.0
     }
 
-    /// Returns the reason why the node counts as gone.
+    /// Returns the reason why the node is considered gone.
     #[must_use]
     pub fn reason(&self) -> &str {
         &self.0.1
@@ -81,7 +81,7 @@ impl Departure {
 }
 
 impl ExitReason {
-    /// Returns true if the end was orderly: normal, or by a shutdown.
+    /// Returns true if the exit was orderly: normal, or by a shutdown.
     #[must_use]
     pub fn is_orderly(&self) -> bool {
         matches!(self.kind(), ExitKind::Normal | ExitKind::Shutdown)
@@ -128,47 +128,47 @@ impl ExitReason {
     }
 }
 
-/// The kinds of exit that Erlang/OTP's supervisor distinguishes: a transient
-/// child is restarted after the last two.
+/// The kinds of exit that Erlang/OTP's supervisor distinguishes. A transient child is restarted
+/// after `Error` and `Killed`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum ExitKind {
     /// The actor was stopped, stopped itself, or had no handle left.
     Normal,
     /// The actor was shut down, or shut itself down, with or without a reason.
     Shutdown,
-    /// The actor crashed, was ended by a link, or its node has left.
+    /// The actor crashed, exited because of a link, or its node has left.
     Error,
     /// The actor was killed.
     Killed,
 }
 
-/// The reason of a shutdown of one actor.
+/// The reason why a single actor was shut down.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub enum ShutdownReason {
-    /// A supervisor gave up, since its children had to be restarted too often.
+    /// A supervisor gave up, because its children had to be restarted too often.
     #[non_exhaustive]
     GaveUp {
-        /// The child that ended last.
+        /// The child that exited last.
         child: ChildName,
-        /// The reason of its end.
+        /// That child's exit reason.
         last: Box<ExitReason>,
-        /// The number of restarts that are allowed
+        /// The number of restarts that are allowed in the window `within`.
         max_restarts: u32,
-        /// in this time.
+        /// The length of the window in which restarts are counted.
         within: Duration,
     },
-    /// A supervisor ended because a significant child had.
+    /// A supervisor shut down because a significant child had exited.
     #[non_exhaustive]
     AutoShutdown {
         /// The child.
         child: ChildName,
-        /// The reason of its end.
+        /// The child's exit reason.
         last: Box<ExitReason>,
     },
-    /// The last handle of the actor's supervisor, or of one above that, was dropped: a
-    /// handle of a child does not keep them alive. Errors of messages to the child have
-    /// this reason; the child's own [`ExitReason`] is `Shutdown`.
+    /// The last handle of the actor's supervisor, or of a supervisor higher in the tree, was
+    /// dropped. A child's handle does not keep its supervisors alive. This reason appears in the
+    /// errors of messages to the child, whereas the child's own [`ExitReason`] is `Shutdown`.
     #[non_exhaustive]
     LastHandleDropped {
         /// The supervisor.
@@ -255,8 +255,8 @@ impl fmt::Display for Fate<'_> {
     }
 }
 
-/// The end of an actor, as [`Context::monitor`](crate::Context::monitor) and links
-/// report it. It displays as `Lamp#1 "hall": killed`.
+/// The exit of an actor, as [`Context::monitor`](crate::Context::monitor) and links report it. It
+/// displays as `Lamp#1 "hall": killed`.
 #[derive(Clone)]
 pub struct Exit(Arc<Notice>);
 
@@ -275,7 +275,7 @@ impl Exit {
         }))
     }
 
-    /// Returns the number of the actor that ended.
+    /// Returns the ID of the actor that exited.
     #[must_use]
     pub fn id(&self) -> ActorId {
         self.0.actor.id()
@@ -287,19 +287,19 @@ impl Exit {
         self.0.actor.name()
     }
 
-    /// Returns the actor's protocol, number and name.
+    /// Returns the actor's protocol, ID and name.
     #[must_use]
     pub fn actor(&self) -> &ActorLabel {
         &self.0.actor
     }
 
-    /// Returns the incarnation that ended, counted from 1: each restart makes a new one.
+    /// Returns the incarnation that exited, counted from 1: each restart makes a new one.
     #[must_use]
     pub fn incarnation(&self) -> u64 {
         self.0.incarnation
     }
 
-    /// Returns the reason of the end.
+    /// Returns the exit reason.
     #[must_use]
     pub fn reason(&self) -> &ExitReason {
         &self.0.reason

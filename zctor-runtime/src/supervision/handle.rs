@@ -79,29 +79,31 @@ impl<P: Supervisor> Handle<P> {
         counts
     }
 
-    /// Stops a child within the limit of its declaration, and does not restart it. Unless it is
-    /// temporary, it keeps its place, and [`restart_child`](Handle::restart_child) starts it
-    /// again. Like OTP's `supervisor:terminate_child/2`.
+    /// Stops a child within its shutdown timeout, and does not restart it. Unless the child is
+    /// temporary, the supervisor keeps it in its list, so that
+    /// [`restart_child`](Handle::restart_child) can start it again. Like OTP's
+    /// `supervisor:terminate_child/2`.
     ///
-    /// Its actor ends for good. A child that awaits this in a handler of its own waits for
-    /// itself: it gets [`ChildError::Deadlock`], and ends when the handler has returned.
+    /// The child's actor exits permanently. A child that awaits its own termination in a handler
+    /// would wait for itself, so it gets [`ChildError::Deadlock`], and exits when the handler has
+    /// returned.
     ///
     /// # Errors
-    /// If there is no such child, or the supervisor has ended.
+    /// If there is no such child, or the supervisor has exited.
     pub fn terminate_child(&self, child: impl Into<ChildName>) -> Administer {
         self.administer(Request::Terminate, child.into())
     }
 
-    /// Starts a child that was terminated, or has ended by itself and was not restarted. Like
+    /// Starts a child that was terminated, or has exited by itself and was not restarted. Like
     /// OTP's `supervisor:restart_child/2`, it does not retry a start that fails. Temporary
-    /// children, and dynamic ones that have ended by themselves, cannot be started again.
+    /// children, and dynamic ones that have exited by themselves, cannot be started again.
     ///
-    /// The child is another actor then. Handles of the old actor stay dead, and the accessor,
-    /// such as `shop.stock()`, returns a handle of the new one.
+    /// The started child is a new actor. Handles of the old actor stay dead, and the accessor, such
+    /// as `shop.stock()`, returns a handle of the new one.
     ///
     /// # Errors
-    /// If there is no such child, if it runs, is about to be restarted or does not start, or if
-    /// the supervisor has ended.
+    /// If there is no such child, if the child is running, is about to be restarted or does not
+    /// start, or if the supervisor has exited.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -128,30 +130,30 @@ impl<P: Supervisor> Handle<P> {
         self.administer(Request::Restart, child.into())
     }
 
-    /// Removes a child that does not run. Like OTP's `supervisor:delete_child/2`. A declared
-    /// child is back when the supervisor itself is restarted.
+    /// Removes a child that is not running. Like OTP's `supervisor:delete_child/2`. A declared
+    /// child returns when the supervisor itself is restarted.
     ///
     /// # Errors
-    /// If there is no such child, if it runs or is about to be restarted, or if the supervisor
-    /// has ended.
+    /// If there is no such child, if the child is running or is about to be restarted, or if the
+    /// supervisor has exited.
     pub fn delete_child(&self, child: impl Into<ChildName>) -> Administer {
         self.administer(Request::Delete, child.into())
     }
 
-    /// Starts another child behind all others, with a name that none of them has. It is the
-    /// first to stop. Like OTP's `supervisor:start_child/2`. When the supervisor itself is
-    /// restarted, it no longer has this child.
+    /// Adds a child under a name that no other child has, and starts it. The child comes after all
+    /// others, so it is the first to stop. Like OTP's `supervisor:start_child/2`. If the supervisor
+    /// itself is restarted, it forgets this child.
     ///
-    /// Unless it has another [`restart`](crate::Child::restart), a child made with
-    /// [`child_with`](crate::Spawn::child_with) is permanent, and one made of a single state,
-    /// with [`child`](crate::Spawn::child), temporary. Its [`mailbox`](crate::Child::mailbox)
-    /// has the capacity that it was given.
+    /// By default, a child made with [`child_with`](crate::Spawn::child_with) is permanent. A child
+    /// made with [`child`](crate::Spawn::child) is temporary, because it has only one state. Set
+    /// another restart type with [`restart`](crate::Child::restart), and the capacity of the
+    /// mailbox with [`mailbox`](crate::Child::mailbox).
     ///
     /// # Errors
-    /// If the name is taken, if the child does not start (it is not added then), if it is made of
-    /// a single state and not temporary, or if the supervisor has ended. A supervisor that is
-    /// being restarted starts nothing, and
-    /// [gives the child back](ChildError::SupervisorRestarting).
+    /// If the name is taken, if the child does not start (it is then not added), if the child has
+    /// only one state but is not temporary, or if the supervisor has exited. A supervisor that is
+    /// being restarted starts nothing, and [returns the child in the
+    /// error](ChildError::SupervisorRestarting).
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -186,8 +188,8 @@ impl<P: Supervisor> Handle<P> {
         StartChild::new(self.call(begin))
     }
 
-    /// Returns the supervisor, its children and theirs as they run now. It does not wait for
-    /// them: in a tree that changes meanwhile, each supervisor is shown as it was at some time.
+    /// Returns the supervision tree as it is running now. This method does not wait for the
+    /// supervisors, so if the tree is changing, each supervisor may be shown at a different moment.
     ///
     /// ```
     /// # use zctor::prelude::*;

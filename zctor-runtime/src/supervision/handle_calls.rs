@@ -114,15 +114,16 @@ impl Call {
 /// [`terminate_child`](Handle::terminate_child).
 ///
 /// # Cancel safety
-/// Dropped before it was polled, it does nothing. Dropped later, it is carried out all the same.
+/// If the future is dropped before its first poll, nothing happens. If it is dropped later, the
+/// command is still carried out.
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
 pub struct Administer(pub(crate) Call);
 
 impl Administer {
-    /// Waits on this thread.
+    /// Blocks this thread until the command is carried out.
     ///
     /// # Errors
-    /// The errors of the command. In a handler on a shared worker thread it fails at once, and
+    /// The errors of the command. In a handler on a shared worker thread it fails immediately, and
     /// the command is not sent.
     pub fn wait(self) -> Result<(), ChildError> {
         wait(self).unwrap_or_else(|refused| Err(ChildError::WaitInHandler(refused)))
@@ -144,11 +145,12 @@ impl fmt::Debug for Administer {
 }
 
 /// The start of a child: see [`start_child`](Handle::start_child), and the methods that
-/// `#[supervisor]` generates, such as `shop.start_visit(…)`. It is ready when the child's
+/// `#[supervisor]` generates, such as `shop.start_visit(…)`. The future completes when the child's
 /// `on_start` has returned.
 ///
 /// # Cancel safety
-/// Dropped before it was polled, it does nothing. Dropped later, the child is started all the same.
+/// If the future is dropped before its first poll, nothing happens. If it is dropped later, the
+/// child is still started.
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
 pub struct StartChild<Q>(Call, PhantomData<fn() -> Q>);
 
@@ -157,11 +159,11 @@ impl<Q: Protocol<Handle: From<Handle<Q>>>> StartChild<Q> {
         StartChild(call, PhantomData)
     }
 
-    /// Waits on this thread.
+    /// Blocks this thread until the child has started.
     ///
     /// # Errors
-    /// If the child does not start, or the supervisor has ended. In a handler on a shared worker
-    /// thread it fails at once, and the child is not started.
+    /// If the child does not start, or the supervisor has exited. In a handler on a shared worker
+    /// thread it fails immediately, and the child is not started.
     pub fn wait(self) -> Result<Q::Handle, ChildError> {
         wait(self).unwrap_or_else(|refused| Err(ChildError::WaitInHandler(refused)))
     }

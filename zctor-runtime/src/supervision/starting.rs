@@ -15,8 +15,8 @@ use crate::system::System;
 /// [`Supervisor::start`](crate::Supervisor::start).
 ///
 /// # Cancel safety
-/// Dropped before it was polled, it does nothing. Dropped later, the supervisor stops, as it has no
-/// handle.
+/// If the future is dropped before its first poll, nothing happens. If it is dropped later, the
+/// supervisor stops, because it has no handle.
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
 pub struct Starting<P: Protocol, S> {
     /// The system, the state of the supervisor, and the function that spawns it.
@@ -39,11 +39,11 @@ where
         }
     }
 
-    /// Waits on this thread.
+    /// Blocks this thread until the supervisor and its children have started.
     ///
     /// # Errors
-    /// If a child does not start: the error names it, and the reason. In a handler on a shared
-    /// worker thread it fails at once, and nothing is started.
+    /// If a child does not start: the error names the child and the reason. In a handler on a
+    /// shared worker thread it fails immediately, and nothing is started.
     pub fn wait(self) -> Result<P::Handle, StartError> {
         wait(self).unwrap_or_else(|refused| Err(StartError::WaitInHandler(refused)))
     }

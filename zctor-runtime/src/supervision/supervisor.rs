@@ -26,18 +26,18 @@ pub trait Supervisor: Protocol<Handle: From<Handle<Self>>> {
     #[doc(hidden)]
     const SUPERVISION: Supervision;
 
-    /// Starts a supervisor and all its children in the order of their declaration, each when
-    /// `on_start` of the one before it has returned. The future does nothing until it is
-    /// awaited, or waited for with `.wait()`.
+    /// Starts a supervisor and all its children in the order of their declaration, each after the
+    /// previous child's `on_start` has returned. The future does nothing until it is awaited, or
+    /// waited for with `.wait()`.
     ///
-    /// If a child does not start, those that were started are stopped in reverse, and the error
-    /// names the child, through all levels of a tree.
+    /// If a child does not start, the children that were already started are stopped in reverse
+    /// order. The error names the failed child, even in a nested supervisor.
     ///
-    /// The supervisor lives as long as a handle of it does;
-    /// [`detach`](Handle::detach) lets it live until its system shuts down. The
-    /// handle of a child does not hold it: after
-    /// `let hall = House::start(&system, plan).wait()?.hall();` the house and the
-    /// hall stop at once. Keep the handle of the house as well.
+    /// Keep the supervisor's handle, because the supervisor stops when its last handle is dropped,
+    /// and a child's handle does not keep it alive. For example, after
+    /// `let hall = House::start(&system, plan).wait()?.hall();` both the house and the hall stop
+    /// immediately. Alternatively, [`detach`](Handle::detach) keeps the supervisor alive until its
+    /// system shuts down.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -69,8 +69,8 @@ pub trait Supervisor: Protocol<Handle: From<Handle<Self>>> {
         Starting::new(system, state, |system, state| spawn(system, Plain(state)))
     }
 
-    /// Like [`start`](Supervisor::start), but a future makes the state: see
-    /// [`Spawn::spawn_from`](crate::Spawn::spawn_from). The children start when it is ready.
+    /// Like [`start`](Supervisor::start), but the state comes from a future: see
+    /// [`Spawn::spawn_from`](crate::Spawn::spawn_from). The children start when the state is ready.
     ///
     /// ```
     /// # use zctor::prelude::*;
