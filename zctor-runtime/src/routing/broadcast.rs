@@ -10,7 +10,7 @@ use crate::protocol::Protocol;
 /// [`ActorPool::broadcast`](crate::ActorPool::broadcast) and
 /// [`System::broadcast`](crate::System::broadcast).
 ///
-/// An actor that has refused the message has returned its copy.
+/// The copy of each actor that refused the message is returned in the report.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -66,13 +66,13 @@ impl<P: Protocol> Broadcast<P> {
 }
 
 impl<P> Broadcast<P> {
-    /// Returns the number of actors that have taken it.
+    /// Returns the number of actors that accepted the message.
     #[must_use]
     pub fn delivered(&self) -> usize {
         self.delivered
     }
 
-    /// Returns an error for each actor that has refused it.
+    /// Returns an error for each actor that refused the message.
     #[must_use]
     pub fn refused(&self) -> &[TellError<P>] {
         &self.refused
@@ -84,7 +84,7 @@ impl<P> Broadcast<P> {
         self.refused
     }
 
-    /// Returns true if all actors have taken it.
+    /// Returns true if all actors accepted the message.
     #[must_use]
     pub fn is_complete(&self) -> bool {
         self.refused.is_empty()

@@ -15,22 +15,21 @@ use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
 
 impl System {
-    /// Sends a message to any actor of its protocol, without waiting: the message's
-    /// type is its address. The live actors take turns, in the order in which they were
-    /// spawned. An actor that refuses the message, as it was stopped or its mailbox is full,
-    /// is skipped. The reply of an ask is discarded. Returns the actor that has taken
-    /// the message.
+    /// Sends a message to any one actor of its protocol, without waiting, and returns the ID of
+    /// that actor. The live actors take turns, in the order in which they were spawned. An actor is
+    /// skipped if it refuses the message, because it is stopping or its mailbox is full. If the
+    /// message is an ask, its reply is discarded.
     ///
-    /// Children of supervisors and workers of [pools](crate::ActorPool) take part. This
-    /// keeps no actor alive.
+    /// Supervised children and the workers of [pools](crate::ActorPool) can receive the message
+    /// too. This method keeps no actor alive.
     ///
-    /// The first such message makes an index of the actors by protocol, so a program
-    /// that sends none has no costs. A handle is faster, and names the receiver: for
-    /// services that all parts of a program know, a name
-    /// ([`whereis`](System::whereis)) or a pool is often better.
+    /// For a service that the whole program uses, a name ([`whereis`](System::whereis)) or a pool
+    /// is often better, because a handle is faster and identifies the receiver. The first call
+    /// builds an index of the actors by protocol, so a program that never sends this way pays
+    /// nothing.
     ///
     /// # Errors
-    /// If there is no such actor, or all refuse the message. The error has the message.
+    /// If there is no such actor, or all refuse the message. The error contains the message.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -88,8 +87,8 @@ impl System {
     /// without waiting.
     ///
     /// # Errors
-    /// If there is no such actor. The error has the message. Messages that only some
-    /// actors refuse are in the [`Broadcast`].
+    /// If there is no such actor. The error contains the message. Refusals by individual actors are
+    /// reported in the [`Broadcast`].
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -136,8 +135,8 @@ fn was_tried(first: ActorId, last: ActorId, next: ActorId) -> bool {
     }
 }
 
-/// The error of a message that no actor of its protocol has taken, with the message:
-/// see [`System::send`](crate::System::send).
+/// The error of a message that no actor of its protocol accepted. It contains the message. See
+/// [`System::send`](crate::System::send).
 ///
 /// It implements [`Error`](std::error::Error) for every protocol: messages need to be
 /// neither `Debug` nor `Sync`.
@@ -167,13 +166,13 @@ struct Inner<P> {
     message: Mutex<P>,
 }
 
-/// The reason why no actor has taken a message.
+/// The reason why no actor accepted a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum NotSent {
-    /// There is no actor of that protocol, or none that takes messages.
+    /// There is no actor of that protocol, or none that accepts messages.
     NoActor,
-    /// The mailboxes are full, so that it may work later.
+    /// The mailboxes are full, so a later retry may succeed.
     Full,
 }
 
@@ -210,7 +209,7 @@ impl<P> SendError<P> {
 
     /// Returns false: the message is in this error, so no handler got it.
     ///
-    /// The error of each send has this method: see
+    /// Every error of a send has this method: see
     /// [`AskError::may_have_been_handled`](crate::AskError::may_have_been_handled).
     #[must_use]
     pub fn may_have_been_handled(&self) -> bool {

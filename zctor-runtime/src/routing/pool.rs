@@ -15,20 +15,20 @@ use crate::messaging::handle::Handle;
 use crate::messaging::started_stopped::{Started, Stopped};
 use crate::routing::pool_selection::PoolWorkers;
 
-/// A handle of many supervised actors of one protocol, made by
+/// A pool of supervised actors of one protocol, which share a load. Create it with
 /// [`Counter::pool(&system, n, factory)`](crate::SpawnPool::pool).
 ///
-/// For each message a method chooses the worker that gets it:
+/// For each message, call one of these methods to choose the worker:
 ///
 /// | | chooses |
 /// |---|---|
-/// | [`next`](ActorPool::next) | one after the other |
-/// | [`least_loaded`](ActorPool::least_loaded) | the one with the fewest messages |
-/// | [`random`](ActorPool::random) | any of them |
-/// | [`by_key`](ActorPool::by_key) | always the same for the same key |
-/// | [`broadcast`](ActorPool::broadcast) | all of them |
+/// | [`next`](ActorPool::next) | each worker in turn (round robin) |
+/// | [`least_loaded`](ActorPool::least_loaded) | the worker with the fewest messages |
+/// | [`random`](ActorPool::random) | a random worker |
+/// | [`by_key`](ActorPool::by_key) | always the same worker for the same key |
+/// | [`broadcast`](ActorPool::broadcast) | all workers |
 ///
-/// The first four give the handle of a worker, so every typed method is there:
+/// The first four return the handle of a worker, so you can call any of its methods:
 /// `pool.next().add(5)?`, `pool.by_key(&user).get().await?`.
 ///
 /// ```
@@ -58,44 +58,43 @@ use crate::routing::pool_selection::PoolWorkers;
 /// # system.shutdown().wait() }
 /// ```
 ///
-/// # Workers that take no messages
+/// # Unavailable workers
 ///
-/// A worker that has ended for good is not chosen, nor one that was stopped and
-/// will be restarted (but [`by_key`](ActorPool::by_key) chooses it, as the key
-/// belongs to it). Its share goes to all others. If no worker takes messages, since
-/// the pool has ended, one of them is chosen, and its methods return the usual
-/// error. A worker may also end between the choice and the message, so any worker
-/// can return that error; [`tell`](ActorPool::tell) tries the others.
+/// The pool skips a worker that has exited permanently, or that was stopped and is waiting for its
+/// restart, and spreads that worker's share over the others. (But [`by_key`](ActorPool::by_key)
+/// still chooses a restarting worker, because the key belongs to it.) If no worker accepts
+/// messages, because the pool has exited, you get the handle of a dead worker, whose methods return
+/// the usual error. A worker can also exit between the choice and the send, so any worker can
+/// return that error. [`tell`](ActorPool::tell) then tries the other workers.
 ///
-/// A choice costs about as much as a tell, except for `least_loaded`, which costs as
-/// much for every eight workers. The handle of a worker can be used for many
-/// messages; to choose again for each only distributes them more evenly.
+/// Choosing a worker costs about as much as a tell, except that `least_loaded` costs that much for
+/// every eight workers. You can reuse a worker's handle for many messages. Choosing again for each
+/// message only spreads the load more evenly.
 ///
-/// Each worker has a mailbox of its own, and so it has its own circuit breakers
-/// and rate limits: four workers let four times as much through.
+/// Each worker has its own mailbox, circuit breakers and rate limits. So a pool of four workers
+/// admits four times the rate of `#[limit]`.
 ///
 /// # Supervision
 ///
-/// A pool is a supervisor with the strategy `one_for_one`, and its workers are
-/// permanent children: one that crashes, is killed or stops is restarted. It keeps
-/// its handle and its queued messages, and gets a new state from the factory, which
-/// is called with its index. After more than 3 restarts within 60 seconds
-/// (or the limit of the [builder](crate::SpawnPool::pool_builder)) the pool gives
-/// up: all its workers are stopped, and [`stopped`](ActorPool::stopped) says why.
+/// A pool is a supervisor with the strategy `one_for_one`, and its workers are permanent children:
+/// a worker that crashes, is killed or stops is restarted. The worker keeps its handle and its
+/// queued messages, and gets a new state from the factory, which is called with the worker's index.
+/// After more than 3 restarts within 60 seconds (or the limit of the
+/// [builder](crate::SpawnPool::pool_builder)) the pool gives up: all its workers are stopped, and
+/// [`stopped`](ActorPool::stopped) says why.
 ///
-/// By default the restarts of all workers add up, so a pool of 50 ends at its fourth
-/// crash in a minute, even if four different workers crashed. With
-/// [`max_restarts_per_worker`](crate::ActorPoolBuilder::max_restarts_per_worker) each
-/// worker has its own budget, and the pool gives up only if one worker keeps crashing.
+/// By default the restarts of all workers add up, so a pool of 50 gives up at its fourth crash in a
+/// minute, even if four different workers crashed. With
+/// [`max_restarts_per_worker`](crate::ActorPoolBuilder::max_restarts_per_worker) each worker has
+/// its own budget, and the pool gives up only if one worker keeps crashing.
 ///
-/// # Life
+/// # Lifetime
 ///
-/// A clone is the same pool. The pool stops when its last handle is dropped, unless
-/// [`detach`](ActorPool::detach) was called. Then all workers handle their queued
-/// messages, within their limit (5 seconds by default), and stop. (A pool that is
-/// stopped before its workers have started starts them first, as any actor handles
-/// the messages that it was sent before.) Handles of workers do not keep a pool
-/// alive.
+/// A clone refers to the same pool. The pool stops when its last handle is dropped, unless
+/// [`detach`](ActorPool::detach) was called. The handles of its workers do not keep it alive. When
+/// the pool stops, each worker handles its queued messages within its shutdown timeout (5 seconds
+/// by default), and exits. A pool that is stopped before its workers have started starts them
+/// first, so that they handle the messages that were already sent.
 pub struct ActorPool<P: Spawn> {
     supervisor: Handle<PoolOf<P>>,
     pub(crate) workers: Arc<PoolWorkers<P>>,
@@ -123,7 +122,7 @@ impl<P: Spawn> ActorPool<P> {
         self.read(<[Handle<P>]>::len)
     }
 
-    /// Returns true if it has no workers, which is never the case.
+    /// Returns false, because a pool always has at least one worker.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0
@@ -134,9 +133,9 @@ impl<P: Spawn> ActorPool<P> {
         self.all().into_iter().map(P::Handle::from)
     }
 
-    /// Returns the message counts of all workers together, also of former ones, and the
-    /// age of the pool. (Messages that a former worker returns to their senders are
-    /// not counted here, but by its own handle.)
+    /// Returns the sum of the message counts of all current and former workers, and the age of the
+    /// pool. Messages that a former worker returns to their senders are counted only by that
+    /// worker's handle.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -165,16 +164,15 @@ impl<P: Spawn> ActorPool<P> {
         }
     }
 
-    /// Waits until all workers that it started with have started. Messages can be sent
-    /// before.
+    /// Waits until the pool's initial workers have started. You can send messages before then.
     pub fn started(&self) -> Started<PoolOf<P>> {
         self.supervisor.started()
     }
 
-    /// Waits until the pool and all its workers have ended for good. Returns the
-    /// reason: [`ShutdownFor`](crate::ExitReason::ShutdownFor) with
-    /// [`GaveUp`](crate::ShutdownReason::GaveUp), if its workers had to be
-    /// restarted too often. Does not keep the pool alive.
+    /// Waits until the pool and all its workers have exited permanently, and returns the exit
+    /// reason. The reason is [`ShutdownFor`](crate::ExitReason::ShutdownFor) with
+    /// [`GaveUp`](crate::ShutdownReason::GaveUp) if the workers had to be restarted too often. The
+    /// future does not keep the pool alive.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -200,7 +198,7 @@ impl<P: Spawn> ActorPool<P> {
         self.supervisor.stop();
     }
 
-    /// Returns true if the pool has not ended.
+    /// Returns true if the pool has not exited.
     #[must_use]
     pub fn is_alive(&self) -> bool {
         self.supervisor.is_alive()
@@ -212,10 +210,9 @@ impl<P: Spawn> ActorPool<P> {
         self.supervisor.detach();
     }
 
-    /// Returns the handle of the pool's supervisor, for everything that can be done
-    /// with an actor, such as `ctx.monitor(pool.actor(), …)`, `name()`,
-    /// `kill()` and `downgrade()`, whose
-    /// [`upgrade`](crate::WeakHandle::upgrade) gives the pool again.
+    /// Returns the handle of the pool's supervisor, so that you can treat the pool like any actor:
+    /// for example `ctx.monitor(pool.actor(), …)`, `name()`, `kill()` or `downgrade()`. The weak
+    /// handle's [`upgrade`](crate::WeakHandle::upgrade) returns the pool again.
     #[must_use]
     pub fn actor(&self) -> &Handle<PoolOf<P>> {
         &self.supervisor

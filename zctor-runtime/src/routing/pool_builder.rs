@@ -23,24 +23,23 @@ use crate::routing::pool_supervisor::PoolState;
 use crate::system::System;
 use crate::system::registry::{AnyActor, Refusal};
 
-/// Makes pools of actors: `Counter::pool(&system, n, factory)`. Implemented for
-/// every protocol.
+/// Functions that spawn pools of actors: `Counter::pool(&system, n, factory)`. This trait is
+/// implemented for every protocol.
 pub trait SpawnPool: Spawn {
     /// Starts a pool with `size` workers. `factory` gets the index of a worker, from 0,
     /// and returns its state. It is called again for each restart.
     ///
-    /// Like [`Spawn::spawn`] it cannot fail: messages can be sent at once, and wait
-    /// for the workers. These start one after the other, and
-    /// [`ActorPool::started`] returns the result: if one does not start, the pool
-    /// ends. On a system that is shutting down the pool is dead from the start.
+    /// Like [`Spawn::spawn`], this function returns no error. You can send messages immediately,
+    /// and they wait until the workers have started. The workers start one by one, and if one fails
+    /// to start, the pool exits. [`ActorPool::started`] returns the result. If the system is
+    /// shutting down, the pool is dead from the start.
     ///
     /// All workers share one restart budget: the fourth crash within 60 seconds ends the
     /// pool, whatever its size. For a large pool, use [`pool_builder`](SpawnPool::pool_builder)
     /// with [`max_restarts_per_worker`](ActorPoolBuilder::max_restarts_per_worker).
     ///
     /// # Panics
-    /// If `size` is zero. [`pool_builder`](SpawnPool::pool_builder) has an error
-    /// for that.
+    /// If `size` is zero. [`pool_builder`](SpawnPool::pool_builder) returns an error instead.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -65,7 +64,7 @@ pub trait SpawnPool: Spawn {
         Self::pool_builder(factory).size(size).begin(system)
     }
 
-    /// Makes a pool with other settings than the default.
+    /// Returns a builder, to spawn a pool with options.
     ///
     /// ```
     /// # use std::time::Duration;
@@ -98,10 +97,9 @@ pub trait SpawnPool: Spawn {
         })
     }
 
-    /// Like [`pool`](SpawnPool::pool), for states that take time to make, or that may
-    /// fail, such as a connection: `factory` gets the index of a worker and returns a
-    /// future of a `Result<State, E>`. It is called again for each restart. See
-    /// [`Spawn::spawn_from`].
+    /// Like [`pool`](SpawnPool::pool), for states that are slow to create or can fail, such as a
+    /// connection. `factory` gets the index of a worker and returns a future of a
+    /// `Result<State, E>`. The factory is called again for each restart. See [`Spawn::spawn_from`].
     ///
     /// # Panics
     /// If `size` is zero.
@@ -142,8 +140,8 @@ pub trait SpawnPool: Spawn {
         Self::pool_builder_from(factory).size(size).begin(system)
     }
 
-    /// Makes a pool with other settings than the default, for states that a future
-    /// makes: see [`pool_from`](SpawnPool::pool_from).
+    /// Returns a builder for a pool whose states come from futures: see
+    /// [`pool_from`](SpawnPool::pool_from).
     fn pool_builder_from<F, T, S, E>(factory: F) -> ActorPoolBuilder<Self, S, F>
     where
         Self: HandledBy<S>,
@@ -205,8 +203,8 @@ where
     }
 
     /// Sets a name, like [`ActorBuilder::name`](crate::ActorBuilder::name):
-    /// `system.whereis::<PoolOf<Counter>>("…")` gives the pool. A named pool lives
-    /// without handles.
+    /// `system.whereis::<PoolOf<Counter>>("…")` finds the pool. A named pool stays alive without
+    /// handles.
     pub fn name(mut self, name: impl Into<Arc<str>>) -> Self {
         self.name = Some(name.into());
         self
@@ -224,9 +222,8 @@ where
         self
     }
 
-    /// Sets how many restarts of workers are allowed within the time of
-    /// [`within`](ActorPoolBuilder::within). With one more the pool gives up. 3 by
-    /// default.
+    /// Sets the restart budget: the pool gives up if its workers need more than `most` restarts in
+    /// the window [`within`](ActorPoolBuilder::within). The default is 3.
     ///
     /// All workers share this budget, whatever the size of the pool. To count each worker
     /// separately, use [`max_restarts_per_worker`](ActorPoolBuilder::max_restarts_per_worker).
@@ -277,23 +274,23 @@ where
         self
     }
 
-    /// Sets the time in which restarts are counted. 60 seconds by default.
+    /// Sets the window in which restarts are counted. 60 seconds by default.
     pub fn within(mut self, time: Duration) -> Self {
         self.pool.supervision.rules.within = time;
         self
     }
 
-    /// Sets a delay before each restart of a worker: `min` for the first, twice as
-    /// much for each one that follows, at most `max`. Up to a half of it is left out
-    /// at random. The worker's messages wait. No delay by default.
+    /// Sets an exponential backoff before each restart of a worker. The delay starts at `min`, and
+    /// doubles with each consecutive restart, up to `max`. Random jitter shortens it by up to half.
+    /// The worker's messages wait meanwhile. By default there is no delay.
     pub fn backoff(mut self, min: Duration, max: Duration) -> Self {
         self.pool.supervision = self.pool.supervision.backoff(min, max);
         self
     }
 
-    /// Sets how long a worker may take to handle its messages and stop, before it is
-    /// killed: at the end of the pool, or when a resize stops it. 5 seconds by default,
-    /// and no limit if the workers are supervisors.
+    /// Sets the shutdown timeout: how long a worker may take to handle its queued messages and stop
+    /// before it is killed. The timeout applies when the pool stops, and when a resize removes the
+    /// worker. The default is 5 seconds, or no timeout if the workers are supervisors.
     pub fn shutdown(mut self, limit: impl Into<Patience>) -> Self {
         self.pool.shutdown = Some(limit.into());
         self
@@ -302,8 +299,8 @@ where
     /// Starts the pool: see [`SpawnPool::pool`].
     ///
     /// # Errors
-    /// If the pool is to have no workers, its name is taken, or the system is
-    /// shutting down: the factory is given back.
+    /// If the size is zero, the name is taken, or the system is shutting down. The error contains
+    /// the factory.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -332,19 +329,17 @@ where
         Err(error(refusal, state.factory))
     }
 
-    /// Makes a pool that is the child of a supervisor or of another actor: see
-    /// [`PoolOf`](crate::PoolOf). Its workers are the children of the pool. A pool
-    /// that gives up counts as a child that was shut down, which its supervisor
-    /// restarts if it is permanent.
+    /// Prepares the pool as a child of a supervisor or of another actor: see
+    /// [`PoolOf`](crate::PoolOf). Its workers are the children of the pool. A pool that gives up
+    /// exits with a shutdown reason, so its supervisor restarts it only if it is permanent.
     ///
-    /// Until the pool has started it has one worker, which takes early messages. A
-    /// pool that is restarted has as many workers as set here, or more if it was
-    /// resized to more, and they keep their messages.
+    /// Until the pool has started, it has one worker, which receives any early messages. A
+    /// restarted pool has the size that is set here, or its previous size if it was resized to more
+    /// workers. The workers keep their queued messages.
     ///
-    /// It does not start if it is to have no workers. The capacity of the mailboxes of
-    /// a pool that the enum of its supervisor declares is that of
-    /// `#[child(mailbox = 64)]`: another [`mailbox`](ActorPoolBuilder::mailbox) is an
-    /// error there.
+    /// A pool of size zero does not start. If a supervisor's enum declares the pool, set the
+    /// capacity of the workers' mailboxes with `#[child(mailbox = 64)]`. Asking for a different
+    /// capacity with [`mailbox`](ActorPoolBuilder::mailbox) is an error there.
     pub fn child(self) -> Child<PoolOf<P>> {
         let capacity = self.pool.supervision.capacity;
         let mut child = <PoolOf<P> as Spawn>::child(self.pool);

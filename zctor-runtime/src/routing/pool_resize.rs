@@ -16,27 +16,28 @@ use crate::routing::pool::ActorPool;
 use crate::supervision::handle_calls::Call;
 
 impl<P: Spawn> ActorPool<P> {
-    /// Changes the number of workers while the pool runs. It starts when it is awaited,
-    /// or waited for with `.wait()`. Several resizes are carried out in their order.
+    /// Changes the number of workers while the pool runs. The resize starts when you await it or
+    /// call `.wait()`. Concurrent resizes are carried out in order.
     ///
     /// **More workers:** the new ones start one after the other, and can be chosen as
     /// soon as they have started. The resize is done when all have started.
     ///
-    /// **Fewer workers:** the last ones are no longer chosen, and are stopped all at
-    /// once. Each handles its queued messages, runs `on_stop`, and ends for good. The
-    /// resize is done when all have ended; after the limit for that (see
-    /// [`shutdown`](crate::ActorPoolBuilder::shutdown)) they are killed. No message is
-    /// lost silently: a sender that still has the handle of a stopped worker gets the
-    /// usual error with the message. Messages that a worker does not handle (since it
-    /// was killed, crashed meanwhile, or waited for a restart) are dropped and counted,
-    /// and asks end with `Stopped`.
+    /// **Fewer workers:** the last workers are no longer chosen, and are stopped together. Each
+    /// handles its queued messages, runs `on_stop`, and exits permanently, or is killed after the
+    /// [`shutdown`](crate::ActorPoolBuilder::shutdown) timeout. The resize is done when all have
+    /// exited.
     ///
-    /// A worker that awaits a resize that stops it waits for itself, and gets
+    /// No message is lost silently. A sender that still has the handle of a stopped worker gets the
+    /// usual error, with its message. If a worker cannot handle its queued messages, because it was
+    /// killed, crashed or was waiting for a restart, they are dropped and counted, and asks fail
+    /// with `Stopped`.
+    ///
+    /// A worker that awaits a resize that removes it would wait for itself, so it gets
     /// [`ResizeError::Deadlock`]. Restarts wait until a resize is done.
     ///
     /// # Errors
-    /// If the new number is zero, a worker does not start (then the pool has the workers
-    /// before it), or the pool has ended.
+    /// If `size` is zero, the pool has exited, or a new worker does not start. In the last case the
+    /// pool keeps the workers that started before the failed one.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -68,8 +69,8 @@ impl<P: Spawn> ActorPool<P> {
 /// A change of the number of workers: see [`ActorPool::resize`].
 ///
 /// # Cancel safety
-/// If it is dropped before the first poll, nothing happens. Later it is carried out
-/// in any case.
+/// If the future is dropped before its first poll, nothing happens. If it is dropped later, the
+/// resize is still carried out.
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
 pub struct Resize {
     pool: ActorLabel,
@@ -81,8 +82,8 @@ impl Resize {
     /// Blocks this thread until the resize is done.
     ///
     /// # Errors
-    /// The errors of the [resize](ActorPool::resize) itself; and at once, without a resize, in
-    /// a handler on a shared worker thread.
+    /// Returns the errors of the [resize](ActorPool::resize). In a handler on a shared worker
+    /// thread it fails immediately, without resizing.
     pub fn wait(self) -> Result<(), ResizeError> {
         wait(self).map_err(ResizeError::WaitInHandler)?
     }
@@ -124,7 +125,7 @@ impl fmt::Debug for Resize {
     }
 }
 
-/// The reason why a pool does not have the number of workers that it was asked for.
+/// The error of a failed resize.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub enum ResizeError {
@@ -141,16 +142,16 @@ pub enum ResizeError {
         worker: ChildName,
         /// The actor of this worker.
         actor: ActorLabel,
-        /// How it ended.
+        /// The worker's exit reason.
         reason: Box<ExitReason>,
     },
-    /// The pool has ended.
+    /// The pool has exited.
     Stopped {
         /// The pool.
         pool: ActorLabel,
     },
-    /// The resize was awaited in a handler or hook that the pool waits for, directly or
-    /// indirectly. It is carried out when that handler has returned.
+    /// The resize was awaited in a handler or hook that the pool waits for, directly or indirectly.
+    /// The resize is still carried out when that handler has returned.
     Deadlock {
         /// The pool.
         pool: ActorLabel,

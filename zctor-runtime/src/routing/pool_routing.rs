@@ -33,14 +33,13 @@ impl<P: Spawn> ActorPool<P> {
         P::Handle::from(self.choose(|workers| in_turn(workers, self.turn())))
     }
 
-    /// Returns the worker with the fewest messages, including the one that it handles.
-    /// Workers with the same number take turns.
+    /// Returns the worker with the fewest messages, including the one that it is handling. Workers
+    /// with the same number take turns.
     ///
-    /// It reads the counts of all workers. So it is worth it for messages that take
-    /// longer than that, and unequally long; for others, turns are as good. The counts
-    /// are roughly those of [`queued`](crate::Handle::queued): messages that a worker has fetched
-    /// together all count until it has handled the last of them. (These are at most
-    /// 128 in a lock-free mailbox.)
+    /// This method reads the counts of all workers, so use it if your messages take much longer
+    /// than that, and vary in duration. Otherwise round robin is as good. The counts are
+    /// approximate, as with [`queued`](crate::Handle::queued): messages that a worker has fetched
+    /// together (at most 128 in a lock-free mailbox) all count until it has handled the last one.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -70,8 +69,8 @@ impl<P: Spawn> ActorPool<P> {
         P::Handle::from(self.choose(|workers| least_loaded(workers, tie)))
     }
 
-    /// Returns a random worker, each with the same probability. The random numbers are
-    /// those of the system, so a simulation repeats its choices.
+    /// Returns a random worker, each with the same probability. The random numbers come from the
+    /// system, so a simulation repeats its choices.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -90,21 +89,20 @@ impl<P: Spawn> ActorPool<P> {
         P::Handle::from(self.choose(|workers| at_random(workers, random)))
     }
 
-    /// Returns the worker of a key: the same for equal keys, as long as the pool has the
-    /// same number of workers. So all messages of a user or an order, say, are handled
-    /// in order and by one state. A [`resize`](ActorPool::resize) from n to n + 1
-    /// workers moves one key in n + 1, all to the new worker.
+    /// Returns the worker for a key, by consistent hashing. Equal keys get the same worker as long
+    /// as the pool keeps its size. So all messages for one customer, for example, are handled in
+    /// order and by one state. A [`resize`](ActorPool::resize) from n to n + 1 workers moves one
+    /// key in n + 1, all to the new worker.
     ///
-    /// Keys are spread by the jump consistent hash of John Lamping and Eric Veach
-    /// ("A Fast, Minimal Memory, Consistent Hash Algorithm", 2014), over a hash
-    /// that has no secret and is the same in every run (FNV-1a, with the
-    /// finalizer of SplitMix64). So it is no protection against keys that are chosen to
-    /// meet at one worker. Types of the standard library may hash to another value
-    /// with another compiler. If data on a disk depends on the worker, use keys with a
-    /// [`Hash`] of your own.
+    /// Keys are spread by the jump consistent hash of John Lamping and Eric Veach ("A Fast, Minimal
+    /// Memory, Consistent Hash Algorithm", 2014), over a hash that has no secret and is the same in
+    /// every run (FNV-1a, with the finalizer of SplitMix64). So an attacker can choose keys that
+    /// all go to one worker. Standard library types may hash differently with another compiler
+    /// version, so if data on disk depends on the choice of worker, implement [`Hash`] for your
+    /// keys yourself.
     ///
-    /// If the worker has ended for good, another one replaces it until it has a
-    /// successor.
+    /// If the key's worker has exited permanently, another worker takes the key until the exited
+    /// worker is replaced.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -126,12 +124,12 @@ impl<P: Spawn> ActorPool<P> {
         P::Handle::from(self.choose(|workers| of_key(workers, number)))
     }
 
-    /// Sends the message to one worker, without waiting: to the next one, or, if that
-    /// refuses it, to another. The reply of an ask is discarded.
+    /// Sends the message to the next worker, without waiting. If that worker refuses the message,
+    /// the others are tried. If the message is an ask, its reply is discarded.
     ///
     /// # Errors
-    /// If all workers refuse it, as they have ended or are full. The error has the
-    /// message, and the reason of the last worker.
+    /// If all workers refuse the message, because they have exited or their mailboxes are full. The
+    /// error contains the message, and the last worker's reason.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -169,8 +167,8 @@ impl<P: Spawn> ActorPool<P> {
 
     /// Sends a clone of the message to each worker, without waiting.
     ///
-    /// This is not atomic: a worker that is added or stopped meanwhile may get it or
-    /// not, and messages of other senders may come between.
+    /// This is not atomic: a worker that is added or stopped meanwhile may or may not get the
+    /// message, and messages from other senders may be interleaved with it.
     ///
     /// ```
     /// # use zctor::prelude::*;

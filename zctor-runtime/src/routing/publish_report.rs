@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-/// The numbers of subscribers that have got a published value, and of those that have
-/// not: see [`Topic::publish`](crate::Topic::publish).
+/// The counts of subscribers that did and did not receive a published value: see
+/// [`Topic::publish`](crate::Topic::publish).
 ///
 /// `subscribers = delivered + dropped + gone`.
 ///
@@ -51,31 +51,30 @@ impl Published {
         self.delivered + self.dropped + self.gone
     }
 
-    /// Returns the number of mailboxes in which it was queued. A mailbox whose own
-    /// policy is to drop messages takes every value, and its actor counts those that it
-    /// drops.
+    /// Returns the number of mailboxes in which the value was queued. A mailbox whose own policy is
+    /// to drop messages accepts every value, and its actor counts the drops.
     #[must_use]
     pub fn delivered(&self) -> usize {
         self.delivered
     }
 
-    /// Returns the number of subscribers for which it was dropped, since their
-    /// mailboxes were full (or the functions that make their messages panicked). Each of
-    /// these actors counts it as [dropped](crate::Handle::dropped).
+    /// Returns the number of subscribers for which the value was dropped, because their mailboxes
+    /// were full (or the functions that make their messages panicked). Each of these actors counts
+    /// the value as [dropped](crate::Handle::dropped).
     #[must_use]
     pub fn dropped(&self) -> usize {
         self.dropped
     }
 
-    /// Returns the number of subscribers that were gone: they had stopped or ended, no
-    /// handle kept them alive, or they were unsubscribed at that moment.
+    /// Returns the number of subscribers that were gone: they had stopped or exited, no handle kept
+    /// them alive, or they were unsubscribed at that moment.
     #[must_use]
     pub fn gone(&self) -> usize {
         self.gone
     }
 
-    /// Returns the number of subscriptions that have ended since the value was dropped,
-    /// by [`Slow::Unsubscribe`](crate::Slow::Unsubscribe).
+    /// Returns the number of subscriptions that were cancelled because the value was dropped: see
+    /// [`Slow::Unsubscribe`](crate::Slow::Unsubscribe).
     #[must_use]
     pub fn unsubscribed(&self) -> usize {
         self.unsubscribed

@@ -15,30 +15,28 @@ use crate::routing::publish_report::Published;
 use crate::routing::topic_subscribers::{AnySubscriber as _, Slow, Subscribers, Subscription};
 use crate::system::System;
 
-/// Publishes values of the type `T` to all subscribers, whatever their protocols
-/// are.
+/// A publish-subscribe channel, which delivers values of type `T` to actors of any protocol.
 ///
-/// A topic with a name is found by it: see [`System::topic`]. A topic without a
-/// name is passed around like a handle. A clone is the same topic.
+/// Look up a named topic with [`System::topic`], or pass an unnamed topic around like a handle. A
+/// clone refers to the same topic.
 ///
 /// # Subscribers of a value
-/// A value goes to all actors that are subscribed when [`publish`](Topic::publish)
-/// begins. An actor that subscribes meanwhile does not get that value, but all that
-/// are published after [`subscribe`](Topic::subscribe) has returned. No value is
-/// kept for later subscribers.
+/// A value goes to all actors that are subscribed when [`publish`](Topic::publish) begins. An actor
+/// that subscribes meanwhile does not get that value, but gets all values that are published after
+/// [`subscribe`](Topic::subscribe) has returned. No value is kept for later subscribers.
 ///
 /// # Order
-/// A value is in the mailboxes when `publish` returns. So the values of one thread
-/// or one actor arrive at each subscriber in their order. Values that several
-/// threads publish at the same time may arrive in another order at each subscriber.
+/// A value is in the mailboxes when `publish` returns. So the values from one thread or one actor
+/// arrive at each subscriber in the order of publication. Values that several threads publish at
+/// the same time may arrive in a different order at each subscriber.
 ///
-/// # Life
-/// A subscription does not keep its subscriber alive, and ends with it. It belongs
-/// to the actor, not to its incarnation: an actor that its supervisor restarts gets
-/// the values that were published meanwhile.
+/// # Lifetime
+/// A subscription does not keep its subscriber alive, and ends when the subscriber exits
+/// permanently. It survives restarts, so an actor that its supervisor restarts gets the values that
+/// were published meanwhile.
 ///
-/// A topic without a name is gone with its last clone, whether or not it has
-/// subscribers; one with a name when it has neither clones nor subscribers.
+/// An unnamed topic is removed when its last clone is dropped, even if it has subscribers. A named
+/// topic is removed when it has neither clones nor subscribers.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -66,7 +64,7 @@ use crate::system::System;
 /// # system.shutdown().wait() }
 /// ```
 ///
-/// Actors of one protocol are a group if the topic publishes its messages:
+/// To address a group of actors of one protocol, publish the protocol's own messages:
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -108,16 +106,16 @@ impl<T: Clone + Send + 'static> Topic<T> {
     }
 
     /// Delivers all values that are published from now on to `recipient`, until the
-    /// [`Subscription`] is dropped or the actor has ended. Values for which its mailbox
-    /// has no room are dropped: see [`Slow::Drop`].
+    /// [`Subscription`] is dropped or the actor has exited. While the actor's mailbox is full,
+    /// values are dropped: see [`Slow::Drop`].
     ///
-    /// `session.recipient(Session::Push)` makes a message of each value. The publisher
-    /// calls it. If the actor has ended already, the subscription is not
-    /// [active](Subscription::is_active).
+    /// Create the recipient with, for example, `session.recipient(Session::Push)`. The publisher
+    /// calls `Session::Push` to convert each value into a message. If the actor has already exited,
+    /// the subscription is not [active](Subscription::is_active).
     ///
-    /// An actor that subscribes twice gets each value twice. An actor that may be
-    /// restarted keeps the subscription in its state rather than
-    /// [detaching](Subscription::detach) it, if it subscribes in `on_start`.
+    /// An actor that subscribes twice gets each value twice. So if a restartable actor subscribes
+    /// in `on_start`, keep the subscription in its state instead of
+    /// [detaching](Subscription::detach) it. Otherwise each restart adds another subscription.
     pub fn subscribe(&self, recipient: Recipient<T>) -> Subscription {
         self.subscribe_with(recipient, Slow::Drop)
     }
@@ -151,17 +149,16 @@ impl<T: Clone + Send + 'static> Topic<T> {
         self.subscribers.subscribe(&recipient, slow)
     }
 
-    /// Delivers a clone of `value` to every subscriber, one after the other. Returns
-    /// how many have got it. It never waits, neither for room in a mailbox nor for
-    /// other threads that publish or subscribe at the same time.
+    /// Delivers a clone of `value` to every subscriber, one after the other. Returns how many
+    /// subscribers received it. This method never waits, neither for a free slot in a mailbox nor
+    /// for other threads that publish or subscribe at the same time.
     ///
     /// A subscriber that was stopped and will be restarted by its supervisor gets no
     /// value in between, and stays subscribed.
     ///
     /// # Panics
-    /// If the clone panics. The remaining subscribers do not get the value. (If a
-    /// function that makes a message of it panics, the value is dropped for that
-    /// subscriber alone.)
+    /// If cloning the value panics, in which case the remaining subscribers do not get the value. A
+    /// panic in a recipient's conversion function only drops the value for that subscriber.
     pub fn publish(&self, value: T) -> Published {
         let subscribers = self.subscribers.current();
         let mut published = Published::default();
@@ -176,7 +173,7 @@ impl<T: Clone + Send + 'static> Topic<T> {
         published
     }
 
-    /// Returns the number of subscribers that have not ended.
+    /// Returns the number of subscribers that have not exited.
     #[must_use]
     pub fn subscriber_count(&self) -> usize {
         let subscribers = self.subscribers.current();
@@ -194,11 +191,11 @@ impl<T> Topic<T> {
 }
 
 impl System {
-    /// Returns the topic of this system with this name, for values of the type `T`. The
-    /// first call makes it, whether by a publisher or by a subscriber.
+    /// Returns the topic of this system with this name, for values of the type `T`. The first call
+    /// creates the topic, whether it comes from a publisher or a subscriber.
     ///
-    /// The name is free again when the topic has neither clones nor subscribers. Topics
-    /// and actors have separate names.
+    /// The name is free again when the topic has neither clones nor subscribers. Topics and actors
+    /// have separate namespaces.
     ///
     /// # Errors
     /// If there is a topic with this name whose values are of another type.

@@ -237,14 +237,14 @@ pub(crate) trait AnySubscriber: Send + Sync {
     fn is_active(&self) -> bool;
 }
 
-/// A subscription to a [`Topic`](crate::Topic). Its drop ends it.
+/// A subscription to a [`Topic`](crate::Topic). Dropping it unsubscribes.
 ///
-/// An actor that subscribes keeps it in its state: so it ends with that state, and
-/// the next incarnation may subscribe anew. It keeps neither the topic nor the
-/// subscriber alive, except for a subscriber on another node.
+/// Keep the subscription in the subscriber's state. It then ends with that state, and a restarted
+/// actor can subscribe again. A subscription keeps neither the topic nor the subscriber alive,
+/// except for a subscriber on another node.
 ///
-/// Values that are published after its drop do not arrive. Queued values still do,
-/// and so may a value that another thread publishes at the same time.
+/// Values that are published after the subscription is dropped do not arrive. Queued values still
+/// do, and so may a value that another thread publishes at the same time.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -278,9 +278,9 @@ pub(crate) trait AnySubscriber: Send + Sync {
 pub struct Subscription(Option<Weak<dyn AnySubscriber>>);
 
 impl Subscription {
-    /// Keeps the subscription until the subscriber's actor ends for good, also across
-    /// its restarts. [`Slow::Unsubscribe`](crate::Slow::Unsubscribe) and the end of a
-    /// topic without a name still end it.
+    /// Keeps the subscription until the subscriber's actor exits permanently, even across its
+    /// restarts. [`Slow::Unsubscribe`](crate::Slow::Unsubscribe) and the removal of an unnamed
+    /// topic still end the subscription.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -303,8 +303,8 @@ impl Subscription {
         self.0 = None;
     }
 
-    /// Returns true if values still arrive: [`Slow::Unsubscribe`](crate::Slow::Unsubscribe)
-    /// has not ended it, and the topic and the actor still exist.
+    /// Returns true if values still arrive: [`Slow::Unsubscribe`](crate::Slow::Unsubscribe) has not
+    /// ended the subscription, and the topic and the actor still exist.
     #[must_use]
     pub fn is_active(&self) -> bool {
         let subscriber = self.0.as_ref().and_then(Weak::upgrade);
@@ -328,8 +328,8 @@ impl fmt::Debug for Subscription {
     }
 }
 
-/// The policy of a topic for a subscriber whose mailbox is full, as a topic never
-/// waits. (A mailbox whose own policy is to drop messages is never full.)
+/// The policy of a topic for a subscriber whose mailbox is full. A policy is needed because a topic
+/// never waits. (A mailbox whose own policy is to drop messages is never full.)
 ///
 /// ```
 /// use zctor::Slow;
@@ -339,14 +339,12 @@ impl fmt::Debug for Subscription {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Slow {
-    /// The value is dropped for this subscriber. The publisher's report and the
-    /// subscriber's actor count it. The subscriber gets later values when it has room
-    /// for them.
+    /// The value is dropped for this subscriber. The publisher's report and the subscriber's actor
+    /// count it. The subscriber gets later values once its mailbox has a free slot.
     #[default]
     Drop,
-    /// The value is dropped and counted likewise, and the subscription ends. The report
-    /// has the number of such subscribers, and
-    /// [`EventKind::Unsubscribed`](crate::EventKind::Unsubscribed) is recorded for the
-    /// actor. For subscribers that must not miss a single value unnoticed.
+    /// The value is dropped and counted likewise, and the subscription ends. The report has the
+    /// number of such subscribers, and [`EventKind::Unsubscribed`](crate::EventKind::Unsubscribed)
+    /// is recorded for the actor. Use it for subscribers that must notice if they miss a value.
     Unsubscribe,
 }
