@@ -4,8 +4,8 @@
 use std::fmt;
 use std::time::{Duration, Instant};
 
-/// The limits of a batch, as in `#[batch(max = 100, within = "10ms")]`: its size, and the time that
-/// its first message waits.
+/// The limits of a batch, as in `#[batch(max = 100, within = "10ms")]`: its maximum size, and the
+/// longest time that its first message waits.
 ///
 /// ```
 /// use std::time::Duration;
@@ -32,7 +32,7 @@ impl BatchPlan {
         BatchPlan { max, within }
     }
 
-    /// Returns the number of messages with which the batch goes to its handler at once.
+    /// Returns the number of messages at which the batch goes to its handler immediately.
     #[must_use]
     pub const fn max(&self) -> usize {
         self.max

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 /// The settings of a [`CircuitBreaker`](crate::CircuitBreaker).
 ///
-/// Without a window the breaker counts failures in a row:
+/// Without a window the breaker counts consecutive failures:
 ///
 /// ```
 /// use std::time::Duration;
@@ -18,8 +18,8 @@ use std::time::Duration;
 /// assert_eq!(settings, BreakerSettings::default());
 /// ```
 ///
-/// With a window it uses the share of failures among the latest calls, or among the calls in a span
-/// of time:
+/// With a window it uses the failure rate among the latest calls, or among the calls in a span of
+/// time:
 ///
 /// ```
 /// use std::time::Duration;
@@ -86,14 +86,15 @@ impl BreakerSettings {
         self
     }
 
-    /// Uses the share of failures among the latest `calls`, and not failures in a row.
+    /// Opens the breaker by the failure rate of the latest `calls` calls, instead of by consecutive
+    /// failures.
     pub const fn calls(mut self, calls: u32) -> Self {
         self.window = Some(Window::Calls(calls));
         self
     }
 
-    /// Uses the share of failures among the calls that ended within the last `time`, and not failures
-    /// in a row. The window moves in steps of a tenth.
+    /// Opens the breaker by the failure rate of the calls that finished within the last `time`,
+    /// instead of by consecutive failures. The window slides in steps of a tenth of `time`.
     pub const fn time(mut self, time: Duration) -> Self {
         self.window = Some(Window::Time(time));
         self
@@ -106,29 +107,29 @@ impl BreakerSettings {
         self
     }
 
-    /// Sets the share of failures in the window, in percent, from which the breaker opens. By default
-    /// 50.
+    /// Sets the failure rate in the window, in percent, at which the breaker opens. By default 50.
     pub const fn rate(mut self, percent: u8) -> Self {
         self.rate = percent;
         self
     }
 
-    /// Sets the time from which a call counts as slow. Without a window, and in the half-open state, a
-    /// slow call counts as a failure. With a window, slow calls have a share of their own.
+    /// Sets the duration from which a call counts as slow. Without a window, and in the half-open
+    /// state, a slow call counts as a failure. With a window, slow calls are counted separately,
+    /// against `slow_rate`.
     pub const fn slow(mut self, limit: Duration) -> Self {
         self.slow = Some(limit);
         self
     }
 
-    /// Sets the share of slow calls in the window, in percent, from which the breaker opens. By default
-    /// 100.
+    /// Sets the share of slow calls in the window, in percent, at which the breaker opens. By
+    /// default 100.
     pub const fn slow_rate(mut self, percent: u8) -> Self {
         self.slow_rate = percent;
         self
     }
 
-    /// Sets how long the breaker stays open before it tries calls. A trial that takes longer than this
-    /// gives its place to the next call.
+    /// Sets how long the breaker stays open before it admits trial calls. A trial that takes longer
+    /// than this frees its slot for the next call.
     pub const fn recovery(mut self, time: Duration) -> Self {
         self.recovery = time;
         self
@@ -140,7 +141,7 @@ impl BreakerSettings {
         self
     }
 
-    /// Sets how many calls are tried at a time.
+    /// Sets how many trial calls may run concurrently while the breaker is half-open.
     pub const fn trials(mut self, trials: u32) -> Self {
         self.trials = trials;
         self
@@ -149,7 +150,7 @@ impl BreakerSettings {
     /// Checks that a breaker can have these settings.
     ///
     /// # Errors
-    /// The first mistake.
+    /// Returns the first invalid setting.
     pub const fn check(&self) -> Result<(), InvalidBreaker> {
         if self.failures == 0 {
             return Err(InvalidBreaker::NoFailures);

@@ -10,7 +10,7 @@ pub enum CircuitState {
     Closed,
     /// All calls are refused.
     Open,
-    /// A few calls are tried.
+    /// A limited number of trial calls are let through.
     HalfOpen,
 }
 
@@ -49,7 +49,7 @@ pub struct BreakerMetrics {
     pub succeeded: u64,
     /// Calls that have failed.
     pub failed: u64,
-    /// Of these two, the calls that were slow.
+    /// The succeeded and failed calls that were slow.
     pub slow: u64,
     /// Calls that counted neither as successes nor as failures.
     pub ignored: u64,
@@ -57,9 +57,9 @@ pub struct BreakerMetrics {
     pub rejected: u64,
     /// The number of times that the breaker has opened.
     pub opened: u64,
-    /// The calls in the window; without one, the failures in a row.
+    /// The number of calls in the window. Without a window, the number of consecutive failures.
     pub window_calls: u64,
-    /// Of these, the calls that have failed.
+    /// The failed calls among `window_calls`.
     pub window_failures: u64,
 }
 
@@ -78,8 +78,8 @@ impl BreakerMetrics {
 }
 
 impl CircuitOpen {
-    /// Returns how long the breaker stays open from now. None if that is unknown: the breaker was
-    /// opened by hand, or waits for the calls that it tries.
+    /// Returns how much longer the breaker stays open. Returns `None` if that is unknown, because
+    /// the breaker was opened manually or is waiting for its trial calls.
     #[must_use]
     pub fn retry_after(&self) -> Option<Duration> {
         self.retry_after

@@ -13,24 +13,26 @@ use crate::resilience::breaker_state::{
 use crate::util::catch_panic::{self, Contained};
 use crate::util::lock::lock;
 
-/// A circuit breaker: it lets calls through while they succeed, and refuses them at once when too
-/// many have failed. So callers do not wait for a service that is down, and the service can recover.
+/// A circuit breaker: it lets calls through while they succeed, and refuses them immediately when
+/// too many have failed. So callers do not wait for a service that is down, and the service can
+/// recover.
 ///
-/// `#[breaker(…)]` on an ask puts one in front of it. This type is for calls of any other kind.
-/// Clones share one state.
+/// `#[breaker(…)]` puts a breaker in front of an ask. Use this type directly for other calls, for
+/// example to a database. Clones share one state.
 ///
-/// - *Closed*, it lets all calls through. Too many failures open it: a number in a row, or a share of
-///   the latest calls or of the calls in a time window ([`BreakerSettings`]).
-/// - *Open*, it refuses all calls. When the recovery time is over, the next call makes it half-open.
-/// - *Half-open*, it tries a few calls, a limited number at a time, and refuses the rest. One failure
-///   opens it again, and enough successes close it. A trial that has not ended after the recovery
-///   time (it hangs, or its caller forgot it) gives its place to the next call. Its outcome still
-///   counts when it ends.
+/// - *Closed*: the breaker lets all calls through. It opens after too many consecutive failures, or
+///   if the failure rate in a window of calls or of time is too high ([`BreakerSettings`]).
+/// - *Open*: the breaker refuses all calls. When the recovery time has passed, the next call makes
+///   it half-open.
+/// - *Half-open*: the breaker admits a limited number of concurrent trial calls, and refuses the
+///   rest. One failure opens it again, and enough successes close it. A trial that has not finished
+///   within the recovery time, because it hangs or its caller forgot it, frees its slot for the
+///   next call. Its outcome still counts when it finishes.
 ///
 /// The outcome of a call counts only for the state in which the call was let through. A cancelled
-/// call counts neither as a success nor as a failure, and gives its place back.
+/// call counts neither as a success nor as a failure, and frees its trial slot.
 ///
-/// # How others do it
+/// # Comparison with other libraries
 ///
 /// The pattern is Michael Nygard's (*Release It!*, 2007). Where libraries
 /// disagree:
@@ -127,10 +129,10 @@ impl CircuitBreaker {
         }))
     }
 
-    /// Begins a call. Report its outcome to the result.
+    /// Begins a call. Report the outcome through the returned guard.
     ///
     /// # Errors
-    /// If the breaker refuses the call, which must not be made.
+    /// If the breaker refuses the call. Do not make the call then.
     pub fn begin(&self) -> Result<GuardedCall, CircuitOpen> {
         let admitted = self.step(BreakerMachine::admit)?;
         Ok(GuardedCall {
@@ -154,7 +156,8 @@ impl CircuitBreaker {
     /// Like [`call`](CircuitBreaker::call).
     ///
     /// # Cancel safety
-    /// If it is dropped before its end, the call counts neither as a success nor as a failure.
+    /// If the future is dropped before it completes, the call counts neither as a success nor as a
+    /// failure.
     pub async fn call_async<T, E>(
         &self,
         call: impl Future<Output = Result<T, E>>,
@@ -163,7 +166,8 @@ impl CircuitBreaker {
         guarded.end_with(call.await)
     }
 
-    /// Returns the state. After the recovery time a breaker is open until the next call.
+    /// Returns the state. A breaker whose recovery time has passed still reports that it is open
+    /// until the next call.
     #[must_use]
     pub fn state(&self) -> CircuitState {
         lock(&self.0.state).machine.state()
@@ -186,16 +190,16 @@ impl CircuitBreaker {
         self.step(|machine, _| machine.force_open());
     }
 
-    /// Closes the breaker, and begins to count anew. From then on its settings apply again.
+    /// Closes the breaker, and starts counting again. From then on its settings apply again.
     pub fn force_close(&self) {
         self.step(|machine, _| machine.force_close());
     }
 
     /// Calls `listener` once for each change of state, in order.
     ///
-    /// It is called by the thread that made the change, or by a thread that reports an earlier change
-    /// at that time. No lock is held, so it may use the breaker. It should be quick. A panic in it has
-    /// no consequence.
+    /// The listener is called by the thread that made the change, or by a thread that is still
+    /// reporting an earlier change, so keep it quick. No lock is held, so the listener may use the
+    /// breaker. A panic in the listener is caught and ignored.
     ///
     /// ```
     /// use std::sync::mpsc;
@@ -280,7 +284,8 @@ impl GuardedCall {
         self.end(Outcome::Failure);
     }
 
-    /// Reports an outcome that says nothing of the called service.
+    /// Reports an outcome that says nothing about the health of the called service, and so counts
+    /// as neither a success nor a failure.
     pub fn ignore(self) {
         self.end(Outcome::Ignored);
     }

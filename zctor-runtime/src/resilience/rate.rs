@@ -3,11 +3,11 @@
 use std::fmt;
 use std::time::Duration;
 
-/// A number of permits per time, as in `#[limit(100, per = "1s")]`.
+/// A number of permits per period, as in `#[limit(100, per = "1s")]`.
 ///
-/// It is a token bucket of `burst` permits. The bucket is full at first, and gets a permit back each
-/// `per / count`. So any span of time has at most `burst` permits and those that come back meanwhile,
-/// and in the long run there are `count` in each `per`. Times are rounded to whole nanoseconds.
+/// It is a token bucket of `burst` permits. The bucket starts full, and regains one permit every
+/// `per / count`. So any interval admits at most `burst` permits plus those regained during it, and
+/// the long-run rate is `count` per `per`. Times are rounded to whole nanoseconds.
 ///
 /// ```
 /// use std::time::Duration;
@@ -27,7 +27,8 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// Allows `count` in each `per`, and all of them at once after a quiet time.
+    /// Allows `count` permits in each period `per`. After an idle period, all `count` can be taken
+    /// together.
     pub const fn new(count: u32, per: Duration) -> Rate {
         Rate {
             count,
@@ -36,7 +37,7 @@ impl Rate {
         }
     }
 
-    /// Sets how many are allowed at once after a quiet time.
+    /// Sets the size of the bucket: how many permits can be taken together after an idle period.
     pub const fn burst(self, burst: u32) -> Rate {
         Rate { burst, ..self }
     }
@@ -62,7 +63,7 @@ impl Rate {
     /// Checks that a limiter can have this rate.
     ///
     /// # Errors
-    /// The first mistake.
+    /// Returns the first problem with the rate.
     pub const fn check(&self) -> Result<(), InvalidRate> {
         if self.count == 0 || self.burst == 0 {
             return Err(InvalidRate::Nothing);

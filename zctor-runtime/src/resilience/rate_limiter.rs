@@ -16,9 +16,10 @@ use crate::resilience::token_bucket::Bucket;
 use crate::util::lock::lock;
 use crate::util::wait_queue::{Ticket, WaitQueue};
 
-/// A rate limit: a number of permits per time. Clones share them.
+/// A rate limiter, which grants a number of permits per period. Clones share the permits.
 ///
-/// `#[limit(100, per = "1s")]` puts one in front of a message. This type is for anything else.
+/// `#[limit(100, per = "1s")]` puts a limiter in front of a message. Use this type directly for
+/// anything else, for example calls to an external API.
 ///
 /// ```
 /// use std::time::Duration;
@@ -83,7 +84,7 @@ impl RateLimiter {
     /// Takes a permit, if one is free.
     ///
     /// # Errors
-    /// [`Limited`], if none is.
+    /// [`Limited`], if no permit is free.
     pub fn try_acquire(&self) -> Result<(), Limited> {
         let mut state = lock(&self.0.state);
         if state.ended {
@@ -95,15 +96,15 @@ impl RateLimiter {
 
     /// Takes the next free permit, and waits until it may be used.
     ///
-    /// Permits are given in the order of the first polls. If the actor that the limit protects ends
-    /// meanwhile, the wait ends at once.
+    /// Permits are granted in the order of the first polls. If the actor that the limit protects
+    /// exits meanwhile, the future completes immediately.
     ///
     /// # Errors
-    /// Only when the system has shut down, since no time passes any more.
+    /// Only if the system has shut down, because its clock no longer runs.
     ///
     /// # Cancel safety
-    /// If it is dropped, it gives its permit to the next caller. Futures that wait already keep their
-    /// times.
+    /// If the future is dropped, its permit goes to the next caller. Futures that are already
+    /// waiting do not move up.
     pub fn acquire(&self) -> Acquire {
         Acquire {
             limiter: self.clone(),

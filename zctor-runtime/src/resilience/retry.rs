@@ -7,10 +7,10 @@ use crate::resilience::backoff::{Backoff, delay};
 /// A retry policy for [`IdempotentAsk::retry`](crate::IdempotentAsk::retry): the number of retries, and
 /// the delays before them.
 ///
-/// The delay doubles from `min` to `max`. Half of it is random, so that callers that failed together do
-/// not retry together ("equal jitter" of Marc Brooker, "Exponential Backoff And Jitter", AWS
-/// Architecture Blog, 2015). If a circuit breaker is open or a rate limit is reached for longer, the
-/// retry waits for that.
+/// The delay doubles from `min` to `max`. Half of each delay is random, so that callers that failed
+/// together do not retry together ("equal jitter" of Marc Brooker, "Exponential Backoff And
+/// Jitter", AWS Architecture Blog, 2015). If an open circuit breaker or a rate limit would refuse
+/// the ask for longer than the delay, the retry waits that long instead.
 ///
 /// ```
 /// use std::time::Duration;
@@ -31,7 +31,7 @@ pub struct Retry {
 }
 
 impl Retry {
-    /// Allows `times` retries after the first try, with delays from 100 ms to 10 s.
+    /// Allows `times` retries after the first attempt, with delays from 100 ms to 10 s.
     pub const fn times(times: u32) -> Retry {
         Retry {
             times,
@@ -41,14 +41,15 @@ impl Retry {
         }
     }
 
-    /// Sets the delay: `min` before the first retry, twice as long before each further one, and at most
-    /// `max`. If `min` is above `max`, it is always `max`.
+    /// Sets the delay: `min` before the first retry, twice as long before each further one, and at
+    /// most `max`. If `min` is above `max`, the delay is always `max`.
     pub const fn backoff(self, min: Duration, max: Duration) -> Retry {
         Retry { min, max, ..self }
     }
 
-    /// Limits the time of all tries together, counted from the start of the first. A try that exceeds
-    /// the limit ends with `Timeout`, and there is no delay for a retry that could not begin in time.
+    /// Sets an overall timeout for all attempts, counted from the start of the first. An attempt
+    /// that exceeds it fails with `Timeout`. If the next attempt could not start in time, the ask
+    /// fails immediately instead of waiting for the delay.
     pub const fn within(self, limit: Duration) -> Retry {
         let within = Some(limit);
         Retry { within, ..self }
