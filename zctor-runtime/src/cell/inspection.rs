@@ -30,13 +30,13 @@ pub struct StateText {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum StateError {
-    /// No living actor has this id.
+    /// No live actor has this id.
     NoSuchActor,
     /// The handlers of the actor have no `#[handlers(inspect)]`.
     NotInspectable,
-    /// The actor was not between two messages within the time limit.
+    /// The actor did not finish its current message before the timeout expired.
     Busy,
-    /// The function that writes the state returned an error, or panicked with this text.
+    /// The function that formats the state returned an error, or panicked with this message.
     Failed(String),
     /// `.wait()` was called in a handler.
     WaitInHandler(WaitInHandler),

@@ -12,7 +12,7 @@ use crate::resilience::breaker_state::CircuitChange;
 
 /// An event of a system: see [`System::events`](crate::System::events).
 ///
-/// It displays as one line for people.
+/// It displays as one human-readable line.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -59,58 +59,56 @@ pub(crate) struct Source {
 pub enum EventKind {
     /// The hook `on_start` of the actor has returned.
     Started,
-    /// The actor has ended for good. By then all its messages are handled or
-    /// dropped, and its name is free; [`stopped`](crate::Handle::stopped)
-    /// returns after this.
+    /// The actor has exited permanently. By then all its messages are handled or dropped, and its
+    /// name is free; [`stopped`](crate::Handle::stopped) returns after this event is recorded.
     Stopped(ExitReason),
-    /// An incarnation of the actor has ended, and its supervisor may give it
-    /// another.
+    /// An incarnation of the actor has exited, and its supervisor may restart the actor.
     Exited(ExitReason),
     /// A child of the supervisor has started, for the first time or again: its
     /// `on_start` has returned.
     #[non_exhaustive]
     ChildStarted {
-        /// Its name among its siblings.
+        /// The child's name among its siblings.
         child: ChildName,
         /// The actor.
         actor: ActorLabel,
     },
-    /// A child of the supervisor has ended, for good or until it is restarted.
+    /// A child of the supervisor has exited, permanently or until it is restarted.
     #[non_exhaustive]
     ChildExited {
-        /// Its name among its siblings.
+        /// The child's name among its siblings.
         child: ChildName,
         /// The actor.
         actor: ActorLabel,
-        /// How.
+        /// The child's exit reason.
         reason: ExitReason,
     },
-    /// A child of the supervisor could not be made: its factory panicked, or its name was
-    /// taken. (A child that fails in `on_start` has started to run, and has the events
-    /// `Crashed` and `ChildExited`.) There is an event for each try.
+    /// A child of the supervisor could not be created: its factory panicked, or its name was taken.
+    /// (A child that fails in `on_start` has started to run, and has the events `Crashed` and
+    /// `ChildExited`.) There is an event for each attempt.
     #[non_exhaustive]
     ChildNotStarted {
-        /// Its name among its siblings.
+        /// The child's name among its siblings.
         child: ChildName,
         /// The actor.
         actor: ActorLabel,
-        /// Why.
+        /// The reason why the child did not start.
         reason: ExitReason,
     },
-    /// A handler or a hook of the actor panicked, or returned an error.
+    /// A handler or a hook of the actor panicked, or returned an undeclared error.
     Crashed(Crash),
-    /// Messages of the actor were dropped that it had not handled.
+    /// Messages to the actor were dropped without being handled.
     #[non_exhaustive]
     Dropped {
         /// Their variant.
         message: &'static str,
-        /// Why.
+        /// The reason why they were dropped.
         reason: DropReason,
-        /// The number of messages: those that were dropped one after the other for the same
-        /// reason are one event, unless the first was read by then.
+        /// The number of messages. Consecutive drops for the same reason are merged into one event,
+        /// unless the event for the first drop was already read.
         count: u64,
     },
-    /// Asks were skipped, since their callers had gone before their turn came.
+    /// Asks were skipped, because their callers had stopped waiting before their turn came.
     #[non_exhaustive]
     Skipped {
         /// Their variant.
@@ -118,13 +116,12 @@ pub enum EventKind {
         /// The number of asks, as with `Dropped`.
         count: u64,
     },
-    /// The circuit breaker of one of its messages has opened, half-opened or
-    /// closed.
+    /// The circuit breaker of one of the actor's variants has opened, half-opened or closed.
     #[non_exhaustive]
     Circuit {
         /// The variant with `#[breaker]`.
         message: &'static str,
-        /// From which state to which.
+        /// The old and the new state.
         change: CircuitChange,
     },
     /// The actor was too slow for a topic that it had subscribed to with
@@ -145,16 +142,16 @@ pub enum EventKind {
         /// The time since it began to block.
         so_long: Duration,
     },
-    /// The actor was killed, but blocks its thread: it counts as dead.
+    /// The actor was killed, but still blocks its thread, and is now considered dead.
     #[non_exhaustive]
     GivenUp {
         /// Its current activity.
         place: Place,
     },
-    /// The system has shut down, but not in time.
+    /// The system has shut down, but not within its shutdown timeout.
     #[non_exhaustive]
     ShutdownFailed {
-        /// Its limit.
+        /// The shutdown timeout.
         limit: Duration,
         /// The actors that had to be killed.
         killed: Arc<[ActorLabel]>,
@@ -162,7 +159,7 @@ pub enum EventKind {
         stuck: Arc<[ActorLabel]>,
     },
     /// This reader was too slow, and has missed this number of events. Other readers may have
-    /// got them.
+    /// received them.
     Missed(u64),
     /// The actor waited in a cycle with others, and its wait ends with an error.
     #[non_exhaustive]
@@ -178,17 +175,17 @@ pub enum EventKind {
 pub enum DropReason {
     /// The mailbox was full, and its policy is to drop.
     Overflow,
-    /// The actor has ended.
+    /// The actor has exited.
     Ended,
-    /// A newer message has taken its place: see `#[latest]`.
+    /// A newer message has replaced it: see `#[latest]`.
     Replaced,
     /// The actor is on another node, and the tell is not known to have reached its mailbox.
     Lost,
 }
 
 impl Event {
-    /// Returns the place in the order of all events that any reader wanted, from 1. For
-    /// [`EventKind::Missed`] it is that of the last one missed.
+    /// Returns the sequence number of this event, from 1, among all events that any reader wanted.
+    /// For [`EventKind::Missed`] it is the number of the last missed event.
     #[must_use]
     pub fn number(&self) -> u64 {
         self.number

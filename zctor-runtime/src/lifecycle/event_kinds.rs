@@ -5,8 +5,8 @@ use std::ops::{BitOr, BitOrAssign};
 
 use crate::exit::{ExitReason, ShutdownReason};
 
-/// A set of kinds of events, for [`System::events_of`](crate::System::events_of). Sets are joined
-/// with `|`. Some events are in two sets; a reader gets them once.
+/// A set of kinds of events, for [`System::events_of`](crate::System::events_of). Combine sets with
+/// `|`. Some events are in two sets; a reader still gets each event only once.
 ///
 /// ```
 /// use zctor::EventKinds;
@@ -32,7 +32,7 @@ const NAMES: [&str; 9] = [
 ];
 
 impl EventKinds {
-    /// No event. Its reader only learns of the end of the system.
+    /// No events. A reader learns only that the system has shut down.
     pub const NONE: EventKinds = EventKinds(0);
     /// `Started` and `ChildStarted`.
     pub const STARTS: EventKinds = EventKinds(1);

@@ -6,11 +6,13 @@ use std::time::Duration;
 
 /// The message counts of an actor: see [`Handle::stats`](crate::Handle::stats).
 ///
-/// No message is lost silently: whenever the actor is idle, or has ended, and no message is
-/// being sent, `sent = handled + dropped + returned + queued`, where `sent` is what its senders
-/// count. In between, messages on their way may be counted in two places: those that the actor
-/// fetched together with the one in hand are still counted as queued when they are handled. One
-/// that an actor is just taking out of a mailbox with a capacity may be counted in none.
+/// No message is lost silently: whenever the actor is idle, or has exited, and no message is being
+/// sent, `sent = handled + dropped + returned + queued`, where `sent` is what its senders count.
+///
+/// While the actor is busy, the counts are approximate. A message can be counted twice, because
+/// messages that the actor fetched together with the current one still count as queued after they
+/// are handled. A message that the actor is just taking out of a bounded mailbox may not be counted
+/// at all.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -110,24 +112,24 @@ impl Stats {
         self.failed
     }
 
-    /// Returns the number of messages that were accepted and then dropped: by an overflow
-    /// policy, or because the actor ended before it came to them.
+    /// Returns the number of messages that were accepted and then dropped: by an overflow policy,
+    /// or because the actor exited before it handled them.
     #[must_use]
     pub fn dropped(&self) -> u64 {
         self.dropped
     }
 
-    /// Returns the number of asks that were skipped when their turn came, because their callers
-    /// had gone. They count as handled.
+    /// Returns the number of asks that were skipped when their turn came, because their callers had
+    /// stopped waiting. They count as handled.
     #[must_use]
     pub fn skipped(&self) -> u64 {
         self.skipped
     }
 
-    /// Returns the number of messages that were refused and returned to their senders: since the
-    /// mailbox was full, the actor was stopped, an ask timed out before the mailbox had room, or by
-    /// a rate limit or a circuit breaker. (A message that is dropped before it is queued, such as
-    /// that of a tell that is not awaited to its end, does not count.)
+    /// Returns the number of messages that were refused and returned to their senders: because the
+    /// mailbox was full, the actor was stopped, an ask timed out while waiting for a free slot, or
+    /// a rate limit or a circuit breaker refused them. A message that is dropped before it is
+    /// queued does not count, for example the message of a cancelled tell.
     #[must_use]
     pub fn returned(&self) -> u64 {
         self.returned

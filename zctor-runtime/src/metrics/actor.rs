@@ -17,37 +17,37 @@ use crate::util::lock::lock;
 /// A handler that takes so many nanoseconds is timed in any case.
 const SLOW: u64 = 1_000_000;
 
-/// The times and the mail of one actor, in a system with metrics.
+/// The timings and queued messages of one actor, in a system with metrics.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ActorMetrics {
-    /// The time of all its handlers; an estimate if metrics are sampled.
+    /// The total run time of the actor's handlers. It is an estimate if metrics are sampled.
     pub handling_total: Duration,
-    /// The longest time of a handler that was measured.
+    /// The longest measured run time of a handler.
     pub handling_max: Duration,
-    /// The number of calls that `handling_total` stands for.
+    /// The number of calls that `handling_total` represents.
     pub handling_count: u64,
-    /// The message that it handles now.
+    /// The message that the actor is handling now.
     pub in_hand: Option<InHand>,
     /// The variants that wait in its mailbox, each with its number of messages.
     pub mail: Vec<(&'static str, u64)>,
     /// The age of its oldest waiting message. If metrics are sampled it may be too low, at most by
     /// the time between two snapshots.
     pub oldest_mail: Option<Duration>,
-    /// A key of that message. It differs in a later snapshot if the message has left the mailbox,
-    /// which a sampled age does not show.
+    /// A key that identifies the oldest waiting message. Compare it between two snapshots to see
+    /// whether that message has left the mailbox, which a sampled age does not show.
     pub oldest_mail_key: Option<u64>,
-    /// The number of dropped messages, without those that a newer one has replaced.
+    /// The number of dropped messages, excluding those that a newer one has replaced.
     pub lost: u64,
 }
 
-/// The message that an actor handles.
+/// The message that an actor is handling.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct InHand {
     /// The name of the variant.
     pub message: &'static str,
-    /// The call of its handler, as the time since the start of the system.
+    /// When the handler was called, as the time since the start of the system.
     pub since: Duration,
 }
 

@@ -28,7 +28,7 @@ pub(crate) mod watched;
 /// One message in so many is timed.
 const SAMPLE: u32 = 64;
 
-/// The way in which a system measures its messages: see
+/// How a system measures its messages: see
 /// [`SystemBuilder::metrics`](crate::SystemBuilder::metrics).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -39,8 +39,8 @@ pub enum Metrics {
     /// handlers that take longer than a millisecond.
     #[default]
     Sampled,
-    /// Every message is counted and timed. That costs two readings of the clock for the handler,
-    /// and one for the sender: several times as much as the tell itself.
+    /// Every message is counted and timed. That costs two clock reads for the handler, and one for
+    /// the sender: several times as much as the tell itself.
     Exact,
 }
 

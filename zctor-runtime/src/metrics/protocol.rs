@@ -11,13 +11,13 @@ use crate::metrics::clock::MeterClock;
 use crate::metrics::handled::HandledCounts;
 use crate::metrics::times::{SharedTimes, Times};
 
-/// The totals of all actors of a protocol, living or ended.
+/// The totals of all actors of a protocol, live or exited.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ProtocolMetrics {
     /// The name of the enum. Two protocols may have the same name.
     pub name: &'static str,
-    /// The number of actors that live.
+    /// The number of live actors.
     pub actors: u64,
     /// The number of actors that were spawned.
     pub spawned: u64,
@@ -26,7 +26,8 @@ pub struct ProtocolMetrics {
     /// The number of dropped messages: those of all variants, and values of topics and recipients
     /// that were dropped before a message was made of them.
     pub dropped: u64,
-    /// The number of messages that were refused, and returned to their senders, also to `or_drop`.
+    /// The number of messages that were refused, and returned to their senders, including those
+    /// that `or_drop` then discarded.
     pub returned: u64,
     /// One entry for each variant, in the order of the enum.
     pub messages: Vec<MessageMetrics>,
@@ -43,15 +44,16 @@ pub struct MessageMetrics {
     pub handled: u64,
     /// The number of handlers that crashed, or answered with their declared error.
     pub failed: u64,
-    /// The number of messages that were accepted and dropped: by an overflow policy, or at the end
-    /// of their actor. Items of streams at an orderly stop do not count.
+    /// The number of messages that were accepted and dropped: by an overflow policy, or because
+    /// their actor exited. Stream items that are dropped at an orderly stop do not count.
     pub dropped: u64,
     /// The number of `#[latest]` messages that a newer one has replaced.
     pub replaced: u64,
-    /// The time from the call of a handler to its end, with all that it awaits. A batch is one
-    /// call.
+    /// The time from the call of a handler until it returns, including everything that it awaits. A
+    /// batch is one call.
     pub handling: Times,
-    /// The time in the mailbox. Messages of timers, pipes and monitors have none.
+    /// The time that messages waited in the mailbox. It is not measured for messages from timers,
+    /// pipes and monitors.
     pub waiting: Times,
 }
 

@@ -88,7 +88,8 @@ impl Times {
         (self.first..).zip(self.counts.iter().copied())
     }
 
-    /// Returns the number of messages that the figures stand for.
+    /// Returns the number of messages that this distribution represents, including those that were
+    /// not sampled.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.count
@@ -100,7 +101,7 @@ impl Times {
         self.timed
     }
 
-    /// Returns true if the timed messages also stand for others.
+    /// Returns true if only a sample of the messages was timed.
     #[must_use]
     pub fn is_sampled(&self) -> bool {
         self.timed < self.count
@@ -125,8 +126,8 @@ impl Times {
         Duration::from_nanos(self.max)
     }
 
-    /// Returns the time that `percent` in 100 messages did not exceed, with an error of 3 %:
-    /// `percentile(99.0)`. From 100 on it is the maximum.
+    /// Returns a percentile, with an error of 3 %. For example, `percentile(99.0)` is the time that
+    /// 99 % of the messages did not exceed. For 100 or more it returns the maximum.
     #[must_use]
     pub fn percentile(&self, percent: f64) -> Duration {
         let rank = (self.count as f64 * percent / 100.0).ceil() as u64;
@@ -148,7 +149,7 @@ impl Times {
         self.counts.iter().take(buckets).sum()
     }
 
-    /// Returns the times that were added after an `earlier` reading of the same figure. Their
+    /// Returns the times that were added after an `earlier` reading of the same metric. Their
     /// maximum may be 6 % too high.
     #[must_use]
     pub fn since(&self, earlier: &Times) -> Times {

@@ -7,7 +7,7 @@ use crate::metrics::times::Times;
 /// The number of last messages that are kept.
 const RECENT: usize = 32;
 
-/// The messages of one actor since it is watched: see [`System::watch`](crate::System::watch).
+/// The messages of one actor since the watch began: see [`System::watch`](crate::System::watch).
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Watched {
@@ -25,12 +25,12 @@ pub struct Watched {
 pub struct HandledMessage {
     /// The name of the variant.
     pub message: &'static str,
-    /// The call of its handler, as the time since the start of the system.
+    /// When the handler was called, as the time since the start of the system.
     pub began: Duration,
-    /// Its time in the mailbox. None for batches and messages of the actor itself, and for most
-    /// that were sent before the watch began.
+    /// How long the message waited in the mailbox. `None` for batches, for messages that the actor
+    /// sent to itself, and for most messages that were sent before the watch began.
     pub waited: Option<Duration>,
-    /// The time of its handler.
+    /// The run time of the handler.
     pub took: Duration,
     /// True if the handler crashed, or answered with its declared error.
     pub failed: bool,

@@ -13,30 +13,31 @@ use crate::resilience::breaker_state::CircuitState;
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ActorSnapshot {
-    /// Its protocol, id and name.
+    /// The actor's protocol, ID and name.
     pub label: ActorLabel,
-    /// Its supervisor, its pool, or the actor that has spawned it with `spawn_child`. The parent
-    /// is in the same snapshot, and has a lower id.
+    /// The actor's supervisor, its pool, or the actor that spawned it with `spawn_child`. The
+    /// parent is in the same snapshot, and has a lower id.
     pub parent: Option<ActorId>,
     /// Its name among the children of its supervisor or pool.
     pub child_name: Option<ChildName>,
     /// Its role in the tree.
     pub role: Role,
-    /// The stage of its life.
+    /// The actor's lifecycle stage.
     pub state: ActorState,
-    /// The hook that it is in: `on_start`, `on_restart` or `on_stop`. The start and the stop of its
-    /// children may count as part of it.
+    /// The hook that the actor is running: `on_start`, `on_restart` or `on_stop`. Starting and
+    /// stopping its children may count as part of the hook.
     pub hook: Option<&'static str>,
-    /// True if it has a thread of its own.
+    /// True if the actor has a dedicated thread.
     pub dedicated: bool,
     /// The capacity of its mailbox, if that is bounded. A pool has none; its workers may.
     pub capacity: Option<usize>,
     /// Its message counts and its age. The counts of a pool do not include its workers.
     pub stats: Stats,
     /// The number of messages that have left its mailbox, and wait in or behind an open batch.
-    /// `stats` counts them as queued; the mail of `metrics` does not have them.
+    /// `stats` counts them as queued, but `metrics` does not.
     pub collected: u64,
-    /// The number of states that it has had under this id. A child that was replaced begins anew.
+    /// The number of states that the actor has had under this ID. A child that was replaced by a
+    /// new actor starts counting again.
     pub incarnation: u64,
     /// The number of times that its supervisor has started it again, for any reason.
     pub restarts: u64,
@@ -44,17 +45,18 @@ pub struct ActorSnapshot {
     /// with [`max_restarts_per_worker`](crate::ActorPoolBuilder::max_restarts_per_worker), whose
     /// workers share no limit.
     pub restart_budget: Option<RestartBudget>,
-    /// The [`left`](RestartBudget::left) of its supervisor, or of its own budget in a pool that has
-    /// one for each worker. None for an actor that is never restarted: one without a supervisor, or
-    /// a temporary child.
+    /// How many restarts are [`left`](RestartBudget::left) in the budget of the actor's supervisor,
+    /// or in the actor's own budget if its pool has one for each worker. `None` for an actor that
+    /// is never restarted, because it has no supervisor or is a temporary child.
     pub restarts_left: Option<u32>,
-    /// The actors that it waits for: at most 64 of a handler. Waits in piped futures do not block
-    /// the actor, and are not listed.
+    /// The actors that this actor is waiting for, at most 64 for one handler. Waits in piped
+    /// futures do not block the actor, and are not listed.
     pub waits_for: Vec<WaitsFor>,
     /// The variants with `#[breaker]`, and the states of their breakers. After its recovery time a
     /// breaker is shown as half open, as the next call would find it.
     pub breakers: Vec<(&'static str, CircuitState)>,
-    /// Its times, its mail by variant and the message in hand. None if metrics are off.
+    /// The actor's timings, its queued messages by variant, and its current message. `None` if
+    /// metrics are off.
     pub metrics: Option<ActorMetrics>,
 }
 
@@ -74,27 +76,29 @@ pub enum Role {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum ActorState {
-    /// It is reserved, or its first start has not ended.
+    /// The actor is reserved, or has not finished its first start.
     Starting,
-    /// It handles messages, or waits for them.
+    /// The actor handles messages, or waits for them.
     Running,
-    /// It takes no messages for now: see [`pause_actor`](crate::System::pause_actor).
+    /// The actor handles no messages for now: see [`pause_actor`](crate::System::pause_actor).
     Paused,
-    /// It is stopped for a restart, waits for its next state, or starts with that state.
+    /// The actor is stopping for a restart, is waiting for its next state, or is starting with that
+    /// state.
     Restarting,
-    /// It was stopped or killed, or has crashed, and has not ended yet.
+    /// The actor was stopped or killed, or has crashed, and has not exited yet.
     Stopping,
 }
 
-/// The restart limit of a supervisor, and the rest of it.
+/// The restart limit of a supervisor, and how much of it is left.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RestartBudget {
-    /// The restarts that it would make now. At 0 it gives up when a child needs one.
+    /// The number of restarts that the supervisor may still make now. At 0 it gives up when a child
+    /// needs a restart.
     pub left: u32,
     /// The restarts that are allowed in any period of the length `within`.
     pub max: u32,
-    /// The time for which a restart counts.
+    /// The length of the window in which restarts are counted.
     pub within: Duration,
 }
 
@@ -102,10 +106,10 @@ pub struct RestartBudget {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WaitsFor {
-    /// The awaited actor. It may have ended, or belong to another system.
+    /// The awaited actor. It may have exited, or belong to another system.
     pub actor: ActorLabel,
-    /// The variant for [`WaitKind::Answer`] and [`WaitKind::Capacity`], and a text such as "start
-    /// a child" for [`WaitKind::Command`].
+    /// The variant for [`WaitKind::Answer`] and [`WaitKind::Capacity`], and a description such as
+    /// "start a child" for [`WaitKind::Command`].
     pub message: &'static str,
     /// The awaited event.
     pub kind: WaitKind,
@@ -115,17 +119,17 @@ pub struct WaitsFor {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum WaitKind {
-    /// The answer to an ask.
+    /// The reply to an ask.
     Answer,
-    /// Room in a full mailbox.
+    /// A free slot in a full mailbox.
     Capacity,
-    /// The start of the actor. A supervisor handles messages while it waits for that of a child.
+    /// The start of the actor. A supervisor handles messages while it waits for a child to start.
     Start,
-    /// The end of the actor. A supervisor handles messages while it waits for that of a child.
+    /// The exit of the actor. A supervisor handles messages while it waits for a child to exit.
     End,
-    /// The end of a command to a supervisor.
+    /// The completion of a command to a supervisor.
     Command,
-    /// A state from its supervisor, for its start or restart.
+    /// A new state from the actor's supervisor, for a start or restart.
     Supervisor,
 }
 

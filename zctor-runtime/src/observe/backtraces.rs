@@ -27,21 +27,22 @@ struct Capture {
     last: Mutex<HashMap<String, Instant>>,
 }
 
-/// A guard: panics of actors have backtraces while it lives. See [`System::capture_backtraces`].
+/// A guard that enables backtraces for the panics of actors, until it is dropped. See
+/// [`System::capture_backtraces`].
 #[must_use = "backtraces are captured until it is dropped"]
 pub struct Backtraces {
     _capture: Arc<Capture>,
 }
 
 impl System {
-    /// Gives crashes by panics a [`location`](crate::Crash::location) and a
+    /// Makes each crash that a panic causes record a [`location`](crate::Crash::location) and a
     /// [`backtrace`](crate::Crash::backtrace), until the last guard of this system is dropped. Each
-    /// location gets at most one backtrace a second, by the clock of the system, whatever
+    /// location gets at most one backtrace per second on the system's clock, whatever
     /// `RUST_BACKTRACE` says. A guard does not keep the system running.
     ///
-    /// The first call in a process installs a panic hook, which stays, and calls the earlier hook
-    /// for every panic. Set your own hook before this call, or let it call the one that
-    /// [`take_hook`](panic::take_hook) returns: otherwise there are no backtraces.
+    /// The first call in a process installs a panic hook, which stays installed, and calls the
+    /// previous hook for every panic. Set your own hook before this call, or let your hook call the
+    /// one that [`take_hook`](panic::take_hook) returns: otherwise there are no backtraces.
     ///
     /// ```
     /// use zctor::prelude::*;

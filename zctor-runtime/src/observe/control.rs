@@ -20,13 +20,14 @@ pub enum RestartError {
     Temporary,
     /// The supervisor is about to start or restart the actor already.
     Restarting,
-    /// The supervisor stops the actor for good, or has ended.
+    /// The supervisor is stopping the actor permanently, or has exited.
     Stopping,
 }
 
 impl System {
-    /// Stops an actor like [`Handle::stop`](crate::Handle::stop): a supervisor restarts a permanent
-    /// child, and counts that. Returns at once; false if no live actor has the id.
+    /// Stops an actor like [`Handle::stop`](crate::Handle::stop), without waiting. If the actor is
+    /// a permanent child, its supervisor restarts it, and counts the restart toward its limit.
+    /// Returns false if no live actor has the ID.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -49,8 +50,8 @@ impl System {
         actor.is_some()
     }
 
-    /// Kills an actor like [`Handle::kill`](crate::Handle::kill): a supervisor treats that as a
-    /// crash. Returns at once; false if no live actor has the id.
+    /// Kills an actor like [`Handle::kill`](crate::Handle::kill), without waiting. A supervisor
+    /// treats the kill like a crash. Returns false if no live actor has the ID.
     pub fn kill_actor(&self, id: ActorId) -> bool {
         let actor = self.inner().registry.find(id);
         if let Some(actor) = actor.as_ref().filter(|actor| !actor.is_paused()) {
@@ -59,19 +60,21 @@ impl System {
         actor.is_some()
     }
 
-    /// Tells the supervisor or pool of a child to give it a new state, and returns at once.
+    /// Tells a child's supervisor or pool to restart the child with a new state. Returns
+    /// immediately.
     ///
     /// The child finishes its current message and runs `on_stop`, or is killed when its `shutdown`
-    /// time is over. Its id, its handles and its mail stay, unless it blocks its thread and has to
-    /// be replaced. Its own children are restarted with it.
+    /// timeout expires. It keeps its ID, its handles and its queued messages, unless it blocks its
+    /// thread and has to be replaced. Its own children are restarted with it.
     ///
-    /// This restart is no failure: it does not count for the restart limit, has no backoff, and
-    /// leaves the siblings alone, whatever the strategy. If the new state fails to start, that is
-    /// handled and counted as after a crash. A crash of the old state while it is being stopped is
-    /// reported, and causes no further restart. Several calls for one incarnation are one restart.
+    /// This restart is not a failure: it does not count toward the restart limit, has no backoff,
+    /// and leaves the siblings alone, whatever the strategy. If the new state fails to start, that
+    /// is handled and counted as after a crash. A crash of the old state while it is being stopped
+    /// is reported, and causes no further restart. Several calls for one incarnation cause one
+    /// restart.
     ///
     /// # Errors
-    /// [`RestartError`], if the actor is no child that can be restarted now.
+    /// [`RestartError`], if the actor is not a child that can be restarted now.
     pub fn restart_actor(&self, id: ActorId) -> Result<(), RestartError> {
         let actor = self
             .inner()

@@ -7,7 +7,7 @@ use crate::trace::records::FlowCounts;
 
 /// A reader of the counts of messages between actors, from [`System::flows`].
 ///
-/// Messages are counted while a reader lives. It does not keep the system running.
+/// Messages are counted while a reader lives. A reader does not keep the system running.
 pub struct Flows {
     system: System,
     #[cfg(feature = "tracing")]
@@ -18,7 +18,7 @@ pub struct Flows {
 
 impl System {
     /// Begins to count messages by sender, receiver and variant. Returns None without the feature
-    /// `tracing`. It needs no subscriber.
+    /// `tracing`. No `tracing` subscriber is needed.
     ///
     /// Under load the counts are [estimates](FlowCounts::sampled). Of the messages of one variant
     /// between two protocols, each thread counts the first 256 after a [`take`](Flows::take), then

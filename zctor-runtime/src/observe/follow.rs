@@ -7,7 +7,7 @@ use crate::trace::records::Followed;
 
 /// The record of a followed message, from [`System::follow`].
 ///
-/// Dropping it ends the recording. It does not keep the system running.
+/// Dropping it ends the recording. A `Follow` does not keep the system running.
 pub struct Follow {
     system: System,
     #[cfg(feature = "tracing")]
@@ -18,12 +18,12 @@ pub struct Follow {
 
 impl System {
     /// Follows the next message of the variant `message` that is sent to an actor of the enum
-    /// `protocol`, and the messages that it causes. Returns None without the feature `tracing`. It
-    /// needs no subscriber.
+    /// `protocol`, and the messages that it causes. Returns None without the feature `tracing`. No
+    /// `tracing` subscriber is needed.
     ///
-    /// If that message is refused or dropped, the next one is followed. With names that no message
-    /// has, the record stays empty. Streams, repeating timers, timers of more than ten seconds and
-    /// messages to other systems are not followed.
+    /// If that message is refused or dropped, the next one is followed. If no message matches the
+    /// names, the record stays empty. Streams, repeating timers, timers of more than ten seconds
+    /// and messages to other systems are not followed.
     ///
     /// ```
     /// # use zctor::prelude::*;

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use crate::system::System;
 
 impl System {
-    /// Returns true if both are clones of one system. Names need not differ.
+    /// Returns true if both are clones of one system. Comparing names is not enough, because two
+    /// systems can have the same name.
     ///
     /// ```
     /// # use zctor::System;

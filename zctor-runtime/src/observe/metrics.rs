@@ -16,21 +16,22 @@ pub struct SystemMetrics {
     pub mode: Metrics,
     /// The time since the start, on the system's clock.
     pub uptime: Duration,
-    /// The number of actors that live.
+    /// The number of live actors.
     pub actors: u64,
     /// Each protocol that has had an actor, in the order of the first spawns.
     pub protocols: Vec<ProtocolMetrics>,
     /// The workers that the system was built with. A simulation has none.
     pub workers: Vec<WorkerMetrics>,
-    /// The number of workers that a handler blocks, and that other threads replace.
+    /// The number of workers that are blocked by a handler, and have been replaced by other
+    /// threads.
     pub blocked_workers: usize,
-    /// The time from the wake of an actor until a thread runs it. If it is long, the workers are
-    /// too few or blocked.
+    /// The scheduling delay: the time from waking an actor until a thread runs it. A long delay
+    /// means that there are too few workers, or that they are blocked.
     pub ready_wait: Times,
 }
 
 impl SystemMetrics {
-    /// Returns the figures of a variant, by the names of enum and variant.
+    /// Returns the metrics of a variant, given the names of the enum and the variant.
     #[must_use]
     pub fn message(&self, protocol: &str, message: &str) -> Option<&MessageMetrics> {
         let protocols = self.protocols.iter().filter(|it| it.name == protocol);
@@ -44,13 +45,13 @@ impl SystemMetrics {
         self.messages().map(|message| message.handled).sum()
     }
 
-    /// Returns the times of all handlers.
+    /// Returns the combined run times of all handlers.
     #[must_use]
     pub fn handling(&self) -> Times {
         self.merged(|message| &message.handling)
     }
 
-    /// Returns the times of all messages in their mailboxes.
+    /// Returns the combined times that messages have waited in their mailboxes.
     #[must_use]
     pub fn waiting(&self) -> Times {
         self.merged(|message| &message.waiting)
@@ -72,8 +73,8 @@ impl System {
     /// unless the system was built with [`metrics`](crate::SystemBuilder::metrics), or is a
     /// simulation. The cost does not depend on the number of actors.
     ///
-    /// A message is counted before its handler is called, and timed after it: the time of an ask
-    /// may be added a moment after its caller has the answer.
+    /// A message is counted before its handler is called, and timed after the handler returns. So
+    /// the time of an ask may be added a moment after its caller has the reply.
     ///
     /// ```
     /// # use zctor::prelude::*;

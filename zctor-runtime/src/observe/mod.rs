@@ -1,4 +1,4 @@
-//! A running system as tools see it, without typed handles.
+//! Inspection of a running system, for tools that have no typed handles.
 //!
 //! Begin with [`System::snapshot`](crate::System::snapshot). Points in time are durations since the
 //! start of the system.

@@ -17,7 +17,7 @@ const MAX_INDENT: usize = 32;
 /// The live actors of a system: see [`System::snapshot`].
 ///
 /// It displays as a tree with a line for each actor. Below level 32, a line has the number of its
-/// level in place of more indentation.
+/// level instead of more indentation.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Snapshot {
@@ -25,7 +25,7 @@ pub struct Snapshot {
     pub name: String,
     /// The time from the start of the system to the end of the snapshot.
     pub uptime: Duration,
-    /// The actors in the order of their ids, on which the methods rely.
+    /// The actors in the order of their IDs. The methods of `Snapshot` rely on this order.
     pub actors: Vec<ActorSnapshot>,
     /// Sorted pairs of parent and child.
     edges: Vec<(ActorId, ActorId)>,
@@ -34,10 +34,10 @@ pub struct Snapshot {
 impl System {
     /// Returns all live actors, with their parents, states, counts and waits.
     ///
-    /// It sends no message and waits for no handler, so it also works in a handler, and on a system
-    /// whose actors are blocked. The system goes on meanwhile, spawns included: each actor is read
-    /// at its own moment, and one that is spawned or ends during the call may be missing, or lack
-    /// its parent. A snapshot keeps no actor alive.
+    /// This method sends no message and waits for no handler, so it also works in a handler, and on
+    /// a system whose actors are blocked. The system keeps running meanwhile, so each actor is read
+    /// at a different moment, and an actor that is spawned or exits during the call may be missing,
+    /// or lack its parent. A snapshot keeps no actor alive.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -123,7 +123,8 @@ impl Snapshot {
         self.actors.iter().filter(|actor| actor.parent.is_none())
     }
 
-    /// Returns the children of an actor, in the order of their ids. It does not look at all actors.
+    /// Returns the children of an actor, in the order of their ids. The lookup does not scan all
+    /// actors.
     pub fn children(&self, id: ActorId) -> impl DoubleEndedIterator<Item = &ActorSnapshot> {
         let first = self.edges.partition_point(|(parent, _)| *parent < id);
         let end = self.edges.partition_point(|(parent, _)| *parent <= id);

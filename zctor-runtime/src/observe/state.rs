@@ -12,14 +12,16 @@ use crate::id::ActorId;
 use crate::system::System;
 
 impl System {
-    /// Asks an actor with `#[handlers(inspect)]` for its state as text, cut at 64 KiB.
+    /// Asks an actor with `#[handlers(inspect)]` for its state as text, truncated at 64 KiB.
     ///
-    /// The actor writes it after its current message, however much mail waits. The request takes
-    /// no place in the mailbox, and a panic while the state is written does not crash the actor.
+    /// The actor formats its state after its current message, however many messages are queued. The
+    /// request needs no slot in the mailbox, and a panic during the formatting does not crash the
+    /// actor.
     ///
     /// # Errors
     ///
-    /// A [`StateError`]; `Busy` if the actor does not come to it `within` this time.
+    /// A [`StateError`], for example `Busy` if the actor does not get to the request before the
+    /// timeout `within` expires.
     pub fn state_of(&self, actor: ActorId, within: Duration) -> StateRequest {
         let (reader, state) = oneshot::channel();
         if let Some(actor) = self.inner().registry.find(actor) {
@@ -38,11 +40,13 @@ impl System {
 
     /// Pauses an actor after its current message. Returns false if there is no such actor.
     ///
-    /// Its mail and the messages of its timers wait, and its state can be read. A supervisor still
-    /// restarts its children. The pause ends with [`resume_actor`](System::resume_actor), and when
-    /// the actor is stopped, killed or restarted, or loses its last handle.
+    /// While the actor is paused, its queued messages and timer messages wait, and its state can be
+    /// read. A paused supervisor still restarts its children. The pause ends with
+    /// [`resume_actor`](System::resume_actor), and when the actor is stopped, killed or restarted,
+    /// or loses its last handle.
     ///
-    /// A pool is paused and resumed with its present workers. A worker that starts later runs.
+    /// A pool is paused and resumed together with its current workers. A worker that starts later
+    /// is not paused.
     pub fn pause_actor(&self, actor: ActorId) -> bool {
         self.set_on_hold(actor, true)
     }
@@ -68,16 +72,16 @@ impl System {
     }
 }
 
-/// Waits for the state of an actor: see [`System::state_of`]. Its drop withdraws the request.
+/// A future of the state of an actor: see [`System::state_of`]. Dropping it withdraws the request.
 #[must_use = "it is to be awaited, or waited for with `.wait()`"]
 pub struct StateRequest(Pin<Box<dyn Future<Output = StateResult> + Send>>);
 
 impl StateRequest {
-    /// Waits on this thread.
+    /// Blocks this thread until the state arrives.
     ///
     /// # Errors
     ///
-    /// A [`StateError`], also if it is called in a handler on a shared worker thread.
+    /// A [`StateError`]. The call also fails in a handler on a shared worker thread.
     pub fn wait(self) -> Result<StateText, StateError> {
         wait(self).map_err(StateError::WaitInHandler)?
     }

@@ -14,11 +14,11 @@ use crate::system::System;
 pub struct Watch(Arc<ActorMeter>);
 
 impl System {
-    /// Gives an actor histograms of its own and a list of its last messages, until all of its
+    /// Records separate histograms for one actor, and a list of its last messages, until all of its
     /// [`Watch`]es are dropped. Meanwhile each of its messages is timed, as with
     /// [`Metrics::Exact`](crate::Metrics::Exact).
     ///
-    /// None if there is no such actor, or the system has no metrics.
+    /// Returns `None` if there is no such actor, or the system has no metrics.
     #[must_use]
     pub fn watch(&self, actor: ActorId) -> Option<Watch> {
         let meter = self.inner().registry.find(actor)?.meter.clone()?;
@@ -28,7 +28,7 @@ impl System {
 }
 
 impl Watch {
-    /// Returns the figures since the actor is watched. They stay after its end.
+    /// Returns the metrics since the watch began. They remain readable after the actor has exited.
     #[must_use]
     pub fn read(&self) -> Watched {
         self.0.watched()

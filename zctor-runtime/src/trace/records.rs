@@ -25,7 +25,8 @@ pub struct Flow {
 pub struct FlowCounts {
     /// At most [`MAX_FLOWS`](Self::MAX_FLOWS) flows, the largest first.
     pub flows: Vec<Flow>,
-    /// The number of messages that are in no flow: the list was full, or their sender had ended.
+    /// The number of messages that are in no flow, because the list was full or their sender had
+    /// exited.
     pub left_out: u64,
     /// True if some counts are estimates from a sample.
     pub sampled: bool,
