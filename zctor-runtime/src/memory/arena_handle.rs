@@ -8,11 +8,13 @@ use std::ops::Range;
 
 /// The handle of stored data in an [`Arena`](crate::memory::arena::Arena).
 ///
-/// [`put`](crate::memory::arena::Store::put) returns it, and [`get`](crate::memory::arena::Store::get)
-/// takes it. A `Stored<str>` is a text, a `Stored<[T]>` a slice, and any other a value.
+/// [`put`](crate::memory::arena::Store::put) returns it, and
+/// [`get`](crate::memory::arena::Store::get) takes it. A `Stored<str>` is a string, a `Stored<[T]>`
+/// a slice, and any other a value.
 ///
-/// It is no reference, but a position with the number of its arena. So it can be copied, sent and kept
-/// for any `T`. An arena refuses the handles of other arenas, and those from before its last reset.
+/// A handle is not a reference, but a position and the ID of its arena. So it can be copied, sent
+/// and kept for any `T`. An arena refuses the handles of other arenas, and handles from before its
+/// last reset.
 pub struct Stored<T: ?Sized> {
     key: Key,
     start: usize,

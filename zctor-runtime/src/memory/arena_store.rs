@@ -10,8 +10,9 @@ use crate::memory::arena_handle::{ArenaError, Key, Stored};
 /// The part of an [`Arena`](crate::memory::arena::Arena) that is sent with it: values, slices and text,
 /// each with a [`Stored`] as its handle. An arena dereferences to it.
 ///
-/// Values of one type are side by side, and all text is in one string. They move when more is stored,
-/// so a handle has their position, and not their address. The memory is kept when the arena is reset.
+/// Values of one type are stored contiguously, and all text is in one string. They move when more
+/// is stored, so a handle holds a position instead of an address. The memory is kept when the arena
+/// is reset.
 pub struct Store {
     key: Key,
     columns: Columns,
@@ -78,7 +79,7 @@ impl Store {
         Stored::new(self.key, range)
     }
 
-    /// Stores a copy of a text.
+    /// Stores a copy of a string.
     ///
     /// ```
     /// use zctor::arena::Arena;
@@ -91,7 +92,7 @@ impl Store {
         self.put_text(|all| all.push_str(text))
     }
 
-    /// Stores a text that is formatted in place:
+    /// Stores a string that is formatted in place:
     /// `arena.put_fmt(format_args!("{name}: {price}"))`.
     ///
     /// # Panics

@@ -19,16 +19,17 @@ use crossbeam_utils::atomic::AtomicCell;
 /// The number of bytes that an arena keeps, unless it is set.
 pub(crate) const LIMIT: usize = 64 * 1024;
 
-/// Memory for the time of a message: a [`Bump`] that belongs to a handler.
+/// Memory for the duration of a message: a [`Bump`] that belongs to a handler.
 ///
 /// [`Context::arena`](crate::Context::arena) and [`Context::split_arena`](crate::Context::split_arena)
 /// return it. It dereferences to the [`Bump`]; for a parameter of the type `&Bump` pass `&*arena`.
 ///
 /// Data that is allocated in it borrows from this value, and this value from the context of the
-/// handler. So the compiler refuses to keep either in the state, to send it, or to reply with it. The
-/// drop of this value frees everything at once and keeps the memory for the next message. That is at
-/// the end of the handler at the latest, also if the handler fails or is cancelled. (If you move the
-/// [`Bump`] itself out, by [`std::mem::take`], it is yours, and is not used for further messages.)
+/// handler. So the compiler refuses to keep either in the state, to send it, or to reply with it.
+/// Dropping this value frees all the data together, and keeps the memory for the next message. That
+/// happens at the end of the handler at the latest, even if the handler fails or is cancelled. (If
+/// you move the [`Bump`] itself out, by [`std::mem::take`], it is yours, and is not used for
+/// further messages.)
 ///
 /// Like any [`Bump`], it frees memory without dropping the values in it: a `String` of the standard
 /// library would leak. [`bumpalo::boxed::Box`] and [`bumpalo::collections::Vec`] drop their values.

@@ -7,12 +7,13 @@ use std::sync::Arc;
 use crate::memory::pool_stats::PoolStats;
 use crate::memory::pool_store::PoolStore;
 
-/// An object pool: buffers and payloads return to it when they are dropped, and are not freed and
-/// allocated anew.
+/// An object pool: buffers and payloads return to it when they are dropped, instead of being freed
+/// and allocated again.
 ///
-/// [`take`](Pool::take) returns an idle object, or makes one if there is none, so it never waits. The
-/// object is in a [`Pooled`], whose drop puts it back. A clone is cheap, and shares the pool. The drop
-/// of the last clone drops the idle objects. Objects in use are then dropped when their [`Pooled`] is.
+/// [`take`](Pool::take) returns an idle object, or makes one if there is none, so it never waits.
+/// The object is in a [`Pooled`], whose drop puts it back. A clone is cheap, and shares the pool.
+/// Dropping the last clone drops the idle objects. Objects in use are then dropped when their
+/// [`Pooled`] is.
 ///
 /// ```
 /// use zctor::Pool;
@@ -39,7 +40,7 @@ use crate::memory::pool_store::PoolStore;
 /// The thread that drops the [`Pooled`] does all of this, in order:
 ///
 /// 1. It [resets](crate::PoolBuilder::reset) the object. Without a reset, the next user finds the
-///    object as the last one left it, possibly by a panic.
+///    object as the previous user left it, possibly in the middle of a panic.
 /// 2. It calls [`keep`](crate::PoolBuilder::keep), which can refuse the object. This limits memory: a
 ///    buffer that grew in a burst would otherwise stay that large.
 /// 3. It keeps the object, or drops it if the [capacity](crate::PoolBuilder::capacity) is reached. The
@@ -49,15 +50,15 @@ use crate::memory::pool_store::PoolStore;
 /// A panic in the reset, in `keep`, or in the drop of an object is reported by the panic hook, and then
 /// caught. In the first two cases the object is dropped. The pool stays usable.
 ///
-/// # When it pays
+/// # When a pool is worth it
 ///
-/// To take an object and put it back costs some 40 ns, for two locks and a reference count. A small
-/// allocation costs less, so within a thread a pool does not pay below a few kilobytes: new buffers of
-/// 64 bytes are six times as fast. It pays for
+/// Taking an object and putting it back costs about 40 ns, for two locks and a reference count. A
+/// small allocation costs less, so within a thread a pool does not help below a few kilobytes: new
+/// buffers of 64 bytes are six times as fast. A pool helps with:
 ///
-/// - several large buffers at once: an allocator that returns their memory to the operating system gets
-///   it anew page by page. With 32 buffers of 16 or 64 KiB at once, new ones took 30 to 40 times as
-///   long. (With one at a time there is no difference);
+/// - several large buffers at a time, because an allocator that returns their memory to the
+///   operating system must get it back page by page. With 32 buffers of 16 or 64 KiB at a time, new
+///   ones took 30 to 40 times as long. (With one at a time there is no difference);
 /// - buffers that grow while they are written, since a pooled one has grown already: new ones took two
 ///   to three times as long, from 4 to 64 KiB;
 /// - buffers that another thread drops, like those in messages: new ones took up to four times as long,
@@ -67,8 +68,8 @@ use crate::memory::pool_store::PoolStore;
 /// The example `pooled_buffers` measured this on two cores with glibc's allocator. With an allocator
 /// that keeps freed memory, a pool saves less.
 ///
-/// The capacity limits the idle objects, and not those in use. To limit the buffers on their way to an
-/// actor, limit its mailbox: `#[actor(mailbox = 64)]`.
+/// The capacity limits the idle objects, and not those in use. To limit the buffers on their way to
+/// an actor, bound its mailbox: `#[actor(mailbox = 64)]`.
 ///
 /// Objects are moved in and out of the pool, so put large ones into a `Box`.
 pub struct Pool<T>(Arc<CloseOnDrop<T>>);
@@ -130,8 +131,8 @@ impl<T> fmt::Debug for Pool<T> {
     }
 }
 
-/// An object of a [`Pool`](crate::Pool). Its drop puts the object back, on any thread and also in a
-/// panic.
+/// An object of a [`Pool`](crate::Pool). Dropping it puts the object back, on any thread and even
+/// during a panic.
 ///
 /// It dereferences to the object, and can be sent wherever a `T` can, for instance in a message. It
 /// does not keep the pool alive: when all clones of the `Pool` are dropped, it drops its object.

@@ -4,7 +4,8 @@ use std::fmt;
 
 /// The counts of a pool's objects: see [`Pool::stats`](crate::Pool::stats).
 ///
-/// All counts are of one moment, also while other threads use the pool, so these always hold:
+/// All counts are read at the same moment, even while other threads use the pool, so these
+/// equations always hold:
 ///
 /// - `taken = held + returned + dropped + detached`,
 /// - `made = held + idle + dropped + detached`.
@@ -53,7 +54,7 @@ impl PoolStats {
         self.taken
     }
 
-    /// Returns how many objects were made, since none was idle.
+    /// Returns how many objects were created because none was idle.
     #[must_use]
     pub fn made(&self) -> u64 {
         self.made

@@ -8,8 +8,8 @@ use bumpalo::Bump;
 use crate::memory::arena_store::Store;
 use crate::memory::message_arena::LIMIT;
 
-/// Memory for the time of a request, which is sent from actor to actor: as a field of each message, and
-/// of the reply.
+/// Memory for the duration of a request. You send it from actor to actor as a field of each
+/// message, and of the reply.
 ///
 /// It has two parts. Data for the next actor is *stored* ([`put`](Store::put),
 /// [`put_str`](Store::put_str), [`put_all`](Store::put_all)), and its handle, a
@@ -18,7 +18,7 @@ use crate::memory::message_arena::LIMIT;
 /// while that data is in use.
 ///
 /// An arena has one owner at a time. After a [`reset`](Arena::reset) its memory serves the next
-/// request. A [`Pool`](crate::Pool) does that on any thread that drops the arena.
+/// request. A [`Pool`](crate::Pool) can do that reset, on whichever thread drops the arena.
 ///
 /// ```
 /// use zctor::arena::{Arena, Stored};
@@ -111,12 +111,12 @@ impl Arena {
         &self.0.bump
     }
 
-    /// Returns both parts, to store data that was made in the first one.
+    /// Returns both parts, to store data that was made in the bump allocator.
     ///
-    /// A collection borrows the arena until it is dropped at the end of its scope. Slices and texts
-    /// ([`into_bump_slice`](bumpalo::collections::Vec::into_bump_slice),
-    /// [`into_bump_str`](bumpalo::collections::String::into_bump_str)) borrow it only until their last
-    /// use, and then the arena can be sent.
+    /// A collection borrows the arena until it is dropped at the end of its scope. Slices and
+    /// strings ([`into_bump_slice`](bumpalo::collections::Vec::into_bump_slice),
+    /// [`into_bump_str`](bumpalo::collections::String::into_bump_str)) borrow it only until their
+    /// last use, and then the arena can be sent.
     ///
     /// ```
     /// use zctor::arena::Arena;

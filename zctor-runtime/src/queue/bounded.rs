@@ -7,8 +7,8 @@ use crossbeam_queue::ArrayQueue;
 
 /// A queue without locks and with a fixed capacity. Any number of threads can push and pop.
 ///
-/// Items of one thread are popped in the order in which it pushed them. All memory is allocated
-/// when the queue is made, and none later.
+/// The items from one thread are popped in the order in which that thread pushed them. All memory
+/// is allocated when the queue is made, and none later.
 ///
 /// ```
 /// use zctor::queue::Bounded;

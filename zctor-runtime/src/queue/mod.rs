@@ -27,8 +27,8 @@
 //! [`Bounded`] one it spins until the operating system preempts it.
 //!
 //! The operating system does not preempt a thread with real-time priority for one of lower
-//! priority. If both share a core, the first may spin for ever. Give it a core of its own, or use a
-//! lock with priority inheritance.
+//! priority. If the two share a core, the real-time thread may spin forever. Give that thread a
+//! dedicated core, or use a lock with priority inheritance.
 //!
 //! ```
 //! use std::thread;

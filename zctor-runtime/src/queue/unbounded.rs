@@ -7,9 +7,9 @@ use crossbeam_queue::SegQueue;
 
 /// A queue without locks and without a capacity limit. Any number of threads can push and pop.
 ///
-/// Items of one thread are popped in the order in which it pushed them. Memory is allocated in
-/// blocks of 31 items, and each block is freed when its items have been popped. So a burst of items
-/// does not keep its memory.
+/// The items from one thread are popped in the order in which that thread pushed them. Memory is
+/// allocated in blocks of 31 items, and each block is freed when its items have been popped. So a
+/// burst of items does not keep its memory.
 ///
 /// ```
 /// use zctor::queue::Unbounded;
