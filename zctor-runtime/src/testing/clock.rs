@@ -39,44 +39,43 @@ use crate::system::builder::SystemBuilder;
 /// ```
 ///
 /// # Virtual time
-/// The clock is the source of all times that actors see: timers, `#[every]`, time limits of asks,
-/// batches, rate limits, circuit breakers, restart windows, backoff, the
-/// limits that supervisors set for the shutdown of their children,
-/// [`Context::now`](crate::Context::now), [`System::sleep`](crate::System::sleep),
-/// and the times of events.
+/// The clock is the source of all times that actors see: timers, `#[every]`, ask timeouts, batches,
+/// rate limits, circuit breakers, restart windows, backoff, the shutdown timeouts of supervised
+/// children, [`Context::now`](crate::Context::now), [`System::sleep`](crate::System::sleep), and
+/// the times of events.
 ///
-/// No time passes by itself, so a test must not wait for something that needs time
-/// before it has moved the clock. Begin an ask with [`send`](crate::Ask::send), move the
-/// clock, then wait for the ask. As always, a reply is too late if the ask was not
-/// polled between the reply and the limit.
+/// No time passes by itself, so move the clock before you wait for anything that takes time. For
+/// example, start an ask with [`send`](crate::Ask::send), move the clock, then wait for the ask. As
+/// always, a reply is too late if the ask was not polled between the reply and the expiry of its
+/// timeout.
 ///
 /// # Real time
-/// Limits for threads stay in real time: a killed actor that blocks its thread counts
-/// as dead after the [`grace`](SystemBuilder::grace), and a blocked worker thread is
-/// replaced [after a while](SystemBuilder::blocked_after). So do the time limits of a
-/// [`Probe`](crate::testing::test_kit::Probe), as a test that waits for it cannot move
-/// the clock.
+/// Limits that concern threads stay in real time: a killed actor that blocks its thread is
+/// considered dead after the [`grace`](SystemBuilder::grace) period, and a blocked worker thread is
+/// replaced [after a while](SystemBuilder::blocked_after). The timeouts of a
+/// [`Probe`](crate::testing::test_kit::Probe) are in real time too, because a test that waits for a
+/// probe cannot move the clock.
 ///
-/// A shutdown does not move the clock, so that the limits of children can be
-/// tested; but it always ends. The
-/// [limit of the whole](SystemBuilder::shutdown_limit) is over when that much
-/// time has passed by this clock or in reality, whichever comes first.
+/// A shutdown does not move the clock, so that you can test the shutdown timeouts of children. It
+/// still always completes, because the [system's shutdown timeout](SystemBuilder::shutdown_limit)
+/// expires on this clock or in real time, whichever comes first.
 ///
-/// Functions outside the library have clocks of their own: `std::thread::sleep`,
+/// Functions outside zctor do not follow this clock, for example `std::thread::sleep`,
 /// `Instant::now`, and `tokio::time`.
 ///
 /// # When actors have seen the new time
-/// A system with such a clock counts the tasks that are queued or run on its threads. [`advance`](TestClock::advance) and [`settle`](TestClock::settle) use
-/// that to wait until all actors of all systems of the clock *rest*: each has
-/// handled its messages, or waits for something that does not happen by itself,
-/// such as a time, another thread, or a socket. That includes work of
+/// A system with such a clock counts the tasks that are queued or running on its threads.
+/// [`advance`](TestClock::advance) and [`settle`](TestClock::settle) use that count to wait until
+/// the actors of all systems with this clock are *idle*, or at rest: each actor has handled its
+/// messages, or waits for something that does not happen by itself, such as a timer, another
+/// thread, or a socket. They also wait for the work of
 /// [`spawn_blocking`](crate::System::spawn_blocking).
 ///
-/// An actor that blocks its thread for longer than
-/// [`blocked_after`](SystemBuilder::blocked_after) (one second of real time by default)
-/// counts as resting, and so does one that waits with `.wait()` on a thread where that
-/// is allowed. The clock does not know about other threads and runtimes. The answer to
-/// an ask shows in any case which messages the actor has handled.
+/// An actor that blocks its thread for longer than [`blocked_after`](SystemBuilder::blocked_after)
+/// (one second of real time by default) is considered idle, and so does one that waits with
+/// `.wait()` on a thread where that is allowed. The clock does not know about other threads and
+/// runtimes. To be certain that an actor has handled its earlier messages, wait for the reply to an
+/// ask.
 #[derive(Clone)]
 pub struct TestClock(Arc<ManualClock>);
 
@@ -103,7 +102,7 @@ impl TestClock {
         self.0.now()
     }
 
-    /// Returns how far it was moved since it was made.
+    /// Returns how far the clock has been moved since it was created.
     ///
     /// ```
     /// use std::time::Duration;
@@ -119,23 +118,22 @@ impl TestClock {
         self.0.elapsed()
     }
 
-    /// Moves the clock by `duration`. Timers on the way fire at their own time, in
-    /// order: the clock goes from one timer to the next, and waits at each until the
-    /// actors [rest](TestClock#when-actors-have-seen-the-new-time). So a timer that is
-    /// set when another one fires is in time, and no tick is skipped.
+    /// Moves the clock by `duration`. Timers on the way fire at their own time, in order: the clock
+    /// goes from one timer to the next, and waits at each until the actors are
+    /// [idle](TestClock#when-actors-have-seen-the-new-time). So a timer that is set when another
+    /// one fires also fires on time, and no tick is skipped.
     ///
-    /// It also waits for rest before it begins, so that messages that were sent before
-    /// are handled at the old time; and when it returns, the actors have handled
-    /// everything. Each timer takes some microseconds of real time.
+    /// This method also waits for the actors to be idle before it moves the clock, so that earlier
+    /// messages are handled at the old time. When it returns, the actors have handled everything.
+    /// Each timer takes a few microseconds of real time.
     ///
-    /// With a duration of zero it is [`settle`](TestClock::settle). If several
+    /// With a duration of zero this method is the same as [`settle`](TestClock::settle). If several
     /// threads call it, they take turns.
     ///
     /// # Panics
-    /// If the actors do not come to rest within ten seconds of real time (the text names
-    /// those that are busy); if it is called in a handler or in blocking work of a
-    /// system, which it would wait for; and if the clock would be moved by more than 584
-    /// years.
+    /// If the actors do not become idle within ten seconds of real time, in which case the panic
+    /// message names the busy actors. Also panics if it is called in a handler or in blocking work,
+    /// because it would wait for itself, or if the clock would be moved by more than 584 years.
     ///
     /// ```
     /// use std::time::Duration;
@@ -175,12 +173,12 @@ impl TestClock {
             .unwrap_or_else(|why| unsettled(&why));
     }
 
-    /// Waits for rest, then moves the clock to the next timer, fires those that are due
-    /// then, and waits for rest again. Returns how far the clock was moved. None if no
-    /// timer is set.
+    /// Waits until the actors are idle, moves the clock to the next timer, fires the timers that
+    /// are then due, and waits until the actors are idle again. Returns how far the clock was
+    /// moved, or `None` if no timer is set.
     ///
-    /// The time limit of an ask that waits is a timer, too, and so may be a limit that is
-    /// no longer needed.
+    /// The timeout of a pending ask is a timer too. A timeout that is no longer needed may also
+    /// still count as one.
     ///
     /// # Panics
     /// Like [`advance`](TestClock::advance).
@@ -217,7 +215,7 @@ impl TestClock {
     }
 
     /// Returns the time until the next timer. None if no timer is set. Call
-    /// [`settle`](TestClock::settle) before, as busy actors may still set timers.
+    /// [`settle`](TestClock::settle) first, because busy actors may still set timers.
     ///
     /// ```
     /// use std::time::Duration;
@@ -247,14 +245,13 @@ impl TestClock {
         Some(next.saturating_duration_since(self.now()))
     }
 
-    /// Waits until all actors of the clock's systems
-    /// [rest](TestClock#when-actors-have-seen-the-new-time). The time stays as
-    /// it is.
+    /// Waits until all actors of the clock's systems are
+    /// [idle](TestClock#when-actors-have-seen-the-new-time). The clock does not move.
     ///
     /// # Panics
-    /// If they do not come to rest within ten seconds of real time (the text names those
-    /// that are busy); and if it is called in a handler or in blocking work of a system,
-    /// which it would wait for.
+    /// If the actors do not become idle within ten seconds of real time, in which case the panic
+    /// message names the busy actors. Also panics if it is called in a handler or in blocking work,
+    /// because it would wait for itself.
     ///
     /// ```
     /// use std::sync::Arc;
@@ -287,7 +284,7 @@ impl TestClock {
         self.0.settle().unwrap_or_else(|why| unsettled(&why));
     }
 
-    /// Returns true if all actors of its systems rest at this moment.
+    /// Returns true if all actors of this clock's systems are idle at this moment.
     ///
     /// ```
     /// use zctor::System;
@@ -364,10 +361,10 @@ impl SystemBuilder {
         self.remember_actors()
     }
 
-    /// Makes the system remember all its actors, so that a
-    /// [leak check](crate::testing::test_kit::LeakCheck) can also name those that ended
-    /// long before. It costs some memory for each actor whose handles are not dropped. A
-    /// system with a [`clock`](SystemBuilder::clock) does so anyway.
+    /// Makes the system remember all its actors, so that a [leak
+    /// check](crate::testing::test_kit::LeakCheck) can also name those that exited long before. It
+    /// costs some memory for each actor whose handles are not dropped. A system with a
+    /// [`clock`](SystemBuilder::clock) does so anyway.
     ///
     /// ```
     /// use zctor::System;

@@ -7,15 +7,15 @@ use crate::protocol::with_kind;
 use crate::testing::handled::Handled;
 use crate::testing::handler_harness::{HandlerHarness, without_waiting};
 
-/// Calls a handler of a state, without any system: `Counter::handle(&mut state,
-/// Counter::Get)`. Implemented for every protocol, and not in the prelude.
+/// Calls a handler of a state, without any system: `Counter::handle(&mut state, Counter::Get)`.
+/// This trait is implemented for every protocol. It is not in the prelude, so import it.
 ///
-/// The handler gets a context of its own, with the same time and random numbers in
-/// each call: the clock starts anew, stands still while the handler runs, and jumps
-/// when it sleeps. Its handles lead to an actor that handles nothing, and that has
-/// ended when the call is over. Messages sent through them are in
-/// [`Handled::sent`]. Actors that the handler spawns do not run, and end with the
-/// call. `.wait()` is refused, as in handlers on worker threads.
+/// The handler gets a fresh context, with the same time and random numbers in each call. The clock
+/// starts again for each call, stands still while the handler runs, and jumps when the handler
+/// sleeps. The context's handles refer to a placeholder actor, which handles nothing and has exited
+/// when the call returns. Messages sent through those handles appear in [`Handled::sent`]. Actors
+/// that the handler spawns do not run, and exit with the call. `.wait()` is refused, as in handlers
+/// on worker threads.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -35,13 +35,12 @@ use crate::testing::handler_harness::{HandlerHarness, without_waiting};
 /// assert_eq!(Counter::handle(&mut tally, Counter::Get).reply::<i64>(), 5);
 /// ```
 pub trait Direct: crate::protocol::Protocol {
-    /// Calls the handler of `message`. A batch has only this message. No hook is
-    /// called, also not `ready`.
+    /// Calls the handler of `message`. A batch has only this message. No hook is called, not even
+    /// `ready`.
     ///
     /// # Panics
-    /// If the handler has to wait for something, such as the answer of another
-    /// actor: [`handle_async`](Direct::handle_async) can. (It may sleep.) And if
-    /// the handler panics.
+    /// If the handler panics, or has to wait for anything but a sleep, such as another actor's
+    /// reply. For a handler that waits, use [`handle_async`](Direct::handle_async).
     ///
     /// ```should_panic
     /// use zctor::prelude::*;
@@ -76,9 +75,9 @@ pub trait Direct: crate::protocol::Protocol {
     /// answers of other actors. Any executor can run it; in a simulation it is
     /// `sim.block_on(Counter::handle_async(…))`.
     ///
-    /// The clock of the handler does not wait for other actors: if the handler waits
-    /// for both, as in a `select`, the timer is first. An ask to itself, through a
-    /// handle of its own, is never answered.
+    /// The handler's clock does not wait for other actors. So if the handler races a timer against
+    /// another actor, as in a `select`, the timer wins. An ask that the handler sends to its own
+    /// actor is never answered.
     ///
     /// # Panics
     /// If the handler panics.

@@ -23,30 +23,27 @@ use crate::util::catch_panic;
 
 /// The inner value of a generated double, such as `CounterDouble`.
 ///
-/// `#[actor(double)]` makes that from the enum `Counter`: an actor of this
-/// protocol, whose answers a test scripts. For each message it has two methods.
-/// They take a closure with the parameters of the handler (without the context)
-/// and its return type:
+/// `#[actor(double)]` generates `CounterDouble` from the enum `Counter`. It is a mock actor of that
+/// protocol, whose replies a test scripts. The double has two methods for each variant. Both take a
+/// closure with the handler's parameters (without the context) and return type:
 ///
-/// - `on_get(|| 42)` answers each such message, also if none comes;
-/// - `expect_get(|| 42)` answers one such message, which has to come. If it is
-///   called more than once, the closures are called in that order. They go before
-///   that of `on_get`.
+/// - `on_get(|| 42)` answers any number of `Get` messages, including none;
+/// - `expect_get(|| 42)` answers one `Get` message, which must arrive. If you call it several
+///   times, the closures are used in that order, and before the closure of `on_get`.
 ///
 /// A message without a script crashes the double, so its caller gets
 /// [`AskError::Crashed`](crate::AskError::Crashed). It also fails the test, when
 /// the double is dropped, or in `double.verify()`: see [`Verify`]. The error lists
 /// the unexpected messages, and the expected ones that did not come.
 ///
-/// A supervisor whose factories return `double.child()` shares the double in an
-/// `Arc`. The test does not decide where the last of these is dropped, so call
-/// `verify` there.
+/// To let a supervisor's factories return `double.child()`, share the double in an `Arc`. Call
+/// `verify` explicitly then, because the test does not control where the last `Arc` is dropped.
 ///
-/// A double handles messages in their order, sends itself no ticks, and gives the
-/// handler of a `#[batch]` batches of one.
+/// A double handles messages in their order, sends itself no ticks, and gives the handler of a
+/// `#[batch]` batches of one message.
 ///
-/// To have it only in tests, write `#[cfg_attr(test, actor(double))]` and
-/// `#[cfg_attr(not(test), actor)]`, or declare it with a feature likewise.
+/// To generate the double only in tests, write `#[cfg_attr(test, actor(double))]` and
+/// `#[cfg_attr(not(test), actor)]`, or use a feature as the condition.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -161,18 +158,18 @@ impl<P: Protocol> fmt::Debug for Double<P> {
     }
 }
 
-/// The check of a double, returned by the method `verify` of generated doubles
-/// such as `CounterDouble`. It waits until all expected messages have come, or an
-/// unexpected one. It is a future; plain code calls [`wait`](Verify::wait). Its
-/// time limit is 3 seconds by the clock of the double's system (in real time if
-/// that is a `zctor::test::TestClock`), and counts from the first poll.
+/// The check of a double, returned by the method `verify` of generated doubles such as
+/// `CounterDouble`. It waits until all expected messages have arrived, or an unexpected one
+/// arrives. Await it, or in synchronous code call [`wait`](Verify::wait). Its timeout is 3 seconds
+/// by the clock of the double's system (in real time if that is a `zctor::test::TestClock`), and
+/// counts from the first poll.
 ///
 /// # Panics
 /// If a message came without a script, a script has panicked, or an expected
 /// message has not come in time.
 ///
 /// # Cancel safety
-/// Dropping it changes nothing.
+/// Dropping the future has no effect.
 ///
 /// ```should_panic
 /// use zctor::prelude::*;
@@ -192,13 +189,13 @@ impl<P: Protocol> fmt::Debug for Double<P> {
 pub struct Verify(TimedWait<Scripts>);
 
 impl Verify {
-    /// Sets the time limit. With zero all messages must have come already.
+    /// Sets the timeout. With a timeout of zero, all expected messages must already have arrived.
     pub fn timeout(mut self, limit: Duration) -> Verify {
         self.0.limit = limit;
         self
     }
 
-    /// Blocks this thread until the check is done. In a simulation this runs it.
+    /// Blocks this thread until the check is done. In a simulation, the wait drives the simulation.
     ///
     /// # Panics
     /// Like the future, and in a handler on a shared worker thread.

@@ -1,5 +1,5 @@
-//! Doubles: actors that answer messages by scripts. Generated code has them, so
-//! they do not need the feature `test`.
+//! Doubles: mock actors with scripted replies. They do not need the feature `test`, because
+//! generated code refers to them.
 
 pub use crate::testing::double::{Double, Verify};
 pub use crate::testing::double_script::Script;

@@ -11,21 +11,22 @@ use crate::protocol::{Kind, Protocol};
 use crate::testing::probe_log::{Got, Log, Wanted};
 use crate::testing::waitable::{TimedWait, block_on_check};
 
-/// A wait for a message of a probe, returned by
+/// A future of a probe's next message, returned by
 /// [`Probe::next`](crate::testing::test_kit::Probe::next) and
-/// [`Probe::expect`](crate::testing::test_kit::Probe::expect). It is a future; plain
-/// code calls [`wait`](Expect::wait). Its time limit is 3 seconds by the clock of the probe's system (in real time where that is a
-/// [`TestClock`](crate::testing::test_kit::TestClock), which stands still meanwhile), unless
-/// [`timeout`](Expect::timeout) or [`Probe::timeout`](crate::testing::test_kit::Probe::timeout)
-/// say otherwise, and counts from the first poll.
+/// [`Probe::expect`](crate::testing::test_kit::Probe::expect). Await it, or in synchronous code
+/// call [`wait`](Expect::wait). Its timeout is 3 seconds by the clock of the probe's system (in
+/// real time where that is a [`TestClock`](crate::testing::test_kit::TestClock), which stands still
+/// meanwhile), unless [`timeout`](Expect::timeout) or
+/// [`Probe::timeout`](crate::testing::test_kit::Probe::timeout) say otherwise, and counts from the
+/// first poll.
 ///
 /// # Panics
-/// When the time is over, or the next message is not the expected one. The text has
-/// the expected message, and lists those that have come. This is the failure of the
-/// test, so the future itself panics.
+/// If the timeout expires, or the next message is not the expected one. The panic message names the
+/// expected message, and lists the messages that have arrived. The future panics instead of
+/// returning an error, so that the test fails.
 ///
 /// # Cancel safety
-/// If it is dropped, it takes no message.
+/// If the future is dropped, no message is lost.
 ///
 /// ```
 /// use std::time::Duration;
@@ -55,13 +56,14 @@ pub struct Expect<P: Protocol> {
 }
 
 impl<P: Protocol> Expect<P> {
-    /// Sets the time limit. With zero the message must have come already.
+    /// Sets the timeout. With a timeout of zero, the message must already have arrived.
     pub fn timeout(mut self, limit: Duration) -> Self {
         self.wait.limit = limit;
         self
     }
 
-    /// Blocks this thread until the message comes. In a simulation this runs it.
+    /// Blocks this thread until the message arrives. In a simulation, the wait drives the
+    /// simulation.
     ///
     /// # Panics
     /// Like the future, and in a handler on a shared worker thread.
@@ -117,14 +119,14 @@ impl<P: Protocol> fmt::Debug for Expect<P> {
 }
 
 /// A check that a probe receives nothing for a while, returned by
-/// [`Probe::expect_none`](crate::testing::test_kit::Probe::expect_none). It is a
-/// future; plain code calls [`wait`](Quiet::wait).
+/// [`Probe::expect_none`](crate::testing::test_kit::Probe::expect_none). Await it, or in
+/// synchronous code call [`wait`](Quiet::wait).
 ///
 /// # Panics
-/// When a message has come that was not taken. The text lists all messages.
+/// If the probe has a message that the test has not taken. The panic message lists all messages.
 ///
 /// # Cancel safety
-/// Dropping it changes nothing.
+/// Dropping the future has no effect.
 ///
 /// ```
 /// use std::time::Duration;
@@ -143,7 +145,8 @@ impl<P: Protocol> fmt::Debug for Expect<P> {
 pub struct Quiet<P: Protocol>(pub(crate) Expect<P>);
 
 impl<P: Protocol> Quiet<P> {
-    /// Blocks this thread until the time is over. In a simulation this runs it.
+    /// Blocks this thread until the time has passed. In a simulation, the wait drives the
+    /// simulation.
     ///
     /// # Panics
     /// Like the future, and in a handler on a shared worker thread.

@@ -64,7 +64,7 @@ impl<P: Protocol> Handled<P> {
     /// Takes the reply. A deferred reply may have been sent since the call.
     ///
     /// # Panics
-    /// If there is no reply (yet), or it has another type. The text has the reason.
+    /// If there is no reply (yet), or it has another type. The panic message says why.
     #[track_caller]
     pub fn reply<T: Any>(&mut self) -> T {
         self.answered.expect(Part::Reply)
@@ -98,9 +98,9 @@ impl<P: Protocol> Handled<P> {
         self.failure.as_ref()
     }
 
-    /// Returns the messages that the state has sent to itself: first those of
-    /// [`Context::send`](crate::Context::send), then those sent through a handle.
-    /// Asks among them end with `NoReply`.
+    /// Returns the messages that the state has sent to itself: first those sent with
+    /// [`Context::send`](crate::Context::send), then those sent through a handle. Asks among them
+    /// fail with `NoReply`.
     #[must_use]
     pub fn sent(&self) -> &[P] {
         &self.sent
@@ -189,8 +189,7 @@ impl<P> SetTimer<P> {
         self.every
     }
 
-    /// Returns the name that it was set with by
-    /// [`Context::timer`](crate::Context::timer).
+    /// Returns the name that the timer was given with [`Context::timer`](crate::Context::timer).
     #[must_use]
     pub fn name(&self) -> Option<TimerName> {
         self.name

@@ -22,14 +22,14 @@ const PATIENCE: Duration = Duration::from_secs(2);
 /// The number of events of the shutdown that are kept.
 const EVENTS: usize = 1 << 16;
 
-/// Shuts a system down and asserts that nothing is left of it: all actors handle
-/// their messages and stop, and no handle of them or of the system is left. Drop your
-/// handles first.
+/// Shuts a system down and asserts that nothing is left of it: all actors handle their messages and
+/// stop, and no handle to an actor and no clone of the system remains. Drop your handles first.
 ///
 /// [`LeakCheck`] has settings, and [`assert_no_leaks_in`] drops the handles for you.
 ///
 /// # Panics
-/// If anything is left after up to two seconds, with a list of it; and in a handler.
+/// If anything is still left after two seconds, in which case the panic message lists it. Also
+/// panics if it is called in a handler.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -52,9 +52,8 @@ pub fn assert_no_leaks(system: System) {
 }
 
 /// Builds a system, runs `test` with it, and asserts that nothing is left of it: see
-/// [`assert_no_leaks`]. The handles of the closure are dropped by then, but not those
-/// that it returns. The system
-/// [remembers all actors](SystemBuilder::remember_actors).
+/// [`assert_no_leaks`]. The closure's own handles are dropped before the check, except for any that
+/// it returns. The system [remembers all actors](SystemBuilder::remember_actors).
 ///
 /// # Panics
 /// If the system cannot be built, or anything is left of it. If `test` panics,
@@ -88,22 +87,21 @@ pub fn assert_no_leaks_in<T>(builder: SystemBuilder, test: impl FnOnce(&System) 
     returned
 }
 
-/// A check that nothing is left of a system after its shutdown, with exceptions.
+/// A check that nothing is left of a system after its shutdown, with optional exceptions.
 ///
 /// It shuts the system down, and then checks that
 ///
-/// - every actor stopped by itself, within the
-///   [limit](SystemBuilder::shutdown_limit),
+/// - every actor stopped by itself, within the [shutdown timeout](SystemBuilder::shutdown_limit),
 /// - no actor crashed meanwhile, for instance in `on_stop`,
 /// - every queued message was handled,
 /// - no handle of an actor, and no clone of the [`System`], is left,
 /// - all threads have ended.
 ///
 /// The error names the actors that are alive at the check, and with
-/// [`remember_actors`](SystemBuilder::remember_actors) also those that ended before.
-/// It also lists indirect leaks: the actors whose handles are in a leaked state, and
-/// the children of a supervisor whose handle was kept. It cannot check the system of
-/// a simulation, which the simulation holds.
+/// [`remember_actors`](SystemBuilder::remember_actors) also those that exited earlier. It also
+/// lists indirect leaks: the actors whose handles are in a leaked state, and the children of a
+/// supervisor whose handle was kept. You cannot check a simulation's system, because the simulation
+/// holds it.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -143,8 +141,8 @@ impl LeakCheck {
         self
     }
 
-    /// Allows messages to be dropped unhandled when their actors end: those that a
-    /// `ready` hook defers, or that were queued for an actor that was killed.
+    /// Allows messages to be dropped unhandled when their actors exit: those that a `ready` hook
+    /// defers, or that were queued for an actor that was killed.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -172,10 +170,10 @@ impl LeakCheck {
     /// error.
     ///
     /// # Errors
-    /// If anything is left after up to two seconds of real time that is not allowed.
+    /// If anything that is not allowed is still left after two seconds of real time.
     ///
     /// # Panics
-    /// In a handler, which it would wait for.
+    /// If it is called in a handler, because the check would wait for that handler.
     #[track_caller]
     pub fn check(&self, system: System) -> Result<(), Leaks> {
         assert!(
@@ -204,8 +202,8 @@ impl LeakCheck {
     /// Like [`check`](LeakCheck::check), but panics.
     ///
     /// # Panics
-    /// If anything is left that is not allowed, with a list of it; and in a
-    /// handler.
+    /// If anything that is not allowed is left, in which case the panic message lists it. Also
+    /// panics if it is called in a handler.
     #[track_caller]
     pub fn assert(&self, system: System) {
         if let Err(leaks) = self.check(system) {
@@ -285,8 +283,7 @@ fn not_stopped(failure: Failure) -> Vec<Leak> {
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub enum Leak {
-    /// The actor had not stopped within the limit of the shutdown, and was
-    /// killed.
+    /// The actor had not stopped within the shutdown timeout, and was killed.
     #[non_exhaustive]
     NotStopped {
         /// Which actor.
@@ -296,7 +293,7 @@ pub enum Leak {
     },
     /// A hook or a handler of an actor failed while the system shut down.
     Crashed(Crash),
-    /// An actor ended before it had handled its queued messages.
+    /// An actor exited before it had handled its queued messages.
     #[non_exhaustive]
     Unhandled {
         /// Which actor.
@@ -320,9 +317,8 @@ pub enum Leak {
         /// Their number.
         count: usize,
     },
-    /// Something that cannot be named holds the system: handles of actors that had
-    /// ended before the check, or a result of
-    /// [`Context::system`](crate::Context::system).
+    /// Something that cannot be named holds the system: handles of actors that had exited before
+    /// the check, or a result of [`Context::system`](crate::Context::system).
     Unnamed,
     /// A thread has not ended.
     #[non_exhaustive]
@@ -335,7 +331,7 @@ pub enum Leak {
     Missed(u64),
 }
 
-/// The text also has a way to mend it.
+/// The message also suggests a fix.
 impl fmt::Display for Leak {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

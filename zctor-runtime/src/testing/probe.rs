@@ -22,18 +22,17 @@ use crate::testing::waitable::{LIMIT, TimedWait, Waitable};
 /// An actor of any protocol that keeps its messages, for a test to expect, answer
 /// and forward.
 ///
-/// An ask waits until the test answers it with [`Got::reply`]. A probe takes
-/// messages as soon as they come, in their order, and skips asks whose callers
-/// have gone by then, as every actor does. It collects no batches and sends itself
-/// no ticks. The probe of a supervisor has children if a state makes them: see
-/// [`supervising`](Probe::supervising). Children can be probes themselves: see
-/// [`child`](Probe::child).
+/// An ask waits until the test answers it with [`Got::reply`]. A probe takes messages as soon as
+/// they arrive, in order, and skips asks whose callers have stopped waiting by then, as every actor
+/// does. It collects no batches and sends itself no ticks. The probe of a supervisor has children
+/// only if you give it a state with their factories: see [`supervising`](Probe::supervising).
+/// Children can be probes themselves: see [`child`](Probe::child).
 ///
-/// A clone is the same probe. When the last clone is dropped, its actor is
-/// stopped: queued asks end with `Stopped`, and those that the probe has received
-/// but not answered with `NoReply`.
+/// A clone refers to the same probe. When the last clone is dropped, the probe's actor is stopped.
+/// Queued asks then fail with `Stopped`, and asks that the probe has received but not answered fail
+/// with `NoReply`.
 ///
-/// In a simulation the time limits are in virtual time, and pass at once.
+/// In a simulation the timeouts are in virtual time, so they take no real time.
 ///
 /// ```
 /// use std::time::Duration;
@@ -154,10 +153,9 @@ impl<P: Protocol> Probe<P> {
         }
     }
 
-    /// Spawns a probe in front of an actor, in the same system. It forwards each
-    /// message to `actor`, with the reply channel of its sender, and keeps a copy,
-    /// which cannot be answered. While the mailbox of `actor` is full, it waits. It
-    /// keeps `actor` alive.
+    /// Spawns a probe in front of an actor, in the same system. It forwards each message to
+    /// `actor`, with the reply channel of its sender, and keeps a copy, which cannot be answered.
+    /// While the mailbox of `actor` is full, the probe waits. The probe keeps `actor` alive.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -197,7 +195,7 @@ impl<P: Protocol> Probe<P> {
         probe
     }
 
-    /// Sets the time limit for expected messages. 3 seconds by default.
+    /// Sets the timeout for expected messages. 3 seconds by default.
     #[must_use]
     pub fn timeout(mut self, limit: Duration) -> Probe<P> {
         self.limit = limit;
@@ -219,9 +217,9 @@ impl<P: Protocol> Probe<P> {
         &self.actor.handle
     }
 
-    /// Makes a child whose messages this probe keeps, too. For the factories of
-    /// supervisors, and for [`spawn_child`](crate::Context::spawn_child). It can be
-    /// restarted. If it is a supervisor itself, it has no children.
+    /// Prepares a child whose messages also go to this probe. Use it in a supervisor's factory, or
+    /// with [`spawn_child`](crate::Context::spawn_child). The child can be restarted. If it is a
+    /// supervisor itself, it has no children.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -296,31 +294,31 @@ impl<P: Protocol> Probe<P> {
         self.wanted(Wanted::First(kind))
     }
 
-    /// Checks that no message comes for a while, and that all were taken. With a
-    /// [`TestClock`](crate::testing::test_kit::TestClock), move the clock, and then
-    /// expect nothing within [`Duration::ZERO`]: other limits are in real time there.
+    /// Checks that the test has taken all messages, and that no other arrives for the duration
+    /// `within`. With a [`TestClock`](crate::testing::test_kit::TestClock), move the clock, and
+    /// then expect nothing within [`Duration::ZERO`], because with that clock a probe's timeouts
+    /// are in real time.
     #[track_caller]
     pub fn expect_none(&self, within: Duration) -> Quiet<P> {
         Quiet(self.wanted(Wanted::Any).timeout(within))
     }
 
-    /// Takes the next message, if it has come already.
+    /// Takes the next message, if it has already arrived.
     #[must_use]
     pub fn try_next(&self) -> Option<Got<P>> {
         self.actor.log.with(|log| log.take(Wanted::Any))?.ok()
     }
 
-    /// Returns the kinds of all messages that have come, taken or not, in their
-    /// order.
+    /// Returns the kinds of all messages that have arrived, taken or not, in their order.
     #[must_use]
     pub fn received(&self) -> Vec<P::Kind> {
         self.actor.log.with(|log| log.kinds())
     }
 
-    /// Forwards all later messages to `actor`, with the reply channel of their
-    /// sender. [`received`](Probe::received) still has their kinds, but they cannot
-    /// be expected; for that see [`spy`](Probe::spy). A message that `actor` refuses
-    /// ends as if it had been sent there directly.
+    /// Forwards all later messages to `actor`, with the reply channel of their sender.
+    /// [`received`](Probe::received) still lists their kinds, but you cannot expect them. To do
+    /// both, use [`spy`](Probe::spy). A message that `actor` refuses fails as if it had been sent
+    /// there directly.
     ///
     /// ```
     /// use zctor::prelude::*;

@@ -328,13 +328,13 @@ impl<P: Protocol> Got<P> {
         self.port.0.as_ref().is_some_and(|port| port.is_awaited())
     }
 
-    /// Answers the ask. If its caller has gone, or it was sent as a tell,
-    /// the value is dropped.
+    /// Answers the ask. If its caller has stopped waiting, or the message was sent as a tell, the
+    /// value is dropped.
     ///
     /// # Panics
-    /// If the message is no ask, or its reply is of another type: the text has
-    /// the actor, the message and both types. A number without a suffix is an
-    /// `i32`, so write `reply(2u32)`.
+    /// If the message is not an ask, or its reply has another type. The panic message names the
+    /// actor, the message and both types. A number without a suffix is an `i32`, so write
+    /// `reply(2u32)`.
     #[track_caller]
     pub fn reply<T: Any + Send>(self, value: T) {
         let (text, port) = self.port("answered");
@@ -348,7 +348,7 @@ impl<P: Protocol> Got<P> {
     /// caller gets [`AskError::Failed`](crate::AskError::Failed).
     ///
     /// # Panics
-    /// If the message is no ask, has no such error, or one of another type.
+    /// If the message is not an ask, or its variant declares no error or an error of another type.
     #[track_caller]
     pub fn fail<E: Any + Send>(self, error: E) {
         let (text, port) = self.port("failed");
@@ -365,15 +365,16 @@ impl<P: Protocol> Got<P> {
         }
     }
 
-    /// Forwards the message to another actor of the protocol, with the reply channel
-    /// of its sender. It does not wait for room in the mailbox.
+    /// Forwards the message to another actor of the protocol, with the reply channel of its sender.
+    /// It does not wait for a free slot in the mailbox.
     ///
     /// # Errors
-    /// If that actor has ended or its mailbox is full: the message is given
-    /// back, and its caller gets [`AskError::NoReply`].
+    /// If that actor has exited or its mailbox is full. The error contains the message, and the
+    /// message's caller gets [`AskError::NoReply`].
     ///
     /// # Panics
-    /// If it was passed on by [`Probe::spy`](crate::testing::test_kit::Probe::spy) already.
+    /// If the message was forwarded by [`Probe::spy`](crate::testing::test_kit::Probe::spy)
+    /// already.
     ///
     /// ```
     /// use zctor::prelude::*;

@@ -28,18 +28,17 @@ use crate::testing::handler_harness::{HandlerHarness, without_waiting};
 use crate::trace::{scoped, scoped_hook};
 use crate::util::lock::lock;
 
-/// Copies of the messages that an actor handles, in their order, to be inspected
-/// and to be handled once more by another state.
+/// Copies of the messages that an actor handles, in order. A test can inspect them, or replay them
+/// into another state.
 ///
-/// [`ActorBuilder::record`](crate::ActorBuilder::record) and
-/// [`child`](Recording::child) record an actor. Messages that it sends to itself,
-/// also by timers, are recorded as well. An actor that is not recorded is neither
-/// larger nor slower for it. A clone is the same recording, and several actors may
-/// share one.
+/// [`ActorBuilder::record`](crate::ActorBuilder::record) and [`child`](Recording::child) record an
+/// actor. Messages that it sends to itself, including those from timers, are recorded too. An actor
+/// that is not recorded pays nothing for this feature. A clone is the same recording, and several
+/// actors may share one.
 ///
-/// The messages of a `#[batch]` are recorded when they are collected. So a message
-/// that overtakes an open batch, with high priority or from the actor itself, is
-/// behind the messages that it overtook.
+/// The messages of a `#[batch]` are recorded when they are collected. So a message that overtakes
+/// an open batch, with high priority or from the actor itself, is recorded after the messages that
+/// it overtook.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -194,15 +193,14 @@ impl<P: Protocol> Recording<P> {
         drop(oldest);
     }
 
-    /// Has `state` handle all messages once more, in their order. Returns the results
-    /// of each.
+    /// Replays all recorded messages into `state`, in order. Returns the result of each handler.
     ///
-    /// They are handled like in [`Direct::handle`](crate::testing::test_kit::Direct::handle),
-    /// but in one context, whose clock shows the time of each message. Messages that
-    /// the state sends to itself are not handled, as they were recorded. The hooks
-    /// `on_start` and `on_restart` are not called, also not between incarnations; to
-    /// replay a single state, choose its messages by [`Recorded::incarnation`]. After a
-    /// handler has failed, the other messages are still handled.
+    /// The messages are handled as in [`Direct::handle`](crate::testing::test_kit::Direct::handle),
+    /// but in one context, whose clock shows the time of each message. Messages that the state
+    /// sends to itself are not handled, because the recording already contains them. The hooks
+    /// `on_start` and `on_restart` are not called, not even between incarnations; to replay a
+    /// single state, choose its messages by [`Recorded::incarnation`]. After a handler has failed,
+    /// the other messages are still handled.
     ///
     /// # Panics
     /// If a handler has to wait for something outside of it, or panics.
@@ -368,7 +366,7 @@ where
     P: HandledBy<S> + Spawn + Clone,
     S: Send + 'static,
 {
-    /// Records copies of its messages: see
+    /// Records copies of the actor's messages: see
     /// [`Recording`](crate::testing::test_kit::Recording).
     pub fn record(self, recording: &Recording<P>) -> Self {
         let recording = recording.clone();

@@ -6,20 +6,19 @@
 //!   `Counter::handle(&mut state, Counter::Get)`.
 //! - [`Recording`] keeps the messages of a live actor, and replays them into a new
 //!   state.
-//! - `#[actor(double)]` makes `CounterDouble`: an actor that answers by scripts, with
-//!   two methods for each message.
+//! - `#[actor(double)]` makes `CounterDouble`: a mock actor with scripted replies, with two methods
+//!   for each message.
 //! - `ModelTest` sends random messages, and compares the answers with a model. It
 //!   needs the feature `proptest`.
 //! - [`TestClock`] is a clock for systems with real threads, which stands still until
 //!   the test moves it.
 //! - [`assert_no_leaks`] shuts a system down, and lists everything that is left of it.
 //!
-//! Probes and doubles work in real systems and in simulated ones, where their time
-//! limits are in virtual time. See [`sim`](crate::testing::sim) for systems whose runs
-//! can be repeated.
+//! Probes and doubles work in real systems and in simulated ones, where their timeouts are in
+//! virtual time. See [`sim`](crate::testing::sim) for systems whose runs can be repeated.
 //!
-//! It comes with the feature `test` of zctor, which belongs in the
-//! dev-dependencies. Doubles need no feature.
+//! This module needs zctor's feature `test`, so enable that in your dev-dependencies. Doubles need
+//! no feature.
 
 pub use crate::testing::clock::TestClock;
 pub use crate::testing::direct::Direct;
