@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::ask_note::AskNote;
 
-/// The number of an actor, unique within its system and never used again.
+/// The ID of an actor: a number that is unique within its system, and is never reused.
 ///
 /// ```
 /// # use zctor::prelude::*;
@@ -30,8 +30,8 @@ impl ActorId {
         ActorId(number)
     }
 
-    /// Returns the id with this number, the inverse of [`get`](ActorId::get). No actor needs to
-    /// have it.
+    /// Returns the id with this number, the inverse of [`get`](ActorId::get). The result need not
+    /// belong to any actor.
     #[must_use]
     pub fn from_number(number: u64) -> ActorId {
         ActorId(number)
@@ -56,9 +56,9 @@ impl fmt::Debug for ActorId {
     }
 }
 
-/// An actor's protocol, number and name, as errors and reports show them: `Counter#7`, or
-/// `Counter#7 "main"` if it has a name. A child of a supervisor without such a name is shown
-/// with its name among its siblings.
+/// An actor's protocol, ID and name, as errors and reports show them: `Counter#7`, or
+/// `Counter#7 "main"` if it has a name. A child of a supervisor without such a name is shown with
+/// its name among its siblings.
 ///
 /// ```
 /// # use zctor::prelude::*;
@@ -127,7 +127,7 @@ impl ActorLabel {
         self.protocol
     }
 
-    /// Returns the actor's number.
+    /// Returns the actor's ID.
     #[must_use]
     pub fn id(&self) -> ActorId {
         self.id

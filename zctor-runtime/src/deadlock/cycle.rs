@@ -6,8 +6,8 @@ use std::sync::Arc;
 use crate::id::ActorLabel;
 use crate::util::ordered_map::OrderedMap;
 
-/// Actors that wait for one another in a cycle, inside their handlers and hooks: a part of
-/// [`AskError::Deadlock`](crate::AskError::Deadlock),
+/// Actors that wait for one another in a cycle, inside their handlers and hooks. The cycle is
+/// reported by [`AskError::Deadlock`](crate::AskError::Deadlock),
 /// [`TellError::cycle`](crate::TellError::cycle),
 /// [`StartError::Deadlock`](crate::StartError::Deadlock) and
 /// [`ChildError::Deadlock`](crate::ChildError::Deadlock).

@@ -158,18 +158,18 @@ pub(crate) fn poll_until(limit: Duration, mut condition: impl FnMut() -> bool) -
     true
 }
 
-/// Runs a future to its end on this thread, which sleeps while the future is pending.
+/// Blocks this thread until a future completes, like `block_on` in other libraries.
 ///
-/// It is for plain code that waits for several futures. The futures of zctor have a method `wait`
-/// of their own.
+/// Use it in synchronous code, for example to wait for several futures together. Most of zctor's
+/// futures also have their own `wait` method.
 ///
 /// # Errors
-/// [`WaitInHandler`] in code that must `.await`, since the wait would block the thread that the
+/// [`WaitInHandler`] in code that must `.await`, because the wait would block the thread that the
 /// future may need.
 ///
 /// # Panics
-/// On the thread of a `zctor::sim::Sim`, whose tasks the wait runs, if nothing is left to run
-/// before the future is ready.
+/// If the thread runs a `zctor::sim::Sim`, and the simulation has nothing left to run before the
+/// future is ready. On such a thread the wait drives the simulation's tasks.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -301,16 +301,18 @@ fn simulate_until_woken(waker: &ThreadWaker, simulations: &[Rc<dyn Simulation>])
     }
 }
 
-/// The error of `.wait()` on a thread that it must not block. It is returned at once:
+/// The error of `.wait()` on a thread that must not block. Use `.await` there instead. The error is
+/// returned:
 ///
-/// - in a handler that runs on a shared worker thread, since the wait would block other actors;
+/// - in a handler that runs on a shared worker thread, because the wait would block other actors;
 /// - with the feature `tokio`, in async code on the only thread of a tokio runtime in which the
-///   handlers of a system run, since no tokio future that they await would ever be ready. While
-///   such a system lives, every wait there is refused, also one that has nothing to do with it;
-/// - with `System::on_tokio`, in a task on any worker of that runtime, since the actor may be queued
-///   for the same worker;
-/// - with `System::on_tokio` on a current-thread runtime, after its `block_on` has returned, since no
-///   thread would run the actor. It takes a second to find that out.
+///   handlers of a system run, because no tokio future that they await would ever be ready. While
+///   such a system lives, every wait there is refused, even one that is unrelated to the system;
+/// - with `System::on_tokio`, in a task on any worker of that runtime, because the actor may be
+///   queued for the same worker;
+/// - with `System::on_tokio` on a current-thread runtime, after its `block_on` has returned,
+///   because no thread would run the actor. Detecting this case takes one second, whereas the other
+///   cases fail immediately.
 ///
 /// ```
 /// # use zctor::prelude::*;

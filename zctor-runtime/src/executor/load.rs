@@ -43,8 +43,9 @@ pub(crate) struct Measuring {
 pub struct WorkerMetrics {
     /// The number of the worker, from 0.
     pub index: usize,
-    /// The real time in which it had a task, also while a handler blocked it. For a worker of
-    /// tokio this includes all of tokio's tasks, and grows only between two of them.
+    /// The real time that the worker has spent running tasks, including time in which a handler
+    /// blocked it. For a worker of tokio this includes all of tokio's tasks, and grows only between
+    /// two tasks.
     pub busy: Duration,
     /// The number of times that it took tasks from the queue of another worker. Always 0 for a
     /// worker of tokio.

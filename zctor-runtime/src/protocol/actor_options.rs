@@ -1,6 +1,6 @@
 //! The options of `#[actor(…)]` for the mailbox and the threads of an actor.
 
-/// The size of a mailbox, its overflow policy, and the kind of its queue.
+/// The capacity of a mailbox, its overflow policy, and the kind of its queue.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -18,19 +18,18 @@ pub struct Mailbox {
     lock_free: bool,
 }
 
-/// Policy for a message that finds the mailbox full.
+/// The overflow policy: what happens to a message that finds the mailbox full.
 ///
-/// An ask is never dropped in silence: under every policy but `Wait` its
-/// caller gets [`AskError::Full`](crate::AskError::Full). Messages with
-/// `#[priority(high)]` are subject to neither capacity nor policy, and a message that the hook
-/// `ready` postpones keeps its place.
+/// An ask is never dropped silently: under every policy but `Wait` its caller gets
+/// [`AskError::Full`](crate::AskError::Full). Messages with `#[priority(high)]` are subject to
+/// neither capacity nor policy, and a message that the hook `ready` postpones keeps its slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Overflow {
-    /// The sender waits for room.
+    /// The sender waits for a free slot (backpressure).
     Wait,
     /// The sender gets the message back.
     Reject,
-    /// The message is dropped, and counted.
+    /// The new message is dropped, and counted.
     DropNewest,
     /// The message that has waited longest is dropped, and counted.
     DropOldest,
@@ -72,7 +71,7 @@ impl Mailbox {
         self
     }
 
-    /// Returns how many messages may wait, or None if there is no limit.
+    /// Returns the capacity, or `None` if the mailbox is unbounded.
     #[must_use]
     pub const fn capacity(&self) -> Option<usize> {
         self.capacity
@@ -115,7 +114,7 @@ impl Mailbox {
 pub enum Thread {
     /// The worker threads of its system, which all such actors share.
     Shared,
-    /// A thread of its own, which its handlers may block: on a file, a lock,
+    /// A dedicated thread, which the actor's handlers may block, for example on a file, on a lock,
     /// or with `.wait()`.
     Dedicated,
 }

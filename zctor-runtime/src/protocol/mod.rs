@@ -32,7 +32,7 @@ use crate::trace::Trace;
 /// The deadline of an ask, which waits with it in the mailbox of a remote child.
 pub type AskDeadline = Option<std::time::Instant>;
 
-/// A message enum, as `#[actor]` describes it. Not implemented by hand.
+/// A message enum, as `#[actor]` describes it. Do not implement this trait by hand.
 ///
 /// Generic code can be written over any protocol:
 ///
@@ -183,8 +183,8 @@ pub type HandleOf<P> = <P as Protocol>::Handle;
 /// assert_eq!(LampKind::Dim.index(), 1);
 /// ```
 ///
-/// The hook `ready` gets one, and returns false if messages of that kind are to wait.
-/// It is called again after each handled message, once for each kind:
+/// The hook `ready` gets a kind, and returns false if messages of that kind must wait. The hook is
+/// called again after each handled message, once for each kind:
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -223,7 +223,7 @@ pub type HandleOf<P> = <P as Protocol>::Handle;
 pub trait Kind: Copy + Eq + Hash + Debug + Send + Sync + 'static {
     /// Returns the variant's name.
     fn name(self) -> &'static str;
-    /// Returns its place among the variants, from 0.
+    /// Returns the variant's position in the enum, from 0.
     fn index(self) -> usize;
 }
 

@@ -45,9 +45,9 @@ pub struct Variant {
 pub enum Style {
     /// No fields: `Get`.
     Unit,
-    /// Fields by place: `Add(i64)`.
+    /// Positional fields: `Add(i64)`.
     Tuple,
-    /// Fields by name: `Add { by: i64 }`.
+    /// Named fields: `Add { by: i64 }`.
     Struct,
 }
 
@@ -135,13 +135,13 @@ impl Variant {
         self.name
     }
 
-    /// Returns the name of the handler, which is also that of the handle's method.
+    /// Returns the name of the handler, which is also the name of the handle's method.
     #[must_use]
     pub const fn method(&self) -> &'static str {
         self.method
     }
 
-    /// Returns the names of the fields; those of a tuple variant are numbers.
+    /// Returns the names of the fields. The fields of a tuple variant are named by their positions.
     #[must_use]
     pub const fn fields(&self) -> &'static [&'static str] {
         self.fields
@@ -164,9 +164,9 @@ impl Variant {
         self.deferred
     }
 
-    /// Returns true for `#[priority(high)]`: such messages are served before
-    /// ordinary ones, outside the mailbox's capacity and policy. While they
-    /// keep coming, ordinary ones wait.
+    /// Returns true for `#[priority(high)]`. Such messages are handled before ordinary messages,
+    /// and are exempt from the mailbox's capacity and overflow policy. Ordinary messages wait for
+    /// as long as high-priority messages keep arriving.
     ///
     /// ```
     /// use zctor::prelude::*;
