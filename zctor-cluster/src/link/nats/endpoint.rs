@@ -14,7 +14,7 @@ use tokio::time::timeout;
 
 use super::flow::{ACCEPT, OPEN, SUBSCRIPTION_CAPACITY};
 use super::pump::{Inbox, disconnected, lost};
-use super::subjects::Subjects;
+use super::subjects::{Subjects, WITH_BUDGET};
 use crate::link::io_thread::IoThread;
 use crate::link::traits::LaneResult;
 use crate::link::{Endpoint, Lane, LinkError, LinkErrorKind, Opening};
@@ -138,7 +138,8 @@ impl Endpoint for NatsEndpoint {
 
 impl Connection {
     async fn inbox(&self) -> Result<Inbox, LinkError> {
-        let id = format!("{}{}", self.instance, unique_token(&self.client));
+        let token = unique_token(&self.client);
+        let id = format!("{}{token}{WITH_BUDGET}", self.instance);
         let subject = self.subjects.of(&self.node, &id)?;
         let mut disconnects = self.disconnects.clone();
         disconnects.mark_unchanged();

@@ -4,6 +4,10 @@
 //! (both big-endian `u64`), and any data. A sender stops a window ahead of that total, so a lane
 //! that is not read fills no buffer of the server or of the client.
 
+use std::time::Duration;
+
+use super::budget::{Budget, STEP};
+
 pub(super) const HEADER: usize = 17;
 const WINDOW: u64 = 1 << 20;
 /// The least cost of a message with data: the client counts the messages of a subscription.
@@ -32,6 +36,8 @@ pub(super) enum Fault {
 
 #[derive(Default)]
 pub(super) struct Flow {
+    /// None if the peer is of an earlier release, which reports too rarely for a budget.
+    budget: Option<Budget>,
     sent: Count,
     received: Count,
     consumed_by_peer: u64,
@@ -63,9 +69,25 @@ fn cost(length: usize) -> u64 {
 }
 
 impl Flow {
+    pub(super) fn new(has_budget: bool) -> Self {
+        Self {
+            budget: has_budget.then(Budget::default),
+            ..Self::default()
+        }
+    }
+
+    /// Leaves only the window as a limit. Returns false if there was no budget.
+    pub(super) fn lift_budget(&mut self) -> bool {
+        self.budget.take().is_some()
+    }
+
     /// Returns the number of bytes that the next message may carry.
-    pub(super) fn room(&self) -> usize {
-        let room = WINDOW - (self.sent.cost - self.consumed_by_peer);
+    pub(super) fn room(&self, now: Duration) -> usize {
+        let in_flight = self.sent.cost - self.consumed_by_peer;
+        let mut room = WINDOW - in_flight;
+        if let Some(budget) = &self.budget {
+            room = room.min(budget.room(now, in_flight));
+        }
         if room < MIN_COST || self.sent.finished {
             0
         } else {
@@ -73,10 +95,17 @@ impl Flow {
         }
     }
 
-    pub(super) fn send(&mut self, kind: Kind, data: &[u8]) -> Vec<u8> {
+    pub(super) fn send(&mut self, now: Duration, kind: Kind, data: &[u8]) -> Vec<u8> {
         let number = self.sent.messages.to_be_bytes();
         self.sent.add(kind, data.len());
         self.reported = self.consumed;
+        if let Some(budget) = self.budget.as_mut().filter(|_| !data.is_empty()) {
+            budget.send(
+                now,
+                cost(data.len()),
+                self.sent.cost - self.consumed_by_peer,
+            );
+        }
         [
             &[kind as u8][..],
             &number,
@@ -87,7 +116,7 @@ impl Flow {
     }
 
     /// Checks and counts a message. Its data begins at [`HEADER`].
-    pub(super) fn receive(&mut self, message: &[u8]) -> Result<Kind, Fault> {
+    pub(super) fn receive(&mut self, now: Duration, message: &[u8]) -> Result<Kind, Fault> {
         let (kind, found, consumed, length) = parse(message).ok_or(Fault::Malformed)?;
         let expected = self.received.messages;
         if found != expected {
@@ -100,6 +129,9 @@ impl Flow {
         {
             return Err(Fault::Malformed);
         }
+        if let Some(budget) = &mut self.budget {
+            budget.acknowledge(now, consumed - self.consumed_by_peer);
+        }
         self.consumed_by_peer = consumed;
         self.received.add(kind, length);
         Ok(kind)
@@ -108,7 +140,8 @@ impl Flow {
     /// Frees the room of a message with `length` bytes of data. Returns true if a report is due.
     pub(super) fn consume(&mut self, length: usize) -> bool {
         self.consumed += cost(length);
-        self.consumed - self.reported >= WINDOW / 4
+        let step = self.budget.as_ref().map_or(WINDOW / 4, |_| STEP);
+        self.consumed - self.reported >= step
     }
 
     pub(super) fn peer_has_finished(&self) -> bool {
@@ -133,20 +166,22 @@ fn parse(message: &[u8]) -> Option<(Kind, u64, u64, usize)> {
 mod tests {
     use super::*;
 
+    const NOW: Duration = Duration::ZERO;
+
     #[test]
     fn missing_or_repeated_message_is_a_gap() {
         let (mut a, mut b) = (Flow::default(), Flow::default());
-        let [first, _, third] = [b"1", b"2", b"3"].map(|data| a.send(Kind::Data, data));
-        assert_eq!(b.receive(&first), Ok(Kind::Data));
+        let [first, _, third] = [b"1", b"2", b"3"].map(|data| a.send(NOW, Kind::Data, data));
+        assert_eq!(b.receive(NOW, &first), Ok(Kind::Data));
         assert_eq!(
-            b.receive(&first),
+            b.receive(NOW, &first),
             Err(Fault::Gap {
                 expected: 1,
                 found: 0
             })
         );
         assert_eq!(
-            b.receive(&third),
+            b.receive(NOW, &third),
             Err(Fault::Gap {
                 expected: 1,
                 found: 2
@@ -157,25 +192,31 @@ mod tests {
     #[test]
     fn window_of_tiny_messages_fits_the_subscription_and_more_is_refused() {
         let (mut a, mut b) = (Flow::default(), Flow::default());
-        while a.room() > 0 {
-            b.receive(&a.send(Kind::Data, b"x")).unwrap();
+        while a.room(NOW) > 0 {
+            b.receive(NOW, &a.send(NOW, Kind::Data, b"x")).unwrap();
         }
         assert!(a.sent.messages < SUBSCRIPTION_CAPACITY as u64);
-        assert_eq!(b.receive(&a.send(Kind::Data, b"x")), Err(Fault::Malformed));
+        assert_eq!(
+            b.receive(NOW, &a.send(NOW, Kind::Data, b"x")),
+            Err(Fault::Malformed)
+        );
     }
 
     #[test]
     fn short_or_changed_header_is_refused() {
-        let message = Flow::default().send(Kind::Data, b"x");
+        let message = Flow::default().send(NOW, Kind::Data, b"x");
         for at in 0..HEADER {
             assert_eq!(
-                Flow::default().receive(&message[..at]),
+                Flow::default().receive(NOW, &message[..at]),
                 Err(Fault::Malformed)
             );
             for byte in 1..=u8::MAX {
                 let mut changed = message.clone();
                 changed[at] = byte;
-                assert!(Flow::default().receive(&changed).is_err(), "{changed:?}");
+                assert!(
+                    Flow::default().receive(NOW, &changed).is_err(),
+                    "{changed:?}"
+                );
             }
         }
     }

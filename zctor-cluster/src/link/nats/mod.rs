@@ -1,9 +1,11 @@
 //! The link through NATS servers.
 //!
 //! Core NATS delivers a message at most once, and drops messages in silence. A lane is a stream of
-//! bytes on top of that: `flow.rs` numbers the messages and limits those on their way, and
-//! `pump.rs` moves the bytes between a lane and the client. `subjects.rs` names the subjects.
+//! bytes on top of that: `flow.rs` numbers the messages and limits those on their way,
+//! `budget.rs` lowers that limit on a slow connection, and `pump.rs` moves the bytes between a lane
+//! and the client. `subjects.rs` names the subjects.
 
+mod budget;
 mod config;
 mod endpoint;
 mod flow;

@@ -11,6 +11,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout};
 
 use super::flow::{Fault, Flow, HEADER, Kind};
 use super::pipe::{CAPACITY, PumpEnd, pipe};
+use super::subjects::has_budget;
 use crate::link::framed::{Framed, closed};
 use crate::link::io_thread::IoThread;
 use crate::link::{Lane, LinkError, LinkErrorKind};
@@ -47,9 +48,10 @@ impl Inbox {
         let handle = self.thread.handle().clone();
         let pump = Pump {
             inbox: self,
+            flow: Flow::new(has_budget(&to)),
+            began: Instant::now(),
             to,
             peer: peer.clone(),
-            flow: Flow::default(),
             received: VecDeque::new(),
             delivered: 0,
             idle: true,
@@ -70,6 +72,7 @@ struct Pump {
     to: Subject,
     peer: String,
     flow: Flow,
+    began: Instant,
     /// Data for which the pipe had no room. Copies, since a payload keeps the client's whole read
     /// buffer allocated.
     received: VecDeque<Vec<u8>>,
@@ -94,13 +97,16 @@ impl Pump {
             inbox,
             to,
             mut flow,
+            began,
             received,
             mut delivered,
             ..
         } = self;
         let _thread = inbox.thread.clone();
         let reset = async move {
-            let _ = inbox.publish(&to, flow.send(Kind::Reset, &[])).await;
+            let _ = inbox
+                .publish(&to, flow.send(began.elapsed(), Kind::Reset, &[]))
+                .await;
             let _ = inbox.client.flush().await;
         };
         let deliver = async move {
@@ -122,7 +128,7 @@ impl Pump {
         let mut probes = interval_at(Instant::now() + PROBE, PROBE);
         probes.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
-            let room = self.flow.room().min(buffer.len());
+            let room = self.flow.room(self.began.elapsed()).min(buffer.len());
             let pending = self
                 .received
                 .front()
@@ -142,7 +148,11 @@ impl Pump {
                     self.send(kind, &buffer[..count]).await?;
                 }
                 // A dropped lane first sends as much as the window allows.
-                () = pipe.lane.closed(), if room == 0 => return Ok(()),
+                () = pipe.lane.closed(), if room == 0 => {
+                    if !self.flow.lift_budget() {
+                        return Ok(());
+                    }
+                }
                 _ = probes.tick() => {
                     if self.idle {
                         self.send(Kind::Data, &[]).await?;
@@ -156,7 +166,7 @@ impl Pump {
     async fn send(&mut self, kind: Kind, data: &[u8]) -> Result<(), LinkError> {
         self.idle = false;
         self.inbox
-            .publish(&self.to, self.flow.send(kind, data))
+            .publish(&self.to, self.flow.send(self.began.elapsed(), kind, data))
             .await
     }
 
@@ -185,7 +195,7 @@ impl Pump {
         if message.reply.as_ref() != Some(&self.to) {
             return Ok(());
         }
-        match self.flow.receive(&message.payload) {
+        match self.flow.receive(self.began.elapsed(), &message.payload) {
             Ok(Kind::Reset) => Err(closed(peer)),
             Ok(_) => {
                 if message.payload.len() > HEADER {

@@ -2,6 +2,7 @@
 //!
 //! A node is asked for lanes at `PREFIX.NODE.open`. Each end of a lane receives at
 //! `PREFIX.NODE.ID`, with a random ID, and gives that as the reply subject of its messages.
+//! The ID ends in [`WITH_BUDGET`], which nodes of earlier releases neither write nor read.
 
 use async_nats::Subject;
 
@@ -9,6 +10,9 @@ use crate::link::{LinkError, LinkErrorKind};
 
 /// Two subjects with a prefix and a name of this length fit the server's line of 4096 bytes.
 const MAX_LENGTH: usize = 255;
+
+/// The mark of a lane's end that acknowledges often enough for its peer to keep to a budget.
+pub(super) const WITH_BUDGET: &str = "-b";
 
 pub(super) struct Subjects {
     prefix: String,
@@ -60,6 +64,10 @@ impl Subjects {
     pub(super) fn all(&self) -> String {
         format!("{}.>", self.prefix)
     }
+}
+
+pub(super) fn has_budget(lane: &str) -> bool {
+    lane.ends_with(WITH_BUDGET)
 }
 
 fn is_plain(byte: u8) -> bool {

@@ -7,6 +7,8 @@ mod joining;
 #[cfg(feature = "nats")]
 mod nats;
 #[cfg(feature = "nats")]
+mod nats_budget;
+#[cfg(feature = "nats")]
 mod nats_proxy;
 #[cfg(feature = "nats")]
 pub mod nats_server;

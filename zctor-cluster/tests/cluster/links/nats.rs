@@ -1,14 +1,14 @@
 //! The NATS link. Tests that start `nats-server` run with `--include-ignored`.
 
-use std::io::ErrorKind;
-use std::net::TcpListener;
+use std::io::{ErrorKind, Write};
+use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::FutureExt;
 use zctor_cluster::link::LinkErrorKind::{
     Authentication, Closed, Config, Insecure, Lost, Unreachable,
 };
-use zctor_cluster::link::{Endpoint, Lane, Link, MAX_FRAME, Nats};
+use zctor_cluster::link::{Endpoint, Lane, Link, Nats};
 use zctor_cluster::{Cluster, ClusterError, JoinError};
 
 use super::certificates::Authority;
@@ -180,22 +180,20 @@ fn slow_subscriber_that_the_server_drops_ends_its_lanes() {
             listen(&server.url(), "a").await,
             listen(&nats_proxy::start(&server), "b").await,
         );
-        let mut lanes = Vec::new();
-        for _ in 0..24 {
-            lanes.push(connect(&*a, &*b).await);
+        let (mut from, mut to) = connect(&*a, &*b).await;
+        send(&mut from, STALL).await.unwrap();
+        // Lanes stop before they fill the server's buffers, so another client has to fill them.
+        let mut client = TcpStream::connect(format!("127.0.0.1:{}", server.port)).unwrap();
+        let message = format!("PUB zctor.b.open 100000\r\n{}\r\n", "x".repeat(100_000));
+        client
+            .write_all(b"CONNECT {\"verbose\":false}\r\n")
+            .unwrap();
+        // The answer to the probe of an idle lane shows when the server has dropped the subscriber.
+        while receive(&mut from).now_or_never().is_none() {
+            client.write_all(message.as_bytes()).unwrap();
         }
-        send(&mut lanes[0].0, STALL).await.unwrap();
-        let frame = &vec![7; MAX_FRAME];
-        let senders = lanes[1..]
-            .iter_mut()
-            .map(|(from, _)| async move { while send(from, frame).await.is_ok() {} });
-        join_all(senders).await;
         server.wait_for_log("Slow Consumer");
-        assert_fails(
-            receive(&mut lanes[0].1).await,
-            Lost,
-            &["has lost the NATS server"],
-        );
+        assert_fails(receive(&mut to).await, Lost, &["has lost the NATS server"]);
     });
 }
 
