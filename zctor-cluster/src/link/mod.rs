@@ -14,6 +14,7 @@ mod nats;
 mod simulated;
 mod tls;
 mod traits;
+pub(crate) mod typed;
 
 pub use direct::Direct;
 pub(crate) use error::Caller;

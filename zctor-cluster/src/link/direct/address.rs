@@ -4,6 +4,7 @@ use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::{fmt, io};
 
 use crate::link::loopback::loopback;
+use crate::link::typed::{common_mistake, masked, trimmed};
 use crate::link::{LinkError, LinkErrorKind};
 
 /// The longest name in the DNS.
@@ -17,9 +18,11 @@ pub(super) struct Address {
 
 impl Address {
     pub(super) fn parse(text: &str, only_loopback: bool) -> Result<Self, LinkError> {
-        let Some(address) = Self::split(text.trim()) else {
+        let text = trimmed(text);
+        let Some(address) = Self::split(text) else {
+            let (shown, cause) = (masked(text), mistake(text));
             let message = format!(
-                "`{text:.300}` is not an address: write `host:port`, as in `127.0.0.1:7400` or `[::1]:7400`"
+                "`{shown:.300}` is not an address, because {cause}: write `host:port`, as in `127.0.0.1:7400` or `[::1]:7400`"
             );
             return Err(LinkError::new(LinkErrorKind::Config, message));
         };
@@ -67,6 +70,29 @@ impl Address {
                 .await?
                 .collect()),
         }
+    }
+}
+
+/// Returns the cause for which `text` is not a `host:port`.
+fn mistake(text: &str) -> &'static str {
+    if text.starts_with("nats://") || text.starts_with("tls://") {
+        return "it is the URL of a NATS server, which is for `Nats::new`";
+    } else if text.contains("://") {
+        return "it begins with a scheme";
+    } else if text.contains('@') {
+        return "it has a user or a password";
+    } else if let Some(cause) = common_mistake(text) {
+        return cause;
+    }
+    match text.rsplit_once(':').filter(|_| !text.ends_with(']')) {
+        None if text.parse::<u16>().is_ok() => "it has no host",
+        None | Some((_, "")) => "it has no port",
+        Some(("", _)) => "it has no host",
+        Some((host, _)) if host.contains(':') && !host.starts_with('[') => {
+            "it has several colons, and an IPv6 address needs brackets"
+        }
+        Some((_, port)) if port.parse::<u16>().is_err() => "its port is not a number up to 65535",
+        Some(_) => "its host is neither a DNS name nor an IP address",
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::address::Address;
 use super::endpoint::{DirectEndpoint, Settings};
 use crate::link::io_thread::IoThread;
+use crate::link::typed::setting;
 use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
 
 /// A link of TCP connections between the nodes, without a server. A seed is a `host:port`.
@@ -32,7 +33,7 @@ impl Direct {
     /// Makes a link that listens at `address`, a `host:port`. With port 0 it takes a free port.
     pub fn new(address: impl Into<String>) -> Self {
         Self {
-            listen: address.into(),
+            listen: setting(address),
             advertise: None,
             settings: Settings {
                 tls: None,
@@ -45,7 +46,7 @@ impl Direct {
     /// Sets the address at which other nodes reach this one: for a node that listens on `0.0.0.0`,
     /// or behind a forwarded port. Port 0 stands for the port on which the node listens.
     pub fn advertise(mut self, address: impl Into<String>) -> Self {
-        self.advertise = Some(address.into());
+        self.advertise = Some(setting(address));
         self
     }
 

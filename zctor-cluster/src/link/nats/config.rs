@@ -10,6 +10,7 @@ use super::subjects::Subjects;
 use crate::link::io_thread::IoThread;
 use crate::link::loopback::loopback;
 use crate::link::tls::{Pem, provider};
+use crate::link::typed::{is_padding, masked, setting};
 use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
 
 /// A link through NATS servers, of version 2.2 or later. A seed is the name of a node.
@@ -64,7 +65,7 @@ impl Nats {
 
     /// Sets the beginning of all subjects, `zctor` by default. Each prefix is a cluster of its own.
     pub fn prefix(mut self, prefix: impl Into<String>) -> Self {
-        self.prefix = prefix.into();
+        self.prefix = setting(prefix);
         self
     }
 
@@ -130,17 +131,23 @@ impl Nats {
                 "the URL of a NATS server has credentials: pass them to `Nats::user_and_password` or `Nats::token`",
             ));
         }
-        self.servers
-            .split(',')
-            .map(|url| self.server(url.trim()))
-            .collect()
+        let urls = self.servers.split(|it| it == ',' || is_padding(it));
+        let urls: Vec<_> = urls.filter(|url| !url.is_empty()).collect();
+        if urls.is_empty() {
+            return Err(invalid(
+                "the list of NATS servers is empty: write `nats://host:port` or `tls://host:port`",
+            ));
+        }
+        urls.into_iter().map(|url| self.server(url)).collect()
     }
 
     fn server(&self, url: &str) -> Result<ServerAddr, LinkError> {
-        let usable = |server: &ServerAddr| !server.host().is_empty() && !server.is_websocket();
-        let server = url.parse().ok().filter(usable).ok_or_else(|| {
+        let server = parse_server(url);
+        let url = masked(url);
+        let server = server.map_err(|cause| {
             invalid(format!(
-                "`{url:.300}` is not a NATS server: write `nats://host:port` or `tls://host:port`"
+                "`{url:.300}` is not a NATS server, because {cause}: \
+                 write `nats://host:port` or `tls://host:port`, with commas between servers"
             ))
         })?;
         if self.only_loopback() && loopback(server.host()).is_none() {
@@ -178,6 +185,24 @@ impl Nats {
             _ => options.require_tls(true),
         })
     }
+}
+
+/// Returns the server without any path or query, which NATS ignores and errors would show.
+fn parse_server(url: &str) -> Result<ServerAddr, &'static str> {
+    let (scheme, rest) = url.split_once("://").unwrap_or(("nats", url));
+    let address = rest.split(['/', '?', '#']).next().unwrap_or_default();
+    let in_address = |byte: u8| byte.is_ascii_alphanumeric() || b"-._:[]".contains(&byte);
+    if url.contains(['$', '{']) {
+        return Err("it has a variable that was not replaced");
+    } else if !["nats", "tls"].contains(&&*scheme.to_ascii_lowercase()) {
+        return Err("it has another scheme");
+    } else if address.is_empty() || address.starts_with(':') {
+        return Err("it has no host");
+    } else if !address.bytes().all(in_address) {
+        return Err("its host is neither a DNS name nor an IP address");
+    }
+    let server = format!("{scheme}://{address}").parse();
+    server.map_err(|_| "its port is not a number up to 65535, or an IPv6 address needs brackets")
 }
 
 impl Encryption {

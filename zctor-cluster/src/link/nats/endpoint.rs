@@ -14,7 +14,7 @@ use tokio::time::timeout;
 
 use super::flow::{ACCEPT, OPEN, SUBSCRIPTION_CAPACITY};
 use super::pump::{Inbox, disconnected, lost};
-use super::subjects::{Subjects, WITH_BUDGET};
+use super::subjects::{Subjects, WITH_BUDGET, check_seed};
 use crate::link::io_thread::IoThread;
 use crate::link::traits::LaneResult;
 use crate::link::{Endpoint, Lane, LinkError, LinkErrorKind, Opening};
@@ -107,6 +107,7 @@ impl Endpoint for NatsEndpoint {
     }
 
     fn check_address(&self, address: &str) -> Result<(), LinkError> {
+        check_seed(address)?;
         self.connection.subjects.of(address, "open").map(drop)
     }
 

@@ -6,6 +6,7 @@
 
 use async_nats::Subject;
 
+use crate::link::typed::{common_mistake, masked};
 use crate::link::{LinkError, LinkErrorKind};
 
 /// Two subjects with a prefix and a name of this length fit the server's line of 4096 bytes.
@@ -64,6 +65,22 @@ impl Subjects {
     pub(super) fn all(&self) -> String {
         format!("{}.>", self.prefix)
     }
+}
+
+/// Refuses a seed that no node can have as its name, since it would never answer.
+pub(super) fn check_seed(seed: &str) -> Result<(), LinkError> {
+    if seed.bytes().all(|byte| is_plain(byte) || byte == b'.') {
+        return Ok(());
+    }
+    let cause = common_mistake(seed).unwrap_or(match seed.contains(':') {
+        true => "it is an address or a URL, and servers are for `Nats::new`",
+        false => "it has characters other than ASCII letters, digits, `-`, `_` and `.`",
+    });
+    let message = format!(
+        "over NATS a seed is the name of a node, and `{:.300}` is not, because {cause}",
+        masked(seed)
+    );
+    Err(LinkError::new(LinkErrorKind::Config, message))
 }
 
 pub(super) fn has_budget(lane: &str) -> bool {
