@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::guard::plain;
 use crate::link::Link;
+use crate::link::typed::{self, Addresses};
 use crate::session::limits::{self, FAILURE_TIMEOUTS, MAX_MESSAGE, MAX_PEERS, MAX_TEXT};
 
 /// The settings of a node: its name, its link, its seeds and its limits.
@@ -24,7 +25,7 @@ use crate::session::limits::{self, FAILURE_TIMEOUTS, MAX_MESSAGE, MAX_PEERS, MAX
 pub struct Config {
     pub(crate) name: String,
     pub(crate) link: Arc<dyn Link>,
-    pub(crate) seeds: Vec<String>,
+    pub(crate) seeds: Addresses,
     pub(crate) cluster_name: Option<String>,
     pub(crate) requires_cluster_name: bool,
     pub(crate) failure_timeout: Duration,
@@ -41,9 +42,9 @@ impl Config {
     /// With TLS it is the name in the node's certificate.
     pub fn new(name: impl Into<String>, link: impl Link) -> Self {
         Self {
-            name: name.into(),
+            name: typed::setting(name),
             link: Arc::new(link),
-            seeds: Vec::new(),
+            seeds: Addresses::default(),
             cluster_name: None,
             requires_cluster_name: false,
             failure_timeout: Duration::from_secs(5),
@@ -64,7 +65,7 @@ impl Config {
     /// Kubernetes, or the address of a load balancer. The node keeps looking for other nodes behind
     /// such a seed, so nodes that have started alone become one cluster.
     pub fn seed(mut self, address: impl Into<String>) -> Self {
-        self.seeds.push(address.into());
+        self.seeds.push(typed::trimmed(&address.into()).to_owned());
         self
     }
 
@@ -159,7 +160,7 @@ impl Config {
         } else if self.seeds.len() > MAX_PEERS {
             format!("there must be at most {MAX_PEERS} seeds")
         } else if let Some(seed) = self.seeds.iter().find(|seed| !limits::is_address(seed)) {
-            let seed = plain(seed);
+            let seed = plain(&typed::masked(seed));
             format!("seed `{seed}` must have 1 to {MAX_TEXT} bytes, and no control characters")
         } else if !FAILURE_TIMEOUTS.contains(&self.failure_timeout) {
             format!("failure_timeout must be in {FAILURE_TIMEOUTS:?}")

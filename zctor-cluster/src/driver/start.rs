@@ -62,7 +62,7 @@ impl Driver {
         };
         let deadline = clock.now().saturating_add(config.join_limit());
         let mut membership = Membership::new(local.clone(), &config.seeds, deadline);
-        for seed in &config.seeds {
+        for seed in config.seeds.iter() {
             if endpoint.resolve(seed).is_some() {
                 membership.look_up(seed);
             }

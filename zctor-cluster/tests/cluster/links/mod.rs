@@ -16,3 +16,4 @@ mod pem;
 mod simulated;
 pub mod support;
 mod tls;
+mod typed;
