@@ -127,7 +127,7 @@ async fn listen(system: &System, config: &Config) -> Result<Box<dyn Endpoint>, L
         .join_limit()
         .max(Timing(config.failure_timeout).handshake());
     let Ok(endpoint) = system
-        .timeout(limit, config.link.listen(&config.name))
+        .timeout(limit, config.link.listen_in(system, &config.name))
         .await
     else {
         let text = format!("the link did not start to listen within {limit:?}");

@@ -20,6 +20,12 @@ pub(super) type LaneResult = Result<Box<dyn Lane>, LinkError>;
 pub trait Link: Debug + Send + Sync + 'static {
     /// Starts to accept lanes for the node with the name `node`.
     fn listen(&self, node: &str) -> Opening<Box<dyn Endpoint>>;
+
+    /// Like `listen`, but the link can write reports through `system`.
+    #[doc(hidden)]
+    fn listen_in(&self, _system: &zctor::System, node: &str) -> Opening<Box<dyn Endpoint>> {
+        self.listen(node)
+    }
 }
 
 /// The end of a link at one node. Dropping it stops listening; lanes that are open stay open.
