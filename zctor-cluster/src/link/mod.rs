@@ -10,6 +10,7 @@ mod io_thread;
 mod loopback;
 #[cfg(feature = "nats")]
 mod nats;
+mod renewal;
 #[cfg(feature = "test")]
 mod simulated;
 mod tls;

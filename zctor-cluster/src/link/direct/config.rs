@@ -2,9 +2,12 @@
 
 use std::time::Duration;
 
+use zctor::System;
+
 use super::address::Address;
 use super::endpoint::{DirectEndpoint, Settings};
 use crate::link::io_thread::IoThread;
+use crate::link::renewal::Owner;
 use crate::link::typed::setting;
 use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
 
@@ -85,27 +88,32 @@ impl Direct {
             );
             return Err(LinkError::new(LinkErrorKind::Config, message));
         }
-        if let Some(tls) = &self.settings.tls {
-            tls.check(node)?;
-        }
         Ok((listen, advertise))
+    }
+
+    fn start(&self, owner: Owner) -> Opening<Box<dyn Endpoint>> {
+        let (checked, mut settings) = (self.check(&owner.node), self.settings.clone());
+        Box::pin(async move {
+            let (listen, advertise) = checked?;
+            let thread = IoThread::start().await?;
+            let runner = thread.clone();
+            let bind = async move {
+                if let Some(tls) = &mut settings.tls {
+                    *tls = tls.for_node(owner).await?;
+                }
+                DirectEndpoint::bind(listen, advertise, settings, thread).await
+            };
+            runner.run(bind).await
+        })
     }
 }
 
 impl Link for Direct {
     fn listen(&self, node: &str) -> Opening<Box<dyn Endpoint>> {
-        let (checked, settings) = (self.check(node), self.settings.clone());
-        Box::pin(async move {
-            let (listen, advertise) = checked?;
-            let thread = IoThread::start().await?;
-            thread
-                .run(DirectEndpoint::bind(
-                    listen,
-                    advertise,
-                    settings,
-                    thread.clone(),
-                ))
-                .await
-        })
+        self.start(Owner::new(node, None))
+    }
+
+    fn listen_in(&self, system: &System, node: &str) -> Opening<Box<dyn Endpoint>> {
+        self.start(Owner::new(node, Some(system)))
     }
 }

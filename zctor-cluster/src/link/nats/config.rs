@@ -1,15 +1,20 @@
 //! The configuration of the NATS link.
 
 use std::fmt;
+use std::path::PathBuf;
 
-use async_nats::{ConnectOptions, ServerAddr};
+use async_nats::ServerAddr;
 use rustls::{ClientConfig, RootCertStore};
+use zctor::System;
 
+use super::connect::Connector;
 use super::endpoint::NatsEndpoint;
+use super::login::{Login, LoginSetting};
 use super::subjects::Subjects;
 use crate::link::io_thread::IoThread;
 use crate::link::loopback::loopback;
-use crate::link::tls::{Pem, provider};
+use crate::link::renewal::{Owner, Text};
+use crate::link::tls::{authorities, provider};
 use crate::link::typed::{is_padding, masked, setting};
 use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
 
@@ -31,16 +36,9 @@ use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
 pub struct Nats {
     servers: String,
     prefix: String,
-    login: Option<Login>,
+    login: Option<LoginSetting>,
     encryption: Encryption,
     insecure: bool,
-}
-
-#[derive(Clone)]
-enum Login {
-    Token(String),
-    Password { user: String, password: String },
-    Credentials(String),
 }
 
 #[derive(Clone)]
@@ -71,7 +69,7 @@ impl Nats {
 
     /// Logs in with a token.
     pub fn token(mut self, token: impl Into<String>) -> Self {
-        self.login = Some(Login::Token(token.into()));
+        self.login = Some(LoginSetting::Token(token.into()));
         self
     }
 
@@ -81,7 +79,7 @@ impl Nats {
         user: impl Into<String>,
         password: impl Into<String>,
     ) -> Self {
-        self.login = Some(Login::Password {
+        self.login = Some(LoginSetting::Password {
             user: user.into(),
             password: password.into(),
         });
@@ -90,15 +88,22 @@ impl Nats {
 
     /// Logs in with the text of a `.creds` file: a JWT and its seed.
     pub fn credentials(mut self, text: impl Into<String>) -> Self {
-        // The client needs an end for each line, and no spaces before it.
-        let text = text.into();
-        let lines = text
-            .split(['\r', '\n'])
-            .map(str::trim)
-            .filter(|line| !line.is_empty());
-        self.login = Some(Login::Credentials(
-            lines.flat_map(|line| [line, "\n"]).collect(),
-        ));
+        self.login = Some(LoginSetting::Credentials(text.into()));
+        self
+    }
+
+    /// Logs in with a `.creds` file, which may be renewed while the node runs.
+    ///
+    /// The join reads the file, and fails if it cannot be used. After that the node looks at the
+    /// file each second, and each reconnect uses the latest contents that could be used.
+    ///
+    /// ```
+    /// use zctor_cluster::link::Nats;
+    ///
+    /// let link = Nats::new("tls://nats.example:4222").credentials_file("/etc/nats/shop.creds");
+    /// ```
+    pub fn credentials_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.login = Some(LoginSetting::CredentialsFile(path.into()));
         self
     }
 
@@ -108,7 +113,8 @@ impl Nats {
         self
     }
 
-    /// Like [`authority`](Self::authority), but also shows the server a certificate.
+    /// Like [`authority`](Self::authority), but also shows the server a certificate. With
+    /// [`Tls::from_files`], each reconnect uses the latest files.
     pub fn tls(mut self, tls: Tls) -> Self {
         self.encryption = Encryption::Mutual(tls);
         self
@@ -160,29 +166,26 @@ impl Nats {
         Ok(server)
     }
 
-    fn options(&self, servers: &[ServerAddr]) -> Result<ConnectOptions, LinkError> {
-        let mut options = match self.login.clone() {
-            None => ConnectOptions::new(),
-            Some(Login::Token(secret) | Login::Password { password: secret, .. }) if secret.is_empty() => {
-                return Err(invalid("the token or password for NATS is empty"));
-            }
-            Some(Login::Token(token)) => ConnectOptions::with_token(token),
-            Some(Login::Password { user, password }) => ConnectOptions::with_user_and_password(user, password),
-            Some(Login::Credentials(text)) => ConnectOptions::with_credentials(&text)
-                .map_err(|_| invalid("`Nats::credentials` needs the text of a `.creds` file, with a JWT and a seed"))?,
-        };
-        if self.only_loopback() {
-            // A server on loopback announces the others of its cluster, which may be anywhere.
-            options = options.ignore_discovered_servers();
-        }
-        // Without a config the client takes the default provider of rustls, which panics in a
-        // program that has the features of two providers.
-        options = options.tls_client_config(self.encryption.config()?);
-        Ok(match self.encryption {
-            Encryption::Platform if !servers.iter().any(ServerAddr::tls_required) => {
-                options.tls_optional()
-            }
-            _ => options.require_tls(true),
+    fn start(&self, owner: Owner) -> Opening<Box<dyn Endpoint>> {
+        let link = self.clone();
+        Box::pin(async move {
+            let servers = link.servers()?;
+            let subjects = Subjects::new(&link.prefix)?;
+            let thread = IoThread::start().await?;
+            let runner = thread.clone();
+            // This reads files, so it must not run on the caller's executor.
+            let connect = async move {
+                let connector = Connector {
+                    requires_tls: !matches!(link.encryption, Encryption::Platform)
+                        || servers.iter().any(ServerAddr::tls_required),
+                    only_loopback: link.only_loopback(),
+                    login: Login::start(link.login, owner.clone()).await?,
+                    tls: link.encryption.config(owner.clone()).await?,
+                    servers,
+                };
+                NatsEndpoint::connect(owner.node, connector, subjects, thread).await
+            };
+            runner.run(connect).await
         })
     }
 }
@@ -206,7 +209,7 @@ fn parse_server(url: &str) -> Result<ServerAddr, &'static str> {
 }
 
 impl Encryption {
-    fn config(&self) -> Result<ClientConfig, LinkError> {
+    async fn config(&self, owner: Owner) -> Result<ClientConfig, LinkError> {
         let builder = ClientConfig::builder_with_provider(provider())
             .with_safe_default_protocol_versions()
             .expect("ring supports the default versions");
@@ -218,30 +221,20 @@ impl Encryption {
                 builder.with_root_certificates(roots).with_no_client_auth()
             }
             Self::Authority(pem) => builder
-                .with_root_certificates(Pem::new("the authority", pem)?.authorities()?)
+                .with_root_certificates(authorities(&Text::new("the authority", pem)?)?)
                 .with_no_client_auth(),
-            Self::Mutual(tls) => builder
-                .with_webpki_verifier(tls.servers.clone())
-                .with_client_cert_resolver(tls.resolver()),
+            Self::Mutual(tls) => tls.for_client(builder, owner).await,
         })
     }
 }
 
 impl Link for Nats {
     fn listen(&self, node: &str) -> Opening<Box<dyn Endpoint>> {
-        let (link, node) = (self.clone(), node.to_owned());
-        Box::pin(async move {
-            let servers = link.servers()?;
-            let subjects = Subjects::new(&link.prefix)?;
-            let thread = IoThread::start().await?;
-            let runner = thread.clone();
-            let connect = async move {
-                // This reads files, so it must not run on the caller's executor.
-                let options = link.options(&servers)?;
-                NatsEndpoint::connect(node, servers, options, subjects, thread).await
-            };
-            runner.run(connect).await
-        })
+        self.start(Owner::new(node, None))
+    }
+
+    fn listen_in(&self, system: &System, node: &str) -> Opening<Box<dyn Endpoint>> {
+        self.start(Owner::new(node, Some(system)))
     }
 }
 
@@ -271,28 +264,6 @@ mod tests {
             link().user_and_password("u", "p"),
         ] {
             assert_eq!(link.servers().unwrap().len(), 1);
-        }
-    }
-
-    #[test]
-    fn creds_file_is_read_with_any_line_ends() {
-        let lines = [
-            "-----BEGIN NATS USER JWT-----",
-            "a.b.c",
-            "------END NATS USER JWT------",
-            "-----BEGIN USER NKEY SEED-----",
-            // A seed of zeros.
-            "SUAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAEQ",
-            "------END USER NKEY SEED------",
-        ];
-        for end in ["\n", "\r\n", "\r", " \n  "] {
-            assert!(
-                Nats::new("")
-                    .credentials(lines.join(end))
-                    .options(&[])
-                    .is_ok(),
-                "{end:?}"
-            );
         }
     }
 }

@@ -5,13 +5,12 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use async_nats::connection::State;
-use async_nats::{
-    Client, ConnectError, ConnectErrorKind, ConnectOptions, Event, ServerAddr, Subject, Subscriber,
-};
+use async_nats::{Client, ConnectOptions, Event, Subject, Subscriber};
 use futures_util::StreamExt;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
+use super::connect::Connector;
 use super::flow::{ACCEPT, OPEN, SUBSCRIPTION_CAPACITY};
 use super::pump::{Inbox, disconnected, lost};
 use super::subjects::{Subjects, WITH_BUDGET, check_seed};
@@ -23,7 +22,7 @@ use crate::link::{Endpoint, Lane, LinkError, LinkErrorKind, Opening};
 const BACKLOG: usize = 128;
 /// The client leaves a server that is silent for three of these.
 const PING_INTERVAL: Duration = Duration::from_secs(3);
-/// The time for a server to accept a connection, and to return the first message.
+/// The time for a server to return the first message.
 const SERVER_TIME: Duration = Duration::from_secs(10);
 /// The time by which a node delays a lane to its own name, so that a namesake answers first.
 const OWN_NAME_DELAY: Duration = Duration::from_millis(250);
@@ -46,25 +45,22 @@ struct Connection {
 impl NatsEndpoint {
     pub(super) async fn connect(
         node: String,
-        servers: Vec<ServerAddr>,
-        options: ConnectOptions,
+        connector: Connector,
         subjects: Subjects,
         thread: IoThread,
     ) -> Result<Box<dyn Endpoint>, LinkError> {
         let requests = subjects.of(&node, "open")?;
-        let urls: Vec<_> = servers.iter().map(ServerAddr::as_url_str).collect();
-        let server = format!("the NATS server {}", urls.join(", "));
+        let server = connector.name();
         let (accept, mut accepted) = mpsc::channel(BACKLOG);
         let (disconnect, disconnects) =
             watch::channel(lost(format!("node `{node}` has lost {server}")));
-        let client = report_events(options, server.clone(), disconnect, accept.clone())
-            .name(format!("zctor {node}"))
-            .subscription_capacity(SUBSCRIPTION_CAPACITY)
-            .ping_interval(PING_INTERVAL)
-            .connection_timeout(SERVER_TIME)
-            .connect(servers)
-            .await
-            .map_err(|error| explain(&error, &server))?;
+        let configure = |options| {
+            report_events(options, server.clone(), disconnect.clone(), accept.clone())
+                .name(format!("zctor {node}"))
+                .subscription_capacity(SUBSCRIPTION_CAPACITY)
+                .ping_interval(PING_INTERVAL)
+        };
+        let client = connector.connect(&configure).await?;
         let requests = subscribe(&client, requests).await?;
         let instance = unique_token(&client);
         let connection = Arc::new(Connection {
@@ -276,27 +272,6 @@ async fn subscribe(client: &Client, subject: Subject) -> Result<Subscriber, Link
 
 fn unique_token(client: &Client) -> String {
     client.new_inbox().trim_start_matches("_INBOX.").to_owned()
-}
-
-fn explain(error: &ConnectError, server: &str) -> LinkError {
-    use ConnectErrorKind::{
-        Authentication, AuthorizationViolation, Configuration, ServerParse, Tls,
-    };
-    let source = std::error::Error::source(error).and_then(|source| source.downcast_ref());
-    if let Some(error) = source.and_then(|source| crate::link::tls::explain(source, server)) {
-        return error;
-    }
-    let kind = match error.kind() {
-        AuthorizationViolation => {
-            let message =
-                format!("{server} refused this node: its credentials are wrong or missing");
-            return LinkError::new(LinkErrorKind::Authentication, message);
-        }
-        Authentication | Tls => LinkErrorKind::Authentication,
-        Configuration | ServerParse => LinkErrorKind::Config,
-        _ => LinkErrorKind::Unreachable,
-    };
-    LinkError::new(kind, format!("cannot connect to {server}: {error}"))
 }
 
 fn unreachable(message: String) -> LinkError {

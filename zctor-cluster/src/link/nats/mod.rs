@@ -4,13 +4,19 @@
 //! bytes on top of that: `flow.rs` numbers the messages and limits those on their way,
 //! `budget.rs` lowers that limit on a slow connection, and `pump.rs` moves the bytes between a lane
 //! and the client. `subjects.rs` names the subjects.
+//!
+//! `connect.rs` chooses the server, at the start and after a loss.
 
 mod budget;
 mod config;
+mod connect;
+mod credentials;
 mod endpoint;
 mod flow;
+mod login;
 mod pipe;
 mod pump;
+mod race;
 mod subjects;
 
 pub use config::Nats;

@@ -5,6 +5,8 @@ use std::io;
 use rustls::pki_types::UnixTime;
 use rustls::{AlertDescription as Alert, CertificateError as Bad, Error, InvalidMessage};
 
+use super::verifier::Wildcard;
+use crate::link::renewal::span;
 use crate::link::{LinkError, LinkErrorKind};
 
 /// Explains an error of a connection to `peer`, if it is one of TLS.
@@ -73,6 +75,7 @@ pub(super) fn fault(error: &Error) -> String {
         }
         Bad::NotValidForName => "names no node: it needs `subjectAltName=DNS:<node name>`".into(),
         Bad::BadEncoding => "is not a valid X.509 certificate".into(),
+        Bad::Other(other) if other.0.is::<Wildcard>() => other.0.to_string(),
         Bad::Other(other) => match other.0.downcast_ref() {
             Some(webpki::Error::CaUsedAsEndEntity) => {
                 "is that of an authority: a node's comes first, and has `basicConstraints=CA:FALSE`"
@@ -88,10 +91,5 @@ pub(super) fn fault(error: &Error) -> String {
 }
 
 fn between(earlier: UnixTime, later: UnixTime) -> String {
-    match later.as_secs().saturating_sub(earlier.as_secs()) {
-        seconds @ ..120 => format!("{seconds} s"),
-        seconds @ ..7200 => format!("{} minutes", seconds / 60),
-        seconds @ ..172_800 => format!("{} hours", seconds / 3600),
-        seconds => format!("{} days", seconds / 86_400),
-    }
+    span(later.as_secs().saturating_sub(earlier.as_secs()))
 }

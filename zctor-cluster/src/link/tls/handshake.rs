@@ -1,7 +1,7 @@
 //! Handshakes between two nodes.
 //!
 //! Each handshake has a configuration of its own, so no session is resumed, and each checks the
-//! dates of the certificates anew.
+//! dates of the certificates anew and uses the latest files.
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -28,13 +28,14 @@ impl Tls {
         stream: S,
         peer: &str,
     ) -> Result<(TlsStream<S>, String), LinkError> {
-        let verifier = self.verifier();
-        let config = ClientConfig::builder_with_provider(self.provider.clone())
+        let identity = self.source.current();
+        let verifier = identity.verifier();
+        let config = ClientConfig::builder_with_provider(identity.provider.clone())
             .with_protocol_versions(&[&TLS13])
             .expect("ring supports TLS 1.3")
             .dangerous()
             .with_custom_certificate_verifier(verifier.clone())
-            .with_client_cert_resolver(self.resolver());
+            .with_client_cert_resolver(identity.resolver());
         // An IP address is not sent to the peer, and the verifier does not use it.
         let no_name = ServerName::from(Ipv4Addr::UNSPECIFIED);
         let handshake = TlsConnector::from(Arc::new(config)).connect(no_name, stream);
@@ -52,12 +53,13 @@ impl Tls {
         stream: S,
         peer: &str,
     ) -> Result<(TlsStream<S>, String), LinkError> {
-        let verifier = self.verifier();
-        let mut config = ServerConfig::builder_with_provider(self.provider.clone())
+        let identity = self.source.current();
+        let verifier = identity.verifier();
+        let mut config = ServerConfig::builder_with_provider(identity.provider.clone())
             .with_protocol_versions(&[&TLS13])
             .expect("ring supports TLS 1.3")
             .with_client_cert_verifier(verifier.clone())
-            .with_cert_resolver(self.resolver());
+            .with_cert_resolver(identity.resolver());
         config.send_tls13_tickets = 0;
         let handshake = TlsAcceptor::from(Arc::new(config)).accept(stream);
         finish(

@@ -1,12 +1,15 @@
 //! Mutual TLS: the credentials of a node (`credentials.rs`), and its handshakes.
 
+#[cfg(feature = "nats")]
+mod client;
 mod credentials;
 mod errors;
 mod handshake;
+mod identity;
 mod pem;
 mod verifier;
 
 pub use credentials::Tls;
 pub(super) use errors::explain;
 #[cfg(feature = "nats")]
-pub(super) use {credentials::provider, pem::Pem};
+pub(super) use {identity::provider, pem::authorities};

@@ -1,11 +1,14 @@
 //! Verifies the certificate of a peer, and keeps the node name in it.
 
+use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
+use rustls::{
+    CertificateError, DigitallySignedStruct, DistinguishedName, Error, OtherError, SignatureScheme,
+};
 
 /// The verifier of one handshake, in either role.
 ///
@@ -19,6 +22,24 @@ pub(super) struct Verifier {
     pub(super) name: OnceLock<String>,
 }
 
+/// The first DNS name of a certificate, with which its holder could claim to be any node.
+#[derive(Debug)]
+pub(super) struct Wildcard(String);
+
+impl fmt::Display for Wildcard {
+    /// Completes a sentence that begins with "the certificate".
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "is for the wildcard `{}`, which proves no node's name: issue a certificate for each \
+             node, with the node's name as the first DNS name in `subjectAltName`",
+            self.0
+        )
+    }
+}
+
+impl std::error::Error for Wildcard {}
+
 impl Verifier {
     fn read_name(&self, certificate: &CertificateDer<'_>) -> Result<ServerName<'static>, Error> {
         let parsed = webpki::EndEntityCert::try_from(certificate);
@@ -27,8 +48,11 @@ impl Verifier {
             .valid_dns_names()
             .next()
             .ok_or(CertificateError::NotValidForName)?;
+        if name.starts_with('*') {
+            let wildcard = OtherError(Arc::new(Wildcard(name.to_owned())));
+            return Err(CertificateError::Other(wildcard).into());
+        }
         self.name.get_or_init(|| name.to_owned());
-        // A wildcard fails here.
         Ok(ServerName::try_from(name.to_owned()).map_err(|_| CertificateError::NotValidForName)?)
     }
 

@@ -25,8 +25,16 @@ impl Authority {
     }
 
     pub fn intermediate(&self) -> Self {
-        let key = KeyPair::generate().unwrap();
-        Self(CertifiedIssuer::signed_by(authority_params("intermediate"), key, &self.0).unwrap())
+        self.intermediate_with(|_| {})
+    }
+
+    pub fn intermediate_with(&self, change: fn(&mut CertificateParams)) -> Self {
+        let (mut params, key) = (
+            authority_params("intermediate"),
+            KeyPair::generate().unwrap(),
+        );
+        change(&mut params);
+        Self(CertifiedIssuer::signed_by(params, key, &self.0).unwrap())
     }
 
     pub fn pem(&self) -> String {

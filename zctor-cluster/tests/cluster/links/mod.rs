@@ -9,10 +9,15 @@ mod nats;
 #[cfg(feature = "nats")]
 mod nats_budget;
 #[cfg(feature = "nats")]
+mod nats_choice;
+#[cfg(feature = "nats")]
+mod nats_credentials;
+#[cfg(feature = "nats")]
 mod nats_proxy;
 #[cfg(feature = "nats")]
 pub mod nats_server;
 mod pem;
+mod renewal;
 mod simulated;
 pub mod support;
 mod tls;

@@ -37,7 +37,7 @@ fn run(case: Case) {
 suite!(run, #[ignore = "needs nats-server"]);
 
 /// Like `connect`, but waits until both nodes have a server, and skips the problems of `b`.
-async fn reconnect(a: &dyn Endpoint, b: &dyn Endpoint) -> (Box<dyn Lane>, Box<dyn Lane>) {
+pub async fn reconnect(a: &dyn Endpoint, b: &dyn Endpoint) -> (Box<dyn Lane>, Box<dyn Lane>) {
     let mut opened = loop {
         match a.open(b.address()).await {
             Ok(lane) => break lane,

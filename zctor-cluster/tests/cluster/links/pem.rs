@@ -10,26 +10,32 @@ use zctor_cluster::link::{Direct, Link, Tls};
 use super::certificates::{Authority, Identity};
 use super::support::{Folder, assert_fails, assert_reaches, within};
 
+/// Ways in which editors, shells and configuration files change a text.
+pub const SPELLINGS: [fn(&str) -> Vec<u8>; 11] = [
+    |text| text.replace('\n', "\r\n").into(),
+    |text| format!("\u{feff}{text}").into(),
+    |text| {
+        format!("\u{feff}{text}")
+            .encode_utf16()
+            .flat_map(u16::to_le_bytes)
+            .collect()
+    },
+    |text| text.replace('\n', " \n    ").into(),
+    |text| text.replace('\n', r"\n").into(),
+    |text| text.replace('\n', r"\r\n").into(),
+    |text| text.replace('\n', r"\\n").replace('/', r"\/").into(),
+    |text| text.replace('\n', " ").into(),
+    |text| format!("PEM=\"{}\"", text.trim_end()).into(),
+    |text| text.replace("\n-----BEGIN", "-----BEGIN").trim_end().into(),
+    |text| format!("Bag Attributes\nsubject=CN = Zürich\n\n{text}\n\n").into(),
+];
+
 #[test]
 fn pem_in_common_spellings_is_read() {
-    let spellings: [fn(&str) -> Vec<u8>; 7] = [
-        |text| text.replace('\n', "\r\n").into(),
-        |text| format!("\u{feff}{text}").into(),
-        |text| {
-            format!("\u{feff}{text}")
-                .encode_utf16()
-                .flat_map(u16::to_le_bytes)
-                .collect()
-        },
-        |text| text.replace('\n', " \n    ").into(),
-        |text| text.replace('\n', "\\n").into(),
-        |text| text.replace("\n-----BEGIN", "-----BEGIN").trim_end().into(),
-        |text| format!("Bag Attributes\nsubject=CN = Zürich\n\n{text}\n\n").into(),
-    ];
     within(async move {
         let (authority, folder) = (Authority::new(), Folder::new());
         let Identity { certificate, key } = authority.issue("a");
-        for spell in spellings {
+        for spell in SPELLINGS {
             let trusted = folder.write(
                 "ca.pem",
                 spell(&(Authority::new().pem() + &authority.pem())),
@@ -50,7 +56,15 @@ fn unusable_file_is_named_with_its_fault() {
     let (authority, folder) = (Authority::new(), Folder::new());
     let Identity { certificate, key } = authority.issue("a");
     let der = CertificateDer::from_pem_slice(certificate.as_bytes()).unwrap();
-    let cases: [(&str, Vec<u8>, &str); 10] = [
+    let cases: [(&str, Vec<u8>, &str); 14] = [
+        (
+            "a.pem",
+            b"LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS0tLS0tCk1JSUI=".into(),
+            "base64 -d",
+        ),
+        ("a.pem", certificate[28..200].into(), "bare base64"),
+        ("a.pem", certificate[3..].into(), "its beginning is missing"),
+        ("a.pem", b"/etc/tls/tls.crt".into(), "but a path"),
         (
             "ca.pem",
             Vec::new(),

@@ -60,7 +60,10 @@ fn faulty(authority: &Authority) -> Vec<(Identity, &'static [&'static str])> {
             &["serverAuth,clientAuth"],
         ),
         (authority.issue("127.0.0.1"), &["subjectAltName"]),
-        (authority.issue("*.nodes.example"), &["subjectAltName"]),
+        (
+            authority.issue("*.nodes.example"),
+            &["wildcard `*.nodes.example`", "for each node"],
+        ),
         (
             Authority::new().issue("a"),
             &["node `a`", "not signed by an authority"],
@@ -69,12 +72,12 @@ fn faulty(authority: &Authority) -> Vec<(Identity, &'static [&'static str])> {
 }
 
 #[allow(deprecated, reason = "the link uses ring too")]
-fn provider() -> Arc<rustls::crypto::CryptoProvider> {
+pub fn provider() -> Arc<rustls::crypto::CryptoProvider> {
     rustls::crypto::ring::default_provider().into()
 }
 
 /// Prepares a certificate for a peer made of rustls alone: the link starts with no faulty one.
-fn unchecked(identity: &Identity) -> Arc<SingleCertAndKey> {
+pub fn unchecked(identity: &Identity) -> Arc<SingleCertAndKey> {
     let chain = vec![CertificateDer::from_pem_slice(identity.certificate.as_bytes()).unwrap()];
     let key = PrivateKeyDer::from_pem_slice(identity.key.as_bytes()).unwrap();
     let key = rustls::crypto::ring::sign::any_supported_type(&key).unwrap();
