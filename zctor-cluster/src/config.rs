@@ -91,7 +91,7 @@ impl Config {
     ///     .require_cluster_name();
     /// ```
     pub fn cluster_name(mut self, name: impl Into<String>) -> Self {
-        self.cluster_name = Some(name.into());
+        self.cluster_name = Some(typed::setting(name));
         self
     }
 
