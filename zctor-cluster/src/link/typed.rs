@@ -43,7 +43,7 @@ pub(crate) fn masked(text: &str) -> String {
     }
 }
 
-/// Returns the form in which a name or a node's own address is kept.
+/// Returns the form in which a name is kept.
 pub(crate) fn setting(text: impl Into<String>) -> String {
     masked(trimmed(&text.into()))
 }
@@ -61,6 +61,22 @@ pub(super) fn common_mistake(text: &str) -> Option<&'static str> {
     } else {
         return None;
     })
+}
+
+/// A trimmed address whose `Debug` shows no password. It is kept whole for the search of mistakes.
+#[derive(Clone)]
+pub(super) struct OwnAddress(pub(super) String);
+
+impl OwnAddress {
+    pub(super) fn new(text: impl Into<String>) -> Self {
+        Self(trimmed(&text.into()).to_owned())
+    }
+}
+
+impl fmt::Debug for OwnAddress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        masked(&self.0).fmt(f)
+    }
 }
 
 /// Addresses whose `Debug` shows no password. They are kept whole, because the address of a

@@ -16,6 +16,8 @@ pub(super) struct Joining {
     pub(super) welcomed_by: BTreeSet<String>,
     /// The address of a node that knows a running node with this node's name.
     pub(super) name_refused_by: Option<String>,
+    /// True once a seed has welcomed this node.
+    is_in: bool,
 }
 
 impl Joining {
@@ -24,6 +26,7 @@ impl Joining {
             deadline,
             welcomed_by: BTreeSet::new(),
             name_refused_by: None,
+            is_in: false,
         }
     }
 
@@ -41,14 +44,15 @@ impl Joining {
         }
         let welcomed = |it: &Outcome<'_>| it.name.is_some_and(|it| self.welcomed_by.contains(it));
         let others = || seeds.iter().filter(|it| !it.is_own);
-        let is_in = seeds.iter().any(welcomed);
+        self.is_in |= seeds.iter().any(welcomed);
+        let is_in = self.is_in;
         if is_in {
             // The other nodes get a moment, so that a join usually returns with all of them.
             self.deadline = self.deadline.min(now + local.timing.heartbeat());
         }
         let is_late = now >= self.deadline;
         let all_ended = |test: fn(&End) -> bool| others().all(|it| it.failure.is_some_and(test));
-        let all_refuse = all_ended(End::is_lasting);
+        let all_refuse = others().all(|it| it.refuses);
         let is_own_seed = seeds.iter().any(|it| it.is_own);
         if is_in || others().next().is_none() || (is_own_seed && !all_ended(End::rejects_this_node))
         {

@@ -8,13 +8,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::end::End;
+use super::end::{End, Violation};
 use super::frame::{Contact, Hello};
 use super::limits::{MAX_DIALS, MAX_PEERS, Timing, is_address};
 use super::problems::{self, Problem, Source};
 use super::retry::Retry;
 
-/// The times that an address must lead back to this node before a join stops waiting for it.
+/// The times that an address must lead back to this node, or refuse it, before a join stops waiting
+/// for it. A load balancer may have other backends.
 const RETURNS: u32 = 4;
 /// The most samples in one interval, of addresses at which the same node always answers.
 const SAMPLES: usize = 4;
@@ -44,6 +45,8 @@ struct Address {
     /// True if this node has answered here, or listens here.
     is_own: bool,
     returns: u32,
+    /// The dials in a row that have failed for a lasting reason.
+    refusals: u32,
     was_connected: bool,
     /// True if the last lookup has not returned the address. It stays for the result of the join.
     is_withdrawn: bool,
@@ -65,6 +68,8 @@ pub(super) struct Outcome<'a> {
     pub(super) is_own: bool,
     pub(super) failure: Option<&'a End>,
     pub(super) has_failed: bool,
+    /// True if further dials cannot help.
+    pub(super) refuses: bool,
 }
 
 impl Address {
@@ -76,6 +81,15 @@ impl Address {
         };
         address.retry.failure = is_local.then_some(End::Itself);
         address
+    }
+
+    /// Returns true if further dials cannot help. Another version is not worth a second one.
+    fn refuses(&self) -> bool {
+        let has_other_version = matches!(
+            self.retry.failure,
+            Some(End::Violation(Violation::Version(_)))
+        );
+        self.refusals >= RETURNS || self.refusals > 0 && (self.is_exact || has_other_version)
     }
 
     fn leads_here(&self) -> bool {
@@ -176,6 +190,7 @@ impl Seeds {
                     true => it.is_exact || it.returns >= RETURNS,
                     false => it.retry.has_failed(),
                 },
+                refuses: it.refuses(),
             }));
             if let Some(lookup) = seed.lookup.as_ref().filter(|_| seed.addresses.is_empty()) {
                 outcomes.push(Outcome {
@@ -185,6 +200,7 @@ impl Seeds {
                     is_own: false,
                     failure: lookup.failure.as_ref(),
                     has_failed: lookup.has_failed(),
+                    refuses: lookup.failure.as_ref().is_some_and(End::is_lasting),
                 });
             }
         }
@@ -272,8 +288,15 @@ impl Seeds {
     ) -> Option<Problem> {
         let aliases = self.addresses().filter(|it| !it.is_exact).count();
         let seed = self.by_text.get_mut(text)?;
+        // The DNS may have a pod before it listens, and after it has left.
+        let has_peer =
+            (seed.addresses.values()).any(|it| !it.leads_here() && it.is_found(is_linked));
         let it = seed.addresses.get_mut(address)?;
         it.retry.finish(failure);
+        it.refusals = match failure.is_some_and(End::is_lasting) {
+            true => it.refusals.saturating_add(1),
+            false => 0,
+        };
         if failure.is_some() {
             (it.retry).postpone(now, self.timing.longest_backoff(), &mut self.random);
         }
@@ -300,7 +323,7 @@ impl Seeds {
             false => it.name.take(),
         };
         let is_problem = !it.is_found(is_linked)
-            && (it.retry).is_problem(now, patience(self.timing, it.was_connected));
+            && (it.retry).is_problem(now, patience(self.timing, it.was_connected || has_peer));
         seed.doubt(now, self.timing);
         if !is_problem || seed.is_idle(is_linked) || seed.uses_other_version(address, is_linked) {
             return None;
@@ -322,6 +345,14 @@ impl Seeds {
         for (text, seed) in &mut self.by_text {
             if *text == peer.address {
                 seed.owner = Some(peer.name.clone());
+            } else {
+                seed.owner.take_if(|name| *name == peer.name);
+            }
+            // Another node may come to an address from which this one has moved.
+            for it in seed.addresses.values_mut() {
+                if it.is_exact && it.name.take_if(|name| *name == peer.name).is_some() {
+                    it.is_exact = false;
+                }
             }
             if let Some(it) = seed.addresses.get_mut(&peer.address) {
                 it.name = Some(peer.name.clone());

@@ -201,7 +201,9 @@ impl Targets {
         }
         target.retry.finish(Some(end));
         target.retry.postpone(now, longest, &mut self.random);
-        let is_problem = target.retry.is_problem(now, self.timing.patience());
+        // Two nodes that advertise one address never meet.
+        let is_problem =
+            target.retry.is_problem(now, self.timing.patience()) || *end == End::Itself;
         let is_expired = now >= target.expires();
         let is_over = is_expired || (is_problem && end.is_wrong_node()) || *end == End::Itself;
         let source = (is_problem && !is_linked(&target.name))

@@ -134,6 +134,7 @@ impl Lane {
 
     /// Keeps queries from being given up while the commands before them make progress.
     pub(super) fn wait_behind(&mut self, commands: &Lane) {
+        self.has_found |= commands.has_found;
         if let (Some((command, _)), Some((query, _))) =
             (commands.window.oldest(), self.window.oldest())
             && command < query

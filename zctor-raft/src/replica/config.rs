@@ -43,7 +43,7 @@ impl Config {
     /// The group begins when all of them have started with the same list. From then on the members
     /// are those in the log, and a majority is enough.
     pub fn new(voters: impl IntoIterator<Item = impl AsRef<str>>, storage: Storage) -> Config {
-        let voters = voters.into_iter().map(|it| it.as_ref().to_owned());
+        let voters = voters.into_iter().map(|it| it.as_ref().trim().to_owned());
         Config {
             voters: Some(voters.take(MAX_MEMBERS + 1).collect()),
             ..Config::join(storage)

@@ -193,7 +193,7 @@ fn warning(leads: bool, is_lost: bool, silent: &str) -> Option<String> {
                 .to_owned(),
         ),
         (true, false) if !silent.is_empty() => Some(format!(
-            "no answer from {silent}, so the group survives fewer failures: start or replace them"
+            "no answer from {silent}, so the group survives fewer failures: check their processes, disks and links"
         )),
         _ => None,
     }

@@ -51,7 +51,8 @@ fn derive(node: &str, own: &Identity, others: &Identities) -> Result<Group, Stri
             continue;
         };
         return Err(format!(
-            "the storage is empty, and {name:?} has a group already: call `{remedy}` on a member"
+            "the storage is empty, and {name:?} has a group already: call `{remedy}` on a member, or, if \
+             a majority is lost for good, `backup_unconfirmed` and restore"
         ));
     }
     let mut founders = BTreeMap::from([(own.member, node.to_owned())]);

@@ -158,8 +158,9 @@ impl<P: Replicated> Replica<P> {
     /// timeout**. Of several survivors, use the one with the highest [`Status::last_term`], and
     /// among equals the highest [`Status::last_index`].
     ///
-    /// The commands are applied to a copy of the state, so the replica itself does not change. If an
-    /// entry cannot be applied, the backup ends before that entry, and a warning goes to stderr.
+    /// The commands are applied to a copy of the state, so the replica itself does not change. That
+    /// needs space for a snapshot in the replica's directory, and memory for two more states. If an
+    /// entry cannot be read or applied, the backup ends before it, and a warning goes to stderr.
     ///
     /// # Errors
     ///

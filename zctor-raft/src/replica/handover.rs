@@ -46,6 +46,8 @@ impl Member {
                 let text = format!("{reason}: handing over to {node:?}");
                 self.report(LogEntry::warn("replica"), &text);
                 self.hand_over(&raft, heir).await;
+                // On a full disk this replica does not learn that it has succeeded.
+                sleep(timeout * 2).await;
             }
         }
     }

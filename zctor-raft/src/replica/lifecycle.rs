@@ -130,11 +130,16 @@ impl Launch {
                 &format!("stopped: {error}"),
             );
         }
-        let status = Status {
+        let mut status = Status {
             role: Role::Stopped,
             leader: None,
+            has_majority: false,
             ..member.status()
         };
+        let failure = reason.as_ref().err();
+        status
+            .warnings
+            .extend(failure.map(|it| format!("stopped: {it}")));
         ended.send(Some(End { status, reason })).ok();
         member.close(endpoint).await;
     }
@@ -325,6 +330,9 @@ impl Member {
             .is_ok()
         {
             sleep(self.config.election_timeout).await;
+            if let Some(failure) = self.store.write_failure() {
+                return Err(failure.into());
+            }
             let full = || "the disk is full: writes wait until there is space".to_owned();
             self.warn(Topic::Disk, self.store.is_full().then(full));
             let Some(raft) = self.raft.get() else {

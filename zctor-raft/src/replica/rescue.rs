@@ -14,7 +14,7 @@ use super::ReplicaError;
 use super::member::Member;
 use super::state::{Applied, snapshot_error};
 use crate::runtime::{Runtime, sleep};
-use crate::storage::StoredSnapshot;
+use crate::storage::{StorageError, StoredSnapshot};
 
 /// The size of the entries that are read at a time.
 const READ_BYTES: u64 = 1 << 20;
@@ -60,13 +60,27 @@ impl Member {
     async fn replay(&self, end: u64) -> Result<Option<Applied>, ReplicaError> {
         let mut copy = self.copy_state().await?;
         let cuts = self.store.cuts();
+        let mut limit = READ_BYTES;
         let end = end.min(self.store.last_log_id().map_or(0, |it| it.index + 1));
         loop {
             let next = copy.meta.last_log_id.map_or(0, |it| it.index + 1);
             if next >= end {
                 return Ok(Some(copy));
             }
-            let entries = self.store.read(next..end, READ_BYTES).await?;
+            let entries = match self.store.read(next..end, limit).await {
+                // One at a time, up to the damaged entry.
+                Err(StorageError::Corrupt { .. }) if limit > 0 => {
+                    limit = 0;
+                    continue;
+                }
+                Err(damage @ StorageError::Corrupt { .. }) => {
+                    self.store.forget_log_damage();
+                    let text = format!("the backup ends before entry {next}, because {damage}");
+                    self.report(LogEntry::warn("replica"), &text);
+                    return Ok(Some(copy));
+                }
+                entries => entries?,
+            };
             let follows = entries.first().is_some_and(|it| it.log_id.index == next);
             if !follows || self.store.cuts() != cuts {
                 return Ok(None);

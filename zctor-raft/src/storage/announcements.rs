@@ -11,7 +11,8 @@ use super::records::{seal, unseal};
 use super::store::Store;
 use crate::types::MemberId;
 
-const FILE: &str = "versions";
+pub(super) const VERSIONS: &str = "versions";
+const UNFINISHED: &str = "versions.new";
 /// The size of the largest file that is read. 32 members with large enums take a few MiB.
 const LIMIT: usize = 64 << 20;
 
@@ -23,10 +24,10 @@ impl Store {
         let volume = io.volume.clone();
         let bytes = io.run(move || {
             let path = volume.path();
-            if !volume.names().at(path)?.iter().any(|name| name == FILE) {
+            if !volume.names().at(path)?.iter().any(|name| name == VERSIONS) {
                 return Ok(Vec::new());
             }
-            volume.open(FILE).and_then(|it| it.head(LIMIT)).at(path)
+            volume.open(VERSIONS).and_then(|it| it.head(LIMIT)).at(path)
         });
         let bytes = bytes.await.unwrap_or_default();
         unseal(&bytes).map(|(all, _)| all).unwrap_or_default()
@@ -37,13 +38,15 @@ impl Store {
         let (volume, bytes) = (io.volume.clone(), seal(announcements));
         io.run(move || {
             let write = || {
-                let file = volume.open(FILE)?;
+                let file = volume.open(UNFINISHED)?;
                 file.write(0, &bytes)?;
                 file.set_len(bytes.len() as u64)?;
                 file.sync()?;
+                drop(file);
+                volume.rename(UNFINISHED, VERSIONS)?;
                 volume.sync()
             };
-            write().at(&volume.path().join(FILE))
+            write().at(&volume.path().join(VERSIONS))
         })
         .await
     }

@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 
+use super::announcements::VERSIONS;
 use super::database::LOG;
 use super::error::{At, Result, StorageError};
 use super::identity::IDENTITY;
@@ -74,8 +75,8 @@ pub(super) fn write(
 /// Refuses a path at which the backup would replace a file of a replica.
 fn check_not_of_replica(path: &Path) -> io::Result<()> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let is_reserved =
-        [IDENTITY, JOURNAL, LOCK, LOG, MARK].contains(&&*name) || snapshot::is_name(&name);
+    let is_reserved = [IDENTITY, JOURNAL, LOCK, LOG, MARK, VERSIONS].contains(&&*name)
+        || snapshot::is_name(&name);
     if is_reserved && path.with_file_name(LOG).exists() {
         let text = "it is a file of a replica: give the backup another name";
         return Err(io::Error::new(io::ErrorKind::InvalidInput, text));
@@ -87,7 +88,7 @@ fn check_not_of_replica(path: &Path) -> io::Result<()> {
 fn replace(new: &Path, path: &Path, mut sync: impl FnMut() -> io::Result<()>) -> io::Result<()> {
     // Finds a folder that cannot be synced at all, which may have no hard links either.
     sync()?;
-    let earlier = new.with_extension("old");
+    let earlier = new.with_extension("zctor-old");
     let linked = fs::hard_link(path, &earlier);
     let replaced = fs::rename(new, path).and_then(|()| {
         sync().inspect_err(|_| match &linked {
@@ -112,7 +113,9 @@ fn remove_leftovers(path: &Path, now: SystemTime) {
             continue;
         };
         let is_ours = path.file_name().is_some_and(|it| it == target);
-        if is_abandoned(&file, is_ours, now).unwrap_or(false) {
+        // The link to an earlier backup has that file's age, and no lock.
+        let may_judge = is_ours || name.as_encoded_bytes().ends_with(b".new");
+        if may_judge && is_abandoned(&file, is_ours, now).unwrap_or(false) {
             let _ = fs::remove_file(file.path());
         }
     }
@@ -120,7 +123,9 @@ fn remove_leftovers(path: &Path, now: SystemTime) {
 
 /// Returns the name of the backup for which `write` or `replace` makes a file of this name.
 fn target_of(name: &str) -> Option<&str> {
-    let stem = name.strip_suffix(".new").or(name.strip_suffix(".old"))?;
+    let stem = name
+        .strip_suffix(".new")
+        .or(name.strip_suffix(".zctor-old"))?;
     let (target, random) = stem.rsplit_once('.')?;
     (random.len() == 16 && random.bytes().all(|it| it.is_ascii_hexdigit())).then_some(target)
 }

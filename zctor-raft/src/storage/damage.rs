@@ -8,16 +8,11 @@ impl Store {
     pub(crate) fn damage(&self) -> Option<StorageError> {
         let pending = self.0.shared.pending();
         let of_snapshot = pending.snapshot.as_ref().and_then(|it| it.damage());
-        of_snapshot.or_else(|| pending.failure.clone().filter(is_corrupt))
+        of_snapshot.or_else(|| pending.damage.clone())
     }
 
     /// Returns true if entries were damaged. The caller cuts the log behind them.
     pub(crate) fn forget_log_damage(&self) -> bool {
-        let failure = &mut self.0.shared.pending().failure;
-        failure.take_if(|error| is_corrupt(error)).is_some()
+        self.0.shared.pending().damage.take().is_some()
     }
-}
-
-pub(super) fn is_corrupt(error: &StorageError) -> bool {
-    matches!(error, StorageError::Corrupt { .. })
 }

@@ -207,6 +207,12 @@ impl Database {
         let (mut all, mut after_snapshot) = (0, 0);
         for row in transaction.open_table(ENTRIES)?.range(0..)? {
             let (index, bytes) = row?;
+            // A compaction gives new checksums to the pages that it moves, damaged or not.
+            let is_needed = index.value() >= after(state.purged);
+            if is_needed && unseal::<EntryRecord>(bytes.value()).is_none() {
+                let damage = format!("entry {} is damaged", index.value());
+                return Err(redb::Error::Corrupted(damage));
+            }
             let len = bytes.value().len() as u64;
             all += len;
             if index.value() >= start {

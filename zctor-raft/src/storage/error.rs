@@ -58,6 +58,10 @@ pub enum StorageError {
     Closed,
 }
 
+pub(super) fn is_corrupt(error: &StorageError) -> bool {
+    matches!(error, StorageError::Corrupt { .. })
+}
+
 pub(super) fn is_full(error: &io::Error) -> bool {
     use io::ErrorKind::{QuotaExceeded, StorageFull};
     matches!(error.kind(), StorageFull | QuotaExceeded)

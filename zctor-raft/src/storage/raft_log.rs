@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 
-use super::damage::is_corrupt;
+use super::error::is_corrupt;
 use super::records::after;
 use super::store::Store;
 use crate::types::{Entry, LogId, Types, Vote};
@@ -48,10 +48,10 @@ impl RaftLogReader<Types> for Store {
             }
             let limit = store.0.read_limit.load(Ordering::Relaxed);
             let part = store.read(from..end, limit).await?;
-            let is_purged = || after(store.0.shared.pending().log.state.purged) > from;
             let first = part.first().map(|it| it.log_id.index);
-            if next.is_some() && first != next && is_purged() {
-                let text = format!("entry {from} was cut from the log before it was applied");
+            let is_in_log = || from < after(store.0.shared.pending().log.state.last);
+            if next.is_some() && first != next && is_in_log() {
+                let text = format!("entry {from} is missing from the log, and is not applied yet");
                 return Err(io::Error::other(text));
             }
             let Some(last) = part.last() else {

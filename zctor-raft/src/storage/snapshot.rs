@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 use std::{fmt, io};
 
 use super::blocking::Io;
-use super::error::{At, Result, StorageError};
+use super::error::{At, Result, StorageError, is_corrupt};
 use super::records::SnapshotFileRecord;
 use super::volume::File;
 
@@ -326,9 +326,15 @@ impl io::Read for Reader {
         }
         let wanted = self.offset / BLOCK;
         let note = |error: &StorageError| drop(self.snapshot.file.damage.set(error.clone()));
+        // A process that is out of file descriptors has no damaged file.
+        let note_loss = |error: &StorageError| {
+            if is_corrupt(error) {
+                note(error);
+            }
+        };
         let file = match &mut self.open {
             Some(file) => file,
-            none => none.insert(self.snapshot.file.open_to_read().inspect_err(note)?),
+            none => none.insert(self.snapshot.file.open_to_read().inspect_err(note_loss)?),
         };
         let data = match &mut self.block {
             Some((block, data)) if *block == wanted => data,

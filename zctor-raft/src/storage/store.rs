@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 use zctor::System;
 
 use super::blocking::Io;
-use super::error::{Result, StorageError};
+use super::error::{Result, StorageError, is_corrupt};
 use super::identity::Identity;
 use super::location::Storage;
 use super::records::SnapshotMetaRecord;
@@ -119,7 +119,14 @@ impl Store {
 
     /// Returns the first error of a read or write of the log.
     pub(crate) fn failure(&self) -> Option<StorageError> {
-        self.0.shared.pending().failure.clone()
+        let pending = self.0.shared.pending();
+        pending.failure.clone().or_else(|| pending.damage.clone())
+    }
+
+    /// Returns the error that has ended the writer, which may have happened while nothing waited.
+    pub(crate) fn write_failure(&self) -> Option<StorageError> {
+        let pending = self.0.shared.pending();
+        pending.failure.clone().filter(|_| pending.closing)
     }
 
     /// Returns the size of the entries after the snapshot at the start, and of all later ones.
@@ -266,7 +273,10 @@ impl Store {
         if !on_disk.is_empty() {
             let reader = Arc::clone(shared);
             let read = shared.io.run(move || reader.read(range, limit)).await;
-            entries = read.inspect_err(|error| shared.fail(error))?;
+            entries = read.inspect_err(|error| match is_corrupt(error) {
+                true => shared.pending().damage = Some(error.clone()),
+                false => shared.fail(error),
+            })?;
         }
         Ok(entries.into_iter().map(Into::into).collect())
     }

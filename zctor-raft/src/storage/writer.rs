@@ -42,9 +42,11 @@ pub(super) struct Pending {
     pub(super) log: Log,
     pub(super) snapshot: Option<StoredSnapshot>,
     pub(super) failure: Option<StorageError>,
+    /// The error of a read that has found damaged entries.
+    pub(super) damage: Option<StorageError>,
     /// One callback for each change that is not durable, the oldest first.
     pub(super) waiting: Vec<Done>,
-    closing: bool,
+    pub(super) closing: bool,
 }
 
 impl Shared {
@@ -60,6 +62,7 @@ impl Shared {
                 log,
                 snapshot,
                 failure: None,
+                damage: None,
                 waiting: Vec::new(),
                 closing: false,
             }),

@@ -8,7 +8,7 @@ use super::address::Address;
 use super::endpoint::{DirectEndpoint, Settings};
 use crate::link::io_thread::IoThread;
 use crate::link::renewal::Owner;
-use crate::link::typed::setting;
+use crate::link::typed::OwnAddress;
 use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
 
 /// A link of TCP connections between the nodes, without a server. A seed is a `host:port`.
@@ -27,8 +27,8 @@ use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
 #[derive(Clone, Debug)]
 #[must_use]
 pub struct Direct {
-    listen: String,
-    advertise: Option<String>,
+    listen: OwnAddress,
+    advertise: Option<OwnAddress>,
     settings: Settings,
 }
 
@@ -36,7 +36,7 @@ impl Direct {
     /// Makes a link that listens at `address`, a `host:port`. With port 0 it takes a free port.
     pub fn new(address: impl Into<String>) -> Self {
         Self {
-            listen: setting(address),
+            listen: OwnAddress::new(address),
             advertise: None,
             settings: Settings {
                 tls: None,
@@ -49,7 +49,7 @@ impl Direct {
     /// Sets the address at which other nodes reach this one: for a node that listens on `0.0.0.0`,
     /// or behind a forwarded port. Port 0 stands for the port on which the node listens.
     pub fn advertise(mut self, address: impl Into<String>) -> Self {
-        self.advertise = Some(setting(address));
+        self.advertise = Some(OwnAddress::new(address));
         self
     }
 
@@ -77,10 +77,10 @@ impl Direct {
 
     /// Checks the configuration, and returns the addresses to listen at and to advertise.
     fn check(&self, node: &str) -> Result<(Address, Address), LinkError> {
-        let listen = self.settings.address(&self.listen)?;
+        let listen = self.settings.address(&self.listen.0)?;
         let advertise = self
             .settings
-            .address(self.advertise.as_ref().unwrap_or(&self.listen))?;
+            .address(&self.advertise.as_ref().unwrap_or(&self.listen).0)?;
         if advertise.is_unspecified() {
             let message = format!(
                 "other nodes cannot reach node `{node}` at {advertise}: \

@@ -201,6 +201,8 @@ fn parse_server(url: &str) -> Result<ServerAddr, &'static str> {
         return Err("it has another scheme");
     } else if address.is_empty() || address.starts_with(':') {
         return Err("it has no host");
+    } else if address.ends_with(':') || address.bytes().all(|it| it.is_ascii_digit()) {
+        return Err("there is a space before its port, or the port is missing");
     } else if !address.bytes().all(in_address) {
         return Err("its host is neither a DNS name nor an IP address");
     }

@@ -105,8 +105,9 @@ impl Connector {
             true => self.explain(server, error).kind() == LinkErrorKind::Authentication,
         };
         race(attempts, is_final).await.map_err(|errors| {
-            let usual = errors.into_iter().min_by_key(|(tls_first, _)| *tls_first);
-            usual.expect("a race that fails has an error").1
+            let errors = errors.into_iter();
+            let best = errors.min_by_key(|(tls_first, error)| (is_silence(error), *tls_first));
+            best.expect("a race that fails has an error").1
         })
     }
 
@@ -124,9 +125,9 @@ impl Connector {
             // A server on loopback announces the others of its cluster, which may be anywhere.
             options = options.ignore_discovered_servers();
         }
-        if first.host().parse::<IpAddr>().is_ok() {
+        if (self.servers.iter()).all(|it| it.host().parse::<IpAddr>().is_ok()) {
             // The client verifies an announced IP address by the name of the server that has
-            // announced it. This server has no name, so the client would skip them all.
+            // announced it. These servers have no names, so the client would skip them all.
             options = options.verify_discovered_servers_by_ip();
         }
         let (first, is_start) = (first.clone(), AtomicBool::new(true));
@@ -197,17 +198,18 @@ fn is_silence(error: &ConnectError) -> bool {
     error.kind() == Kind::TimedOut || error.to_string().contains("expected INFO, got nothing")
 }
 
-/// Returns the server for a reconnect: the first that answers, or the one that has failed least.
+/// Returns the server for a reconnect: the first that answers. With None the client tries them all.
 async fn choose(mut pool: Vec<Server>, opening: &[u8]) -> Option<ServerAddr> {
-    // A server that answers and then refuses the node must not always come first.
+    if let [only] = &pool[..] {
+        return Some(only.addr.clone());
+    }
     let order = RandomState::new();
     pool.sort_by_key(|it| (it.failed_attempts, order.hash_one(it.addr.as_url_str())));
-    let fallback = pool.first()?.addr.clone();
-    if pool.len() == 1 {
-        return Some(fallback);
-    }
-    let probes = pool.into_iter().map(|it| probe(it.addr, opening)).collect();
-    Some(race(probes, |_| false).await.unwrap_or(fallback))
+    let probes = pool.iter().map(|it| probe(it.addr.clone(), opening));
+    let first = race(probes.collect(), |_| false).await.ok()?;
+    // A server that answers and then refuses the node must not always come first.
+    let refuses = |it: &Server| it.addr == first && it.failed_attempts >= 2;
+    (!pool.iter().any(refuses)).then_some(first)
 }
 
 /// Succeeds if the server answers `opening`. A frozen process still accepts connections.

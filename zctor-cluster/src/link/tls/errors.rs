@@ -33,6 +33,7 @@ pub(in crate::link) fn explain(error: &io::Error, peer: &str) -> Option<LinkErro
         }
         Error::AlertReceived(
             alert @ (Alert::BadCertificate
+            | Alert::CertificateRequired
             | Alert::UnsupportedCertificate
             | Alert::CertificateUnknown),
         ) => refused(&format!("{alert:?}")),

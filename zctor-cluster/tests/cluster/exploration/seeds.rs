@@ -221,3 +221,28 @@ fn complete_cluster_dials_a_name_no_more_and_a_balancer_about_once_in_a_failure_
         }
     });
 }
+
+#[test]
+fn backend_of_another_cluster_does_not_fail_a_join_at_once() {
+    explore(10, |system| async move {
+        let start = |name: &'static str, cluster: &str, service: Option<&Arc<Service>>| {
+            let (node, own) = (system.node(name), system.node(name).system());
+            let config = match service {
+                Some(it) => {
+                    Config::new(name, Behind(Arc::clone(it), Simulated::new(&node))).seed(BALANCER)
+                }
+                None => Config::new(name, Simulated::new(&node)),
+            };
+            let config = config.cluster_name(cluster).failure_timeout(TIMEOUT);
+            node.spawn(async move { Cluster::join(&own, config).await })
+        };
+        let _others = join_all([start("a", "shop", None), start("b", "staging", None)]).await;
+        let service = Service::new(&system, &["b"]);
+        let joining = start("c", "shop", Some(&service));
+        while service.dials.load(Relaxed) == 0 {
+            system.sleep(MS).await;
+        }
+        service.set(&["a"]);
+        assert_eq!(joining.await.unwrap().unwrap().nodes().len(), 1);
+    });
+}

@@ -77,6 +77,7 @@ fn malformed_address_is_refused_with_its_cause() {
             ("tcp://localhost:1", "a scheme"),
             ("nats://localhost:1", "`Nats::new`"),
             ("$(POD_IP):7400", "a variable"),
+            ("localhost:$(PORT)", "a variable"),
             ("localhost:1,localhost:2", "a list"),
             ("localhost: 1", "a space"),
             ("*:7400", "neither a DNS name"),
@@ -154,6 +155,8 @@ fn malformed_setting_of_nats_is_refused_with_its_cause_and_without_a_password() 
             (" , ", "is empty"),
             ("ws://localhost", "another scheme"),
             ("nats://:4222", "no host"),
+            ("nats://localhost: 5222", "a space before its port"),
+            ("localhost 5222", "a space before its port"),
             ("$NATS_URL", "a variable"),
             ("localhost:42220000", "port is not"),
         ] {

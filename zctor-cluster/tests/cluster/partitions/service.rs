@@ -9,16 +9,16 @@ use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 use zctor::System;
 use zctor_cluster::link::{Direct, Tls};
-use zctor_cluster::{Cluster, Config};
+use zctor_cluster::{Cluster, ClusterError, Config};
 
 fn config() -> zctor::Result<Config> {
     let var = |name| std::env::var(name).map_err(|error| format!("{name}: {error}"));
     let dir = PathBuf::from(var("TLS_DIR")?);
     let tls = Tls::from_files(dir.join("ca.crt"), dir.join("tls.crt"), dir.join("tls.key"))?;
-    let address = SocketAddr::new(var("NODE_IP")?.parse()?, 7400);
+    let address = SocketAddr::new(var("NODE_IP")?.trim().parse()?, 7400);
     let link = Direct::new(address.to_string()).tls(tls);
     Ok(Config::new(var("NODE_NAME")?, link)
-        .seeds(var("SEEDS")?.split(','))
+        .seeds(var("SEEDS")?.split_terminator(','))
         .cluster_name(var("CLUSTER_NAME")?)
         .require_cluster_name()
         .join_timeout(Duration::from_secs(60))
@@ -27,9 +27,13 @@ fn config() -> zctor::Result<Config> {
 
 pub async fn serve(system: System, app: impl AsyncFnOnce(Cluster) -> Router) -> zctor::Result<()> {
     let mut sigterm = signal(SignalKind::terminate())?;
-    let cluster = Cluster::join(&system, config()?).await?;
-    let routes = app(cluster).await.route("/healthz", get(async || "ok"));
-    let listener = TcpListener::bind((std::env::var("NODE_IP")?, 8080)).await?;
+    let config = config()?;
+    let start = async { Ok::<_, ClusterError>(app(Cluster::join(&system, config).await?).await) };
+    let routes = tokio::select! {
+        routes = start => routes?.route("/healthz", get(async || "ok")),
+        _ = sigterm.recv() => return system.shutdown().await,
+    };
+    let listener = TcpListener::bind((std::env::var("NODE_IP")?.trim(), 8080)).await?;
     axum::serve(listener, routes)
         .with_graceful_shutdown(async move { _ = sigterm.recv().await })
         .await?;

@@ -156,6 +156,9 @@ fn upgraded_leader_refuses_commands_that_no_majority_can_decode() {
     assert_eq!(leader.status().outdated, ["c"]);
     assert_eq!(sell(Some(1), Some(2)).unwrap(), 23);
     assert_eq!(world.halt_of(&third).kind(), HaltKind::Undecodable);
+    let halted = third.status();
+    assert!(!halted.has_majority);
+    assert_says(&halted.warnings.concat(), "stopped: ");
     world
         .start((2, 3), New::replicate, NewTill::default())
         .unwrap();

@@ -44,7 +44,7 @@ fn assert_commits(world: &World, node: &str) {
 }
 
 /// Flips a bit in each place of one kind of files that has `pattern`. Returns their number.
-fn damage(machine: &SimNode, kind: &str, pattern: &[u8]) -> usize {
+pub fn damage(machine: &SimNode, kind: &str, pattern: &[u8]) -> usize {
     let mut places = 0;
     let names = machine.disk().files();
     for name in names.iter().filter(|it| it.contains(kind)) {

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
 use zctor_raft::{Config, Storage};
 
+use super::availability::damage;
 use super::backups::folder;
 use super::world::{ABC, Journal, Lines, SECOND, World, others, simulate};
 
@@ -158,6 +159,31 @@ fn backup_ends_before_an_entry_whose_handler_panics() {
         a.stop().wait()?;
         let restored = Config::new(["c"], Storage::memory()).restore(&file);
         assert_eq!(start(world, "c", restored)?.handle().load(0).wait()?, 14);
+        Ok(())
+    });
+}
+
+#[test]
+fn backup_ends_before_a_damaged_entry() {
+    simulate(|world| {
+        let folder = folder("damaged");
+        let file = folder.0.join("backup");
+        let survivor = found_on_disks(world);
+        let clients = [(); 10].map(|()| Journal::connect(&world.cluster(&survivor), "journal"));
+        for client in &clients {
+            client.write("committed".into()).wait()?;
+        }
+        others(&survivor).into_iter().for_each(|it| world.crash(it));
+        let mut sent = Vec::new();
+        for (place, client) in clients.iter().enumerate() {
+            // The later entries push the damaged one out of the caches.
+            let line = if place == 1 { "rot" } else { "xxx" };
+            sent.push(client.write(line.repeat(10_000)).send());
+            world.sim.advance(SECOND / 50);
+        }
+        assert!(damage(&world.machine(&survivor), "log", b"rotrot") > 0);
+        world.at(&survivor).backup_unconfirmed(&file).wait()?;
+        assert_eq!(count_in(world, &file)?, 11);
         Ok(())
     });
 }
