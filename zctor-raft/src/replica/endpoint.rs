@@ -192,7 +192,7 @@ impl Member {
             return Err(CallError::NotSent);
         }
         let system = self.system();
-        let admit = self.majority_can_decode();
+        let admit = lock(&self.versions).majority_can_decode(|| self.metrics().membership_config);
         let payload = self
             .gate
             .stamp(request, system.time(), system.random(), &admit);

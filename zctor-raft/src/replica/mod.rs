@@ -4,7 +4,7 @@
 //! which group it belongs, `seed` gives it its first state, `endpoint` answers requests,
 //! `heartbeats` limits those during a sync, `state` applies entries, `snapshots` takes and receives
 //! snapshots, and `membership` changes the members. Four tasks keep a sick member from stopping the
-//! others: `contact`, `handover`, `log_cuts` and `versions`. `rescue` backs up a log without a
+//! others: `contact`, `handover`, `log_cuts` and `upgrades`. `rescue` backs up a log without a
 //! majority. The other files are the public types.
 
 mod config;
@@ -29,6 +29,7 @@ mod status;
 mod storage_suite;
 #[cfg(test)]
 mod tests;
+mod upgrades;
 mod versions;
 
 pub use config::Config;

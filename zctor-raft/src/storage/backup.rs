@@ -227,6 +227,7 @@ mod tests {
             ("b", KIND, 2),
             ("b.000000000000000a.new", "", 0),
             ("b.1.new", KIND, 2),
+            ("b.1759000000000000.old", KIND, 2),
             ("monday.000000000000000b.new", KIND, 0),
             (
                 "notes.000000000000000c.new",
@@ -238,7 +239,7 @@ mod tests {
             create(name, content, hours);
         }
         create("b.000000000000000d.new", KIND, 0);
-        create("b.000000000000000e.old", KIND, 0);
+        create("b.000000000000000e.zctor-old", KIND, 0);
         create("sunday.000000000000000f.new", KIND, 2);
         let in_use = create("b.0000000000000000.new", KIND, 0);
         in_use.lock().unwrap();

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::sync::oneshot;
 use zctor::System;
 
+use super::announcements::{self, Announcements};
 use super::blocking::Io;
 use super::error::{Result, StorageError, is_corrupt};
 use super::identity::Identity;
@@ -93,6 +94,20 @@ impl Store {
     pub(crate) async fn set_group(&self, group: Vec<u8>) -> Result<()> {
         self.durably(|pending| pending.log.state.group = Some(group.into()))
             .await
+    }
+
+    /// Returns the last `set_announcements`, or none if they cannot be read.
+    pub(crate) async fn announcements(&self) -> Announcements {
+        let io = &self.0.shared.io;
+        let volume = Arc::clone(&io.volume);
+        let read = io.run(move || announcements::read(&*volume));
+        read.await.unwrap_or_default()
+    }
+
+    pub(crate) async fn set_announcements(&self, all: Announcements) -> Result<()> {
+        let io = &self.0.shared.io;
+        let volume = Arc::clone(&io.volume);
+        io.run(move || announcements::write(&*volume, &all)).await
     }
 
     /// Describes the torn tail that `open` has dropped.

@@ -151,6 +151,6 @@ fn entries_to_apply_are_read_in_parts() {
         stream.try_next().await.unwrap();
         store.purge(id(1, 10)).await.unwrap();
         let error = stream.try_collect::<Vec<_>>().await.unwrap_err();
-        assert!(error.to_string().contains("was cut"), "{error}");
+        assert!(error.to_string().contains("is missing"), "{error}");
     });
 }
