@@ -22,14 +22,16 @@ use crate::names::sessions::Sessions;
 use crate::pending::Pending;
 use crate::{Config, Node};
 
-/// This node of a cluster: it finds actors on other nodes, and lets them find its own.
+/// This process's node in a cluster. It finds actors on other nodes, and publishes local actors to
+/// those nodes.
 ///
-/// A clone is cheap. The node stays until [`leave`](Cluster::leave) or the end of its system, also
-/// without a `Cluster`. The guarantees are in zctor's `docs/cluster.md`.
+/// Cloning is cheap. The node stays in the cluster until you call [`leave`](Cluster::leave) or its
+/// system shuts down, even if you drop every `Cluster`. The delivery guarantees are in zctor's
+/// `docs/cluster.md`.
 ///
-/// Names of actors, groups and kinds have 1 to 255 bytes. Each call fails with
-/// [`ClusterError::InvalidName`] for others, and with [`ClusterError::Closed`] when this node has
-/// left.
+/// The name of an actor, group or kind must have 1 to 255 bytes, or the call fails with
+/// [`ClusterError::InvalidName`]. After this node has left, calls fail with
+/// [`ClusterError::Closed`].
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -61,11 +63,13 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Makes `system` a node. It is ready when the node listens and, if it has seeds, one of them
-    /// has answered. Other nodes may follow a moment later.
+    /// Makes `system` a node of a cluster. The future completes when the node listens and, if it
+    /// has seeds, one seed has answered. The other nodes may connect a moment later, so call
+    /// `wait_for_node` if you need a particular node.
     ///
     /// # Errors
-    /// [`ClusterError::Join`] with the reason.
+    ///
+    /// Returns [`ClusterError::Join`], which holds the reason.
     pub fn join(system: &System, config: Config) -> Pending<Cluster> {
         let call = format!("joining as the node `{}`", plain(&config.name));
         let limits = Limits {
@@ -88,9 +92,11 @@ impl Cluster {
         })
     }
 
-    /// Sends what is queued, and leaves the cluster. Remote handles end, and names and groups no
-    /// longer keep their actors alive. [`Config::leave_at_shutdown`] has the shutdown call this when
-    /// the actors need the cluster no more.
+    /// Sends the queued messages, and leaves the cluster. All remote handles on this node then stop
+    /// working, and names and groups no longer keep their actors alive.
+    ///
+    /// With [`Config::leave_at_shutdown`], the system's shutdown calls this method for you, after
+    /// the actors have stopped.
     pub fn leave(&self) -> Pending<()> {
         self.call("leaving".to_owned(), |cluster| async move {
             cluster.driver.leave().await;
@@ -99,7 +105,8 @@ impl Cluster {
         })
     }
 
-    /// Waits until this node has left, or its system has ended. zctor-raft ends its clients then.
+    /// Waits until this node has left, or its system has shut down. zctor-raft then closes its
+    /// clients.
     #[doc(hidden)]
     pub fn left(&self) -> impl Future<Output = ()> + Send + use<> {
         self.driver.left()
@@ -123,13 +130,14 @@ impl Cluster {
         self.driver.address()
     }
 
-    /// Returns the [size](Config::message_limit) of the largest message of this node.
+    /// Returns the [size limit](Config::message_limit) of this node for an encoded message, in
+    /// bytes.
     #[must_use]
     pub fn message_limit(&self) -> usize {
         self.directory.host.limits.message
     }
 
-    /// Returns the system of this node. It does not keep the system running.
+    /// Returns the system of this node. The returned value does not keep the system running.
     #[must_use]
     pub fn system(&self) -> &System {
         &self.directory.host.system
@@ -156,44 +164,52 @@ impl Cluster {
         )
     }
 
-    /// Returns the node that the messages of a handle are sent to: this one for a local actor.
+    /// Returns the node to which a handle sends its messages. For a local actor, that is this node.
     #[must_use]
     pub fn node_of<P: Remote>(&self, actor: &Handle<P>) -> Node {
         RemoteActor::of(&Actor::of(actor)).map_or_else(|| self.node(), |it| it.peer.node.clone())
     }
 
-    /// Sends all events to an actor until that ends for good, beginning with
-    /// [`Joined`](ClusterEvent::Joined) for each present node. It does not keep the actor alive.
-    /// An event that a full mailbox refuses is dropped, and counted by the actor.
+    /// Sends all cluster events to an actor until the actor exits permanently, beginning with
+    /// [`Joined`](ClusterEvent::Joined) for each node that is already connected.
+    ///
+    /// The subscription does not keep the actor alive. If a full mailbox refuses an event, the
+    /// event is dropped and counted in the actor's `dropped()`.
     pub fn subscribe(&self, to: Recipient<ClusterEvent>) {
         self.directory.host.events.subscribe(&to);
     }
 
-    /// Lets all nodes find an actor under a name. The name keeps the actor alive, and is free again
-    /// when the actor has ended for good.
+    /// Publishes an actor under a name, so that all nodes can look it up. The name keeps the actor
+    /// alive, and becomes free when the actor has exited permanently.
     ///
-    /// A name is no lock: two nodes that take it at the same time, or while they are cut off, both
-    /// keep it and get [`ClusterEvent::NameConflict`].
+    /// A name is not a lock. If two nodes register a name at the same time, or during a network
+    /// partition, both keep the name and get [`ClusterEvent::NameConflict`].
     ///
     /// # Errors
-    /// [`ClusterError::NameTaken`] if another actor is known to have the name, and
-    /// [`ClusterError::NotLocal`].
+    ///
+    /// Returns [`ClusterError::NameTaken`] if another actor is known to have the name, and
+    /// [`ClusterError::NotLocal`] if the actor belongs to another node or system.
     pub fn register<P: Remote>(&self, name: &str, actor: &Handle<P>) -> Result<(), ClusterError> {
         self.list(&Title::name(name), actor)
     }
 
-    /// Frees a name of this node. Handles that were looked up stay valid. Returns false if this
-    /// node does not have the name.
+    /// Frees a name that this node has registered. Handles that were looked up earlier stay valid.
+    /// Returns false if this node does not have the name.
     pub fn unregister(&self, name: &str) -> bool {
         self.directory.remove(&Title::name(name), None)
     }
 
-    /// Finds the actor of a name on any node. Of several nodes with the name, the one whose own
-    /// name sorts first is chosen.
+    /// Finds the actor that is registered under `name` on any node. If several nodes have
+    /// registered the name, returns the actor on the node whose own name sorts first.
+    ///
+    /// An unresponsive node delays the lookup until that node is declared dead, so consider adding
+    /// a `timeout`.
     ///
     /// # Errors
-    /// [`ClusterError::NotFound`] when all nodes have been asked, [`ClusterError::WrongProtocol`]
-    /// and [`ClusterError::Mismatch`].
+    ///
+    /// Returns [`ClusterError::NotFound`] if no node has the name, [`ClusterError::WrongProtocol`]
+    /// if the actor has another enum than `P`, and [`ClusterError::Mismatch`] if it has an
+    /// incompatible version of `P`.
     pub fn lookup<P: Remote>(&self, name: &str) -> Pending<P::Handle> {
         let name = name.to_owned();
         self.call(format!("the lookup of {name:?}"), |cluster| async move {
@@ -204,7 +220,9 @@ impl Cluster {
     /// Like [`lookup`](Cluster::lookup), but asks one node.
     ///
     /// # Errors
-    /// Also [`ClusterError::Unreachable`] and [`ClusterError::NodeLeft`].
+    ///
+    /// Fails like `lookup`. Also returns [`ClusterError::Unreachable`] if the node is not in the
+    /// cluster, and [`ClusterError::NodeLeft`] if the node leaves before it answers.
     pub fn lookup_on<P: Remote>(&self, node: &str, name: &str) -> Pending<P::Handle> {
         let (node, name) = (node.to_owned(), name.to_owned());
         self.call(
@@ -222,10 +240,13 @@ impl Cluster {
         )
     }
 
-    /// Adds an actor to a group, which keeps it alive until it leaves the group or ends.
+    /// Adds a local actor to a group. The group keeps the actor alive until the actor leaves the
+    /// group or exits.
     ///
     /// # Errors
-    /// [`ClusterError::NotLocal`] and [`ClusterError::TooMany`].
+    ///
+    /// Returns [`ClusterError::NotLocal`] if the actor belongs to another node or system, and
+    /// [`ClusterError::TooMany`] if this node has too many names, or too many members of the group.
     pub fn join_group<P: Remote>(
         &self,
         group: &str,
@@ -234,7 +255,7 @@ impl Cluster {
         self.list(&Title::group(group), actor)
     }
 
-    /// Removes an actor of this node from a group. Returns false if it was no member.
+    /// Removes a local actor from a group. Returns false if the actor was not a member.
     pub fn leave_group<P: Remote>(&self, group: &str, actor: &Handle<P>) -> bool {
         Actor::of(actor).is_of(self.system())
             && self
@@ -242,10 +263,13 @@ impl Cluster {
                 .remove(&Title::group(group), Some(actor.id().get()))
     }
 
-    /// Asks all nodes for the members of a group. A node that leaves meanwhile has none.
+    /// Returns the members of a group on all nodes. If a node leaves before it answers, its members
+    /// are missing from the result.
     ///
     /// # Errors
-    /// [`ClusterError::WrongProtocol`] or [`ClusterError::Mismatch`] if a member is no `P`.
+    ///
+    /// Returns [`ClusterError::WrongProtocol`] if a member has another enum than `P`, and
+    /// [`ClusterError::Mismatch`] if a member has an incompatible version of `P`.
     pub fn members<P: Remote>(&self, group: &str) -> Pending<Vec<P::Handle>> {
         let group = group.to_owned();
         self.call(
@@ -257,11 +281,14 @@ impl Cluster {
         )
     }
 
-    /// Lets all nodes start actors here. `spawn` runs on a worker thread, so it must not block. Its
-    /// panic is an error for the node that has asked.
+    /// Registers a function by which any node can start actors on this node, under the name `kind`.
+    ///
+    /// `spawn` must not block, because it runs on a worker thread. If it panics, the node that
+    /// asked for the actor gets an error.
     ///
     /// # Errors
-    /// [`ClusterError::NameTaken`] if this node has the kind already.
+    ///
+    /// Returns [`ClusterError::NameTaken`] if this node has already registered the kind.
     pub fn register_kind<P: Remote, A: DeserializeOwned + Send + 'static>(
         &self,
         kind: &str,
@@ -270,12 +297,16 @@ impl Cluster {
         self.directory.add_kind(kind, &factory::<P, A>(spawn))
     }
 
-    /// Starts an actor of a [kind](Cluster::register_kind) on a node, which may be this one, and
-    /// waits for its `on_start`. `argument` must have the type that the kind takes. Like any actor,
-    /// it stops when its last handle is dropped.
+    /// Starts an actor of a [kind](Cluster::register_kind) on `node`, which may be this node, and
+    /// waits until the actor's `on_start` has returned.
+    ///
+    /// `argument` must have the type that the kind's function takes. Like any actor, the new actor
+    /// stops when its last handle is dropped.
     ///
     /// # Errors
-    /// [`ClusterError::UnknownKind`], [`ClusterError::SpawnFailed`], and those of
+    ///
+    /// Returns [`ClusterError::UnknownKind`] if the node has not registered the kind, and
+    /// [`ClusterError::SpawnFailed`] if the actor does not start. Also fails like
     /// [`lookup_on`](Cluster::lookup_on).
     pub fn spawn_on<P: Remote>(
         &self,
@@ -295,9 +326,11 @@ impl Cluster {
         )
     }
 
-    /// Returns a child for a supervisor of this node, whose state is on `node`. Each start is like
-    /// [`spawn_on`](Cluster::spawn_on), and fails if that does. The child's handle outlives
-    /// restarts, also if the supervisor's factory chooses another node.
+    /// Returns a child that runs on `node`, for a supervisor on this node.
+    ///
+    /// Each start of the child works like [`spawn_on`](Cluster::spawn_on), and fails in the same
+    /// cases. The child's handle stays valid across restarts, even if the supervisor's factory
+    /// chooses another node.
     pub fn child_on<P: Remote>(
         &self,
         node: &str,
@@ -317,8 +350,12 @@ impl Cluster {
         })
     }
 
-    /// Makes a pool whose workers are spread over the nodes that have the kind, this one included.
-    /// A worker whose node leaves is restarted on another, which counts as a restart of the pool.
+    /// Returns the builder of a pool whose workers are spread over the nodes that have registered
+    /// the kind, including this node.
+    ///
+    /// If a node leaves, each of its workers is restarted on another node. By default these
+    /// restarts share the pool's restart budget, so set `max_restarts_per_worker` on the builder to
+    /// survive the loss of a node with many workers.
     pub fn pool<P: Remote>(
         &self,
         kind: &str,

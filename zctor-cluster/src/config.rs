@@ -55,11 +55,12 @@ impl Config {
         }
     }
 
-    /// Adds the address of a node through which this one joins. One seed has to answer.
+    /// Adds the address of a node through which this node joins. The join needs only one seed to
+    /// answer.
     ///
-    /// A node that is among its own seeds starts alone if no other seed lets it in, so all nodes
-    /// can share one list; it fails if all the others refuse its version or certificate. A seed
-    /// that is not connected is dialed for as long as the node runs.
+    /// All nodes can share one list of seeds, because a node that is among its own seeds starts
+    /// alone if no other seed admits it. Such a node fails to join only if all other seeds refuse
+    /// its version or certificate. A node keeps dialing unconnected seeds for as long as it runs.
     ///
     /// A seed may be a host name with many or changing addresses, such as a headless service of
     /// Kubernetes, or the address of a load balancer. The node keeps looking for other nodes behind
@@ -102,16 +103,17 @@ impl Config {
         self
     }
 
-    /// Sets the time after which a silent node has left: 10 ms to 1 hour, 5 seconds by default.
+    /// Sets how long another node may be silent before it is declared dead: 10 ms to 1 hour, 5
+    /// seconds by default.
     ///
-    /// Two nodes use the shorter of their settings. Their session survives a pause of either node,
-    /// or of the network, of half this time.
+    /// Two nodes use the shorter of their two settings. They stay connected if either node, or the
+    /// network, pauses for up to half this time.
     pub fn failure_timeout(mut self, timeout: Duration) -> Self {
         self.failure_timeout = timeout;
         self
     }
 
-    /// Sets the time for which the join tries its seeds.
+    /// Sets how long the join keeps trying its seeds.
     ///
     /// The default is 10 seconds, or twice the [failure timeout](Self::failure_timeout) if that is
     /// longer: a restarted node may have to wait until its earlier process is declared dead.
@@ -135,7 +137,7 @@ impl Config {
     /// Makes the shutdown of the system end with [`leave`](crate::Cluster::leave), after the actors
     /// and the replicas have stopped. Use it for a node that is stopped on purpose, such as a pod.
     ///
-    /// Without it a shutdown says no goodbye, and the other nodes see a node that has died.
+    /// Without this setting a shutdown says no goodbye, so the other nodes treat this node as dead.
     pub fn leave_at_shutdown(mut self) -> Self {
         self.leaves_at_shutdown = true;
         self

@@ -8,14 +8,14 @@ use zctor::{ActorLabel, WaitInHandler};
 use crate::JoinError;
 use crate::actors::record::{MAX_ENTRIES, MAX_HANDLES, MAX_NAME};
 
-/// Error of a call on a [`Cluster`](crate::Cluster). Messages to remote actors fail with zctor's
-/// own [`AskError`](zctor::AskError) and [`TellError`](zctor::TellError).
+/// The error of a call on a [`Cluster`](crate::Cluster). Messages to remote actors fail with
+/// zctor's own [`AskError`](zctor::AskError) and [`TellError`](zctor::TellError) instead.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum ClusterError {
     /// The node could not join.
     Join(JoinError),
-    /// This node has left the cluster, or its system has ended.
+    /// This node has left the cluster, or its system has shut down.
     #[non_exhaustive]
     Closed {
         /// The name of the node.
@@ -27,7 +27,7 @@ pub enum ClusterError {
         /// The beginning of the name.
         name: String,
     },
-    /// Another actor has the name, or this node has the kind already.
+    /// Another actor has the name, or this node has already registered the kind.
     #[non_exhaustive]
     NameTaken {
         /// The name of the actor, group or kind.
@@ -35,7 +35,7 @@ pub enum ClusterError {
         /// The name of the node.
         node: String,
     },
-    /// The actor belongs to another node or system, so it cannot be listed here.
+    /// The actor belongs to another node or system, so this node cannot publish it.
     #[non_exhaustive]
     NotLocal {
         /// The actor.
@@ -51,7 +51,7 @@ pub enum ClusterError {
         /// The nodes that were asked.
         nodes: Vec<String>,
     },
-    /// The actor has another enum.
+    /// The actor has a different enum than the caller asked for.
     #[non_exhaustive]
     WrongProtocol {
         /// The name of the actor, group or kind.
@@ -63,7 +63,7 @@ pub enum ClusterError {
         /// The enum of the actor.
         found: String,
     },
-    /// The two nodes have versions of the enum that do not fit.
+    /// The two nodes have incompatible versions of the enum.
     #[non_exhaustive]
     Mismatch {
         /// The name of the actor, group or kind.
@@ -97,7 +97,7 @@ pub enum ClusterError {
         /// The name of the node.
         node: String,
     },
-    /// The argument, the function of the kind, or `on_start` has failed.
+    /// The argument could not be passed, or the kind's function or `on_start` has failed.
     #[non_exhaustive]
     SpawnFailed {
         /// The kind.
@@ -115,12 +115,12 @@ pub enum ClusterError {
         /// The name of the node.
         node: String,
     },
-    /// The limit of [`Pending::timeout`](crate::Pending::timeout) was over.
+    /// The timeout set with [`Pending::timeout`](crate::Pending::timeout) has expired.
     #[non_exhaustive]
     Timeout {
         /// The description of the call.
         call: String,
-        /// The time limit.
+        /// The timeout.
         limit: Duration,
     },
     /// `.wait()` was called where a thread must not block.
@@ -131,8 +131,8 @@ impl ClusterError {
     /// Returns false if the call was certainly refused on this node, before it changed or sent
     /// anything.
     ///
-    /// True does not promise an effect. After `NodeLeft` or `Timeout`, for example, another node may
-    /// have spawned the actor or not. See [`zctor::AskError::may_have_been_handled`].
+    /// True does not promise an effect. After `NodeLeft` or `Timeout`, for example, another node
+    /// may or may not have spawned the actor. See [`zctor::AskError::may_have_been_handled`].
     #[must_use]
     pub fn may_have_been_handled(&self) -> bool {
         !matches!(

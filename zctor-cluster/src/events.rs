@@ -14,33 +14,35 @@ use crate::guard::{catch, lock};
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ClusterEvent {
-    /// A node can be reached.
+    /// A node has become reachable.
     #[non_exhaustive]
     Joined {
         /// The node.
         node: Node,
     },
-    /// A node has left, or counts as dead. Its names are free, and its handles have ended.
+    /// A node has left, or was declared dead. Its names are free, and the handles to its actors
+    /// have stopped working.
     #[non_exhaustive]
     Left {
         /// The node.
         node: Node,
-        /// The reason why it counts as gone.
+        /// The reason why the node is considered gone.
         reason: String,
     },
-    /// Tells of this node were refused by another, or not confirmed before that left.
+    /// Another node has refused tells from this node, or has left before it confirmed them. An
+    /// unconfirmed tell may still have arrived.
     #[non_exhaustive]
     Lost {
-        /// The node that they were for.
+        /// The node to which the tells were sent.
         node: Node,
-        /// The label of the actor that they were for.
+        /// The label of the actor to which the tells were sent.
         actor: String,
         /// The number of tells.
         count: u64,
-        /// The reason of the loss.
+        /// The reason for the loss.
         reason: String,
     },
-    /// Another node has a name that is registered here too.
+    /// Another node has registered a name that is also registered on this node.
     #[non_exhaustive]
     NameConflict {
         /// The name.

@@ -20,10 +20,10 @@ const DEPARTURES: usize = 100;
 const ASK_TIME: Duration = Duration::from_secs(15);
 
 impl Cluster {
-    /// Shows all nodes in `inspector`, and this node in the inspectors of the others, until
-    /// `inspector` stops. It needs the feature `inspector`.
+    /// Shows all nodes in `inspector`, and shows this node in the inspectors of the other nodes,
+    /// until `inspector` stops. This method needs the feature `inspector`.
     ///
-    /// All nodes can then read what `inspector` shows, without its token. They cannot use its
+    /// Every node can then read the data of `inspector` without its token, but cannot use its
     /// controls.
     ///
     /// ```
@@ -37,7 +37,8 @@ impl Cluster {
     /// ```
     ///
     /// # Errors
-    /// [`ClusterError::NameTaken`] if this node is connected to an inspector already.
+    ///
+    /// Returns [`ClusterError::NameTaken`] if this node is already connected to an inspector.
     pub fn inspect(&self, inspector: &Inspector) -> Result<(), ClusterError> {
         let known = Arc::default();
         let agent = Agent {

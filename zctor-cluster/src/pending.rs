@@ -9,12 +9,13 @@ use zctor::{System, WaitInHandler};
 
 use crate::error::ClusterError;
 
-/// The future of a call on a [`Cluster`](crate::Cluster). It is lazy: await it, or call
-/// [`wait`](Pending::wait).
+/// The future of a call on a [`Cluster`](crate::Cluster). It does nothing until you await it or
+/// call [`wait`](Pending::wait).
 ///
 /// # Cancel safety
-/// If it is dropped, a request that was sent is still carried out, and the handles in its answer
-/// are dropped.
+///
+/// Dropping the future does not cancel a request that was already sent. The other node still
+/// executes the request, and any handles in its reply are dropped.
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
 pub struct Pending<T, E = ClusterError> {
     future: Pin<Box<dyn Future<Output = Result<T, E>> + Send>>,
@@ -64,7 +65,8 @@ impl<T: 'static, E: CallError> Pending<T, E> {
         }
     }
 
-    /// Limits the time from the first poll, after which the result is the error `Timeout`.
+    /// Sets a timeout, which counts from the first poll. When the timeout expires, the future
+    /// returns the error `Timeout`, but the call may still take effect.
     pub fn timeout(self, limit: Duration) -> Self {
         let Pending {
             future,
@@ -77,10 +79,12 @@ impl<T: 'static, E: CallError> Pending<T, E> {
         })
     }
 
-    /// Waits for the result on this thread.
+    /// Blocks this thread until the result is ready. In async code, use `.await` instead.
     ///
     /// # Errors
-    /// As the call itself; and at once if this is called in a handler on a shared worker thread.
+    ///
+    /// Returns the error of the call. In a handler on a shared worker thread, fails immediately
+    /// instead of blocking the worker.
     pub fn wait(self) -> Result<T, E> {
         zctor::wait(self).map_err(E::wait_in_handler)?
     }

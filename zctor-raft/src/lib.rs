@@ -1,7 +1,8 @@
 //! Replicated actors: `#[actor(replicated)]` on the nodes of a cluster.
 //!
-//! The actor's messages become commands of a Raft log. Each replica applies them in the same order,
-//! exactly once, so the state survives the loss of a minority of the nodes.
+//! The actor's messages become commands in a Raft log. Each replica applies the commands in the
+//! same order, so the state survives the loss of a minority of the nodes. A command is applied at
+//! most once, and exactly once if its caller got the reply.
 //!
 //! ```
 //! use zctor::prelude::*;
@@ -37,7 +38,7 @@
 //! |---|---|---|
 //! | write and call an actor | [`replicate`], [`connect`], [`Snapshot`] | `replication.md` |
 //! | change members, back up | [`Config`], [`Replica`], [`Status`] | `replication-operations.md` |
-//! | choose the place of the data | [`Storage`] | `replication-storage.md` |
+//! | choose where the data is stored | [`Storage`] | `replication-storage.md` |
 //! | leases, singletons, unique names | [`coordination`] | `coordination.md` |
 //!
 //! The feature `test` adds storage on the disks of `zctor::sim`.

@@ -12,7 +12,7 @@ use super::values::ReplyCodec;
 /// Pairs of a name and a tag.
 pub type Tags = &'static [(&'static str, &'static str)];
 
-/// The enum of an actor that other nodes can reach.
+/// The enum of an actor that other nodes can call.
 ///
 /// `#[actor(remote)]` implements this trait. Its items are private to zctor: use it as a bound, and
 /// do not implement it by hand.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::guard::plain;
 
-/// The reason for which a link cannot be used, or a lane has ended.
+/// The reason why a link cannot be used, or why a connection was closed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkError {
     kind: LinkErrorKind,
@@ -37,7 +37,7 @@ pub enum LinkErrorKind {
     Unreachable,
     /// A certificate or the credentials were refused, by this node or by the peer.
     Authentication,
-    /// The peer has closed the lane, or its process has ended.
+    /// The peer has closed the connection, or its process has exited.
     Closed,
     /// The connection broke, or a part of the data is missing.
     Lost,
@@ -46,8 +46,8 @@ pub enum LinkErrorKind {
 }
 
 impl LinkError {
-    /// Makes an error. Peers supply parts of `message`, so it is cut after 1,000 bytes, and its
-    /// control characters are escaped.
+    /// Returns a new error. `message` is truncated to 1,000 bytes and its control characters are
+    /// escaped, because parts of it may come from a peer.
     pub fn new(kind: LinkErrorKind, message: impl fmt::Display) -> Self {
         Self {
             kind,

@@ -1,7 +1,11 @@
 //! Links carry frames between nodes.
 //!
-//! A [`Link`] is a configuration. A node listens on it and gets an [`Endpoint`], which opens and
-//! accepts lanes. A [`Lane`] is one connection: it delivers frames in order, or ends.
+//! A [`Link`] is the configuration of a transport. A node listens on a link and gets an
+//! [`Endpoint`], which opens and accepts lanes. A [`Lane`] is one connection: it delivers every
+//! frame in order, or it is closed.
+//!
+//! Most programs only pass `Direct` or `Nats` to `Config::new`. The traits are for writing another
+//! transport.
 
 mod direct;
 mod error;

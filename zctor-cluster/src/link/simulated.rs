@@ -14,9 +14,9 @@ const PORT: u16 = 1;
 
 /// The link between the nodes of a [simulation](zctor::sim). It needs the feature `test`.
 ///
-/// An address is the name of a [`SimNode`], whose port 1 the link uses. The faults of nodes and
-/// of their [routes](zctor::sim::Route) apply to it. Heartbeats keep a cluster running for ever,
-/// so give the simulation a time limit.
+/// An address is the name of a [`SimNode`], and the link uses port 1 of that node. The faults of
+/// nodes and of their [routes](zctor::sim::Route) apply to the link. Give the simulation a time
+/// limit, because heartbeats keep a cluster running forever.
 #[derive(Clone, Debug)]
 pub struct Simulated(SimNode);
 

@@ -4,7 +4,7 @@ use std::fmt;
 
 use crate::link::LinkError;
 
-/// The reason for which a node could not join a cluster.
+/// The reason why a node could not join a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum JoinError {
@@ -24,7 +24,7 @@ pub enum JoinError {
         /// The error of the link.
         error: LinkError,
     },
-    /// The system has joined under this name, and has not left.
+    /// The system has already joined under this name, and has not left.
     #[non_exhaustive]
     AlreadyJoined {
         /// The name of this node.
@@ -50,8 +50,8 @@ pub enum JoinError {
         /// The version of the seed.
         theirs: u16,
     },
-    /// No seed has let this node in within the [time limit](crate::Config::join_timeout), or all
-    /// have refused it.
+    /// No seed has admitted this node within the [timeout](crate::Config::join_timeout), or all
+    /// seeds have refused it.
     #[non_exhaustive]
     NoSeed {
         /// The name of this node.

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-/// One incarnation of a node. It is displayed as its name, and ordered by its name first.
+/// One incarnation of a node, from its join until it leaves or is declared dead. A `Node` is
+/// displayed as its name, and sorts by its name first.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Node {
     name: Arc<str>,
@@ -26,10 +27,11 @@ impl Node {
         &self.name
     }
 
-    /// Returns a number that differs each time that this name joins. The numbers have no order.
+    /// Returns a number that differs each time a node of this name joins. A higher number does not
+    /// mean a later incarnation.
     ///
-    /// A node draws the number when it starts. If it is declared dead and comes back without a
-    /// restart, each node that saw it leave gives it a new number.
+    /// A node picks the number when it starts. If the node is declared dead and comes back without
+    /// a restart, each node that saw it leave gives it a new number.
     pub fn incarnation(&self) -> u64 {
         self.incarnation
     }

@@ -11,10 +11,10 @@ use super::table::{Leases, LeasesHandle, Record, Table};
 use super::{LeaseError, Pending, expiry};
 use crate::{Config, Replica};
 
-/// A node's access to the leases, unique names and singletons of a group. A clone is cheap.
+/// A node's access to the leases, unique names and singletons of a group. Cloning is cheap.
 ///
-/// The three share one namespace, and a name has 1 to 255 bytes. Any call can fail with
-/// [`LeaseError::InvalidName`], [`LeaseError::WrongGroup`] and [`LeaseError::Closed`].
+/// Leases, unique names and singletons share one namespace, and a name has 1 to 255 bytes. Any call
+/// can fail with [`LeaseError::InvalidName`], [`LeaseError::WrongGroup`] or [`LeaseError::Closed`].
 ///
 /// ```
 /// use std::time::Duration;
@@ -46,17 +46,18 @@ pub struct Coordinator {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Holder {
-    /// The name of its node.
+    /// The name of the holder's node.
     pub node: String,
-    /// Its [fencing token](super::Lease::token).
+    /// The [fencing token](super::Lease::token) of the lease.
     pub token: u64,
 }
 
 impl Coordinator {
-    /// Starts this node's replica of `group`. It is operated like any other replica.
+    /// Starts this node's replica of `group`. Operate it like any other replica.
     ///
     /// # Errors
-    /// As [`replicate`](crate::replicate).
+    ///
+    /// Fails like [`replicate`](crate::replicate).
     pub fn replicate(
         cluster: &Cluster,
         group: &str,
@@ -84,10 +85,12 @@ impl Coordinator {
         }
     }
 
-    /// Returns the holder of a name. One that has died is returned until its lease has expired.
+    /// Returns the holder of a name. The holder may be dead, because it keeps the name until its
+    /// lease expires.
     ///
     /// # Errors
-    /// [`LeaseError::Unavailable`].
+    ///
+    /// Returns [`LeaseError::Unavailable`] if the group does not answer.
     pub fn holder(&self, name: &str) -> Pending<Option<Holder>> {
         self.call(name, |this, name| async move {
             let record = this.find(&name).await?;

@@ -21,19 +21,20 @@ pub enum LeaseError {
     },
     /// No actor has this name.
     NotFound(String),
-    /// The name has this number of bytes, and not 1 to 255.
+    /// The name does not have 1 to 255 bytes. The field is its length.
     InvalidName(usize),
     /// The duration is not between a second and an hour.
     InvalidDuration(Duration),
-    /// The group has 10,000 leases.
+    /// The group has reached its limit of 10,000 leases.
     TooMany,
-    /// The group has not answered in time, for this reason. The call can be repeated.
+    /// The group has not answered in time. The field gives the reason. You can repeat the call.
     Unavailable(String),
-    /// The group is another replicated actor, and has refused the call with this text.
+    /// The group belongs to a different replicated actor, which has refused the call with this
+    /// message.
     WrongGroup(String),
     /// The actor cannot be registered or reached.
     Cluster(ClusterError),
-    /// The limit of [`Pending::timeout`](super::Pending::timeout) has passed.
+    /// The timeout set with [`Pending::timeout`](super::Pending::timeout) has expired.
     Timeout(Duration),
     /// This node has left the cluster, or its system has shut down.
     Closed,
@@ -44,8 +45,8 @@ pub enum LeaseError {
 impl LeaseError {
     /// Returns false if the call was certainly refused on this node, before it was sent to the group.
     ///
-    /// True does not promise an effect. After `Unavailable`, for example, the group may have granted
-    /// the lease or not. See [`zctor::AskError::may_have_been_handled`].
+    /// True does not promise an effect. After `Unavailable`, for example, the group may or may not
+    /// have granted the lease. See [`zctor::AskError::may_have_been_handled`].
     #[must_use]
     pub fn may_have_been_handled(&self) -> bool {
         !matches!(self, Self::InvalidName(_) | Self::InvalidDuration(_))

@@ -16,11 +16,13 @@ use super::{Coordinator, LeaseError, Pending};
 /// The time that a release is tried beyond the expiry, whose count restarts with each new leader.
 const RELEASE_MARGIN: Duration = Duration::from_secs(30);
 
-/// The exclusive hold of a name. It is renewed until it is dropped, released or lost.
+/// A distributed lock on a name, which expires unless it is renewed. The lease is renewed in the
+/// background until it is dropped, released or lost.
 ///
-/// No two leases of a name are [held](Lease::is_held) at once, if no node's monotonic clock runs
-/// more than a quarter faster than another's. But a process can be suspended right after it has
-/// checked, so pass the [token](Lease::token) with each write. [`Coordinator`] has an example.
+/// No two leases on a name are [held](Lease::is_held) at the same time, as long as no node's
+/// monotonic clock runs more than 25 % faster than another's. But a process can be suspended right
+/// after it has checked its lease, so pass the [token](Lease::token) with each write.
+/// [`Coordinator`] has an example.
 #[must_use = "a lease is released when it is dropped"]
 pub struct Lease {
     pub(super) claim: Arc<Claim>,
@@ -39,20 +41,24 @@ pub(super) struct Claim {
 }
 
 impl Coordinator {
-    /// Takes a lease if the name is free. It is lost after `duration` without a renewal.
+    /// Takes a lease if the name is free. The lease is lost if it is not renewed for `duration`.
     ///
     /// # Errors
-    /// [`LeaseError::Held`], also if this node is the holder; [`LeaseError::Unavailable`],
-    /// [`LeaseError::InvalidDuration`] and [`LeaseError::TooMany`].
+    ///
+    /// Returns [`LeaseError::Held`] if the name has a holder, even if the holder is this node. Can
+    /// also fail with [`LeaseError::Unavailable`], [`LeaseError::InvalidDuration`] or
+    /// [`LeaseError::TooMany`].
     pub fn try_acquire(&self, name: &str, duration: Duration) -> Pending<Lease> {
         self.call(name, |this, name| Lease::take(this, name, duration))
     }
 
-    /// Waits until the name is free and the group answers, and takes the lease. Waiters are served
-    /// in no order. The first failure to reach the group is reported on stderr.
+    /// Waits until the name is free and the group answers, and then takes the lease. Waiters are
+    /// served in no particular order. The first failure to reach the group is reported on stderr.
     ///
     /// # Errors
-    /// [`LeaseError::InvalidDuration`] and [`LeaseError::TooMany`].
+    ///
+    /// Returns [`LeaseError::InvalidDuration`] unless `duration` is between a second and an hour,
+    /// and [`LeaseError::TooMany`] if the group has too many leases.
     pub fn acquire(&self, name: &str, duration: Duration) -> Pending<Lease> {
         self.call(name, |this, name| async move {
             let mut has_reported = false;
@@ -143,14 +149,16 @@ impl Lease {
         &self.claim.name
     }
 
-    /// Returns the fencing token, which is greater than all earlier ones of the group. A resource
-    /// stays safe from former holders if it refuses tokens below the greatest that it has seen.
+    /// Returns the fencing token, which is greater than all earlier tokens of the group. To protect
+    /// a database from former holders, make it refuse any token below the greatest that it has
+    /// seen.
     #[must_use]
     pub fn token(&self) -> u64 {
         self.token
     }
 
-    /// Returns true until the lease is lost. It reads the clock, so it is right after a freeze too.
+    /// Returns true until the lease is lost. Each call reads the clock, so the result is correct
+    /// even right after the process was frozen.
     #[must_use]
     pub fn is_held(&self) -> bool {
         !self.remaining().is_zero()
@@ -171,10 +179,13 @@ impl Lease {
         })
     }
 
-    /// Ends the lease, and waits until the name is free. A drop does so without waiting.
+    /// Releases the lease, and waits until the name is free. Dropping the lease releases it without
+    /// waiting.
     ///
     /// # Errors
-    /// [`LeaseError::Unavailable`]. The release then goes on in the background, as after a drop.
+    ///
+    /// Returns [`LeaseError::Unavailable`] if the group does not answer. The release then continues
+    /// in the background, as after a drop.
     pub fn release(self) -> Pending<()> {
         self.claim.end();
         Pending::new(&self.claim.coordinator.system().unowned(), async move {

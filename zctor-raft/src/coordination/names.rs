@@ -17,14 +17,16 @@ pub(super) fn alias(token: u64, claim: u64) -> String {
 }
 
 impl Coordinator {
-    /// Gives an actor of this node a name that no other has, also during a partition.
+    /// Gives a local actor a name that no other actor has, even during a network partition.
     ///
-    /// The name keeps the actor alive. It is free again when the lease or the actor ends. An actor
-    /// that has lost its name runs on, and handles that were looked up stay valid.
+    /// The name keeps the actor alive, and becomes free when the lease ends or the actor exits. An
+    /// actor that has lost its name keeps running, and handles that were looked up earlier stay
+    /// valid.
     ///
     /// # Errors
-    /// As [`try_acquire`](Coordinator::try_acquire), and [`LeaseError::Cluster`] if the actor is not
-    /// on this node.
+    ///
+    /// Fails like [`try_acquire`](Coordinator::try_acquire). Returns [`LeaseError::Cluster`] if the
+    /// actor is not on this node.
     pub fn register<P: Remote>(
         &self,
         name: &str,
@@ -53,11 +55,13 @@ impl Coordinator {
         })
     }
 
-    /// Finds the actor of a unique name, or the present instance of a singleton.
+    /// Finds the actor that has a unique name, or the current instance of a singleton.
     ///
     /// # Errors
-    /// [`LeaseError::NotFound`], [`LeaseError::Unavailable`], and [`LeaseError::Cluster`] if the
-    /// holder cannot be reached or is no `P`.
+    ///
+    /// Returns [`LeaseError::NotFound`] if no actor has the name, [`LeaseError::Unavailable`] if
+    /// the group does not answer, and [`LeaseError::Cluster`] if the holder cannot be reached or
+    /// its enum is not `P`.
     pub fn lookup<P: Remote>(&self, name: &str) -> Pending<P::Handle> {
         self.call(name, |this, name| async move {
             let Some(it) = this.find(&name).await? else {
@@ -74,10 +78,12 @@ impl Coordinator {
         })
     }
 
-    /// Like [`lookup`](Coordinator::lookup), but waits until an actor has the name and is reached.
+    /// Like [`lookup`](Coordinator::lookup), but waits until an actor has the name and can be
+    /// reached.
     ///
     /// # Errors
-    /// [`LeaseError::Cluster`] if the actor is no `P`.
+    ///
+    /// Returns [`LeaseError::Cluster`] if the actor's enum is not `P`.
     pub fn wait_for<P: Remote>(&self, name: &str) -> Pending<P::Handle> {
         self.call(name, |this, name| async move {
             loop {

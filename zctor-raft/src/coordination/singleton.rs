@@ -24,8 +24,8 @@ const RESTART_DELAY: Duration = Duration::from_secs(1);
 
 /// This node's candidacy to run the one instance of an actor, from [`Coordinator::singleton`].
 ///
-/// It lasts until [`stop`](Singleton::stop) or the end of its node, also if this is dropped. A
-/// shutdown of the system stops it, and releases the lease.
+/// The candidacy lasts until you call [`stop`](Singleton::stop) or the node leaves, even if you
+/// drop this value. A shutdown of the system stops the singleton, and releases the lease.
 pub struct Singleton<P> {
     candidate: Arc<Candidate>,
     protocol: PhantomData<fn() -> P>,
@@ -52,15 +52,17 @@ impl Drop for Running {
 impl Coordinator {
     /// Makes this node a candidate to run the one instance of an actor.
     ///
-    /// Each time that the node gets the lease, `spawn` is called with the fencing token. It must
-    /// not block, and must return a new actor of this node that no supervisor restarts. Its panic
-    /// is reported on stderr, and counts as the end of an instance.
+    /// Each time the node gets the lease, `spawn` is called with the fencing token. `spawn` must
+    /// not block, and must return a new local actor that no supervisor restarts. A panic in `spawn`
+    /// is reported on stderr, and is treated like the exit of an instance.
     ///
-    /// If renewals fail, the actor is stopped when a fifth of `duration` remains, and killed at a
-    /// tenth. When it has ended for any reason, some candidate starts another.
+    /// If renewals fail, the actor is stopped when a fifth of `duration` remains, and killed when a
+    /// tenth remains. After the actor has exited for any reason, one of the candidates starts a new
+    /// instance.
     ///
     /// # Errors
-    /// [`LeaseError::InvalidDuration`].
+    ///
+    /// Returns [`LeaseError::InvalidDuration`] unless `duration` is between a second and an hour.
     pub fn singleton<P: Remote>(
         &self,
         name: &str,
@@ -101,10 +103,13 @@ impl Coordinator {
 }
 
 impl<P: Remote> Singleton<P> {
-    /// Waits for the present instance, on any node. The handle ends with that instance.
+    /// Waits for the current instance, on any node. The handle stops working when that instance
+    /// exits, so call this method again to reach the next instance.
     ///
     /// # Errors
-    /// As [`Coordinator::wait_for`], which does this on a node that is no candidate.
+    ///
+    /// Fails like [`Coordinator::wait_for`], which finds the instance from a node that is not a
+    /// candidate.
     pub fn instance(&self) -> Pending<P::Handle> {
         self.candidate
             .coordinator
@@ -114,7 +119,7 @@ impl<P: Remote> Singleton<P> {
     /// Ends the candidacy. An instance on this node handles its queued messages and stops, and its
     /// lease is released, so that another node need not wait for it to expire.
     ///
-    /// The lease is renewed until the instance has ended, however long its handlers take.
+    /// The lease is renewed until the instance has exited, however long its handlers take.
     pub fn stop(&self) -> Pending<()> {
         let candidate = Arc::clone(&self.candidate);
         Pending::new(self.candidate.coordinator.system(), async move {

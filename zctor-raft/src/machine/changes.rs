@@ -10,8 +10,9 @@ use zctor_cluster::__private::catch;
 /// A subscription to the commands that one replica applies, from
 /// [`Replica::changes`](crate::Replica::changes).
 ///
-/// To watch a value, subscribe first. Then read it with a `#[query(stale)]`, and again after each
-/// [`next`](Changes::next). A subscriber that is slow sees several changes as one.
+/// To watch a value, subscribe first, so that you miss no change. Then read the value with a
+/// `#[query(stale)]`, and read it again after each [`next`](Changes::next). A slow subscriber sees
+/// several changes as one.
 #[derive(Clone, Debug)]
 pub struct Changes {
     shared: Arc<Shared>,
@@ -39,9 +40,10 @@ impl Changes {
     }
 
     /// Waits until a command has been applied since the subscription or the last call, and returns
-    /// the log index of the latest one. Returns None when the replica has stopped.
+    /// the log index of the latest command. Returns `None` when the replica has stopped.
     ///
     /// # Cancel safety
+    ///
     /// If the future is dropped, the next call still sees the change.
     pub async fn next(&mut self) -> Option<u64> {
         loop {

@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-/// A committed entry that a replica cannot apply. The replica stops there, and skips nothing.
+/// A committed log entry that a replica cannot apply. The replica stops at the entry, because
+/// skipping it could make the replicas' states differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Halt {
     pub(super) index: u64,

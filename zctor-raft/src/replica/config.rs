@@ -38,10 +38,11 @@ pub struct Config {
 }
 
 impl Config {
-    /// Returns the settings for one of the first voters, which are names of nodes.
+    /// Returns the settings for one of the first voters, which found the group. `voters` lists the
+    /// names of their nodes, including this node.
     ///
-    /// The group begins when all of them have started with the same list. From then on the members
-    /// are those in the log, and a majority is enough.
+    /// The group begins when all first voters have started with the same list. From then on the log
+    /// records the members, and a majority is enough.
     pub fn new(voters: impl IntoIterator<Item = impl AsRef<str>>, storage: Storage) -> Config {
         let voters = voters.into_iter().map(|it| it.as_ref().trim().to_owned());
         Config {
@@ -50,9 +51,10 @@ impl Config {
         }
     }
 
-    /// Returns the settings for a later member. With empty storage it waits for
-    /// [`add_learner`](crate::Replica::add_learner) or [`replace`](crate::Replica::replace).
-    /// The leader's state replaces its initial one.
+    /// Returns the settings for a member of an existing group. With empty storage, the replica
+    /// waits until a member calls [`add_learner`](crate::Replica::add_learner) or
+    /// [`replace`](crate::Replica::replace) for it. The leader's state then replaces the replica's
+    /// initial state.
     pub fn join(storage: Storage) -> Config {
         Config {
             voters: None,
@@ -81,21 +83,21 @@ impl Config {
         self
     }
 
-    /// Sets the silence of the leader after which an election begins, with up to a third more at
-    /// random: from 4 heartbeats to an hour, 1 s by default.
+    /// Sets how long the leader may be silent before an election begins: from 4 heartbeats to an
+    /// hour, 1 s by default. Each follower waits up to a third longer, at random.
     pub fn election_timeout(mut self, limit: Duration) -> Self {
         self.election_timeout = limit;
         self
     }
 
-    /// Sets the time for which a change of the members or the leader is tried, and for which a
-    /// backup waits for a leader: 60 s by default.
+    /// Sets how long a change of the members or the leader is retried, and how long a backup waits
+    /// for a leader: 60 s by default.
     pub fn change_timeout(mut self, limit: Duration) -> Self {
         self.change_timeout = limit;
         self
     }
 
-    /// Sets the growth of the log after which a snapshot is taken: 64 MiB by default.
+    /// Sets by how many bytes the log may grow before a snapshot is taken: 64 MiB by default.
     pub fn snapshot_after_bytes(mut self, bytes: u64) -> Self {
         self.snapshot_bytes = bytes;
         self
@@ -107,15 +109,15 @@ impl Config {
         self
     }
 
-    /// Sets the size of the parts in which a snapshot is sent: 256 KiB by default. At most 2 MiB
-    /// and half of the cluster's message limit are used.
+    /// Sets the size of the parts in which a snapshot is sent: 256 KiB by default. The size is
+    /// capped at 2 MiB, and at half of the cluster's message limit.
     pub fn snapshot_part(mut self, bytes: usize) -> Self {
         self.snapshot_part = bytes;
         self
     }
 
-    /// Sets the number of entries that stay in the log before a snapshot, for followers that lag:
-    /// 1000 by default.
+    /// Sets how many log entries are kept although a snapshot includes them, so that a lagging
+    /// follower can catch up without the snapshot: 1000 by default.
     pub fn keep_entries(mut self, entries: u64) -> Self {
         self.keep_entries = entries;
         self

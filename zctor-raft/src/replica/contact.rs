@@ -28,7 +28,7 @@ const WARN_AFTER: u32 = 5;
 /// member whose answers are lost or late may hear each call.
 const CALL_EVERY: u32 = 4;
 
-/// The state from which a leader decides whom to mute.
+/// The state from which a leader decides which members to mute.
 struct Muting {
     term: u64,
     /// The time at which the leader was elected or has resumed.

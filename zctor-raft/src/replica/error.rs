@@ -8,17 +8,17 @@ use zctor::WaitInHandler;
 use crate::machine::Halt;
 use crate::storage::StorageError;
 
-/// The reason why a replica did not start, has stopped, or did not carry out a call.
+/// The reason why a replica did not start, has stopped, or did not complete a call.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub enum ReplicaError {
     /// A setting is invalid.
     Config(String),
-    /// This node runs a replica of that name already.
+    /// This node already runs a replica of that name.
     AlreadyRunning(String),
     /// The storage cannot be opened, read or written.
     Storage(StorageError),
-    /// The storage belongs to another group than a majority of the voters.
+    /// The storage belongs to a different group than the storage of a majority of the voters.
     #[non_exhaustive]
     ForeignData {
         /// The id of the group in this node's storage.
@@ -32,19 +32,19 @@ pub enum ReplicaError {
     Halted(Halt),
     /// The state cannot be written to a snapshot, or read from one.
     Snapshot(String),
-    /// The node of this name is no member of the group.
+    /// The node of this name is not a member of the group.
     NotMember(String),
     /// The change of the members or the leader is not possible.
     Refused(String),
-    /// The time is over. A change may have taken effect, or still do so.
+    /// The timeout has expired. The change may have taken effect, or may still take effect.
     #[non_exhaustive]
     Timeout {
-        /// The time that the call had.
+        /// The timeout.
         limit: Duration,
-        /// The last known obstacle.
+        /// The last known reason why the call could not complete.
         reason: String,
     },
-    /// The replica has stopped, its node has left the cluster, or its system has ended.
+    /// The replica has stopped, its node has left the cluster, or its system has shut down.
     Stopped,
     /// The consensus library has failed.
     Internal(String),
@@ -55,8 +55,8 @@ pub enum ReplicaError {
 impl ReplicaError {
     /// Returns false if the call was certainly refused on this node, before it reached the group.
     ///
-    /// True does not promise an effect. After `Timeout`, for example, the members may have changed
-    /// or not. See [`zctor::AskError::may_have_been_handled`].
+    /// True does not promise an effect. After `Timeout`, for example, the members may or may not
+    /// have changed. See [`zctor::AskError::may_have_been_handled`].
     #[must_use]
     pub fn may_have_been_handled(&self) -> bool {
         !matches!(self, Self::AlreadyRunning(_))

@@ -20,13 +20,13 @@ use crate::typed::Replicated;
 
 /// This node's replica of a replicated actor.
 ///
-/// A clone is cheap. The replica runs until [`stop`](Replica::stop), a failure, or the end of its
-/// node, also without a `Replica`. A shutdown of its system stops it after the actors, as `stop` does.
-/// zctor's `docs/replication-operations.md` has examples.
+/// Cloning is cheap. The replica runs until you call [`stop`](Replica::stop), it fails, or its node
+/// leaves, even if you drop every `Replica`. A shutdown of the system stops the replica after the
+/// actors, in the same way as `stop`. zctor's `docs/replication-operations.md` has examples.
 ///
-/// Changes of the members and of the leader work on any member and under load. They need a
-/// majority, and are tried until [`Config::change_timeout`] ends them with
-/// [`ReplicaError::Timeout`]. A second call then takes the steps that remain.
+/// You can change the members and the leader from any member, and under load. A change needs a
+/// majority, and is retried until [`Config::change_timeout`] expires. After
+/// [`ReplicaError::Timeout`] the change may be partly done, so repeat the call to finish it.
 pub struct Replica<P: Replicated> {
     handle: P::Handle,
     control: Control,
@@ -57,9 +57,10 @@ pub(crate) fn start<P: Replicated>(
 }
 
 impl<P: Replicated> Replica<P> {
-    /// Returns the handle of the actor. It follows the leader, and outlives this replica.
+    /// Returns the handle of the actor. The handle follows the leader, and keeps working after this
+    /// replica has stopped.
     ///
-    /// Each call returns a clone of one handle, so `stop` on any of them ends them all.
+    /// Each call returns a clone of the same handle, so `stop` on any clone closes all of them.
     #[must_use]
     pub fn handle(&self) -> P::Handle {
         self.handle.clone()
@@ -71,19 +72,19 @@ impl<P: Replicated> Replica<P> {
         self.control.status()
     }
 
-    /// Returns a signal for the changes of this replica's state from now on.
+    /// Subscribes to the changes of this replica's state from now on.
     #[must_use]
     pub fn changes(&self) -> Changes {
         self.control.changes.fresh()
     }
 
-    /// Adds a member without a vote, and waits until it has caught up. The node runs a replica with
-    /// [`Config::join`].
+    /// Adds a learner, which is a member without a vote, and waits until it has caught up. Start a
+    /// replica with [`Config::join`] on that node.
     ///
     /// # Errors
     ///
-    /// [`ReplicaError::Refused`] if the node has the data of another group, is a member with other
-    /// storage, or would be the 33rd member.
+    /// Returns [`ReplicaError::Refused`] if the node has the data of another group, is already a
+    /// member with different storage, or would be the 33rd member.
     pub fn add_learner(&self, node: &str) -> Pending<()> {
         self.control.change(Change::AddLearner(node.to_owned()))
     }
@@ -92,27 +93,28 @@ impl<P: Replicated> Replica<P> {
     ///
     /// # Errors
     ///
-    /// [`ReplicaError::NotMember`].
+    /// Returns [`ReplicaError::NotMember`] if the node has not been added to the group.
     pub fn promote(&self, node: &str) -> Pending<()> {
         self.control.change(Change::Promote(node.to_owned()))
     }
 
-    /// Removes a voter or a learner, which may be dead or the leader. Its replica is not stopped.
+    /// Removes a voter or a learner, even if it is dead or is the leader. The removed replica keeps
+    /// running, so stop it yourself.
     ///
     /// # Errors
     ///
-    /// [`ReplicaError::NotMember`], and [`ReplicaError::Refused`] if no majority of the remaining
-    /// voters answers.
+    /// Returns [`ReplicaError::NotMember`] if the node is not in the group, and
+    /// [`ReplicaError::Refused`] if no majority of the remaining voters answers.
     pub fn remove(&self, node: &str) -> Pending<()> {
         self.control.change(Change::Remove(node.to_owned()))
     }
 
-    /// Lets `new` catch up, and gives it the place of `old`. For a node that has lost its disk,
-    /// both names are the same.
+    /// Waits until `new` has caught up, and then replaces the member `old` with it. For a node that
+    /// has lost its disk, pass the node's name twice.
     ///
     /// # Errors
     ///
-    /// As [`add_learner`](Replica::add_learner) and [`remove`](Replica::remove).
+    /// Fails like [`add_learner`](Replica::add_learner) and [`remove`](Replica::remove).
     pub fn replace(&self, old: &str, new: &str) -> Pending<()> {
         let (old, new) = (old.to_owned(), new.to_owned());
         self.control.change(Change::Replace { old, new })
@@ -122,68 +124,75 @@ impl<P: Replicated> Replica<P> {
     ///
     /// # Errors
     ///
-    /// [`ReplicaError::NotMember`], and [`ReplicaError::Refused`] for a learner.
+    /// Returns [`ReplicaError::NotMember`] if the node is not in the group, and
+    /// [`ReplicaError::Refused`] if the node is a learner.
     pub fn transfer_leadership(&self, node: &str) -> Pending<()> {
         self.control
             .change(Change::TransferLeadership(node.to_owned()))
     }
 
-    /// Takes a snapshot of this replica, up to which its log is cut. Returns the index of the last
-    /// entry in it.
+    /// Takes a snapshot of this replica, so that its log can be truncated. Returns the index of the
+    /// last entry that the snapshot includes.
     ///
     /// # Errors
     ///
-    /// [`ReplicaError::Snapshot`] and [`ReplicaError::Storage`]. The log is then kept.
+    /// Returns [`ReplicaError::Snapshot`] if the state cannot be saved or loaded again, and
+    /// [`ReplicaError::Storage`] if the storage fails. The log is then kept.
     pub fn snapshot(&self) -> Pending<u64> {
         self.control.snapshot()
     }
 
-    /// Takes a snapshot and writes it to a file, for [`Config::restore`]. Returns its index.
+    /// Takes a snapshot and writes it to a file, for [`Config::restore`]. Returns the index of the
+    /// last entry in the backup.
     ///
-    /// It has all commands that were acknowledged before the call.
+    /// The backup contains every command that was acknowledged before the call.
     ///
     /// # Errors
     ///
-    /// [`ReplicaError::Timeout`] if no leader confirms that within [`Config::change_timeout`], and
-    /// those of [`snapshot`](Replica::snapshot). An earlier file at `path` is then kept.
+    /// Returns [`ReplicaError::Timeout`] if no leader confirms within [`Config::change_timeout`]
+    /// that this replica is up to date. Also fails like [`snapshot`](Replica::snapshot). After an
+    /// error, an earlier file at `path` is kept.
     pub fn backup(&self, path: impl Into<PathBuf>) -> Pending<u64> {
         self.control.backup(path.into())
     }
 
     /// Writes a backup without asking a leader, for a group that has lost its majority. Returns the
-    /// index of the last entry in it.
+    /// index of the last entry in the backup.
     ///
-    /// It has every command in this replica's log, committed or not. So it **can lack acknowledged
-    /// commands** that had not reached this replica, and **can have commands whose callers got a
-    /// timeout**. Of several survivors, use the one with the highest [`Status::last_term`], and
-    /// among equals the highest [`Status::last_index`].
+    /// The backup contains every command in this replica's log, committed or not. So it **can lack
+    /// acknowledged commands** that had not reached this replica, and **can contain commands whose
+    /// callers got a timeout**. Of several survivors, use the one with the highest
+    /// [`Status::last_term`], and among equals the highest [`Status::last_index`].
     ///
-    /// The commands are applied to a copy of the state, so the replica itself does not change. That
-    /// needs space for a snapshot in the replica's directory, and memory for two more states. If an
-    /// entry cannot be read or applied, the backup ends before it, and a warning goes to stderr.
+    /// The commands are applied to a copy of the state, so the replica itself does not change. The
+    /// call needs space for a snapshot in the replica's directory, and memory for two more states.
+    /// If an entry cannot be read or applied, the backup ends before that entry, and a warning goes
+    /// to stderr.
     ///
     /// # Errors
     ///
-    /// As [`snapshot`](Replica::snapshot). An earlier file at `path` is then kept.
+    /// Fails like [`snapshot`](Replica::snapshot). An earlier file at `path` is then kept.
     pub fn backup_unconfirmed(&self, path: impl Into<PathBuf>) -> Pending<u64> {
         self.control.rescue(path.into())
     }
 
     /// Stops this replica, and waits until its tasks, state and files are freed. A leader first
-    /// tries to hand over. The node stays a member.
+    /// tries to hand over to another voter. The node stays a member of the group.
     ///
     /// # Errors
     ///
-    /// The reason, if the replica had failed before.
+    /// If the replica had already failed, returns the reason.
     pub fn stop(&self) -> Pending<()> {
         self.control.stop()
     }
 
-    /// Waits until this replica has stopped.
+    /// Waits until this replica has stopped. Await this future in a task, because nothing restarts
+    /// a replica that has failed.
     ///
     /// # Errors
     ///
-    /// The reason, if it has failed: mostly [`ReplicaError::Halted`] or [`ReplicaError::Storage`].
+    /// If the replica has failed, returns the reason, which is usually [`ReplicaError::Halted`] or
+    /// [`ReplicaError::Storage`].
     pub fn stopped(&self) -> Pending<()> {
         self.control.stopped()
     }

@@ -1,4 +1,4 @@
-//! The hand-over of a leader that stops, or that holds up a group which could work without it.
+//! The hand-over of a leader that stops, or that blocks a group which could work without it.
 //!
 //! An election needs a majority of working disks, and a failed one leaves the group without the
 //! leader that has served its queries. So a leader that goes on running first asks its heir whether

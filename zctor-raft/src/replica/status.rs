@@ -9,11 +9,12 @@ use crate::types::{LogId, MemberId, StoredMembership, Types};
 
 pub(super) type Metrics = RaftMetrics<Types>;
 
-/// The part that a replica has in its group.
+/// The role of a replica in its group.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize)]
 #[non_exhaustive]
 pub enum Role {
-    /// It has won the election of its term. If it is cut off, another may lead a later term.
+    /// The winner of the election of its term. If this replica is cut off, another replica may
+    /// already lead a later term.
     Leader,
     /// A voter that does not lead.
     Follower,
@@ -21,9 +22,10 @@ pub enum Role {
     Candidate,
     /// A member that gets the log, and has no vote.
     Learner,
-    /// No member: it waits for the other first voters or to be added, or it was removed.
+    /// Not a member. The replica waits for the other first voters, waits to be added, or was
+    /// removed.
     Outside,
-    /// It runs no more. [`stopped`](crate::Replica::stopped) has the reason.
+    /// No longer running. [`stopped`](crate::Replica::stopped) returns the reason.
     #[default]
     Stopped,
 }
@@ -43,18 +45,20 @@ pub struct Status {
     /// True if this replica has led a majority, or has heard a leader, within the last two election
     /// timeouts. Without a majority, `role` and `leader` keep their last values.
     pub has_majority: bool,
-    /// The nodes that vote, sorted. During a change, both the old and the new ones.
+    /// The nodes that vote, sorted. During a membership change, the list has both the old and the
+    /// new voters.
     pub voters: Vec<String>,
     /// The other members, sorted.
     pub learners: Vec<String>,
-    /// The members that cannot decode all messages of this replica's enum, or that have not said what
-    /// they can decode, sorted. When it is empty on an upgraded node, new variants and fields can be
-    /// sent. It says nothing about changes of the state, of replies or of handlers.
+    /// The members that cannot decode all messages of this replica's enum, or that have not
+    /// announced what they can decode, sorted. Once the list is empty on an upgraded node, you can
+    /// send new variants and fields. The list does not cover changes of the state, replies or
+    /// handlers.
     pub outdated: Vec<String>,
     /// The index of the last entry of the log. An entry can have many commands.
     pub last_index: u64,
-    /// The term of that entry. The log with the highest `(last_term, last_index)` is the most
-    /// complete one.
+    /// The term of the last entry of the log. The log with the highest `(last_term, last_index)` is
+    /// the most complete one.
     pub last_term: u64,
     /// The last index of this log that is known to be committed.
     pub committed: u64,
@@ -62,7 +66,7 @@ pub struct Status {
     pub applied: u64,
     /// The last index that the snapshot includes.
     pub snapshot: u64,
-    /// The last index that was cut from the log.
+    /// The last index that was deleted from the log after a snapshot.
     pub purged: u64,
     /// On the leader, the last index that each member is known to have stored.
     pub matched: BTreeMap<String, u64>,

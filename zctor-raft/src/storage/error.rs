@@ -37,10 +37,10 @@ pub enum StorageError {
     Corrupt {
         /// The file, or its directory.
         path: PathBuf,
-        /// The damage, with its place.
+        /// A description of the damage and its location.
         damage: String,
     },
-    /// The disk has no room, or a quota is used up.
+    /// The disk is full, or a quota is used up.
     Full {
         /// The file that could not be written.
         path: PathBuf,

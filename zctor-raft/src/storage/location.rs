@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use super::volume::{Directory, Memory, Volume};
 
-/// The place where a replica keeps its vote, log and snapshot.
+/// The location where a replica keeps its vote, log and snapshot.
 ///
-/// A clone is the same place. One replica can use it at a time. Nothing is read or created
-/// before the replica starts, which reports a [`StorageError`](crate::StorageError).
+/// A clone refers to the same location, which only one replica can use at a time. Nothing is read
+/// or created until the replica starts, so a [`StorageError`](crate::StorageError) appears only
+/// then.
 ///
 /// ```
 /// use zctor_raft::Storage;
@@ -29,8 +30,9 @@ pub struct Storage {
 type VolumeOfGroup = dyn Fn(&str) -> Arc<dyn Volume> + Send + Sync;
 
 impl Storage {
-    /// Stores in a directory, which is created if needed. Votes and entries are on the disk
-    /// before they are acknowledged. Each replica needs its own directory.
+    /// Returns storage in a directory, which is created if needed. Votes and log entries are on
+    /// disk before they are acknowledged. Each replica needs its own directory, so on Kubernetes
+    /// use a persistent volume for each pod.
     #[must_use]
     pub fn directory(path: impl Into<PathBuf>) -> Self {
         let path = path.into();
@@ -38,15 +40,16 @@ impl Storage {
         Self::new(move |_| Arc::new(Directory::new(path.clone())))
     }
 
-    /// Stores in memory, for tests. A replica that starts again with a clone finds its data.
+    /// Returns storage in memory, for tests. A replica that restarts with a clone of this value
+    /// finds its earlier data.
     #[must_use]
     pub fn memory() -> Self {
         let memory = Arc::new(Memory::default());
         Self::new(move |_| memory.clone())
     }
 
-    /// Stores on the disk of a simulated node, with its delays and faults. The names of the
-    /// files begin with that of the group and a `/`. It needs the feature `test`.
+    /// Returns storage on the disk of a simulated node, with that disk's delays and faults. File
+    /// names begin with the group's name and a `/`. This function needs the feature `test`.
     #[cfg(feature = "test")]
     #[must_use]
     pub fn simulated(node: &zctor::sim::SimNode) -> Self {

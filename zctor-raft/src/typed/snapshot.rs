@@ -6,11 +6,12 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zctor_cluster::__private::{decode_stored, encode_value};
 
-/// A state that can be saved and loaded. All types that are `Serialize + DeserializeOwned` have it.
+/// A state that can be saved and loaded. Every type that is `Serialize + DeserializeOwned`
+/// implements this trait.
 ///
 /// A serde state is encoded in memory while commands wait. For a large state, implement this trait
-/// in place of serde's, with a cheap [`fork`](Snapshot::fork): it is then streamed to the disk while
-/// commands go on.
+/// instead of serde's traits, with a cheap [`fork`](Snapshot::fork). The state is then streamed to
+/// disk while commands continue.
 ///
 /// ```
 /// use std::io::{self, Read, Write};
@@ -54,21 +55,23 @@ use zctor_cluster::__private::{decode_stored, encode_value};
     note = "for a large state, implement `zctor_raft::Snapshot` instead"
 )]
 pub trait Snapshot: Sized + Send + 'static {
-    /// Writes the whole state. Later versions of the program must be able to load it.
+    /// Writes the whole state. Later versions of your program must be able to load the output.
     ///
     /// # Errors
+    ///
     /// After an error or a panic there is no new snapshot, and the log is kept.
     fn save(&self, out: &mut dyn Write) -> io::Result<()>;
 
-    /// Reads a saved state. It is also called to check each new snapshot, so it must have no other
-    /// effect.
+    /// Reads a saved state. This function must have no side effects, because the replica also calls
+    /// it to check each new snapshot.
     ///
     /// # Errors
+    ///
     /// An error or a panic discards a new snapshot, and stops a replica that needs the state.
     fn load(input: &mut dyn Read) -> io::Result<Self>;
 
-    /// Returns a copy that later commands do not change, to be saved on another thread. By default
-    /// there is none, and the state is saved to memory first.
+    /// Returns a copy that later commands do not change, so that another thread can save the copy.
+    /// The default returns `None`, and the state is then saved to memory first.
     fn fork(&self) -> Option<Self> {
         None
     }

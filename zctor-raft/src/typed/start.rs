@@ -8,7 +8,8 @@ use super::snapshot::Snapshot;
 use crate::network::Peers;
 use crate::{Config, Pending, Replica, client, replica};
 
-/// The enum of a replicated actor. `#[actor(replicated)]` implements it; use it only as a bound.
+/// The enum of a replicated actor. `#[actor(replicated)]` implements this trait, so use it only as
+/// a bound.
 ///
 /// The context of its handlers has `time`, `random` and `name`:
 ///
@@ -43,14 +44,18 @@ use crate::{Config, Pending, Replica, client, replica};
 )]
 pub trait Replicated: Remote {}
 
-/// Starts this node's replica of the group `name`. It needs no quorum to return.
+/// Starts this node's replica of the group `name`. For an enum `Ledger`, the generated
 /// `Ledger::replicate` calls this function.
 ///
-/// `state` is the state before the first command, and must be equal on all first voters.
-/// It becomes the first snapshot, so later members and later starts ignore theirs.
+/// The future does not wait for a quorum, so `Ok` does not mean that the group can commit commands
+/// yet.
+///
+/// `state` is the state before the first command, and must be equal on all first voters. It becomes
+/// the first snapshot, so later members and restarted replicas ignore this argument.
 ///
 /// # Errors
-/// If the configuration is invalid, or the storage cannot be used.
+///
+/// Fails if the configuration is invalid, or if the storage cannot be used.
 pub fn replicate<P, S>(
     cluster: &Cluster,
     name: &str,
@@ -67,14 +72,16 @@ where
 
 /// Like [`replicate`], but checks that handlers are deterministic.
 ///
-/// For each command, the state is saved and loaded, and the command is applied to that copy too.
-/// If the two differ before or after, the replica stops with a [`Halt`](crate::Halt). So each
-/// command takes time in proportion to the whole state: use this in tests.
+/// For each command, the replica copies the state by saving and loading it, and applies the command
+/// to both copies. If the copies differ before or after the command, the replica stops with a
+/// [`Halt`](crate::Halt). Use this function only in tests, because each command takes time in
+/// proportion to the whole state.
 ///
 /// A query that changes the state is undone, and fails.
 ///
 /// # Errors
-/// As [`replicate`].
+///
+/// Fails like [`replicate`].
 pub fn replicate_checked<P, S>(
     cluster: &Cluster,
     name: &str,
@@ -89,11 +96,11 @@ where
     replica::start(cluster, name, config, machine)
 }
 
-/// Returns a handle of the group `name`, also on a node without a replica. `Ledger::connect` calls
-/// this function.
+/// Returns a handle to the group `name`, even on a node without a replica. For an enum `Ledger`,
+/// the generated `Ledger::connect` calls this function.
 ///
-/// It looks for the leader at the first message. Clones share one session and one order of
-/// commands, so clone the handle instead of connecting for each message.
+/// The handle looks for the leader only when you send the first message. Clones share one session
+/// and keep their commands in order, so clone the handle instead of connecting for each message.
 #[must_use]
 pub fn connect<P: Replicated>(cluster: &Cluster, name: &str) -> P::Handle {
     client::handle::<P>(cluster, name, Peers::new(cluster, name))

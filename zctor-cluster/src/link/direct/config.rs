@@ -11,10 +11,10 @@ use crate::link::renewal::Owner;
 use crate::link::typed::OwnAddress;
 use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
 
-/// A link of TCP connections between the nodes, without a server. A seed is a `host:port`.
+/// A link that connects the nodes directly over TCP, without a server. A seed is a `host:port`.
 ///
-/// Without [`tls`](Self::tls) or [`insecure`](Self::insecure), it listens and connects only on
-/// loopback.
+/// Without [`tls`](Self::tls) or [`insecure`](Self::insecure), the link listens and connects only
+/// on loopback, so that a cluster is not exposed by accident.
 ///
 /// ```
 /// use zctor_cluster::link::{Direct, Link};
@@ -33,7 +33,7 @@ pub struct Direct {
 }
 
 impl Direct {
-    /// Makes a link that listens at `address`, a `host:port`. With port 0 it takes a free port.
+    /// Returns a link that listens at `address`, a `host:port`. Port 0 picks a free port.
     pub fn new(address: impl Into<String>) -> Self {
         Self {
             listen: OwnAddress::new(address),
@@ -46,8 +46,8 @@ impl Direct {
         }
     }
 
-    /// Sets the address at which other nodes reach this one: for a node that listens on `0.0.0.0`,
-    /// or behind a forwarded port. Port 0 stands for the port on which the node listens.
+    /// Sets the address at which other nodes reach this node. You need it if the node listens on
+    /// `0.0.0.0`, or behind a forwarded port. Port 0 stands for the port on which the node listens.
     pub fn advertise(mut self, address: impl Into<String>) -> Self {
         self.advertise = Some(OwnAddress::new(address));
         self
@@ -59,17 +59,20 @@ impl Direct {
         self
     }
 
-    /// Allows all addresses without TLS. Each host that reaches the port can then join under any
-    /// name, and use all registered actors. It changes nothing for a link with TLS.
+    /// Allows all addresses without TLS, for a network that authenticates and encrypts by itself.
+    ///
+    /// Any host that reaches the port can then join under any name, and use all registered actors.
+    /// This setting has no effect on a link with TLS.
     pub fn insecure(mut self) -> Self {
         self.settings.insecure = true;
         self
     }
 
-    /// Sets the time for which a node that has sent polls its socket for an answer, before it
-    /// sleeps. The default is 100 µs; zero saves processor time, and makes asks slower.
+    /// Sets how long a node polls its socket for a reply after a write, before it sleeps. The
+    /// default is 100 µs. Zero saves processor time, but makes asks slower.
     ///
-    /// Actors run between the polls. A connection whose answers come later polls ever more rarely.
+    /// Actors run between the polls. If the replies on a connection usually take longer than
+    /// `time`, the node polls that connection less and less often.
     pub fn busy_poll(mut self, time: Duration) -> Self {
         self.settings.busy_poll = time;
         self

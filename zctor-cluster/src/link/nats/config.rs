@@ -20,8 +20,9 @@ use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
 
 /// A link through NATS servers, of version 2.2 or later. A seed is the name of a node.
 ///
-/// Without credentials, [`tls`](Self::tls) or [`insecure`](Self::insecure), it connects only to
-/// servers on loopback. Each client that may use the subjects can join the cluster.
+/// Without credentials, [`tls`](Self::tls) or [`insecure`](Self::insecure), the link connects only
+/// to servers on loopback. Any NATS client that may use the cluster's subjects can join the
+/// cluster.
 ///
 /// ```
 /// use zctor_cluster::link::Nats;
@@ -50,7 +51,8 @@ enum Encryption {
 }
 
 impl Nats {
-    /// Makes a link through one of `servers`: URLs with `nats://` or `tls://`, between commas.
+    /// Returns a link through one of `servers`, a comma-separated list of `nats://` or `tls://`
+    /// URLs.
     pub fn new(servers: impl Into<String>) -> Self {
         Self {
             servers: servers.into(),
@@ -61,7 +63,8 @@ impl Nats {
         }
     }
 
-    /// Sets the beginning of all subjects, `zctor` by default. Each prefix is a cluster of its own.
+    /// Sets the prefix of all subjects, `zctor` by default. Nodes with different prefixes form
+    /// separate clusters.
     pub fn prefix(mut self, prefix: impl Into<String>) -> Self {
         self.prefix = setting(prefix);
         self
@@ -86,7 +89,8 @@ impl Nats {
         self
     }
 
-    /// Logs in with the text of a `.creds` file: a JWT and its seed.
+    /// Logs in with the contents of a `.creds` file: a JWT and its seed. To renew the credentials
+    /// without a restart, use `credentials_file` instead.
     pub fn credentials(mut self, text: impl Into<String>) -> Self {
         self.login = Some(LoginSetting::Credentials(text.into()));
         self
@@ -94,8 +98,8 @@ impl Nats {
 
     /// Logs in with a `.creds` file, which may be renewed while the node runs.
     ///
-    /// The join reads the file, and fails if it cannot be used. After that the node looks at the
-    /// file each second, and each reconnect uses the latest contents that could be used.
+    /// The join reads the file, and fails if the file cannot be used. After the join the node
+    /// checks the file each second, and each reconnect uses the latest valid contents.
     ///
     /// ```
     /// use zctor_cluster::link::Nats;
@@ -107,7 +111,8 @@ impl Nats {
         self
     }
 
-    /// Requires TLS, and trusts the authorities in `pem` in place of the operating system's.
+    /// Requires TLS, and trusts the certificate authorities in `pem` instead of the operating
+    /// system's.
     pub fn authority(mut self, pem: impl Into<Vec<u8>>) -> Self {
         self.encryption = Encryption::Authority(pem.into());
         self
@@ -120,7 +125,7 @@ impl Nats {
         self
     }
 
-    /// Allows all servers without credentials.
+    /// Allows servers beyond loopback, even without credentials.
     pub fn insecure(mut self) -> Self {
         self.insecure = true;
         self

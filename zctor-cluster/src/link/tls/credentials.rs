@@ -11,8 +11,9 @@ use crate::link::renewal::{Owner, Role, Source, Text};
 
 /// The credentials of a node for mutual TLS.
 ///
-/// Each holder of a certificate from the authority can join the cluster, so use an authority that
-/// signs nothing else. The first DNS name in a certificate's `subjectAltName` is the node's name.
+/// Use a certificate authority that signs nothing else, because any holder of one of its
+/// certificates can join the cluster. The first DNS name in a certificate's `subjectAltName` must
+/// be the node's name.
 ///
 /// ```no_run
 /// use zctor_cluster::link::{Direct, Tls};
@@ -29,10 +30,10 @@ pub struct Tls {
 impl Tls {
     /// Like [`from_pem`](Self::from_pem), but reads three files, now and whenever they change.
     ///
-    /// A running node looks at the files each second, and makes new connections with the new
+    /// A running node checks the files each second, and makes new connections with the new
     /// certificate and authorities. Open connections stay open. If the files cannot be used, for
-    /// example because the key is still the old one, the node keeps the earlier files' contents
-    /// and reports the reason.
+    /// example because the key is still the old one, the node keeps the earlier contents and
+    /// reports the reason.
     ///
     /// # Errors
     ///
@@ -57,8 +58,9 @@ impl Tls {
     ///
     /// # Errors
     ///
-    /// Fails if a text is damaged or longer than 1 MiB, or if the key is encrypted or belongs to
-    /// another certificate. Dates, signature and name are checked when the node starts to listen.
+    /// Fails if an argument is malformed or longer than 1 MiB, or if the key is encrypted or
+    /// belongs to another certificate. `Ok` does not mean that the certificate is valid, because
+    /// its dates, signature and name are checked only when the node starts to listen.
     pub fn from_pem(
         authority: impl AsRef<[u8]>,
         certificate: impl AsRef<[u8]>,
