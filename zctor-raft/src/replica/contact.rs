@@ -223,15 +223,15 @@ mod tests {
             let muted = muting.update(1, &members, &answers, Duration::from_secs(1), at(now));
             Vec::from_iter(muted)
         };
-        let all = [1, 2, 3, 4, 5];
-        assert_eq!(muted(11, &[(2, 11), (3, 10)]), []);
+        let (all, none) = ([1, 2, 3, 4, 5], [0_u64; 0]);
+        assert_eq!(muted(11, &[(2, 11), (3, 10)]), none);
         assert_eq!(muted(12, &[(2, 11), (3, 10)]), all);
-        assert_eq!(muted(15, &[(2, 11), (3, 10)]), []);
+        assert_eq!(muted(15, &[(2, 11), (3, 10)]), none);
         assert_eq!(muted(16, &[(2, 15), (3, 10)]), all);
         assert_eq!(muted(19, &[(2, 15), (3, 10)]), [2]);
         // It resumes, and has the time of a new leader.
-        assert_eq!(muted(20, &[(2, 15), (3, 19)]), []);
-        assert_eq!(muted(21, &[(2, 15), (3, 19)]), []);
+        assert_eq!(muted(20, &[(2, 15), (3, 19)]), none);
+        assert_eq!(muted(21, &[(2, 15), (3, 19)]), none);
         assert_eq!(muted(22, &[(2, 15), (3, 19)]), all);
     }
 }
