@@ -17,7 +17,7 @@ pub(crate) use self::facts::{Facts, Incident};
 use self::facts::{Finding, Hurts};
 use self::waits::Waits;
 use crate::model::actor::Trouble;
-use crate::model::health::{Check, Health, Outcome, Problem, Status};
+use crate::model::health::{Check, Health, Outcome, Problem, Severity, Status};
 use crate::model::text::span;
 
 const PROBLEMS: usize = 20;
@@ -87,6 +87,13 @@ pub(crate) fn run(facts: &Facts<'_>, before: &Health) -> (Health, Vec<(u64, Trou
     (
         Health {
             status,
+            severity: problems
+                .iter()
+                .map(|problem| problem.severity)
+                .max()
+                .unwrap_or_default(),
+            live: true,
+            starting: false,
             text,
             checked,
             problem_count,
@@ -130,6 +137,11 @@ fn outcome(facts: &Facts<'_>, findings: &[Finding], check: Check, title: &'stati
         check,
         title,
         status,
+        severity: if status == Status::Wrong {
+            Severity::Critical
+        } else {
+            Severity::Ok
+        },
         rule: rule(facts, check),
         why_not,
     }
@@ -152,6 +164,7 @@ fn rule(facts: &Facts<'_>, check: Check) -> String {
             faults::REPEATED
         ),
         Check::Lost => "an accepted message was dropped within a minute".to_owned(),
+        _ => String::new(),
     }
 }
 
@@ -191,6 +204,9 @@ fn explain(facts: &Facts<'_>, waits: &Waits, finding: Finding) -> Problem {
     };
     Problem {
         check,
+        severity: Severity::Critical,
+        count: 1,
+        protocol: None,
         who,
         text,
         detail,

@@ -1,13 +1,19 @@
 //! The results of the checks.
 
-use serde::Serialize;
+use serde::{Serialize, Serializer};
+pub(crate) use zctor_health::Severity;
 
 use super::actor::{ActorRef, Awaited};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub(crate) struct Health {
     pub(crate) status: Status,
+    #[serde(serialize_with = "severity")]
+    pub(crate) severity: Severity,
     pub(crate) text: String,
+    /// False if only a restart of the process would help.
+    pub(crate) live: bool,
+    pub(crate) starting: bool,
     pub(crate) checked: usize,
     pub(crate) problem_count: usize,
     pub(crate) checks: Vec<Outcome>,
@@ -23,17 +29,48 @@ pub(crate) enum Status {
     NotChecked,
 }
 
-/// The seven checks, the gravest first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "snake_case")]
+/// The checks. Of two problems with the same severity, the one whose check comes first here is more
+/// likely the cause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Check {
+    Executor,
+    /// A check of another crate, by its id.
+    Added(&'static str),
     Circle,
     Blocked,
     FullMailbox,
     OldMail,
     Restarts,
+    Crashes,
     Breaker,
+    Failures,
     Lost,
+    Growth,
+}
+
+impl Check {
+    pub(crate) fn id(self) -> &'static str {
+        match self {
+            Check::Executor => "executor",
+            Check::Added(id) => id,
+            Check::Circle => "circle",
+            Check::Blocked => "blocked",
+            Check::FullMailbox => "full_mailbox",
+            Check::OldMail => "old_mail",
+            Check::Restarts => "restarts",
+            Check::Crashes => "crashes",
+            Check::Breaker => "breaker",
+            Check::Failures => "failures",
+            Check::Lost => "lost",
+            Check::Growth => "growth",
+        }
+    }
+}
+
+impl Serialize for Check {
+    fn serialize<S: Serializer>(&self, out: S) -> Result<S::Ok, S::Error> {
+        out.serialize_str(self.id())
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -41,6 +78,8 @@ pub(crate) struct Outcome {
     pub(crate) check: Check,
     pub(crate) title: &'static str,
     pub(crate) status: Status,
+    #[serde(serialize_with = "severity")]
+    pub(crate) severity: Severity,
     pub(crate) rule: String,
     pub(crate) why_not: Option<&'static str>,
 }
@@ -48,6 +87,11 @@ pub(crate) struct Outcome {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct Problem {
     pub(crate) check: Check,
+    #[serde(serialize_with = "severity")]
+    pub(crate) severity: Severity,
+    /// The number of equal problems that this one stands for.
+    pub(crate) count: usize,
+    pub(crate) protocol: Option<&'static str>,
     pub(crate) who: Option<ActorRef>,
     pub(crate) text: String,
     pub(crate) detail: String,
@@ -64,4 +108,8 @@ pub(crate) struct Link {
     pub(crate) actor: ActorRef,
     pub(crate) waits: Option<Awaited>,
     pub(crate) message: Option<&'static str>,
+}
+
+pub(crate) fn severity<S: Serializer>(severity: &Severity, out: S) -> Result<S::Ok, S::Error> {
+    out.serialize_str(severity.name())
 }

@@ -12,6 +12,7 @@ mod history;
 mod lists;
 mod losses;
 mod pack;
+mod startup;
 
 use std::cell::OnceCell;
 use std::collections::VecDeque;
@@ -28,6 +29,7 @@ pub(crate) use self::figures::timing;
 use self::graph::Senders;
 use self::history::{History, Moment};
 use self::losses::Losses;
+pub(crate) use self::startup::Startup;
 use crate::checks::{self, Facts};
 use crate::model::actor::{Actor, ActorRef, position};
 use crate::model::encode::seconds;
@@ -42,6 +44,7 @@ pub(crate) struct Recorder {
     pub(crate) frame: Frame,
     pub(crate) actors: Vec<Actor>,
     pub(crate) history: History,
+    pub(crate) startup: Startup,
     encoded: OnceCell<Bytes>,
     taken_at: Instant,
     /// The times of the frames of the window.
@@ -59,6 +62,7 @@ impl Recorder {
             frame: Frame::default(),
             actors: Vec::new(),
             history: History::default(),
+            startup: Startup::default(),
             encoded: OnceCell::new(),
             taken_at: Instant::now(),
             times: VecDeque::new(),
@@ -75,6 +79,7 @@ impl Recorder {
         let mut metrics = system.metrics();
         let snapshot = system.snapshot();
         let tick = self.tick(seconds(snapshot.uptime));
+        let is_starting = self.startup.observe(&snapshot);
         if tick.n == 1 {
             // The baseline of `Losses` must include all losses of the first snapshot.
             metrics = system.metrics();
@@ -92,6 +97,7 @@ impl Recorder {
         let (mut frame, mut point) = self.figures.read(metrics, &self.actors, &changes, tick);
         (point.crashes, point.problems) = (crashes, health.problem_count);
         frame.health = health;
+        frame.health.starting = is_starting;
         frame.lists = lists::lists(&self.actors, &frame.protocols);
         frame.graph.groups = graph::groups(&self.actors);
         self.senders

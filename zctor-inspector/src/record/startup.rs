@@ -1,0 +1,59 @@
+//! Decides whether a system is still starting, for the readiness probe.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use zctor::System;
+use zctor::observe::{ActorSnapshot, ActorState, Role, Snapshot};
+
+/// The most actors for which a probe takes a snapshot of its own.
+const FEW_ACTORS: usize = 1000;
+
+/// The start of a system, as seen in its snapshots. Clones share their state.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Startup(Arc<Mutex<Progress>>);
+
+#[derive(Debug, Default)]
+struct Progress {
+    /// The protocols of which a root has finished its start.
+    started: BTreeSet<&'static str>,
+    /// True once the system has had actors, and none of them delayed its start.
+    has_run: bool,
+    is_starting: bool,
+}
+
+impl Startup {
+    /// Returns true while the system starts. The first frame is usually taken before the first actor
+    /// is spawned, so until the system has run this looks at the present.
+    pub(crate) fn is_starting(&self, system: &System) -> bool {
+        let has_run = self.lock().has_run;
+        if !has_run && system.actor_count() <= FEW_ACTORS {
+            self.observe(&system.snapshot());
+        }
+        self.lock().is_starting
+    }
+
+    /// Notes a snapshot, and returns true if the system is starting in it.
+    ///
+    /// Only the first root of a protocol counts, and a plain actor only before the system has run.
+    /// Otherwise each new connection or customer would take the pod out of service.
+    pub(super) fn observe(&self, snapshot: &Snapshot) -> bool {
+        let progress = &mut *self.lock();
+        let (starting, started): (Vec<&ActorSnapshot>, Vec<_>) = snapshot
+            .roots()
+            .partition(|root| root.state == ActorState::Starting);
+        let protocols = started.iter().map(|root| root.label.protocol());
+        progress.started.extend(protocols);
+        progress.is_starting = starting.iter().any(|root| {
+            // A reserved actor is starting too, but runs no hook.
+            let delays = root.role != Role::Worker || (root.hook.is_some() && !progress.has_run);
+            delays && !progress.started.contains(root.label.protocol())
+        });
+        progress.has_run |= !progress.is_starting && !started.is_empty();
+        progress.is_starting
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Progress> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
