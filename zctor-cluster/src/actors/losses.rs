@@ -6,6 +6,8 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
+use zctor::observe::FailureKind;
+
 use crate::actors::record::Record;
 use crate::actors::tables::{Address, Peer};
 use crate::events::ClusterEvent;
@@ -29,12 +31,12 @@ pub(super) fn take_source() -> Option<Weak<Peer>> {
 
 impl Peer {
     /// Counts tells as lost, with one event for each actor.
-    pub(crate) fn report_lost(&self, runs: Vec<(Address, u64)>, reason: &str) {
+    pub(crate) fn report_lost(&self, runs: Vec<(Address, u64)>, kind: FailureKind, reason: &str) {
         let mut actors = BTreeMap::new();
         for (address, count) in runs {
             let Some(actor) = address.to else { continue };
             let error = address.source.is_none().then_some(reason);
-            actor.record_lost(address.message, count, error);
+            actor.record_lost(address.message, count, kind, error);
             if let Some((source, tag)) = address.source.as_deref()
                 && let Some(source) = source.upgrade()
             {
@@ -70,7 +72,9 @@ impl Peer {
         match found {
             None | Some((_, 0)) => {}
             Some((Some(address), count)) => {
-                self.report_lost(vec![(address, count)], &plain(reason))
+                // The record does not say whether the actor refused the tells or its node has left.
+                let kind = FailureKind::Unreachable;
+                self.report_lost(vec![(address, count)], kind, &plain(reason));
             }
             // The end of the actor has come first.
             Some((None, count)) => self.publish_lost(plain(label), count, &plain(reason)),

@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex};
 use std::task::Waker;
 
 use zctor::__private::remote::{Ending, Problem, Report, Unanswered};
+use zctor::observe::FailureKind;
 
 use crate::Node;
 use crate::actors::record::Record;
@@ -177,7 +178,11 @@ impl Peer {
             ask.withdraw();
         }
         let lost = tables.tells.settle(u64::MAX);
-        self.report_lost(lost, &format!("the node `{node}` has left: {reason}"));
+        self.report_lost(
+            lost,
+            FailureKind::Unreachable,
+            &format!("the node `{node}` has left: {reason}"),
+        );
         let left = Report::from(Ending::NodeLeft {
             node: node.clone(),
             reason: reason.to_owned(),

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use zctor::__private::remote::{Serial, Unanswered, trace_arrival};
 use zctor::Sleep;
+use zctor::observe::FailureKind;
 
 use crate::actors::clock::ClockOffset;
 use crate::actors::no_reply;
@@ -125,7 +126,11 @@ impl Reader {
             } => {
                 peer.with(|tables| tables.tells.settle(tells.saturating_sub(count)));
                 let lost = peer.with(|tables| tables.tells.settle(tells));
-                peer.report_lost(lost.unwrap_or_default(), &plain(reason));
+                peer.report_lost(
+                    lost.unwrap_or_default(),
+                    FailureKind::Refused,
+                    &plain(reason),
+                );
             }
             Record::Schema => self.add_schema(body)?,
             Record::Handle { .. } if self.offers.len() >= MAX_HANDLES => {

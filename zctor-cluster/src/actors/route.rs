@@ -11,6 +11,7 @@ use zctor::__private::remote::{
     trace_departure,
 };
 use zctor::Kind;
+use zctor::observe::FailureKind;
 
 use crate::actors::handles::{Encoded, decode, encode};
 use crate::actors::losses::take_source;
@@ -95,8 +96,8 @@ impl RemoteActor {
         }
     }
 
-    fn lose(&self, address: Address, reason: &str) {
-        self.peer.report_lost(vec![(address, 1)], reason);
+    fn lose(&self, address: Address, kind: FailureKind, reason: &str) {
+        self.peer.report_lost(vec![(address, 1)], kind, reason);
     }
 
     fn tell(&self, encoded: &Encoded, message: &'static str, source: Option<&Weak<Peer>>) {
@@ -116,7 +117,11 @@ impl RemoteActor {
         match queued {
             Some(number) => self.trace(Serial::Tell(number)),
             // The session has ended while the message was encoded.
-            None => self.lose(address(), &self.peer.unreachable().to_string()),
+            None => self.lose(
+                address(),
+                FailureKind::Unreachable,
+                &self.peer.unreachable().to_string(),
+            ),
         }
     }
 
@@ -194,7 +199,9 @@ impl Route for RemoteActor {
                 with: exit.id().get(),
                 exit: exit.into(),
             }),
-            Command::Lost(message, reason) => self.lose(self.address(message, None), reason),
+            Command::Lost(message, kind, reason) => {
+                self.lose(self.address(message, None), kind, reason)
+            }
             Command::Credit(relay) => self.peer.request_credit(self.actor, relay),
             Command::Status(relay) => self.peer.request_status(self.actor, relay),
             Command::Flush(message) => self.batch(message, None),

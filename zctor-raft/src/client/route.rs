@@ -125,9 +125,9 @@ impl<P: Remote> Route for GroupRoute<P> {
             Command::Release if self.actor.upgrade().is_some_and(|it| it.is_held()) => {}
             Command::Release | Command::Stop => self.queue.close(Phase::Stopping),
             Command::Kill => self.queue.close(Phase::Killed),
-            Command::Lost(message, reason) => {
+            Command::Lost(message, kind, reason) => {
                 if let Some(actor) = self.actor.upgrade() {
-                    actor.record_lost(message, 1, Some(reason));
+                    actor.record_lost(message, 1, kind, Some(reason));
                 }
             }
             // A group does not end with a linked actor, and has no batches.

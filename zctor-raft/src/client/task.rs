@@ -278,6 +278,9 @@ pub(super) fn deliver(actor: &Actor, message: Queued, result: Result<Outcome, Pr
         (Some(answer), Ok(reply)) => answer(reply.as_deref().ok_or(Unanswered::NoReply)),
         (Some(answer), Err(problem)) => answer(Err(Unanswered::Problem(problem))),
         (None, Ok(_)) => {}
-        (None, Err(problem)) => actor.record_lost(message.name, 1, Some(&problem.to_string())),
+        (None, Err(problem)) => {
+            let (kind, reason) = (problem.failure_kind(), problem.to_string());
+            actor.record_lost(message.name, 1, kind, Some(&reason));
+        }
     }
 }

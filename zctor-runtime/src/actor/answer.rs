@@ -90,14 +90,18 @@ impl<T: Send, E: Send> ReplyTo for Fallible<'_, T, E> {
     }
 }
 
-impl<T, E, F: Future<Output: Output<Result<T, E>>> + Send> Answers<Fallible<'_, T, E>> for F {
+impl<T, E, F> Answers<Fallible<'_, T, E>> for F
+where
+    E: 'static,
+    F: Future<Output: Output<Result<T, E>>> + Send,
+{
     #[inline]
     fn answer(output: F::Output, (port, counters): Fallible<'_, T, E>) -> Result<(), Failure> {
         let result = output.into_result();
-        if let Ok(Err(_)) = &result {
+        if let Ok(Err(error)) = &result {
             #[cfg(feature = "tracing")]
             crate::trace::scope::mark_failed();
-            counters.0.count_failed();
+            counters.0.count_error(error);
         }
         port.finish(result)
     }

@@ -113,6 +113,7 @@ impl<P: Protocol> Context<P> {
         let state = child.next_state().map(Contained::into_inner);
         let first = state.and_then(|state| state(&actor));
         let first = first.expect("a child that was not started has a state of its protocol");
+        actor.set_spawned_child();
         if let Err(refusal) = actor.register() {
             return Err(SpawnError::new::<Q>(settings.name, refusal, ()));
         }

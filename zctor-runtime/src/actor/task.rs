@@ -293,7 +293,7 @@ fn reason_of(core: &Core, end: std::thread::Result<End>) -> ExitReason {
     };
     let crash = Crash::new(core.label(), place, cause).with_batch(core.batch_in_hand());
     if let Place::Message(_) = place {
-        core.count_failed();
+        core.count_crash(&crash);
     }
     core.system.report_crash(&crash);
     core.record(EventKinds::CRASHES, || EventKind::Crashed(crash.clone()));

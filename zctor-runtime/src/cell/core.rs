@@ -68,6 +68,9 @@ pub(crate) struct Rare {
     pub(crate) tally: Tally,
     /// The actor belongs to a service: see `system/phases.rs`.
     is_service: AtomicBool,
+    /// Set only for supervisors: see `root.rs`.
+    pub(super) is_spawned_child: AtomicBool,
+    pub(super) gave_up: AtomicBool,
     pub(crate) links: Links,
     pub(crate) waits: Waits,
     pub(crate) inspection: Mutex<Option<Box<Inspection>>>,

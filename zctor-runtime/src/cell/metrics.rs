@@ -10,7 +10,7 @@ use crate::lifecycle::event::{DropReason, EventKind};
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::stats::{Stats, Tally};
 use crate::metrics::actor::{ActorMeter, ActorMetrics};
-use crate::protocol::Fault;
+use crate::protocol::{Fault, Variant};
 
 impl Core {
     pub(crate) fn tally(&self) -> &Tally {
@@ -41,10 +41,10 @@ impl Core {
         self.measure(|meter| meter.replaced(variant));
     }
 
-    /// Counts the current ask as answered with an error.
-    pub(crate) fn count_failed(&self) {
+    /// Counts the current message as crashed, or answered with an error.
+    pub(super) fn count_failed(&self) {
         self.tally().failed.fetch_add(1, Relaxed);
-        self.measure(ActorMeter::failed);
+        self.measure(|meter| meter.failed(self.place.load(Relaxed) as usize));
     }
 
     /// Counts a message that was not accepted, and given back to its sender.
@@ -61,8 +61,12 @@ impl Core {
     }
 
     /// Counts and records that the current ask is skipped, as its caller has gone.
+    #[cold]
     pub(crate) fn count_skipped(&self) {
         self.tally().skipped.fetch_add(1, Relaxed);
+        if let Some(outcomes) = self.outcomes(self.variant_in_hand().map(Variant::name)) {
+            outcomes.skipped.fetch_add(1, Relaxed);
+        }
         self.record(EventKinds::DROPS, || EventKind::Skipped {
             message: match self.place() {
                 Place::Message(name) => name,
@@ -75,6 +79,11 @@ impl Core {
     /// Counts and records a dropped message.
     pub(crate) fn record_dropped(&self, message: &'static str, fault: Fault) {
         self.measure(|meter| meter.dropped(Some(message)));
+        if matches!(fault, Fault::Full)
+            && let Some(outcomes) = self.outcomes(Some(message))
+        {
+            outcomes.overflowed.fetch_add(1, Relaxed);
+        }
         self.record_unwanted(message, fault);
     }
 

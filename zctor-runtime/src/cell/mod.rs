@@ -15,6 +15,7 @@ pub(crate) mod current_activity;
 pub(crate) mod deliver;
 pub(crate) mod deliver_latest;
 pub(crate) mod events;
+mod failures;
 pub(crate) mod flags;
 pub(crate) mod flow_control;
 pub(crate) mod inspection;
@@ -22,6 +23,7 @@ pub(crate) mod links;
 pub(crate) mod metrics;
 pub(crate) mod parent_link;
 mod remote_report;
+mod root;
 #[doc(hidden)]
 pub(crate) mod route;
 pub(crate) mod sim_hooks;

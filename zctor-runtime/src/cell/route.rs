@@ -13,6 +13,7 @@ use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::event::{DropReason, EventKind};
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::mailbox::refused::{Problem, Refused};
+use crate::metrics::failures::FailureKind;
 use crate::protocol::Overflow;
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
@@ -60,7 +61,7 @@ pub enum Command<'a> {
     Unlink(ActorId),
     LinkEnded(&'a Exit),
     /// A tell was neither sent nor given back, for this reason.
-    Lost(&'static str, &'a str),
+    Lost(&'static str, FailureKind, &'a str),
     Flush(&'static str),
     Configure(&'static str, usize, Duration),
     /// A relay asks for [`Inlet::credit`](crate::remote::Inlet::credit). No answer means no limit.
@@ -172,23 +173,36 @@ impl Core {
 
     /// Sends an admitted tell. It cannot be given back, so it is lost if it cannot be encoded.
     pub(crate) fn send_admitted(&self, to: &StandIn, message: &'static str, slot: &mut dyn Any) {
+        self.count_forwarded(message);
         if let Err(problem) = to.route.send(slot, Caller::Tells) {
-            self.command_remote(Command::Lost(message, &problem.to_string()));
+            let kind = problem.failure_kind();
+            self.command_remote(Command::Lost(message, kind, &problem.to_string()));
         }
     }
 
     /// Counts and records tells that did not reach the mailbox on the other node. With a `reason`,
-    /// the next sender gets an error.
-    pub(crate) fn record_lost(&self, message: &'static str, count: u64, reason: Option<&str>) {
+    /// the next sender gets an error. Without one the tells came from a third node, which counts them
+    /// as failed requests.
+    pub(crate) fn record_lost(
+        &self,
+        message: &'static str,
+        count: u64,
+        kind: FailureKind,
+        reason: Option<&str>,
+    ) {
         if let Some(stand_in) = self.stand_in() {
             if let Some(relay) = stand_in.relay.get().and_then(Weak::upgrade) {
-                return relay.record_lost(message, count, reason);
+                return relay.record_lost(message, count, kind, reason);
             }
             if let Some(reason) = reason {
                 let mut lost = lock(&stand_in.lost);
                 *lost = (lost.0 + count, reason.to_owned());
                 stand_in.has_lost.store(true, Release);
             }
+        }
+        if let Some(reason) = reason {
+            let error = format_args!("`{message}` to {} was lost: {reason}", self.label());
+            self.count_failures(Some(message), kind, count, &error);
         }
         for _ in 0..count {
             self.count_dropped(Some(message));

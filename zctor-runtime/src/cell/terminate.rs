@@ -85,6 +85,11 @@ impl Core {
     /// that wait for it.
     pub(crate) fn finish(&self, reason: ExitReason) {
         self.measure(ActorMeter::ended);
+        // While the name is still taken, so that the start of a successor comes after this. A root
+        // that is not in the registry was refused, or has been here before.
+        if self.is_root() && self.system.registry.find(self.id).is_some() {
+            self.root_exited(&reason);
+        }
         self.system.registry.remove(self.id, self.name());
         self.end_thread();
         self.record_end(&reason);
@@ -122,6 +127,9 @@ impl dyn AnyActor {
         core.system.registry.add(Arc::clone(self))?;
         core.start_thread()?;
         core.measure(ActorMeter::spawned);
+        if core.is_root() {
+            core.root_registered();
+        }
         Ok(())
     }
 }

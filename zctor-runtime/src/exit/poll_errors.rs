@@ -10,6 +10,7 @@
 //! the reason is known only when the panic has been caught. So the caller gets a channel for the
 //! [`Crash`], which is closed when the poll is over, with the reason or without.
 
+use std::any::Any;
 use std::error::Error;
 use std::sync::Mutex;
 
@@ -24,7 +25,16 @@ pub(crate) type CrashReceiver = Mutex<oneshot::AsyncReceiver<Crash>>;
 
 /// Returns the text of the error that one message was answered with, from an
 /// [`AskError::Failed`](crate::AskError::Failed); None for every other error.
-pub(crate) type ErrorText = fn(&(dyn Error + 'static)) -> Option<String>;
+pub(crate) type ErrorText = fn(AnyError<'_>) -> Option<String>;
+
+/// A value that may be the declared error of a variant, or hold it.
+#[derive(Clone, Copy, Debug)]
+pub enum AnyError<'a> {
+    /// The error as a handler returns it.
+    Declared(&'a dyn Any),
+    /// An error that may be an `AskError` with the declared error.
+    OfCaller(&'a (dyn Error + 'static)),
+}
 
 /// An ask that the asked actor answered with an error.
 #[derive(Debug)]
@@ -87,7 +97,7 @@ impl PollErrors {
         let text = WithCauses(failure).text(&mut |error| {
             let mut asks = self.failed_asks.iter().rev();
             let text = asks.find_map(|ask| {
-                let text = (ask.text)(error)?;
+                let text = (ask.text)(AnyError::OfCaller(error))?;
                 let FailedAsk { actor, message, .. } = ask;
                 Some(format!(
                     "{actor} answered `{message}` with an error: {text}"

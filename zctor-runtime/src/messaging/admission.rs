@@ -105,6 +105,12 @@ impl<E> Guard<E> {
         throttle.is_some_and(|throttle| !matches!(throttle.state, State::Rejects))
     }
 
+    /// Returns true while the ask waits for a permit.
+    pub(crate) fn is_waiting(&self) -> bool {
+        let throttle = self.throttle.as_ref();
+        throttle.is_some_and(|throttle| matches!(throttle.state, State::Waiting(_)))
+    }
+
     /// Lets the message pass now or not at all.
     pub(crate) fn try_now(&mut self) -> Result<(), Refused> {
         self.check_breaker()?;

@@ -244,8 +244,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         let refused = queue_now(guard, &mut self.delivery, &mut self.answer).err();
         let actor = Arc::clone(self.delivery.handle().cell()) as Arc<dyn AnyActor>;
         Sent {
-            answer: self.answer,
-            guard: self.guard,
+            answer: self.answer.take(),
+            guard: ColdOption::new(self.guard.take()),
             actor,
             refused,
         }
@@ -360,6 +360,28 @@ impl<P: Protocol, T, E> Future for Ask<P, T, E> {
     }
 }
 
+impl<P: Protocol, T, E> Drop for Ask<P, T, E> {
+    #[inline]
+    fn drop(&mut self) {
+        if self.answer.is_open() {
+            count_dropped(self.guard.as_deref(), &self.delivery, &self.answer);
+        }
+    }
+}
+
+/// Counts an ask that is dropped before its end. Waiting for a slot or a permit is part of the ask:
+/// behind a stuck actor with a full mailbox, every caller gives up there.
+#[cold]
+#[inline(never)]
+fn count_dropped<T, E>(
+    guard: Option<&Guard<E>>,
+    delivery: &dyn AnyDelivery,
+    answer: &Answer<T, E>,
+) {
+    let has_begun = delivery.has_begun() || guard.is_some_and(Guard::is_waiting);
+    answer.count_dropped(delivery.actor(), has_begun);
+}
+
 impl<P: Protocol, T, E> fmt::Debug for Ask<P, T, E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
@@ -397,7 +419,8 @@ impl<T, E> Sent<T, E> {
             Err(refused) => {
                 let refused = Refused::WaitInHandler(refused);
                 let error = AskError::refused(refused, &*self.actor, self.answer.message);
-                Err(error.handled(self.refused.is_none()))
+                let error = error.handled(self.refused.is_none());
+                Err(self.answer.fail(error, &*self.actor))
             }
         }
     }
@@ -420,6 +443,15 @@ impl<T, E> Future for Sent<T, E> {
             guard.report(result);
         }
         polled
+    }
+}
+
+impl<T, E> Drop for Sent<T, E> {
+    #[inline]
+    fn drop(&mut self) {
+        if self.answer.is_open() {
+            self.answer.count_dropped(&self.actor, true);
+        }
     }
 }
 

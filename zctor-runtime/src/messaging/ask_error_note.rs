@@ -28,7 +28,7 @@ macro_rules! for_variants {
         }
 
         /// Returns the same error without the type `E`, or the `E` of `Failed`.
-        fn without_failed(self) -> Result<AskError, E> {
+        pub(super) fn without_failed<F>(self) -> Result<AskError<F>, E> {
             match self {
                 AskError::Failed(error) => Err(error),
                 $(AskError::$variant { actor, message $(, $field)? } => {

@@ -13,7 +13,7 @@ use crate::resilience::rate_limiter::Limited;
 
 impl<E> AskError<E> {
     /// Returns the name of the variant, and that of the message unless the handler answered.
-    fn names(&self) -> (&'static str, Option<&'static str>) {
+    pub(super) fn names(&self) -> (&'static str, Option<&'static str>) {
         let (name, message) = match self {
             AskError::Failed(_) => return ("Failed", None),
             AskError::Timeout { message, .. } => ("Timeout", message),

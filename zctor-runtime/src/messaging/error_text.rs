@@ -3,10 +3,10 @@
 //! Generated code calls `(&&&ErrorOf::<E>::NEW).text(error)` with the three traits in scope. The
 //! compiler chooses the first that fits: `Display`, `Debug`, or no text.
 
-use std::error::Error;
 use std::fmt::{Debug, Display};
 use std::marker::PhantomData;
 
+use crate::exit::poll_errors::AnyError;
 use crate::messaging::ask_error::AskError;
 
 /// Selects the text for errors of the type `E`.
@@ -23,11 +23,11 @@ impl<E> ErrorOf<E> {
 #[doc(hidden)]
 pub trait TextByDisplay {
     /// Returns the text of the `E` in an `AskError::Failed`.
-    fn text(&self, error: &(dyn Error + 'static)) -> Option<String>;
+    fn text(&self, error: AnyError<'_>) -> Option<String>;
 }
 
 impl<E: Display + Debug + 'static> TextByDisplay for &&ErrorOf<E> {
-    fn text(&self, error: &(dyn Error + 'static)) -> Option<String> {
+    fn text(&self, error: AnyError<'_>) -> Option<String> {
         failed::<E>(error).map(ToString::to_string)
     }
 }
@@ -36,11 +36,11 @@ impl<E: Display + Debug + 'static> TextByDisplay for &&ErrorOf<E> {
 #[doc(hidden)]
 pub trait TextByDebug {
     /// Returns the text of the `E` in an `AskError::Failed`.
-    fn text(&self, error: &(dyn Error + 'static)) -> Option<String>;
+    fn text(&self, error: AnyError<'_>) -> Option<String>;
 }
 
 impl<E: Debug + 'static> TextByDebug for &ErrorOf<E> {
-    fn text(&self, error: &(dyn Error + 'static)) -> Option<String> {
+    fn text(&self, error: AnyError<'_>) -> Option<String> {
         failed::<E>(error).map(|error| format!("{error:?}"))
     }
 }
@@ -49,18 +49,21 @@ impl<E: Debug + 'static> TextByDebug for &ErrorOf<E> {
 #[doc(hidden)]
 pub trait NoText {
     /// Returns None.
-    fn text(&self, error: &(dyn Error + 'static)) -> Option<String>;
+    fn text(&self, error: AnyError<'_>) -> Option<String>;
 }
 
 impl<E> NoText for ErrorOf<E> {
-    fn text(&self, _: &(dyn Error + 'static)) -> Option<String> {
+    fn text(&self, _: AnyError<'_>) -> Option<String> {
         None
     }
 }
 
-fn failed<'a, E: Debug + 'static>(error: &'a (dyn Error + 'static)) -> Option<&'a E> {
-    match error.downcast_ref::<AskError<E>>()? {
-        AskError::Failed(error) => Some(error),
-        _ => None,
+fn failed<E: Debug + 'static>(error: AnyError<'_>) -> Option<&E> {
+    match error {
+        AnyError::Declared(error) => error.downcast_ref(),
+        AnyError::OfCaller(error) => match error.downcast_ref::<AskError<E>>()? {
+            AskError::Failed(error) => Some(error),
+            _ => None,
+        },
     }
 }

@@ -14,7 +14,7 @@ use crate::lifecycle::stats::Stats;
 use crate::mailbox::refused::Refused;
 use crate::messaging::started_stopped::{Started, Stopped};
 use crate::messaging::tell_error::TellError;
-use crate::protocol::Protocol;
+use crate::protocol::{Kind, Protocol};
 use crate::resilience::circuit_breaker::CircuitBreaker;
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::System;
@@ -318,7 +318,9 @@ pub(crate) fn tell_refused<P: Protocol>(
     refused: Refused,
     slot: &mut Option<P::Envelope>,
 ) -> Result<(), TellError<P>> {
+    let message = slot.as_ref().map(|envelope| P::kind(envelope).name());
     let Err(refused) = cell.send_remote_now(refused, slot, Caller::Tells) else {
+        cell.count_forwarded(message.unwrap_or_default());
         return Ok(());
     };
     match slot.take() {

@@ -13,6 +13,7 @@ pub(crate) mod admission;
 pub(crate) mod ask;
 pub(crate) mod ask_error;
 mod ask_error_conversions;
+mod ask_error_count;
 mod ask_error_note;
 mod ask_error_text;
 pub(crate) mod callers;

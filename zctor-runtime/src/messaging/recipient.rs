@@ -162,7 +162,7 @@ impl<T> Recipient<T> {
     pub fn tell(&self, value: T) -> Result<(), RecipientError<T>> {
         self.0.tell(value).map_err(|(refused, value)| {
             RecipientError(Box::new(Returned {
-                refusal: Refusal::new(self.0.actor(), refused),
+                refusal: Refusal::new(self.0.actor(), refused, None),
                 value: Mutex::new(value),
             }))
         })
@@ -301,8 +301,8 @@ impl<T> RecipientError<T> {
 
 impl<T> OrDrop for Result<(), RecipientError<T>> {
     fn or_drop(self) {
-        if let Err(error) = self {
-            error.0.refusal.cell.core().count_returned_as_dropped();
+        if let Err(mut error) = self {
+            error.0.refusal.discard();
         }
     }
 }

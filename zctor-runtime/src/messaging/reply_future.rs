@@ -5,6 +5,7 @@ use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
+use crate::cell::Core;
 use crate::cell::route::{Caller, Outstanding};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
@@ -13,6 +14,7 @@ use crate::executor::deadline::Deadline;
 use crate::exit::crash::Crash;
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
+use crate::messaging::ask_error_count::count_dropped;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Outcome};
 use crate::messaging::reply_slot::Receiver;
 use crate::messaging::send::AnyDelivery;
@@ -40,6 +42,8 @@ enum Rare {
     Crashed(Crashed),
     /// The message is with another node.
     Remote { _cancels: Outstanding },
+    /// The ask waits for room in the queue to another node.
+    WaitsForRoute,
 }
 
 /// A wait for the reason of a crash.
@@ -93,7 +97,8 @@ impl<T, E> Answer<T, E> {
         match self.limit {
             Some(limit) if limit.is_zero() => {
                 let was_queued = take_back(delivery);
-                return Err(self.timed_out(delivery.actor()).handled(was_queued));
+                let error = self.timed_out(delivery.actor()).handled(was_queued);
+                return Err(self.fail(error, delivery.actor()));
             }
             Some(limit) if self.deadline.is_none() => {
                 let deadline = Deadline::after(delivery.actor().executor(), limit);
@@ -131,7 +136,8 @@ impl<T, E> Answer<T, E> {
         waker: Option<&Waker>,
     ) -> Poll<Result<(), AskError<E>>> {
         let deadline = self.deadline.as_ref();
-        match reroute(refused, delivery, deadline, waker, &mut self.rare) {
+        let message = self.message;
+        match reroute(refused, delivery, message, deadline, waker, &mut self.rare) {
             Ok(sent) => sent.map(Ok),
             Err(refused) => Poll::Ready(Err(self.refused(refused, delivery))),
         }
@@ -150,9 +156,53 @@ impl<T, E> Answer<T, E> {
 
     /// Drops the message unless it was queued, and returns the error.
     #[cold]
-    pub(crate) fn refused(&self, refused: Refused, delivery: &mut dyn AnyDelivery) -> AskError<E> {
+    pub(crate) fn refused(
+        &mut self,
+        refused: Refused,
+        delivery: &mut dyn AnyDelivery,
+    ) -> AskError<E> {
         let was_queued = take_back(delivery);
-        AskError::refused(refused, delivery.actor(), self.message).handled(was_queued)
+        let error = AskError::refused(refused, delivery.actor(), self.message);
+        self.fail(error.handled(was_queued), delivery.actor())
+    }
+
+    /// Ends an ask that has got no reply with `error`, and counts it unless it had ended before.
+    #[cold]
+    pub(crate) fn fail(&mut self, error: AskError<E>, actor: &dyn AnyActor) -> AskError<E> {
+        let was_open = self.is_open();
+        self.finish();
+        if was_open {
+            error.counted(actor)
+        } else {
+            error
+        }
+    }
+
+    /// Returns true until the ask has ended with a reply or an error.
+    #[inline(always)]
+    pub(crate) fn is_open(&self) -> bool {
+        !self.reply.is_done() || self.rare.is_some()
+    }
+
+    /// Counts an open ask that is dropped as cancelled, unless its answer has arrived, or it has
+    /// never been sent and never waited to be.
+    #[cold]
+    #[inline(never)]
+    pub(crate) fn count_dropped(&self, actor: &Core, has_begun: bool) {
+        let has_crashed = matches!(self.rare.as_deref(), Some(Rare::Crashed(_)));
+        if (has_begun || self.rare.is_some()) && !self.reply.is_sent() {
+            count_dropped(actor, self.message, has_crashed);
+        }
+    }
+
+    /// Moves the ask out, and leaves one that has ended.
+    #[inline]
+    pub(crate) fn take(&mut self) -> Answer<T, E> {
+        let ended = AwaitedReply {
+            reply: Receiver::DONE,
+            handed_over: None,
+        };
+        std::mem::replace(self, Answer::new(ended, self.message, None))
     }
 
     /// Returns true if the reply is all that this ask waits for, as with most asks between actors.
@@ -228,8 +278,8 @@ impl<T, E> Answer<T, E> {
                 None if actor.is_given_up() => Refused::Closed,
                 None => return Poll::Pending,
             };
-            self.finish();
-            return Poll::Ready(Err(AskError::refused(refused, actor, self.message)));
+            let error = AskError::refused(refused, actor, self.message);
+            return Poll::Ready(Err(self.fail(error, actor)));
         };
         if let Some(Err(NoReply::Crashed(reason))) = reply {
             self.note.clear();
@@ -239,26 +289,25 @@ impl<T, E> Answer<T, E> {
         }
         self.finish();
         let stopped = || AskError::refused(Refused::Closed, actor, self.message);
-        Poll::Ready(match reply {
-            Some(Ok(value)) => Ok(value),
+        let error = match reply {
+            Some(Ok(value)) => return Poll::Ready(Ok(value)),
             Some(Err(NoReply::Failed(error))) => {
                 tracker::ask_failed(|| actor.failed_ask(self.message));
-                Err(AskError::Failed(error))
+                return Poll::Ready(Err(AskError::Failed(error)));
             }
-            Some(Err(NoReply::Fault(fault))) => Err(AskError::of_fault(fault, actor, self.message)),
-            Some(Err(NoReply::Remote(why))) => Err(AskError::of_remote(*why, actor, self.message)),
+            Some(Err(NoReply::Fault(fault))) => AskError::of_fault(fault, actor, self.message),
+            Some(Err(NoReply::Remote(why))) => AskError::of_remote(*why, actor, self.message),
             Some(Err(NoReply::Forwarded(failed))) => {
-                Err(AskError::of_forward(*failed, actor, self.message))
+                AskError::of_forward(*failed, actor, self.message)
             }
-            Some(Err(NoReply::EndedWith(id))) if id == actor.label().id() => Err(stopped()),
-            None if actor.is_ending() => Err(stopped()),
-            Some(Err(NoReply::EndedWith(_) | NoReply::Crashed(_))) | None => {
-                Err(AskError::NoReply {
-                    actor: actor.label(),
-                    message: self.message,
-                })
-            }
-        })
+            Some(Err(NoReply::EndedWith(id))) if id == actor.label().id() => stopped(),
+            None if actor.is_ending() => stopped(),
+            Some(Err(NoReply::EndedWith(_) | NoReply::Crashed(_))) | None => AskError::NoReply {
+                actor: actor.label(),
+                message: self.message,
+            },
+        };
+        Poll::Ready(Err(error.counted(actor)))
     }
 
     /// Ready when the reason of the crash is known, or stays unknown.
@@ -273,12 +322,12 @@ impl<T, E> Answer<T, E> {
             return Poll::Pending;
         };
         let crash = ready!(crashed.poll(cx));
-        self.finish();
-        Poll::Ready(Err(AskError::Crashed {
+        let error = AskError::Crashed {
             actor: actor.label(),
             message: self.message,
             crash,
-        }))
+        };
+        Poll::Ready(Err(self.fail(error, actor)))
     }
 
     #[inline]
@@ -299,11 +348,13 @@ impl<T, E> Answer<T, E> {
         self.reply.close();
         self.rare.clear();
         self.note.clear();
-        Poll::Ready(match actor.executor().is_terminated() {
+        let error = if actor.executor().is_terminated() {
             // The clock has stopped, and all actors with it.
-            true => AskError::refused(Refused::Closed, actor, self.message),
-            false => self.timed_out(actor),
-        })
+            AskError::refused(Refused::Closed, actor, self.message)
+        } else {
+            self.timed_out(actor)
+        };
+        Poll::Ready(error.counted(actor))
     }
 
     fn timed_out(&self, actor: &dyn AnyActor) -> AskError<E> {
@@ -337,6 +388,7 @@ fn take_back(delivery: &mut dyn AnyDelivery) -> bool {
 fn reroute(
     refused: Refused,
     delivery: &mut dyn AnyDelivery,
+    message: &str,
     deadline: Option<&Deadline>,
     waker: Option<&Waker>,
     rare: &mut Option<Box<Rare>>,
@@ -344,5 +396,11 @@ fn reroute(
     let caller = Caller::Asks(deadline.and_then(Deadline::at));
     let (actor, slot) = delivery.parts();
     let sent = actor.send_remote(refused, slot, caller, waker)?;
-    Ok(sent.map(|ask| *rare = ask.map(|ask| Box::new(Rare::Remote { _cancels: ask }))))
+    let Poll::Ready(ask) = sent else {
+        rare.get_or_insert_with(|| Box::new(Rare::WaitsForRoute));
+        return Ok(Poll::Pending);
+    };
+    actor.count_forwarded(message);
+    *rare = ask.map(|ask| Box::new(Rare::Remote { _cancels: ask }));
+    Ok(Poll::Ready(()))
 }

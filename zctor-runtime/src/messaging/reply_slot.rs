@@ -150,6 +150,8 @@ impl<V> Sender<V> {
 }
 
 impl<V> Receiver<V> {
+    pub(crate) const DONE: Receiver<V> = Receiver(None);
+
     /// Returns true once the receiver was ready or closed. It then stays pending.
     #[inline]
     pub(crate) fn is_done(&self) -> bool {

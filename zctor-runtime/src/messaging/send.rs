@@ -30,6 +30,8 @@ pub(crate) trait AnyDelivery {
     fn actor(&self) -> &dyn AnyActor;
     /// Returns true if the message was not queued yet.
     fn is_pending(&self) -> bool;
+    /// Returns true if the message has left, or waits for a slot.
+    fn has_begun(&self) -> bool;
     /// Returns the actor and the `Option` of the envelope, for a route to another node.
     fn parts(&mut self) -> (&Core, &mut dyn Any);
     /// Writes the deadline into the message, if that has a field for it.
@@ -64,6 +66,11 @@ impl<P: Protocol> Delivery<P> {
         &self.handle
     }
 
+    /// Returns the name of the message, until it has left.
+    pub(crate) fn message(&self) -> Option<&'static str> {
+        Some(P::kind(self.envelope.as_ref()?).name())
+    }
+
     /// Takes the message back, if it was not queued yet.
     pub(crate) fn take(&mut self) -> Option<P::Envelope> {
         self.envelope.take()
@@ -77,6 +84,10 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
 
     fn is_pending(&self) -> bool {
         self.envelope.is_some()
+    }
+
+    fn has_begun(&self) -> bool {
+        self.envelope.is_none() || self.place.ticket.is_some()
     }
 
     fn parts(&mut self) -> (&Core, &mut dyn Any) {

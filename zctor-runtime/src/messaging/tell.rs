@@ -104,8 +104,12 @@ impl<P: Protocol> Tell<P> {
         refused: Refused,
         cx: &Context<'_>,
     ) -> Poll<Result<(), TellError<P>>> {
+        let message = self.delivery.message().unwrap_or_default();
         let (actor, slot) = self.delivery.parts();
         let sent = ready!(actor.send_remote(refused, slot, Caller::Tells, Some(cx.waker())));
+        if sent.is_ok() {
+            actor.count_forwarded(message);
+        }
         Poll::Ready(sent.map_or_else(|refused| self.refused(refused), |_| Ok(())))
     }
 

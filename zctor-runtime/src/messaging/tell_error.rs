@@ -14,6 +14,7 @@ use crate::deadlock::cycle::WaitCycle;
 use crate::exit::{ExitReason, Fate};
 use crate::id::ActorLabel;
 use crate::mailbox::refused::{Problem, Refused};
+use crate::metrics::failures::FailureKind;
 use crate::protocol::{Kind, Protocol};
 use crate::system::registry::AnyActor;
 
@@ -60,6 +61,10 @@ pub(crate) struct Refusal {
     pub(crate) refused: Refused,
     /// How the actor had ended when it refused the message. It may end by this very error later.
     ended: Option<ExitReason>,
+    /// The name of the variant. None for a value that was not made into a message.
+    message: Option<&'static str>,
+    /// The sender has called `or_drop`.
+    is_discarded: bool,
 }
 
 /// The reason why a tell was not delivered.
@@ -97,7 +102,7 @@ impl<P: Protocol> TellError<P> {
         let message = P::open(envelope);
         let message = Mutex::new(Box::new(move || message) as _);
         let facts = Facts {
-            refusal: Refusal::new(Arc::clone(cell) as _, refused),
+            refusal: Refusal::new(Arc::clone(cell) as _, refused, Some(kind.name())),
             message_name: kind.name(),
         };
         TellError(Box::new(Inner { facts, message }))
@@ -106,8 +111,8 @@ impl<P: Protocol> TellError<P> {
 
 impl<P> TellError<P> {
     /// Drops the message, and has its actor count it.
-    pub(crate) fn count_as_dropped(self) {
-        self.0.facts.refusal.cell.count_returned_as_dropped();
+    pub(crate) fn count_as_dropped(mut self) {
+        self.0.facts.refusal.discard();
     }
 
     /// Returns the message.
@@ -186,7 +191,11 @@ impl<P> TellError<P> {
 
 impl Refusal {
     /// Counts the message as returned.
-    pub(crate) fn new(cell: Arc<dyn AnyActor>, refused: Refused) -> Refusal {
+    pub(crate) fn new(
+        cell: Arc<dyn AnyActor>,
+        refused: Refused,
+        message: Option<&'static str>,
+    ) -> Refusal {
         cell.core().count_returned();
         Refusal {
             actor: cell.core().label(),
@@ -196,7 +205,15 @@ impl Refusal {
             },
             refused,
             cell,
+            message,
+            is_discarded: false,
         }
+    }
+
+    /// Counts the message as dropped on purpose, and so not as a failed request.
+    pub(crate) fn discard(&mut self) {
+        self.is_discarded = true;
+        self.cell.count_returned_as_dropped();
     }
 
     /// Returns the `source()` of the error that holds this refusal.
@@ -207,6 +224,19 @@ impl Refusal {
             Refused::CircuitOpen(open) => Some(open),
             Refused::WaitInHandler(refused) => Some(refused),
             Refused::Full | Refused::Deadlock(_) | Refused::Remote(_) => None,
+        }
+    }
+}
+
+// The failure is counted this late because `or_drop` comes after the refusal, and a counter that
+// Prometheus reads must never go down.
+impl Drop for Refusal {
+    fn drop(&mut self) {
+        if !self.is_discarded {
+            let kind = FailureKind::of_refusal(&self.refused, self.ended.as_ref());
+            let message = self.message.unwrap_or_default();
+            let error = format_args!("`{message}` was not delivered: {self}");
+            self.cell.count_failures(self.message, kind, 1, &error);
         }
     }
 }

@@ -120,6 +120,10 @@ impl ActorMeter {
         }
     }
 
+    pub(crate) fn protocol(&self) -> &ProtocolMeter {
+        &self.protocol
+    }
+
     fn now(&self) -> u64 {
         self.protocol.clock.now().min(TIME)
     }
@@ -333,9 +337,9 @@ impl ActorMeter {
         self.protocol.restarts.fetch_add(1, Relaxed);
     }
 
-    /// Counts the message that began last as failed.
-    pub(crate) fn failed(&self) {
-        if let Some(variant) = self.protocol.variants.get(self.variant.load(Relaxed)) {
+    /// Counts the message that began last, which is of this variant, as failed.
+    pub(crate) fn failed(&self, variant: usize) {
+        if let Some(variant) = self.protocol.variants.get(variant) {
             variant.failed.fetch_add(1, Relaxed);
         }
         let in_hand = self.began.load(Relaxed) != NONE;

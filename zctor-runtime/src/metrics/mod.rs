@@ -17,6 +17,7 @@
 
 pub(crate) mod actor;
 pub(crate) mod clock;
+pub(crate) mod failures;
 mod handled;
 pub(crate) mod protocol;
 pub(crate) mod sent;

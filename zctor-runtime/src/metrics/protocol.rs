@@ -8,6 +8,7 @@ use crossbeam_utils::CachePadded;
 
 use crate::metrics::SAMPLE;
 use crate::metrics::clock::MeterClock;
+use crate::metrics::failures::{Failures, LastError, Outcomes};
 use crate::metrics::handled::HandledCounts;
 use crate::metrics::times::{SharedTimes, Times};
 
@@ -29,6 +30,9 @@ pub struct ProtocolMetrics {
     /// The number of messages that were refused, and returned to their senders, including those
     /// that `or_drop` then discarded.
     pub returned: u64,
+    /// The failed requests of all variants, and the values that a [`Recipient`](crate::Recipient)
+    /// returned before a message was made of them.
+    pub failures: Failures,
     /// One entry for each variant, in the order of the enum.
     pub messages: Vec<MessageMetrics>,
 }
@@ -49,6 +53,25 @@ pub struct MessageMetrics {
     pub dropped: u64,
     /// The number of `#[latest]` messages that a newer one has replaced.
     pub replaced: u64,
+    /// The requests that failed for their callers in this system. A declared error is an answer, and
+    /// is counted in `errors` instead.
+    ///
+    /// A returned tell is counted when its error is dropped or taken apart, because until then
+    /// [`or_drop`](crate::OrDrop::or_drop) can declare that its loss is no failure.
+    pub failures: Failures,
+    /// The part of `handled` that were asks whose handler was not called, because the caller had
+    /// gone.
+    pub skipped: u64,
+    /// The part of `failed` that were asks answered with their declared error.
+    pub errors: u64,
+    /// The part of `dropped` that an overflow policy dropped.
+    pub overflowed: u64,
+    /// The number of messages that a handle passed to another node or to a replica group. They are
+    /// not part of `handled` in this system.
+    pub forwarded: u64,
+    /// The latest error of each kind that has occurred, sorted by kind. An error replaces the one
+    /// before it only if that one is at least a second old.
+    pub last_errors: Vec<LastError>,
     /// The time from the call of a handler until it returns, including everything that it awaits. A
     /// batch is one call.
     pub handling: Times,
@@ -62,6 +85,8 @@ pub(crate) struct ProtocolMeter {
     pub(super) clock: MeterClock,
     pub(super) ready_wait: Arc<SharedTimes>,
     pub(super) variants: Vec<VariantMeter>,
+    /// One for each variant, and a last one for values that never became a message.
+    outcomes: Vec<Outcomes>,
     pub(super) by_workers: HandledCounts,
     pub(super) actors: AtomicU64,
     pub(super) spawned: AtomicU64,
@@ -131,6 +156,7 @@ impl ProtocolMeter {
             clock,
             ready_wait,
             by_workers: HandledCounts::new(workers, variants.len()),
+            outcomes: (0..=variants.len()).map(|_| Outcomes::default()).collect(),
             variants,
             actors: AtomicU64::new(0),
             spawned: AtomicU64::new(0),
@@ -138,6 +164,13 @@ impl ProtocolMeter {
             dropped_values: AtomicU64::new(0),
             returned: AtomicU64::new(0),
         }
+    }
+
+    /// Returns the counters of a variant, or else those of values that never became a message.
+    pub(crate) fn outcomes(&self, message: Option<&str>) -> &Outcomes {
+        let mut variants = self.variants.iter();
+        let index = variants.position(|variant| Some(variant.name) == message);
+        &self.outcomes[index.unwrap_or(self.variants.len())]
     }
 
     /// Counts handled messages. Returns the value of this thread's counter.
@@ -163,8 +196,16 @@ impl ProtocolMeter {
     pub(super) fn read(&self) -> ProtocolMetrics {
         let mut messages = Vec::with_capacity(self.variants.len());
         for (index, variant) in self.variants.iter().enumerate() {
+            let outcomes = &self.outcomes[index];
             messages.push(MessageMetrics {
                 name: variant.name,
+                // Each part is counted after its whole, and so is read before it.
+                failures: outcomes.failures(),
+                skipped: outcomes.skipped.load(Relaxed),
+                errors: outcomes.errors.load(Relaxed),
+                overflowed: outcomes.overflowed.load(Relaxed),
+                forwarded: outcomes.forwarded.load(Relaxed),
+                last_errors: outcomes.last_errors(),
                 failed: variant.failed.load(Relaxed),
                 dropped: variant.dropped.load(Relaxed),
                 replaced: variant.replaced.load(Relaxed),
@@ -174,8 +215,13 @@ impl ProtocolMeter {
             });
         }
         let dropped: u64 = messages.iter().map(|message| message.dropped).sum();
+        let mut failures = self.outcomes(None).failures();
+        for message in &messages {
+            failures.add(&message.failures);
+        }
         ProtocolMetrics {
             name: self.name,
+            failures,
             actors: self.actors.load(Relaxed),
             spawned: self.spawned.load(Relaxed),
             restarts: self.restarts.load(Relaxed),

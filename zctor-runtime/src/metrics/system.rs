@@ -47,6 +47,13 @@ impl SystemMeter {
         meter
     }
 
+    /// Returns the meter of a protocol that has had an actor.
+    pub(crate) fn find(&self, id: TypeId) -> Option<Arc<ProtocolMeter>> {
+        let protocols = lock(&self.protocols);
+        let found = protocols.iter().find(|(known, _)| *known == id);
+        found.map(|(_, meter)| Arc::clone(meter))
+    }
+
     pub(crate) fn protocols(&self) -> Vec<ProtocolMetrics> {
         // Read without the lock, which spawns need.
         let protocols = lock(&self.protocols).clone();

@@ -9,6 +9,7 @@ use crate::observe::actor_snapshot::ActorSnapshot;
 use crate::observe::read_actor::read;
 use crate::system::System;
 use crate::system::registry::AnyActor;
+use crate::system::roots::FailedRoot;
 use crate::util::lock::lock;
 
 /// The deepest level that is indented further, so that the text is linear in the number of actors.
@@ -27,6 +28,15 @@ pub struct Snapshot {
     pub uptime: Duration,
     /// The actors in the order of their IDs. The methods of `Snapshot` rely on this order.
     pub actors: Vec<ActorSnapshot>,
+    /// The supervisors and pools without a parent that have failed permanently, the oldest first.
+    /// Nothing restarts them, so the program usually needs a restart.
+    ///
+    /// A failure is left out while a root with the same protocol and name is alive, and is forgotten
+    /// when such a root has started. A supervisor that is one of many, for example one for each
+    /// connection, is not listed: that is assumed for a protocol once one of its roots has exited in
+    /// an orderly way, or two unnamed roots were alive together. At most 16 failures of each protocol
+    /// are kept.
+    pub failed_roots: Vec<FailedRoot>,
     /// Sorted pairs of parent and child.
     edges: Vec<(ActorId, ActorId)>,
 }
@@ -81,7 +91,12 @@ impl System {
             edges.extend(actor.parent.map(|parent| (parent, actor.label.id())));
         }
         edges.sort_unstable();
+        let is_alive = |protocol, name: &str| {
+            let holder = registry.named(name);
+            holder.is_some_and(|holder| holder.profile.id == protocol && holder.is_root())
+        };
         Snapshot {
+            failed_roots: self.inner().roots.failed(&is_alive),
             name: self.name().to_owned(),
             uptime: self.inner().events.since_start(),
             actors,

@@ -10,6 +10,7 @@ use crate::cell::watchers::{Monitor, Observer, Scope, Watcher};
 use crate::exit::Exit;
 use crate::id::{ActorId, ActorLabel};
 use crate::messaging::handle::Handle;
+use crate::metrics::failures::FailureKind;
 use crate::protocol::Protocol;
 use crate::protocol::remote_report::{Report, foreign_label};
 use crate::system::System;
@@ -128,8 +129,14 @@ impl Actor {
     }
 
     /// Counts tells of a stand-in as lost. With a `reason`, the next sender gets an error.
-    pub fn record_lost(&self, message: &'static str, count: u64, reason: Option<&str>) {
-        self.0.record_lost(message, count, reason);
+    pub fn record_lost(
+        &self,
+        message: &'static str,
+        count: u64,
+        kind: FailureKind,
+        reason: Option<&str>,
+    ) {
+        self.0.record_lost(message, count, kind, reason);
     }
 
     /// Tells the monitors and links of a stand-in that an incarnation of its actor has ended.

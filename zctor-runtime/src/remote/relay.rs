@@ -27,6 +27,7 @@ use crate::lifecycle::state::{End, MessageLoop};
 use crate::mailbox::refused::Problem;
 use crate::messaging::handle::Handle;
 use crate::messaging::send::{AnyDelivery, Delivery};
+use crate::metrics::failures::FailureKind;
 use crate::protocol::remote_report::Unanswered;
 use crate::protocol::{Kind, Protocol, is_high};
 use crate::remote::actor::Actor;
@@ -146,8 +147,15 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
         // Also runs if the incarnation ends while the message waits for room.
         let mut state = scopeguard::guard(state, move |(mut delivery, why)| {
             let is_lost = delivery.is_pending() && !refuse::<P>(delivery.take(), &why);
-            if is_lost && !target.command_remote(Command::Lost(message, &why.to_string())) {
-                relay.record_lost(message, 1, None);
+            if is_lost {
+                let kind = match &why {
+                    Unanswered::Problem(problem) => problem.failure_kind(),
+                    _ => FailureKind::of_exit(target.end_reason().as_ref()),
+                };
+                let reason = why.to_string();
+                if !target.command_remote(Command::Lost(message, kind, &reason)) {
+                    relay.record_lost(message, 1, kind, Some(&reason));
+                }
             }
         });
         let (handle, credit) = (&self.target, &mut self.credit);

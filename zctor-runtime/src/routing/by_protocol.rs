@@ -8,6 +8,7 @@ use crate::cell::Cell;
 use crate::id::ActorId;
 use crate::mailbox::refused::Refused;
 use crate::messaging::handle::Handle;
+use crate::metrics::failures::FailureKind;
 use crate::protocol::{Kind, Protocol};
 use crate::routing::broadcast::Broadcast;
 use crate::system::System;
@@ -183,13 +184,29 @@ impl<P: Protocol> SendError<P> {
         envelope: P::Envelope,
         reason: NotSent,
     ) -> SendError<P> {
-        SendError(Box::new(Inner {
+        let error = SendError(Box::new(Inner {
             system: Arc::clone(system),
             protocol: P::NAME,
             kind: P::kind(&envelope).name(),
             reason,
             message: Mutex::new(P::open(envelope)),
-        }))
+        }));
+        count(system, TypeId::of::<P>(), error.0.kind, &error);
+        error
+    }
+}
+
+/// Counts a message that no actor took as refused, if its protocol has ever had an actor.
+fn count(system: &SystemInner, protocol: TypeId, message: &str, error: &dyn fmt::Display) {
+    let Some(meter) = &system.meter else {
+        return;
+    };
+    if let Some(actor) = system.registry.after(protocol, ActorId::new(0)) {
+        actor.count_failures(Some(message), FailureKind::Refused, 1, error);
+    } else if let Some(meter) = meter.find(protocol) {
+        // There is no actor that a text could name.
+        let outcomes = meter.outcomes(Some(message));
+        outcomes.add_failures(FailureKind::Refused, 1);
     }
 }
 

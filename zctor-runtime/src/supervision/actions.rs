@@ -57,6 +57,7 @@ impl Engine {
             } => self.retry(child, token, attempt),
             Action::Up => {
                 self.table.set_starts_before_stop(false);
+                supervisor.children_started();
                 supervisor.set_started();
             }
             Action::Answer(result) => self.answer(result, supervisor),
@@ -232,6 +233,9 @@ impl Engine {
     }
 
     fn end_of(&self, down: Down, supervisor: &Core) -> End {
+        if let Down::GaveUp(_) = down {
+            supervisor.set_gave_up();
+        }
         let supervisor = supervisor.label();
         let last = self.last(&supervisor);
         let (child, last) = (last.name, Box::new(last.reason));

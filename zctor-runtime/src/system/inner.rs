@@ -1,8 +1,8 @@
 //! The state that all actors and handles of a system share.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::AtomicU64;
-use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -20,6 +20,7 @@ use crate::system::forward_order::ForwardQueues;
 use crate::system::log::Log;
 use crate::system::phases::Phases;
 use crate::system::registry::Registry;
+use crate::system::roots::Roots;
 use crate::system::shutdown_result::ShutdownState;
 use crate::system::stacks::Stacks;
 use crate::system::tasks::Tasks;
@@ -38,7 +39,9 @@ pub(crate) struct SystemInner {
     pub(crate) shutdown_limit: Duration,
     /// The time after which a killed actor that blocks its thread counts as ended.
     pub(crate) grace: Duration,
+    pub(super) is_shutting_down: AtomicBool,
     pub(crate) shutdown: ShutdownState,
+    pub(crate) roots: Roots,
     pub(crate) phases: Arc<Phases>,
     pub(crate) events: Arc<EventLog>,
     pub(crate) meter: Option<SystemMeter>,
@@ -75,7 +78,9 @@ impl SystemInner {
                 .unwrap_or_else(|| Arc::clone(&executor)),
             ticker: executor.ticker(),
             executor,
+            is_shutting_down: AtomicBool::new(false),
             shutdown: ShutdownState::default(),
+            roots: Roots::default(),
             phases: Arc::default(),
             registry: CachePadded::default(),
             meter: None,
@@ -101,6 +106,15 @@ impl SystemInner {
             self.meter = Some(SystemMeter::new(mode, clock, self.executor.workers().len()));
         }
         self
+    }
+
+    pub(crate) fn set_shutting_down(&self) {
+        self.is_shutting_down.store(true, Release);
+    }
+
+    pub(crate) fn is_shutting_down(&self) -> bool {
+        // A node of a simulation can end without a shutdown.
+        self.is_shutting_down.load(Acquire) || self.events.is_closed()
     }
 
     pub(crate) fn next_id(&self) -> ActorId {

@@ -19,6 +19,7 @@ mod on_tokio;
 pub(crate) mod phases;
 pub(crate) mod registry;
 mod reports;
+pub(crate) mod roots;
 mod services;
 pub(crate) mod shutdown;
 pub(crate) mod shutdown_result;
@@ -226,6 +227,24 @@ impl System {
             serves: self.serves,
             ..System::of(&self.inner)
         }
+    }
+
+    /// Returns true once a shutdown has begun, and also after it has completed. A readiness probe can
+    /// use this to turn traffic away.
+    ///
+    /// A shutdown begins when the future of [`shutdown`](System::shutdown) is first polled, or when
+    /// the last owned clone of the system is dropped.
+    ///
+    /// ```
+    /// let system = zctor::System::new()?;
+    /// assert!(!system.is_shutting_down());
+    /// system.shutdown().wait()?;
+    /// assert!(system.is_shutting_down());
+    /// # Ok::<(), zctor::Failure>(())
+    /// ```
+    #[must_use]
+    pub fn is_shutting_down(&self) -> bool {
+        self.inner.is_shutting_down()
     }
 
     /// Returns true if the shutdown of the system is complete, and its last event recorded.

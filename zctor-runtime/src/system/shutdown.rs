@@ -127,6 +127,7 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
     if let Some(result) = system.shutdown.result() {
         return Ok(result?);
     }
+    system.set_shutting_down();
     let real = in_real_time(&system.executor);
     let mut end = real.now().checked_add(system.shutdown_limit);
     let mut in_time = stop_actors(&system).await;
@@ -245,6 +246,8 @@ fn report(system: &SystemInner) -> Result<(), ShutdownError> {
 pub(crate) fn in_background(
     system: Arc<SystemInner>,
 ) -> oneshot::AsyncReceiver<Result<(), Failure>> {
+    // Now, since the task may have to wait for a thread.
+    system.set_shutting_down();
     let (sender, receiver) = oneshot::async_channel();
     spawn_detached(Arc::clone(&system.services), async move {
         let result = shut_down(Arc::clone(&system)).await;

@@ -1,0 +1,128 @@
+//! Counts the requests to an actor that have failed: see `metrics/failures.rs`.
+
+use std::any::Any;
+use std::fmt;
+use std::sync::atomic::Ordering::Relaxed;
+
+use crate::cell::core::Core;
+use crate::exit::crash::truncate;
+use crate::exit::poll_errors::AnyError;
+use crate::exit::{Crash, ExitReason};
+use crate::mailbox::refused::{Problem, Refused};
+use crate::metrics::failures::{FailureKind, LastError, Outcomes};
+use crate::util::catch_panic;
+
+impl Core {
+    /// Returns the counters of a variant, or else those of values that never became a message. None
+    /// without metrics.
+    pub(super) fn outcomes(&self, message: Option<&str>) -> Option<&Outcomes> {
+        Some(self.meter.as_ref()?.protocol().outcomes(message))
+    }
+
+    /// Counts failed requests. `error` is formatted only if a new text is due.
+    #[cold]
+    pub(crate) fn count_failures(
+        &self,
+        message: Option<&str>,
+        kind: FailureKind,
+        count: u64,
+        error: &dyn fmt::Display,
+    ) {
+        let Some(outcomes) = self.outcomes(message) else {
+            return;
+        };
+        // The text comes first, so that a reader who sees the first failure also finds a text.
+        if message.is_some() {
+            self.keep_text(outcomes, Some(kind), &|| Some(truncate(error)));
+        }
+        outcomes.add_failures(kind, count);
+    }
+
+    /// Counts the current ask as answered with its declared `error`.
+    #[cold]
+    pub(crate) fn count_error(&self, error: &dyn Any) {
+        self.count_failed();
+        if let Some(variant) = self.variant_in_hand()
+            && let Some(outcomes) = self.outcomes(Some(variant.name()))
+        {
+            self.keep_text(outcomes, None, &|| {
+                let text_of = variant.error_text()?;
+                // The error's `Display` is the user's code.
+                let text = catch_panic::catch(|| text_of(AnyError::Declared(error)))??;
+                Some(truncate(&text))
+            });
+            outcomes.errors.fetch_add(1, Relaxed);
+        }
+    }
+
+    /// Counts the crash of the current handler. The caller of an ask counts that failure itself.
+    pub(crate) fn count_crash(&self, crash: &Crash) {
+        self.count_failed();
+        if let Some(tell) = self.variant_in_hand().filter(|variant| !variant.is_ask()) {
+            let count = crash.batch().unwrap_or(1) as u64;
+            let error = format_args!("the actor {} crashed {crash}", crash.actor());
+            self.count_failures(Some(tell.name()), FailureKind::Crashed, count, &error);
+        }
+    }
+
+    /// Counts a message that a stand-in has passed to its route.
+    pub(crate) fn count_forwarded(&self, message: &str) {
+        if let Some(outcomes) = self.outcomes(Some(message)) {
+            outcomes.forwarded.fetch_add(1, Relaxed);
+        }
+    }
+
+    fn keep_text(
+        &self,
+        outcomes: &Outcomes,
+        kind: Option<FailureKind>,
+        text: &dyn Fn() -> Option<String>,
+    ) {
+        let at = self.system.events.since_start();
+        let now = u64::try_from(at.as_nanos()).unwrap_or(u64::MAX);
+        if outcomes.wants_text(kind, now)
+            && let Some(text) = text()
+        {
+            outcomes.keep(LastError {
+                kind,
+                actor: self.label(),
+                text,
+                at,
+            });
+        }
+    }
+}
+
+impl FailureKind {
+    /// Returns the kind for a request to an actor that has exited for this reason.
+    pub(crate) fn of_exit(reason: Option<&ExitReason>) -> FailureKind {
+        match reason {
+            Some(ExitReason::NodeLeft(_)) => FailureKind::Unreachable,
+            _ => FailureKind::Refused,
+        }
+    }
+
+    /// Returns the kind for a refusal by an actor that has `ended`, or has not.
+    pub(crate) fn of_refusal(refused: &Refused, ended: Option<&ExitReason>) -> FailureKind {
+        match refused {
+            Refused::Remote(problem) => problem.failure_kind(),
+            _ => FailureKind::of_exit(ended),
+        }
+    }
+}
+
+impl Problem {
+    /// Returns the kind under which the metrics count a request with this problem.
+    pub fn failure_kind(&self) -> FailureKind {
+        match self {
+            Problem::Unreachable(_)
+            | Problem::NodeLeft(_)
+            | Problem::Unavailable(_)
+            | Problem::OutcomeUnknown(_) => FailureKind::Unreachable,
+            Problem::Encoding(_)
+            | Problem::MessageEncoding(_)
+            | Problem::Lost { .. }
+            | Problem::Rejected(_) => FailureKind::Refused,
+        }
+    }
+}

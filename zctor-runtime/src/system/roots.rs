@@ -1,0 +1,139 @@
+//! Remembers the supervisors and pools without a parent that have failed permanently.
+//!
+//! A liveness probe restarts the process for such a failure, so a supervisor that is one of many, for
+//! example one for each connection, must not be listed. The program does not say which is which.
+//! A protocol is considered to have many once one of its roots has exited in an orderly way, or two
+//! unnamed roots were alive together.
+
+use std::any::TypeId;
+use std::sync::Mutex;
+use std::time::Duration;
+
+use crate::id::{ActorId, ActorLabel};
+use crate::util::lock::lock;
+
+/// The most failures of one protocol that are kept, since a program can make up any number of names.
+const MAX_FAILURES: usize = 16;
+
+/// A supervisor or pool without a parent that has failed permanently: see
+/// [`Snapshot::failed_roots`](crate::observe::Snapshot::failed_roots).
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct FailedRoot {
+    /// The supervisor or pool.
+    pub label: ActorLabel,
+    /// The time of its exit, since the start of the system.
+    pub at: Duration,
+    /// True if it gave up, because its children had to be restarted too often.
+    pub gave_up: bool,
+    /// The actor whose crash began the failure, however deep in the tree. It can be the root itself,
+    /// or a linked actor. None if the failure began with something else, such as a kill.
+    pub crashed: Option<ActorLabel>,
+    /// True if that crash was a panic.
+    pub is_panic: bool,
+    /// The message of the panic or error, as [`Crash::cause`](crate::Crash::cause) returns it, or a
+    /// short text if there was no crash. It has at most 500 bytes.
+    pub cause: String,
+}
+
+/// The way in which a root has exited.
+pub(crate) enum RootExit {
+    Orderly,
+    Failed(FailedRoot),
+    /// By a kill or in a shutdown, which says nothing about the root or its protocol.
+    Other,
+}
+
+#[derive(Default)]
+pub(crate) struct Roots(Mutex<Vec<OfProtocol>>);
+
+struct OfProtocol {
+    protocol: TypeId,
+    has_many: bool,
+    /// The live root without a name. The registry knows those with a name.
+    unnamed: Option<ActorId>,
+    /// At most one for each name, the oldest first.
+    failures: Vec<FailedRoot>,
+}
+
+impl OfProtocol {
+    fn set_many(&mut self) {
+        self.has_many = true;
+        self.failures = Vec::new();
+    }
+
+    fn forget(&mut self, name: Option<&str>) {
+        self.failures.retain(|failed| failed.label.name() != name);
+    }
+}
+
+impl Roots {
+    fn update(&self, protocol: TypeId, change: impl FnOnce(&mut OfProtocol)) {
+        let mut all = lock(&self.0);
+        let known = all.iter().position(|roots| roots.protocol == protocol);
+        let index = known.unwrap_or_else(|| {
+            all.push(OfProtocol {
+                protocol,
+                has_many: false,
+                unnamed: None,
+                failures: Vec::new(),
+            });
+            all.len() - 1
+        });
+        if !all[index].has_many {
+            change(&mut all[index]);
+        }
+    }
+
+    pub(crate) fn add_unnamed(&self, protocol: TypeId, id: ActorId) {
+        self.update(protocol, |roots| {
+            if roots.unnamed.replace(id).is_some() {
+                roots.set_many();
+            }
+        });
+    }
+
+    pub(crate) fn started(&self, protocol: TypeId, name: Option<&str>) {
+        self.update(protocol, |roots| roots.forget(name));
+    }
+
+    pub(crate) fn exited(&self, protocol: TypeId, id: ActorId, exit: RootExit) {
+        self.update(protocol, |roots| {
+            roots.unnamed.take_if(|unnamed| *unnamed == id);
+            match exit {
+                RootExit::Orderly => roots.set_many(),
+                RootExit::Failed(failed) => {
+                    roots.forget(failed.label.name());
+                    if roots.failures.len() == MAX_FAILURES {
+                        roots.failures.remove(0);
+                    }
+                    roots.failures.push(failed);
+                }
+                RootExit::Other => {}
+            }
+        });
+    }
+
+    /// Returns the failures of roots that have no live successor, the oldest first. `is_alive` looks
+    /// for a root with a protocol and a name.
+    pub(crate) fn failed(&self, is_alive: &dyn Fn(TypeId, &str) -> bool) -> Vec<FailedRoot> {
+        let mut found = Vec::new();
+        for roots in lock(&self.0).iter() {
+            for failed in &roots.failures {
+                if failed.label.name().is_some() || roots.unnamed.is_none() {
+                    found.push((roots.protocol, failed.clone()));
+                }
+            }
+        }
+        // Without our lock, since `is_alive` takes the registry's.
+        let mut listed: Vec<FailedRoot> = Vec::new();
+        for (protocol, failed) in found {
+            let name = failed.label.name();
+            if !name.is_some_and(|name| is_alive(protocol, name)) {
+                let index = listed.partition_point(|earlier| earlier.at <= failed.at);
+                listed.insert(index, failed);
+            }
+        }
+        listed
+    }
+}
