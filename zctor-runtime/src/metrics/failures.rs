@@ -95,7 +95,8 @@ impl Failures {
         self.0.iter().sum()
     }
 
-    pub(super) fn add(&mut self, other: &Failures) {
+    /// Adds the counts of `other`, to sum up several variants.
+    pub fn merge(&mut self, other: &Failures) {
         for (sum, count) in self.0.iter_mut().zip(other.0) {
             *sum += count;
         }

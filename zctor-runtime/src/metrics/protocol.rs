@@ -217,7 +217,7 @@ impl ProtocolMeter {
         let dropped: u64 = messages.iter().map(|message| message.dropped).sum();
         let mut failures = self.outcomes(None).failures();
         for message in &messages {
-            failures.add(&message.failures);
+            failures.merge(&message.failures);
         }
         ProtocolMetrics {
             name: self.name,
