@@ -44,7 +44,7 @@ pub fn serve(system: &System, address: impl ToSocketAddrs) -> Result<Inspector, 
 /// ```
 #[derive(Clone, Debug, Default)]
 #[must_use = "the inspector starts with `serve`"]
-pub struct Builder(Settings);
+pub struct Builder(pub(crate) Settings);
 
 impl Inspector {
     /// Returns the default settings, to change them.

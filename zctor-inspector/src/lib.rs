@@ -20,6 +20,7 @@
 
 mod builder;
 mod checks;
+mod declare;
 mod error;
 mod export;
 mod http;

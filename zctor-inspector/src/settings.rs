@@ -1,5 +1,6 @@
 //! The settings of an inspector, and their limits.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
@@ -17,6 +18,14 @@ pub(crate) struct Settings {
     pub(crate) stuck_after: Duration,
     pub(crate) history_bytes: usize,
     pub(crate) client_timeout: Duration,
+    pub(crate) declared: Declarations,
+}
+
+/// The messages whose delays or failures are ordinary, by protocol and variant.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Declarations {
+    pub(crate) long_polls: BTreeMap<(&'static str, &'static str), Duration>,
+    pub(crate) expected_failures: BTreeSet<(&'static str, &'static str)>,
 }
 
 impl Default for Settings {
@@ -29,6 +38,7 @@ impl Default for Settings {
             stuck_after: Duration::from_secs(5),
             history_bytes: 16 << 20,
             client_timeout: Duration::from_secs(15),
+            declared: Declarations::default(),
         }
     }
 }

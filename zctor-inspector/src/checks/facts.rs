@@ -1,65 +1,44 @@
-//! The input and the output of a check.
+//! The input of the checks.
 
-use std::collections::BTreeMap;
+use zctor_health::Report;
 
-use crate::model::actor::{Actor, ActorRef};
-use crate::model::health::Check;
-use crate::model::track::RecentFaults;
+use crate::model::actor::Actor;
+use crate::model::incident::{DeadTree, Incident};
+use crate::model::kind::Kinds;
+use crate::model::recurrence::Clock;
+use crate::model::trend::Trend;
 
 /// The input of the checks.
 pub(crate) struct Facts<'a> {
-    pub(crate) now: f64,
-    /// The seconds after which a handler, a message or a mailbox counts as stuck.
-    pub(crate) stuck_after: f64,
+    pub(crate) clock: Clock,
     pub(crate) has_metrics: bool,
     /// The actors, by id.
     pub(crate) actors: &'a [Actor],
+    pub(crate) kinds: &'a Kinds,
     pub(crate) incidents: &'a [Incident],
-    /// The losses of actors that have ended, by protocol.
-    pub(crate) ended_losses: &'a BTreeMap<&'static str, RecentFaults>,
-}
-
-/// A recent event that leaves no trace in a snapshot: a broken deadlock, a factory that panicked,
-/// or a supervisor that gave up.
-pub(crate) struct Incident {
-    pub(crate) check: Check,
-    pub(crate) predicate: &'static str,
-    pub(crate) at: f64,
-    pub(crate) who: ActorRef,
-    pub(crate) others: Vec<ActorRef>,
-    pub(crate) detail: String,
-    pub(crate) event: Option<u64>,
-}
-
-/// A violation of a rule.
-pub(super) struct Finding {
-    pub(super) check: Check,
-    pub(super) who: Option<ActorRef>,
-    /// The sentence after the name.
-    pub(super) predicate: String,
-    pub(super) detail: String,
-    pub(super) since: f64,
-    pub(super) hurts: Hurts,
-    pub(super) event: Option<u64>,
-}
-
-/// The actors that a finding hurts. They are looked up only for the findings that are shown.
-pub(super) enum Hurts {
-    /// The actors that wait, directly or not, for the actor at this index.
-    Waiters(usize),
-    /// The actors that restart, or would end, with the actor at this index.
-    Relatives(usize),
-    Known(Vec<ActorRef>),
+    pub(crate) dead_trees: &'a [DeadTree],
+    pub(crate) executor_stuck_since: Option<f64>,
+    /// The resident memory of the process and its limit, in bytes.
+    pub(crate) memory: &'a Trend,
+    pub(crate) memory_limit: Option<u64>,
+    /// The checks of other crates.
+    pub(crate) report: &'a Report,
 }
 
 impl Facts<'_> {
     pub(super) fn is_long_ago(&self, at: f64) -> bool {
-        self.now - at >= self.stuck_after
+        self.clock.now - at >= self.clock.stuck_after
     }
 
     /// Returns true if the actor has had work for long, and has finished none.
     pub(super) fn is_stalled(&self, actor: &Actor) -> bool {
         self.is_long_ago(actor.track.progress_at)
+    }
+
+    /// Returns true if the actor is in a declared long poll, or has just been in one.
+    pub(super) fn is_polling(&self, actor: &Actor) -> bool {
+        let polled_at = actor.track.polled_at;
+        polled_at.is_some_and(|at| !self.is_long_ago(at))
     }
 
     /// Returns true if the oldest message stays, whatever else the actor handles meanwhile.
@@ -76,15 +55,9 @@ impl Facts<'_> {
             || (frames.trailing_ones() >= 2 && self.is_stalled(actor))
     }
 
-    pub(super) fn incident_findings(&self) -> impl Iterator<Item = Finding> {
-        self.incidents.iter().map(|incident| Finding {
-            check: incident.check,
-            who: Some(incident.who.clone()),
-            predicate: incident.predicate.to_owned(),
-            detail: incident.detail.clone(),
-            since: incident.at,
-            hurts: Hurts::Known(incident.others.clone()),
-            event: incident.event,
-        })
+    /// Returns the number of live actors of a protocol.
+    pub(super) fn live(&self, protocol: &str) -> u64 {
+        let kind = self.kinds.get(protocol);
+        kind.map_or(0, |kind| kind.actors.latest())
     }
 }

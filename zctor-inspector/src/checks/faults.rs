@@ -1,15 +1,15 @@
-//! The three checks for work that fails.
+//! The checks for actors that fail: crashes and open breakers.
 
-use super::facts::{Facts, Finding, Hurts};
-use crate::model::actor::{Actor, ActorRef, Circuit, State, find};
+use zctor::observe::FailureKind;
+
+use super::causes::dependencies;
+use super::facts::Facts;
+use super::finding::{Finding, Key, Ties};
+use crate::model::actor::{Actor, Circuit};
 use crate::model::health::Check;
-use crate::model::text::{counted, span};
-use crate::model::track::{RECENT, RecentFaults};
-
-/// The number of restarts within a minute that is reported.
-pub(super) const REPEATED: u64 = 3;
-/// The seconds within which the ends of a child and its supervisor count as one.
-const TOGETHER: f64 = 0.5;
+use crate::model::kind::Kind;
+use crate::model::limits::{CRITICAL_SHARE, REPEATED};
+use crate::model::text::{counted, grouped, quoted};
 
 /// Finds open breakers. One that is half open counts for a while, as its trials may fail.
 pub(super) fn breaker(facts: &Facts<'_>, actor: &Actor) -> Option<Finding> {
@@ -23,105 +23,61 @@ pub(super) fn breaker(facts: &Facts<'_>, actor: &Actor) -> Option<Finding> {
     } else {
         "half open"
     };
-    Some(Finding {
-        check: Check::Breaker,
-        who: Some(actor.reference()),
-        predicate: format!("refuses the callers of `{}`", breaker.message),
-        detail: format!(
-            "its circuit breaker is {state}; {} just went back",
-            counted(actor.track.refused, "message")
+    let detail = format!(
+        "its circuit breaker is {state}; {} just went back",
+        counted(actor.track.refused, "message")
+    );
+    let kind = facts.kinds.get(actor.protocol);
+    let requests = kind.and_then(|kind| kind.requests.get(breaker.message));
+    let causes = [
+        None,
+        Some(FailureKind::Crashed),
+        Some(FailureKind::TimedOut),
+    ];
+    let error = causes
+        .into_iter()
+        .find_map(|cause| requests?.quote(cause).0);
+    let failed = error.map(|error| format!("failed with {} and ", quoted(error)));
+    let (failed, message) = (failed.unwrap_or_default(), breaker.message);
+    let predicates = [
+        &*format!("{failed}refuses the callers of `{message}`"),
+        &*format!("{failed}refuse the callers of `{message}`"),
+    ];
+    let mut finding = Finding::about(actor, Check::Breaker, since, predicates, detail);
+    message.clone_into(&mut finding.key.topic);
+    finding.ties.depends_on = dependencies(facts, actor.protocol, error);
+    Some(finding)
+}
+
+/// Finds a kind whose actors keep crashing, supervised or not, or have all crashed.
+pub(super) fn crashes(facts: &Facts<'_>, protocol: &'static str, kind: &Kind) -> Option<Finding> {
+    let (crashes, clock) = (&kind.crashes, facts.clock);
+    let (example, cause) = (crashes.example.as_ref()?, crashes.cause.text()?);
+    let is_repeated = crashes.recent.total() >= REPEATED && crashes.recent.is_ongoing(clock);
+    let since = crashes.recent.first().filter(|_| is_repeated);
+    let since = since.or(crashes.wiped_out)?;
+    let verb = if example.is_panic { "panic" } else { "fail" };
+    let text = format!("{protocol} actors {verb} with {}", quoted(cause));
+    let detail = match (crashes.recent.total(), kind.actors.latest()) {
+        (0, _) => format!("none is left; they crashed {}", example.place),
+        (count, left) => format!(
+            "{} crashes within a minute, {} alive; for example, {} {}",
+            grouped(count),
+            grouped(left),
+            example.who.name,
+            example.place
         ),
-        since,
-        hurts: Hurts::Known(Vec::new()),
-        event: None,
-    })
-}
-
-/// Finds children that restart often, or have used the last restart of their supervisor.
-pub(super) fn restarts(facts: &Facts<'_>, index: usize) -> Option<Finding> {
-    let actor = &facts.actors[index];
-    let since = actor.track.faults.first(|faults| faults.restarts)?;
-    let count = actor.track.faults.sum().restarts;
-    let is_last = actor.restarts_left == Some(0);
-    if actor.state == State::Ended || !has_exited(facts, actor) || (count < REPEATED && !is_last) {
-        return None;
-    }
-    let parent = actor.parent.and_then(|id| find(facts.actors, id));
-    let mut detail = format!("{} within a minute", counted(count, "restart"));
-    if let Some(budget) = parent.and_then(|parent| parent.budget.as_ref()) {
-        detail = format!(
-            "{detail}; {} allowed in {}",
-            budget.max,
-            span(budget.within)
-        );
-    }
-    Some(Finding {
-        check: Check::Restarts,
-        who: Some(actor.reference()),
-        predicate: match parent {
-            Some(parent) if is_last => format!("ends {} with one more crash", parent.name),
-            _ => "restarts again and again".to_owned(),
+    };
+    let finding = Finding {
+        event: example.event,
+        ties: Ties {
+            depends_on: dependencies(facts, protocol, Some(cause)),
+            is_crash: true,
+            ..Ties::default()
         },
-        detail,
-        since,
-        hurts: Hurts::Relatives(index),
-        event: actor.track.crash,
-    })
-}
-
-/// Returns true if the actor has recently ended for a reason of its own. The children of a killed
-/// supervisor are killed too, which is not their fault.
-fn has_exited(facts: &Facts<'_>, actor: &Actor) -> bool {
-    let Some(at) = actor.track.exited_at.filter(|at| facts.now - at <= RECENT) else {
-        return false;
+        ..Finding::new(Key::new(Check::Crashes, protocol, ""), since, text, detail)
     };
-    let parent_at = actor
-        .parent
-        .and_then(|id| find(facts.actors, id)?.track.exited_at);
-    actor.track.faults.sum().failed > 0
-        || parent_at.is_none_or(|other| (other - at).abs() > TOGETHER)
-}
-
-/// Returns the siblings and children that restarted for no reason of their own; with no restart
-/// left, all of them and the supervisor.
-pub(super) fn relatives(facts: &Facts<'_>, actor: &Actor) -> Vec<ActorRef> {
-    let is_hurt = |other: &&Actor| {
-        let is_near = other
-            .parent
-            .is_some_and(|id| id == actor.id || Some(id) == actor.parent);
-        if actor.restarts_left == Some(0) {
-            is_near || Some(other.id) == actor.parent
-        } else {
-            is_near && other.track.faults.sum().restarts > 0 && !has_exited(facts, other)
-        }
-    };
-    let others = facts.actors.iter().filter(|other| other.id != actor.id);
-    others.filter(is_hurt).map(Actor::reference).collect()
-}
-
-/// Finds messages that an actor has accepted and dropped.
-pub(super) fn lost(actor: &Actor) -> Option<Finding> {
-    let mut finding = loss(&actor.track.faults)?;
-    finding.who = Some(actor.reference());
-    Some(finding)
-}
-
-/// Like [`lost`], for the actors of a protocol that have ended.
-pub(super) fn lost_at_end(protocol: &str, faults: &RecentFaults) -> Option<Finding> {
-    let mut finding = loss(faults)?;
-    finding.predicate = format!("{protocol} actors that ended {}", finding.predicate);
-    Some(finding)
-}
-
-fn loss(faults: &RecentFaults) -> Option<Finding> {
-    let since = faults.first(|faults| faults.lost)?;
-    Some(Finding {
-        check: Check::Lost,
-        who: None,
-        predicate: format!("lost {}", counted(faults.sum().lost, "message")),
-        detail: "accepted from senders, then dropped unhandled".to_owned(),
-        since,
-        hurts: Hurts::Known(Vec::new()),
-        event: None,
-    })
+    let (lately, _) = crashes.recent.lately(clock);
+    let is_widespread = lately >= REPEATED && kind.crashed_share(lately) >= CRITICAL_SHARE;
+    Some(finding.critical_if(is_widespread || crashes.wiped_out.is_some()))
 }

@@ -1,10 +1,50 @@
-//! The four checks for work that does not go on.
+//! The checks for work that does not continue.
 
-use super::facts::{Facts, Finding, Hurts};
+use super::facts::Facts;
+use super::finding::{Finding, Hurts, Key};
 use super::waits::{CHAIN, Waits};
 use crate::model::actor::{Actor, Awaited, State};
 use crate::model::health::Check;
 use crate::model::text::{counted, span};
+
+/// Returns true if the actor has work and has not finished any for long, even if another actor is
+/// the cause.
+pub(super) fn is_stuck(facts: &Facts<'_>, waits: &Waits, index: usize) -> bool {
+    let actor = &facts.actors[index];
+    let is_in_hook = actor
+        .track
+        .hook
+        .is_some_and(|(_, since)| facts.is_long_ago(since));
+    // A producer under backpressure stays in one handler, and waits only now and then.
+    let is_producer = !facts.is_long_ago(actor.track.waited_at)
+        && !facts.is_stalled(&facts.actors[waits.cause(index)]);
+    (facts.is_stalled(actor) || is_in_hook)
+        && !is_producer
+        && !may_take_long(facts, waits, index)
+        && actor.state != State::Ended
+}
+
+/// Returns true for a declared long poll, and for work on a dedicated thread that delays no one.
+fn may_take_long(facts: &Facts<'_>, waits: &Waits, index: usize) -> bool {
+    let actor = &facts.actors[index];
+    facts.is_polling(actor)
+        || (actor.dedicated && actor.mail == 0 && waits.direct_waiters(index).is_empty())
+}
+
+pub(super) fn executor(facts: &Facts<'_>) -> Option<Finding> {
+    let since = facts.executor_stuck_since?;
+    let text = "the executor is stuck: all its threads are blocked".to_owned();
+    let detail = format!(
+        "no task has run for {}, so `/healthz` fails",
+        span(facts.clock.now - since)
+    );
+    Some(Finding::new(
+        Key::new(Check::Executor, None, ""),
+        since,
+        text,
+        detail,
+    ))
+}
 
 /// Finds handlers that run for long. Time up to the last wait for another actor does not count: a
 /// producer under backpressure is healthy, and behind a blocked actor it is a victim.
@@ -14,24 +54,22 @@ pub(super) fn blocked(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<
         Some(in_hand) => (in_hand.message, in_hand.since),
         None => actor.track.hook?,
     };
-    // A thread of its own is there for long work.
-    let harmless = actor.dedicated && actor.mail == 0 && waits.direct_waiters(index).is_empty();
-    if harmless || !facts.is_long_ago(since.max(actor.track.waited_at)) {
+    if may_take_long(facts, waits, index) || !facts.is_long_ago(since.max(actor.track.waited_at)) {
         return None;
     }
-    let mut detail = format!("`{code}` runs for {}", span(facts.now - since));
+    let mut detail = format!("`{code}` runs for {}", span(facts.clock.now - since));
     if actor.mail > 0 {
         detail = format!("{detail}; {}", waiting(actor));
     }
-    Some(blame(
+    blame(
         facts,
         waits,
         index,
         Check::Blocked,
         since,
-        "is stuck in a handler",
+        ["is stuck in a handler", &format!("are stuck in `{code}`")],
         detail,
-    ))
+    )
 }
 
 /// Finds mail that waits for long. A mailbox with a capacity that moves is backpressure at work.
@@ -41,7 +79,7 @@ pub(super) fn old_mail(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option
     if actor.in_mailbox() == 0 || (actor.capacity.is_some() && !stalled) {
         return None;
     }
-    let mut since = facts.now - actor.oldest_mail;
+    let mut since = facts.clock.now - actor.oldest_mail;
     if let Some(mail_since) = actor.track.mail_since {
         since = since.min(mail_since.max(actor.track.progress_at));
     }
@@ -49,16 +87,16 @@ pub(super) fn old_mail(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option
         return None;
     }
     let predicate = if stalled {
-        "does not take its mail"
+        ["does not take its mail", "do not take their mail"]
     } else {
-        "is behind with its mail"
+        ["is behind with its mail", "are behind with their mail"]
     };
     let detail = format!(
         "{}, the oldest for {}",
         waiting(actor),
-        span(facts.now - since)
+        span(facts.clock.now - since)
     );
-    Some(blame(
+    blame(
         facts,
         waits,
         index,
@@ -66,7 +104,7 @@ pub(super) fn old_mail(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option
         since,
         predicate,
         detail,
-    ))
+    )
 }
 
 /// Finds mailboxes that stay full, and either do not move or refuse messages.
@@ -86,17 +124,17 @@ pub(super) fn full_mailbox(facts: &Facts<'_>, waits: &Waits, index: usize) -> Op
         "{} of {} taken for {}; {effect}",
         actor.in_mailbox(),
         counted(actor.capacity?, "place"),
-        span(facts.now - since)
+        span(facts.clock.now - since)
     );
-    Some(blame(
+    blame(
         facts,
         waits,
         index,
         Check::FullMailbox,
         since,
-        "has a full mailbox",
+        ["has a full mailbox", "have full mailboxes"],
         detail,
-    ))
+    )
 }
 
 /// Reports a circle whose members are all stalled. A snapshot is not atomic, so a circle of actors
@@ -120,15 +158,15 @@ pub(super) fn circle(facts: &Facts<'_>, waits: &Waits, circle: &[usize]) -> Opti
         names[0]
     });
     let detail = format!("each waits for the next: {}", names.join(" → "));
-    Some(blame(
+    blame(
         facts,
         waits,
         circle[0],
         Check::Circle,
         since,
-        "waits in a circle",
+        ["waits in a circle", "wait in circles"],
         detail,
-    ))
+    )
 }
 
 /// Turns a symptom of the actor at `index` into a finding about the end of its waits.
@@ -138,11 +176,14 @@ fn blame(
     index: usize,
     check: Check,
     since: f64,
-    predicate: &str,
+    predicates: [&str; 2],
     mut detail: String,
-) -> Finding {
+) -> Option<Finding> {
     let cause = waits.cause(index);
     let actor = &facts.actors[cause];
+    if facts.is_polling(actor) || facts.is_polling(&facts.actors[index]) {
+        return None;
+    }
     if cause != index {
         detail = format!("at {}, {detail}", facts.actors[index].name);
     }
@@ -156,15 +197,13 @@ fn blame(
     if let Some(state) = state {
         detail = format!("{} is {state}; {detail}", actor.name);
     }
-    Finding {
-        check,
-        who: Some(actor.reference()),
-        predicate: predicate.to_owned(),
-        detail,
-        since,
-        hurts: Hurts::Waiters(cause),
-        event: None,
+    let mut finding = Finding::about(actor, check, since, predicates, detail);
+    finding.hurts = Hurts::Waiters(cause);
+    if check != Check::Blocked {
+        // A mailbox that moves and one that stands still are the same problem at different times.
+        finding.key.topic.clear();
     }
+    Some(finding)
 }
 
 fn waiting(actor: &Actor) -> String {

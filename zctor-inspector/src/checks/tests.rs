@@ -1,10 +1,15 @@
 //! Each check where it speaks, and where it is silent. The time is 100 s, and the limit 5 s.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use zctor_health::Report;
 
 use super::*;
 use crate::model::actor::{Actor, Awaited, Breaker, Budget, Circuit, InHand, State, Wait};
+use crate::model::recurrence::Clock;
 use crate::model::track::Faults;
+use crate::model::trend::Trend;
 
 const NOW: f64 = 100.0;
 
@@ -14,6 +19,7 @@ fn actors(names: &[&str]) -> Vec<Actor> {
         let mut actor = Actor {
             id,
             name: (*name).into(),
+            protocol: "Clerk",
             ..Actor::default()
         };
         actor.track.progress_at = NOW;
@@ -37,6 +43,7 @@ fn waits(all: &mut [Actor], from: usize, to: usize, kind: Awaited) {
         actor,
         message: "Ask",
         kind,
+        protocol: "Clerk",
     });
     all[from].track.waited_at = NOW;
     all[from].track.waited_in = u8::MAX;
@@ -48,7 +55,7 @@ fn fills(actor: &mut Actor) {
 }
 
 fn restarts(actor: &mut Actor, restarts: u64) {
-    actor.parent = Some(0);
+    (actor.parent, actor.restarts) = (Some(0), restarts);
     actor.track.faults.note(
         70.0,
         Faults {
@@ -58,20 +65,34 @@ fn restarts(actor: &mut Actor, restarts: u64) {
     );
 }
 
-fn facts(actors: &[Actor]) -> Facts<'_> {
+pub(super) fn facts(actors: &[Actor]) -> Facts<'_> {
+    static MEMORY: LazyLock<Trend> = LazyLock::new(Trend::default);
+    static REPORT: LazyLock<Report> = LazyLock::new(Report::default);
     Facts {
-        now: NOW,
-        stuck_after: 5.0,
+        clock: Clock {
+            now: NOW,
+            window: 10.0,
+            stuck_after: 5.0,
+        },
         has_metrics: true,
         actors,
+        kinds: const { &BTreeMap::new() },
         incidents: &[],
-        ended_losses: const { &BTreeMap::new() },
+        dead_trees: &[],
+        executor_stuck_since: None,
+        memory: &MEMORY,
+        memory_limit: None,
+        report: &REPORT,
     }
+}
+
+fn check(facts: &Facts<'_>) -> Health {
+    run(facts, &mut Memory::default()).health
 }
 
 #[track_caller]
 fn only_problem(actors: &[Actor], check: Check, text: &str) -> Problem {
-    let (mut health, _) = run(&facts(actors), &Health::default());
+    let mut health = run(&facts(actors), &mut Memory::default()).health;
     assert_eq!((health.text.as_str(), health.problems.len()), (text, 1));
     assert_eq!(health.problems[0].check, check);
     assert!(
@@ -85,10 +106,7 @@ fn only_problem(actors: &[Actor], check: Check, text: &str) -> Problem {
 
 #[track_caller]
 fn assert_silent(actors: &[Actor]) {
-    assert_eq!(
-        run(&facts(actors), &Health::default()).0.text,
-        "All well: 7 checks"
-    );
+    assert_eq!(check(&facts(actors)).text, "All well: 11 checks");
 }
 
 #[test]
@@ -256,7 +274,7 @@ fn repeated_restarts_are_blamed_on_the_child_that_exits() {
     });
     restarts(&mut all[1], 3);
     restarts(&mut all[2], 3);
-    all[1].track.exited_at = Some(70.0);
+    all[1].track.exited_at = Some(90.0);
     let problem = only_problem(&all, Check::Restarts, "packer restarts again and again");
     assert_eq!(
         problem.detail,
@@ -270,7 +288,7 @@ fn child_killed_with_its_supervisor_is_hurt_and_not_blamed() {
     let mut all = actors(&["shop", "line", "packer"]);
     for actor in &mut all[1..] {
         restarts(actor, 3);
-        actor.track.exited_at = Some(70.0);
+        actor.track.exited_at = Some(90.0);
     }
     all[2].parent = Some(1);
     let problem = only_problem(&all, Check::Restarts, "line restarts again and again");
@@ -291,36 +309,110 @@ fn two_restarts_are_silent_unless_none_is_left() {
     );
 }
 
-fn with_loss(at: f64) -> Vec<Actor> {
-    let mut all = actors(&["log"]);
-    all[0].track.faults.note(
-        at,
-        Faults {
-            lost: 2,
-            ..Faults::default()
-        },
+#[test]
+fn restarts_that_have_ceased_are_silent() {
+    let mut all = actors(&["shop", "packer"]);
+    restarts(&mut all[1], 30);
+    all[1].track.exited_at = Some(80.0);
+    assert_silent(&all);
+}
+
+#[test]
+fn equal_problems_are_one_with_a_count() {
+    let mut all = actors(&["conn"; 30]);
+    all.iter_mut().for_each(|actor| handles(actor, 90.0));
+    let problem = only_problem(
+        &all,
+        Check::Blocked,
+        "30 Clerk actors are stuck in `Charge`",
     );
-    all[0].track.faults.note(NOW, Faults::default());
-    all
+    assert_eq!((problem.count, problem.severity), (30, Severity::Critical));
 }
 
 #[test]
-fn recent_loss_is_reported() {
-    only_problem(&with_loss(41.0), Check::Lost, "log lost 2 messages");
+fn declared_long_poll_is_silent_with_its_mail_and_its_callers() {
+    let mut all = actors(&["front", "conn"]);
+    handles(&mut all[1], 80.0);
+    waits(&mut all, 0, 1, Awaited::Answer);
+    all.iter_mut().for_each(fills);
+    all[1].track.polled_at = Some(NOW);
+    assert_silent(&all);
+    all[1].track.polled_at = Some(NOW - 5.0);
+    only_problem(&all, Check::Blocked, "conn holds up front");
 }
 
 #[test]
-fn loss_before_the_last_minute_is_silent() {
-    assert_silent(&with_loss(39.0));
+fn one_stuck_actor_of_a_thousand_is_a_warning_and_is_marked() {
+    let mut all = actors(&["conn"; 1000]);
+    handles(&mut all[7], 90.0);
+    let mut kinds = crate::model::kind::Kinds::new();
+    kinds.entry("Clerk").or_default().actors.note(NOW, 1000);
+    let facts = Facts {
+        kinds: &kinds,
+        ..facts(&all)
+    };
+    let verdict = run(&facts, &mut Memory::default());
+    assert_eq!(verdict.health.severity, Severity::Warning);
+    assert_eq!(verdict.stuck, [7]);
 }
 
 #[test]
-fn lasting_problem_keeps_its_beginning() {
-    let (before, _) = run(&facts(&with_loss(41.0)), &Health::default());
+fn problem_outlasts_short_gaps_with_its_beginning_and_its_position() {
+    let (mut all, well) = (actors(&["stock", "bank"]), actors(&["stock", "bank"]));
+    (all[0].mail, all[0].oldest_mail) = (3, 8.0);
+    let mut memory = Memory::default();
+    run(&facts(&all), &mut memory);
+    for _ in 1..steady::HOLD {
+        assert_eq!(run(&facts(&well), &mut memory).health.problem_count, 1);
+    }
+    all[0].oldest_mail = 6.0;
+    handles(&mut all[1], 50.0);
+    let health = run(&facts(&all), &mut memory).health;
     assert_eq!(
-        run(&facts(&with_loss(90.0)), &before).0.problems[0].since,
-        41.0
+        health.text,
+        "2 things are wrong: stock is behind with its mail"
     );
+    assert_eq!(health.problems[0].since, 92.0);
+    let frames = (0..).take_while(|_| run(&facts(&well), &mut memory).health.problem_count > 0);
+    assert_eq!(frames.count() as u64, steady::HOLD);
+}
+
+#[test]
+fn stuck_executor_is_the_cause_of_stuck_actors_and_fails_liveness() {
+    let mut all = actors(&["bank"]);
+    handles(&mut all[0], 90.0);
+    let health = check(&Facts {
+        executor_stuck_since: Some(90.0),
+        ..facts(&all)
+    });
+    assert_eq!((health.problem_count, health.live), (1, false));
+    assert_eq!(health.problems[0].check, Check::Executor);
+    assert!(
+        health.problems[0]
+            .detail
+            .ends_with("bank is stuck in a handler")
+    );
+}
+
+#[test]
+fn problems_of_another_crate_are_merged_by_their_plural() {
+    const NODES: zctor_health::Check = zctor_health::Check::new("nodes", "Nodes", "one is lost");
+    let mut report = Report::default();
+    for node in ["b", "c"] {
+        let problem = zctor_health::Problem::critical(format!("node {node} is lost"));
+        report.problem(
+            NODES,
+            problem.plural("nodes are lost").detail("no heartbeat"),
+        );
+    }
+    let health = check(&Facts {
+        report: &report,
+        ..facts(&[])
+    });
+    assert_eq!((&*health.text, health.checked), ("2 nodes are lost", 12));
+    let problem = &health.problems[0];
+    assert_eq!(problem.detail, "for example, node b is lost: no heartbeat");
+    assert_eq!(problem.rule, "one is lost");
 }
 
 #[test]
@@ -333,6 +425,6 @@ fn chain_of_50_000_waits_is_one_problem() {
     let problem = only_problem(&all, Check::Blocked, "link holds up link and 49999 more");
     assert_eq!(
         (problem.hurts.len(), problem.chain.len()),
-        (HURTS, waits::CHAIN)
+        (merge::HURTS, waits::CHAIN)
     );
 }

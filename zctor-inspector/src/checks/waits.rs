@@ -74,11 +74,12 @@ impl Waits {
         self.waiters.get(&index).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns all actors that wait for `cause`, the nearest first, and a longest path to `cause`.
-    pub(super) fn behind(&self, cause: usize) -> (Vec<usize>, Vec<usize>) {
+    /// Returns all actors that wait for one of `causes`, the nearest first, and a longest path to a
+    /// cause.
+    pub(super) fn behind(&self, causes: &[usize]) -> (Vec<usize>, Vec<usize>) {
         // Breadth first. Each entry has the place of the entry that it waits for.
-        let mut found = vec![(cause, None)];
-        let mut seen = HashSet::from([cause]);
+        let mut found: Vec<_> = causes.iter().map(|cause| (*cause, None)).collect();
+        let mut seen: HashSet<_> = causes.iter().copied().collect();
         let mut place = 0;
         while let Some(&(index, _)) = found.get(place) {
             let new = self
@@ -88,9 +89,15 @@ impl Waits {
             found.extend(new.map(|waiter| (*waiter, Some(place))));
             place += 1;
         }
-        let places = std::iter::successors(Some(found.len() - 1), |place| found[*place].1);
+        let places = std::iter::successors(found.len().checked_sub(1), |place| found[*place].1);
         let path = places.map(|place| found[place].0).collect();
-        (found[1..].iter().map(|(index, _)| *index).collect(), path)
+        (
+            found[causes.len()..]
+                .iter()
+                .map(|(index, _)| *index)
+                .collect(),
+            path,
+        )
     }
 }
 

@@ -64,6 +64,8 @@ pub(crate) struct Actor {
     pub(crate) breakers: Vec<Breaker>,
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) trouble: Option<Trouble>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) stuck: bool,
     #[serde(skip)]
     pub(crate) age: f64,
     /// The part of `mail` that waits in an open batch.
@@ -121,6 +123,8 @@ pub(crate) struct Wait {
     pub(crate) actor: ActorRef,
     pub(crate) message: &'static str,
     pub(crate) kind: Awaited,
+    #[serde(skip)]
+    pub(crate) protocol: &'static str,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

@@ -31,6 +31,7 @@ pub(crate) enum Kind {
     Deadlock,
     Control,
     Missed,
+    Reported,
     Other,
 }
 
@@ -50,7 +51,7 @@ impl Event {
             Kind::Exited | Kind::Dropped | Kind::Circuit | Kind::Blocked | Kind::Missed => {
                 Level::Warning
             }
-            Kind::Restarted | Kind::Control | Kind::Other => Level::Info,
+            Kind::Restarted | Kind::Control | Kind::Reported | Kind::Other => Level::Info,
         };
         Event {
             n: 0,

@@ -3,9 +3,10 @@
 use std::rc::Rc;
 
 use serde::Serialize;
+use zctor::observe::FailureKind;
 
 use super::actor::ActorRef;
-use super::health::Health;
+use super::health::{Health, Severity, optional_severity, severity};
 
 /// The number of frames that are kept.
 pub(crate) const FRAMES: usize = 300;
@@ -22,6 +23,8 @@ pub(crate) struct Frame {
     pub(crate) protocols: Vec<Protocol>,
     pub(crate) lists: Lists,
     pub(crate) graph: Graph,
+    pub(crate) process: Option<Process>,
+    pub(crate) panels: Vec<Panel>,
     pub(crate) cut: bool,
 }
 
@@ -40,6 +43,11 @@ pub(crate) struct Point {
     pub(crate) restarts: u64,
     pub(crate) crashes: u64,
     pub(crate) problems: usize,
+    pub(crate) failures: u64,
+    #[serde(serialize_with = "severity")]
+    pub(crate) severity: Severity,
+    pub(crate) memory: Option<u64>,
+    pub(crate) cpu: Option<f64>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -56,6 +64,66 @@ pub(crate) struct Totals {
     pub(crate) handling: Option<Timing>,
     pub(crate) waiting: Option<Timing>,
     pub(crate) ready_wait: Option<Timing>,
+    #[serde(flatten)]
+    pub(crate) requests: Failed,
+}
+
+/// The failed requests of a variant, a protocol or the system. With metrics off they are unknown.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Failed {
+    pub(crate) failures: Option<Failures>,
+    pub(crate) failure_rate: Option<f64>,
+    pub(crate) failure_share: Option<f64>,
+    pub(crate) skipped: u64,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Failures {
+    pub(crate) timed_out: u64,
+    pub(crate) cancelled: u64,
+    pub(crate) refused: u64,
+    pub(crate) crashed: u64,
+    pub(crate) unreachable: u64,
+}
+
+impl Failures {
+    pub(crate) fn by_kind(self) -> [(FailureKind, u64); 5] {
+        [
+            (FailureKind::TimedOut, self.timed_out),
+            (FailureKind::Cancelled, self.cancelled),
+            (FailureKind::Refused, self.refused),
+            (FailureKind::Crashed, self.crashed),
+            (FailureKind::Unreachable, self.unreachable),
+        ]
+    }
+
+    pub(crate) fn total(self) -> u64 {
+        self.by_kind().iter().map(|(_, count)| count).sum()
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct Process {
+    pub(crate) memory: u64,
+    pub(crate) memory_limit: Option<u64>,
+    pub(crate) memory_growth: i64,
+    pub(crate) cpu: f64,
+}
+
+/// A table of another crate.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Panel {
+    pub(crate) title: &'static str,
+    pub(crate) columns: &'static [&'static str],
+    pub(crate) rows: Vec<PanelRow>,
+    pub(crate) left_out: usize,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct PanelRow {
+    #[serde(serialize_with = "severity")]
+    pub(crate) severity: Severity,
+    pub(crate) cells: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -84,6 +152,13 @@ pub(crate) struct Protocol {
     pub(crate) rate: f64,
     pub(crate) restarts: u64,
     pub(crate) p99: Option<f64>,
+    pub(crate) spawned: u64,
+    pub(crate) actor_growth: i64,
+    pub(crate) mail_growth: i64,
+    #[serde(serialize_with = "optional_severity")]
+    pub(crate) trouble: Option<Severity>,
+    #[serde(flatten)]
+    pub(crate) requests: Failed,
     pub(crate) messages: Vec<Message>,
 }
 
@@ -96,6 +171,9 @@ pub(crate) struct Message {
     pub(crate) dropped: u64,
     pub(crate) handling: Option<Timing>,
     pub(crate) waiting: Option<Timing>,
+    #[serde(flatten)]
+    pub(crate) requests: Failed,
+    pub(crate) last_error: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]

@@ -113,3 +113,10 @@ pub(crate) struct Link {
 pub(crate) fn severity<S: Serializer>(severity: &Severity, out: S) -> Result<S::Ok, S::Error> {
     out.serialize_str(severity.name())
 }
+
+pub(crate) fn optional_severity<S: Serializer>(
+    severity: &Option<Severity>,
+    out: S,
+) -> Result<S::Ok, S::Error> {
+    severity.map(Severity::name).serialize(out)
+}

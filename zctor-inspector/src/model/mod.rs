@@ -1,4 +1,4 @@
-//! The data of the API, as `docs/inspector-api.md` describes it.
+//! The data of the API, as `docs/inspector-api.md` describes it, and the memory of earlier frames.
 //!
 //! Begin with [`frame::Frame`]. Times are seconds. The folder is the lowest layer of the crate.
 
@@ -7,5 +7,10 @@ pub(crate) mod encode;
 pub(crate) mod event;
 pub(crate) mod frame;
 pub(crate) mod health;
+pub(crate) mod incident;
+pub(crate) mod kind;
+pub(crate) mod limits;
+pub(crate) mod recurrence;
 pub(crate) mod text;
 pub(crate) mod track;
+pub(crate) mod trend;

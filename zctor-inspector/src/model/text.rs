@@ -5,6 +5,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 pub(crate) const NAME_BYTES: usize = 120;
 pub(crate) const TEXT_BYTES: usize = 1000;
+/// The most bytes of an error in a headline.
+pub(crate) const QUOTE_BYTES: usize = 200;
 
 struct Bounded {
     text: String,
@@ -37,13 +39,42 @@ pub(crate) fn bounded(value: impl Display, limit: usize) -> String {
     out.text
 }
 
-/// Writes `1 message` or `1,204 messages`.
-pub(crate) fn counted(count: u64, noun: &str) -> String {
+/// Writes the first line of an error, for a headline.
+pub(crate) fn first_line(error: &str) -> String {
+    bounded(error.lines().next().unwrap_or_default(), QUOTE_BYTES)
+}
+
+/// Like [`first_line`], in quotation marks that differ from those within the error.
+pub(crate) fn quoted(error: &str) -> String {
+    format!("“{}”", first_line(error))
+}
+
+/// Writes `1,204`.
+pub(crate) fn grouped(count: u64) -> String {
     let mut digits = count.to_string();
     for at in (1..digits.len().saturating_sub(2)).rev().step_by(3) {
         digits.insert(at, ',');
     }
-    format!("{digits} {noun}{}", if count == 1 { "" } else { "s" })
+    digits
+}
+
+/// Writes `1 message` or `1,204 messages`.
+pub(crate) fn counted(count: u64, noun: &str) -> String {
+    format!(
+        "{} {noun}{}",
+        grouped(count),
+        if count == 1 { "" } else { "s" }
+    )
+}
+
+/// Writes a share between 0 and 1 as `25 %`.
+pub(crate) fn percent(share: f64) -> String {
+    format!("{:.0} %", share * 100.0)
+}
+
+/// Writes `1,204 MiB`.
+pub(crate) fn bytes(bytes: u64) -> String {
+    format!("{} MiB", grouped(bytes.div_ceil(1 << 20)))
 }
 
 /// Writes `250 ms`, `7.2 s` or `12 min`.

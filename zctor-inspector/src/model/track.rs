@@ -21,6 +21,8 @@ pub(crate) struct Track {
     pub(crate) progress_at: f64,
     /// The last time that it waited for another actor.
     pub(crate) waited_at: f64,
+    /// The last time that it was in a declared long poll, within the poll's limit.
+    pub(crate) polled_at: Option<f64>,
     /// A bit for each of the last frames in which it waited. The lowest is the newest frame.
     pub(crate) waited_in: u8,
     /// The key of its oldest message, and the time since which that is the oldest.
@@ -85,15 +87,6 @@ impl RecentFaults {
             _ if faults == Faults::default() => {}
             Some((at, last)) if now - *at < BUCKET => last.add(faults),
             _ => self.0.push_back((now, faults)),
-        }
-    }
-
-    /// Adds the faults of another actor at their times.
-    pub(crate) fn merge(&mut self, other: &RecentFaults) {
-        let mut all: Vec<_> = self.0.drain(..).chain(other.0.iter().copied()).collect();
-        all.sort_by(|a, b| a.0.total_cmp(&b.0));
-        for (at, faults) in all {
-            self.note(at, faults);
         }
     }
 

@@ -9,8 +9,10 @@ use crate::model::actor::{
     Actor, ActorRef, Awaited, Breaker, Budget, Circuit, InHand, Role, State, Wait, find, position,
 };
 use crate::model::encode::{rate, seconds};
+use crate::model::recurrence::Clock;
 use crate::model::text::{NAME_BYTES, bounded};
-use crate::model::track::{Counts, Faults, RecentFaults, WINDOW};
+use crate::model::track::{Counts, Faults, WINDOW};
+use crate::settings::Declarations;
 
 /// The frames for which an actor stays after its end, and the number of such actors.
 const ENDED_FRAMES: u64 = 5;
@@ -26,6 +28,14 @@ pub(super) struct Tick {
     /// The seconds since the frame before, and since the first one of the window.
     pub(super) step: f64,
     pub(super) window: f64,
+    pub(super) clock: Clock,
+}
+
+impl Tick {
+    /// Returns the factor by which a count fades in this frame, so that it covers about a window.
+    pub(super) fn fading(self) -> f64 {
+        (-self.step / self.clock.window).exp()
+    }
 }
 
 /// The growth of the counts of living actors since the frame before.
@@ -35,8 +45,8 @@ pub(super) struct Changes {
     pub(super) faults: Faults,
     /// The id, the protocol and the number of lost messages of each actor that lost any.
     pub(super) losses: Vec<(u64, &'static str, u64)>,
-    /// The protocols and recent faults of the rows that were removed with recent losses.
-    pub(super) removed: Vec<(&'static str, RecentFaults)>,
+    /// True if an actor without a dedicated thread has handled a message.
+    pub(super) has_progress: bool,
 }
 
 /// Names an actor as its row does, if it has one.
@@ -59,7 +69,12 @@ fn name(label: &ActorLabel, child_name: Option<&Rc<str>>) -> Rc<str> {
     }
 }
 
-pub(super) fn update(rows: &mut Vec<Actor>, snapshot: Vec<ActorSnapshot>, tick: Tick) -> Changes {
+pub(super) fn update(
+    rows: &mut Vec<Actor>,
+    snapshot: Vec<ActorSnapshot>,
+    declared: &Declarations,
+    tick: Tick,
+) -> Changes {
     let mut changes = Changes::default();
     let mut waits = Vec::new();
     let (known, mut cursor) = (rows.len(), 0);
@@ -77,6 +92,7 @@ pub(super) fn update(rows: &mut Vec<Actor>, snapshot: Vec<ActorSnapshot>, tick: 
         let row = &mut rows[index];
         describe(row, &mut actor);
         note_standstill(row, &actor, tick.now);
+        note_long_poll(row, &actor, declared, tick.now);
         count(row, &actor, tick, &mut changes);
         note_conditions(row, !actor.waits_for.is_empty(), tick.now);
         if !actor.waits_for.is_empty() {
@@ -87,7 +103,7 @@ pub(super) fn update(rows: &mut Vec<Actor>, snapshot: Vec<ActorSnapshot>, tick: 
     if !rows[known.saturating_sub(1)..].is_sorted_by_key(|row| row.id) {
         rows.sort_unstable_by_key(|row| row.id);
     }
-    retire(rows, tick, &mut changes);
+    retire(rows, tick);
     link_parents(rows);
     for (id, waits) in waits {
         let waits = waits
@@ -185,6 +201,20 @@ fn note_standstill(row: &mut Actor, actor: &ActorSnapshot, now: f64) {
     row.track.oldest = since(row.track.oldest, oldest, now);
 }
 
+/// Notes if the actor handles a declared long poll, or waits for the reply to one.
+fn note_long_poll(row: &mut Actor, actor: &ActorSnapshot, declared: &Declarations, now: f64) {
+    let Some(in_hand) = &row.in_hand else {
+        return;
+    };
+    let awaited = actor.waits_for.iter();
+    let awaited = awaited.map(|wait| (wait.actor.protocol(), wait.message));
+    let messages = awaited.chain([(row.protocol, in_hand.message)]);
+    let mut limits = messages.filter_map(|message| declared.long_polls.get(&message));
+    if limits.any(|limit| now - in_hand.since <= seconds(*limit)) {
+        row.track.polled_at = Some(now);
+    }
+}
+
 /// Updates the counts, and the figures of the window.
 fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Changes) {
     let metrics = actor.metrics.as_ref();
@@ -224,6 +254,7 @@ fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Chang
     }
     if counts.handled != row.handled {
         track.progress_at = tick.now;
+        changes.has_progress |= !row.dedicated;
     }
     let past = std::mem::replace(&mut track.past[(tick.n % WINDOW as u64) as usize], counts);
     track.seen_in = tick.n;
@@ -263,12 +294,12 @@ fn note_conditions(row: &mut Actor, waits: bool, now: f64) {
 }
 
 /// Marks or removes the actors that have ended, and clears the fields that link rows.
-fn retire(rows: &mut Vec<Actor>, tick: Tick, changes: &mut Changes) {
+fn retire(rows: &mut Vec<Actor>, tick: Tick) {
     let mut ended = 0;
     rows.retain_mut(|row| {
-        (row.children, row.trouble) = (0, None);
+        (row.children, row.trouble, row.stuck) = (0, None, false);
         row.waits_for.clear();
-        let stays = match tick.n - row.track.seen_in {
+        match tick.n - row.track.seen_in {
             0 => true,
             1..=ENDED_FRAMES => {
                 (row.state, row.mail, row.in_hand) = (State::Ended, 0, None);
@@ -280,13 +311,7 @@ fn retire(rows: &mut Vec<Actor>, tick: Tick, changes: &mut Changes) {
                 ended <= ENDED_ACTORS
             }
             _ => false,
-        };
-        if !stays && row.track.faults.sum().lost > 0 {
-            changes
-                .removed
-                .push((row.protocol, std::mem::take(&mut row.track.faults)));
         }
-        stays
     });
     if rows.len() < rows.capacity() / 4 {
         rows.shrink_to(rows.len() * 2);
@@ -313,6 +338,7 @@ fn wait(rows: &[Actor], wait: &WaitsFor) -> Wait {
     Wait {
         actor: reference(rows, &wait.actor),
         message: wait.message,
+        protocol: wait.actor.protocol(),
         kind: match wait.kind {
             WaitKind::Answer => Awaited::Answer,
             WaitKind::Capacity => Awaited::Capacity,

@@ -4,23 +4,22 @@ use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use zctor::observe::{Backtraces, EventKinds};
-use zctor::{Crash, EventKind, Events, ExitReason, ShutdownReason, System};
+use zctor::{Crash, EventKind, Events, ExitReason, System};
 
 use super::actors::{Tick, reference};
+use super::incidents::{self, Occurrence};
 use super::lists::top;
-use crate::checks::Incident;
-use crate::model::actor::{Actor, ActorRef, position};
+use crate::model::actor::{Actor, position};
 use crate::model::encode::seconds;
 use crate::model::event::{Event, Kind, Level};
-use crate::model::health::Check;
+use crate::model::incident::{Incident, Mishap};
+use crate::model::kind::Kinds;
 use crate::model::text::{TEXT_BYTES, bounded, counted};
-use crate::model::track::RECENT;
 
 /// The most events of a frame that are read, and that are kept.
 const READ: usize = 2048;
 const KEPT: usize = 100;
 const BACKTRACES: usize = 64;
-const INCIDENTS: usize = 20;
 
 pub(super) struct EventReader {
     events: Events,
@@ -39,8 +38,9 @@ pub(super) struct EventReader {
 struct Draft {
     event: Event,
     panic: Option<Crash>,
-    /// The check, the predicate and the actors that are hurt.
-    incident: Option<(Check, &'static str, Vec<ActorRef>)>,
+    /// The protocol, if this is a crash like the one that is quoted for it.
+    example_of: Option<&'static str>,
+    incident: Option<Occurrence>,
 }
 
 impl From<Event> for Draft {
@@ -48,6 +48,7 @@ impl From<Event> for Draft {
         Draft {
             event,
             panic: None,
+            example_of: None,
             incident: None,
         }
     }
@@ -81,7 +82,12 @@ impl EventReader {
     }
 
     /// Returns the events of a frame, and the number of crashes.
-    pub(super) fn read(&mut self, actors: &mut [Actor], tick: Tick) -> (Vec<Event>, u64) {
+    pub(super) fn read(
+        &mut self,
+        actors: &mut [Actor],
+        kinds: &mut Kinds,
+        tick: Tick,
+    ) -> (Vec<Event>, u64) {
         for actor in self.pending.iter_mut().flat_map(|event| &mut event.actor) {
             if let Some(index) = position(actors, actor.id) {
                 *actor = actors[index].reference();
@@ -94,7 +100,13 @@ impl EventReader {
                 continue;
             }
             note_exit(actors, &event);
-            drafts.extend(draft(actors, &event));
+            let mut draft = draft(actors, &event);
+            if let (Some(draft), EventKind::Crashed(crash)) = (&mut draft, event.kind())
+                && incidents::count_crash(kinds, actors, crash, tick)
+            {
+                draft.example_of = Some(crash.actor().protocol());
+            }
+            drafts.extend(draft);
             // This may drop a user's error.
             let _ = catch_unwind(AssertUnwindSafe(move || drop(event)));
         }
@@ -117,17 +129,25 @@ impl EventReader {
             );
             drafts.push(Event::new(tick.now, Kind::Missed, None, text).into());
         }
-        self.incidents
-            .retain(|incident| tick.now - incident.at <= RECENT);
+        self.incidents.retain_mut(|incident| {
+            incident.recent.note(tick.clock, 0);
+            incident.recent.first().is_some()
+        });
         let mut events: Vec<_> = drafts
             .into_iter()
-            .map(|draft| self.number(draft, actors, tick))
+            .map(|draft| self.number(draft, actors, kinds, tick))
             .collect();
         events.shrink_to_fit();
         (events, crashes as u64)
     }
 
-    fn number(&mut self, draft: Draft, actors: &mut [Actor], tick: Tick) -> Event {
+    fn number(
+        &mut self,
+        draft: Draft,
+        actors: &mut [Actor],
+        kinds: &mut Kinds,
+        tick: Tick,
+    ) -> Event {
         self.last_number += 1;
         let event = Event {
             n: self.last_number,
@@ -143,32 +163,24 @@ impl EventReader {
         let Some(who) = &event.actor else {
             return event;
         };
-        if let (Kind::Crashed, Some(index)) = (event.kind, position(actors, who.id)) {
-            // Not every panic has a backtrace: an earlier one with it tells more.
-            let crash = &mut actors[index].track.crash;
+        // Not every panic has a backtrace: an earlier one with it tells more.
+        let remember = |crash: &mut Option<u64>| {
             if event.has_backtrace || !self.panics.iter().any(|(n, _)| Some(*n) == *crash) {
                 *crash = Some(event.n);
             }
+        };
+        if let (Kind::Crashed, Some(index)) = (event.kind, position(actors, who.id)) {
+            remember(&mut actors[index].track.crash);
         }
-        if let Some((check, predicate, mut others)) = draft.incident {
-            if check == Check::Restarts && others.is_empty() {
-                let children = actors.iter().filter(|actor| actor.parent == Some(who.id));
-                others.extend(children.map(Actor::reference));
-            }
-            self.incidents
-                .retain(|old| (old.check, old.who.id) != (check, who.id));
-            if self.incidents.len() == INCIDENTS {
-                self.incidents.remove(0);
-            }
-            self.incidents.push(Incident {
-                check,
-                predicate,
-                at: event.at,
-                who: who.clone(),
-                others,
-                detail: event.text.clone(),
-                event: Some(event.n),
-            });
+        if let Some(kind) = draft
+            .example_of
+            .and_then(|protocol| kinds.get_mut(protocol))
+            && let Some(example) = &mut kind.crashes.example
+        {
+            remember(&mut example.event);
+        }
+        if let Some(occurrence) = draft.incident {
+            incidents::add(&mut self.incidents, occurrence, event.n, tick);
         }
         event
     }
@@ -208,46 +220,25 @@ fn draft(actors: &[Actor], source: &zctor::Event) -> Option<Draft> {
         _ => Kind::Other,
     };
     let actor = source.actor().map(|label| reference(actors, label));
-    let id = actor.as_ref().map(|actor| actor.id);
     let mut draft = Draft::from(Event::new(
         at,
         kind,
         actor,
         bounded(source.kind(), TEXT_BYTES),
     ));
-    match source.kind() {
-        EventKind::Crashed(crash) => {
-            draft.event.location = crash
-                .location()
-                .map(|location| bounded(location, TEXT_BYTES));
-            draft.event.has_backtrace = crash.is_panic() && crash.backtrace().is_some();
-            draft.panic = draft.event.has_backtrace.then(|| crash.clone());
-        }
-        EventKind::ChildNotStarted {
-            actor,
-            reason: ExitReason::Crashed(_),
-            ..
-        } => {
-            let child = vec![reference(actors, actor)];
-            draft.incident = Some((Check::Restarts, "could not start a child", child));
-        }
-        EventKind::Deadlock { cycle, .. } => {
-            let members = cycle.actors().map(|label| reference(actors, label));
-            let others = members.filter(|member| Some(member.id) != id);
-            draft.incident = Some((Check::Circle, "was in a deadlock", others.collect()));
-        }
-        EventKind::Stopped(ExitReason::ShutdownFor(reason))
-        | EventKind::Exited(ExitReason::ShutdownFor(reason))
-            if matches!(**reason, ShutdownReason::GaveUp { .. }) =>
-        {
-            draft.event.level = Level::Error;
-            draft.incident = Some((
-                Check::Restarts,
-                "gave up restarting its children",
-                Vec::new(),
-            ));
-        }
-        _ => {}
+    if let EventKind::Crashed(crash) = source.kind() {
+        let location = crash.location();
+        draft.event.location = location.map(|location| bounded(location, TEXT_BYTES));
+        draft.event.has_backtrace = crash.is_panic() && crash.backtrace().is_some();
+        draft.panic = draft.event.has_backtrace.then(|| crash.clone());
+    }
+    draft.incident = incidents::occurrence(actors, source);
+    if draft
+        .incident
+        .as_ref()
+        .is_some_and(|incident| incident.mishap == Mishap::GaveUp)
+    {
+        draft.event.level = Level::Error;
     }
     Some(draft)
 }

@@ -2,12 +2,14 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use zctor::observe::{ProtocolMetrics, SystemMetrics, Times};
+use zctor::observe::{MessageMetrics, ProtocolMetrics, SystemMetrics, Times};
 
 use super::actors::{Changes, Tick};
+use super::counts::RequestCounts;
 use crate::model::actor::{Actor, State};
 use crate::model::encode::{rate, rounded, seconds};
-use crate::model::frame::{Frame, Message, Point, Protocol, Timing, Totals, Worker};
+use crate::model::frame::{Failed, Frame, Message, Point, Protocol, Timing, Totals, Worker};
+use crate::model::text::{QUOTE_BYTES, bounded};
 use crate::model::track::{Faults, WINDOW};
 
 struct Reading {
@@ -78,6 +80,16 @@ impl Figures {
             frame.totals.handling = timing(&handling.since(&first.handling()));
             frame.totals.waiting = timing(&new.waiting().since(&first.waiting()));
             frame.totals.ready_wait = timing(&new.ready_wait.since(&first.ready_wait));
+            let [now, at_first, at_last] = [new, first, last].map(|metrics| {
+                requests(
+                    metrics
+                        .protocols
+                        .iter()
+                        .flat_map(|protocol| &protocol.messages),
+                )
+            });
+            frame.totals.requests = failed_requests(now, at_first, tick.window);
+            point.failures = now.since(at_last).failures.total();
             for protocol in &new.protocols {
                 let earlier = first
                     .protocols
@@ -136,6 +148,8 @@ pub(super) fn by_name(mut metrics: SystemMetrics) -> SystemMetrics {
         if other.name != kept.name {
             return false;
         }
+        kept.actors += other.actors;
+        kept.spawned += other.spawned;
         kept.restarts += other.restarts;
         kept.dropped += other.dropped;
         for message in other.messages.drain(..) {
@@ -150,6 +164,12 @@ pub(super) fn by_name(mut metrics: SystemMetrics) -> SystemMetrics {
             same.handled += message.handled;
             same.failed += message.failed;
             same.dropped += message.dropped;
+            same.failures.merge(&message.failures);
+            same.skipped += message.skipped;
+            same.errors += message.errors;
+            same.overflowed += message.overflowed;
+            same.forwarded += message.forwarded;
+            same.last_errors.extend(message.last_errors);
             same.handling.merge(&message.handling);
             same.waiting.merge(&message.waiting);
         }
@@ -198,6 +218,7 @@ fn measure(
             .handling
             .since(old.map_or(&none, |old| &old.handling));
         all.merge(&handling);
+        let last_error = message.last_errors.iter().max_by_key(|error| error.at);
         out.messages.push(Message {
             name: message.name,
             rate: rate(
@@ -211,9 +232,17 @@ fn measure(
             dropped: message.dropped,
             handling: timing(&handling),
             waiting: timing(&message.waiting.since(old.map_or(&none, |old| &old.waiting))),
+            requests: failed_requests(requests([message]), requests(old.copied()), window),
+            last_error: last_error.map(|error| bounded(&error.text, QUOTE_BYTES)),
         });
     }
+    out.requests = failed_requests(
+        requests(&new.messages),
+        requests(earlier.into_values()),
+        window,
+    );
     out.name = new.name;
+    out.spawned = new.spawned;
     out.restarts = new.restarts;
     out.rate = rounded(
         out.messages
@@ -221,6 +250,24 @@ fn measure(
             .fold(0.0, |sum, message| sum + message.rate),
     );
     out.p99 = timing(&all).map(|timing| timing.p99);
+}
+
+fn requests<'a>(messages: impl IntoIterator<Item = &'a MessageMetrics>) -> RequestCounts {
+    let counts = messages.into_iter().map(RequestCounts::of);
+    counts.fold(RequestCounts::default(), RequestCounts::plus)
+}
+
+fn failed_requests(now: RequestCounts, earlier: RequestCounts, window: f64) -> Failed {
+    let new = now.since(earlier);
+    let failed = new.failures.total();
+    Failed {
+        failures: Some(now.failures),
+        failure_rate: Some(rate(failed, window)),
+        failure_share: Some(rounded(
+            failed as f64 / new.requests.max(failed).max(1) as f64,
+        )),
+        skipped: now.skipped,
+    }
 }
 
 fn workers(new: &SystemMetrics, earlier: &SystemMetrics) -> Vec<Worker> {

@@ -1,4 +1,4 @@
-//! Lost messages, found by their counts. A reader of the events of drops would make each drop, and
+//! The events of dropped messages, made from their counts. A reader of the events of drops would make each drop, and
 //! each replacement by `#[latest]`, take the lock of the event log.
 
 use std::collections::BTreeMap;
@@ -9,7 +9,6 @@ use super::actors::{Changes, Tick};
 use crate::model::actor::{Actor, find};
 use crate::model::event::{Event, Kind};
 use crate::model::text::counted;
-use crate::model::track::{Faults, RecentFaults};
 
 /// The most actors of a frame that get an event for their losses.
 const EVENTS: usize = 10;
@@ -18,8 +17,6 @@ const EVENTS: usize = 10;
 pub(super) struct Losses {
     /// The losses of each protocol that are accounted for.
     known: BTreeMap<&'static str, u64>,
-    /// The recent losses of actors that have ended, unless a row still shows them.
-    pub(super) of_ended: BTreeMap<&'static str, RecentFaults>,
 }
 
 impl Losses {
@@ -41,25 +38,11 @@ impl Losses {
                 events.push(Event::new(tick.now, Kind::Dropped, actor, text));
             }
         }
-        for (protocol, faults) in &changes.removed {
-            self.of_ended.entry(protocol).or_default().merge(faults);
-        }
         for protocol in &metrics.protocols {
             let known = self.known.entry(protocol.name).or_default();
             let lost = protocol.dropped.saturating_sub(*known);
             *known += lost;
-            if tick.n == 1 {
-                continue;
-            }
-            let recent = self.of_ended.entry(protocol.name).or_default();
-            recent.note(
-                tick.now,
-                Faults {
-                    lost,
-                    ..Faults::default()
-                },
-            );
-            if lost > 0 {
+            if lost > 0 && tick.n > 1 {
                 let text = format!(
                     "{} actors that ended dropped {}",
                     protocol.name,

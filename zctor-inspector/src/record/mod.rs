@@ -5,14 +5,22 @@
 //! The folder uses `model` and `checks`.
 
 mod actors;
+mod counts;
 mod events;
 mod figures;
 mod graph;
 mod history;
+mod incidents;
+mod kinds;
 mod lists;
 mod losses;
 mod pack;
+mod probe;
+pub(crate) mod process;
+mod reports;
 mod startup;
+#[cfg(test)]
+mod trouble_tests;
 
 use std::cell::OnceCell;
 use std::collections::VecDeque;
@@ -28,14 +36,18 @@ use self::figures::Figures;
 pub(crate) use self::figures::timing;
 use self::graph::Senders;
 use self::history::{History, Moment};
+use self::kinds::KindReader;
 use self::losses::Losses;
+use self::probe::Probe;
+use self::process::{Usage, UsageReader};
 pub(crate) use self::startup::Startup;
-use crate::checks::{self, Facts};
+use crate::checks::{self, Facts, Verdict};
 use crate::model::actor::{Actor, ActorRef, position};
 use crate::model::encode::seconds;
 use crate::model::event::{Event, Kind};
-use crate::model::frame::{FRAMES, Frame};
-use crate::model::health::Health;
+use crate::model::frame::{FRAMES, Frame, Point};
+use crate::model::incident::DeadTree;
+use crate::model::recurrence::Clock;
 use crate::model::track::WINDOW;
 use crate::settings::Settings;
 
@@ -51,6 +63,11 @@ pub(crate) struct Recorder {
     times: VecDeque<f64>,
     figures: Figures,
     losses: Losses,
+    kinds: KindReader,
+    dead_trees: Vec<DeadTree>,
+    probe: Probe,
+    usage: UsageReader,
+    problems: checks::Memory,
     events: EventReader,
     senders: Option<Senders>,
 }
@@ -58,7 +75,13 @@ pub(crate) struct Recorder {
 impl Recorder {
     /// Takes the first frame.
     pub(crate) fn start(system: &System, settings: &Settings) -> Recorder {
-        let mut recorder = Recorder {
+        let mut recorder = Recorder::new(system);
+        recorder.take_frame(system, settings);
+        recorder
+    }
+
+    fn new(system: &System) -> Recorder {
+        Recorder {
             frame: Frame::default(),
             actors: Vec::new(),
             history: History::default(),
@@ -68,36 +91,79 @@ impl Recorder {
             times: VecDeque::new(),
             figures: Figures::default(),
             losses: Losses::default(),
+            kinds: KindReader::default(),
+            dead_trees: Vec::new(),
+            probe: Probe::default(),
+            usage: UsageReader::default(),
+            problems: checks::Memory::default(),
             events: EventReader::new(system),
             senders: None,
-        };
-        recorder.take_frame(system, settings);
-        recorder
+        }
     }
 
     pub(crate) fn take_frame(&mut self, system: &System, settings: &Settings) {
+        self.record(system, settings, process::read());
+    }
+
+    /// Takes a frame with the given usage of the process, which a simulation makes up.
+    fn record(&mut self, system: &System, settings: &Settings, usage: Option<Usage>) {
         let mut metrics = system.metrics();
         let snapshot = system.snapshot();
-        let tick = self.tick(seconds(snapshot.uptime));
+        let tick = self.tick(seconds(snapshot.uptime), settings);
         let is_starting = self.startup.observe(&snapshot);
         if tick.n == 1 {
             // The baseline of `Losses` must include all losses of the first snapshot.
             metrics = system.metrics();
         }
         let metrics = metrics.map(figures::by_name);
-        let changes = actors::update(&mut self.actors, snapshot.actors, tick);
+        let changes = actors::update(&mut self.actors, snapshot.actors, &settings.declared, tick);
+        self.kinds.read_rows(&self.actors, tick);
         if let Some(metrics) = &metrics {
+            self.kinds
+                .read_metrics(metrics, &self.actors, &settings.declared, tick);
             for event in self.losses.read(metrics, &self.actors, &changes, tick) {
                 self.events.add(event);
             }
         }
-        let (events, crashes) = self.events.read(&mut self.actors, tick);
-        let health = self.check(tick.now, metrics.is_some(), settings);
+        let (events, crashes) = self
+            .events
+            .read(&mut self.actors, &mut self.kinds.kinds, tick);
+        self.kinds.read_crashes(tick);
+        incidents::update_dead_trees(&mut self.dead_trees, &snapshot.failed_roots, &self.actors);
+        let process = usage.map(|usage| self.usage.read(usage, tick.now));
+        let report = zctor_health::collect(system);
 
-        let (mut frame, mut point) = self.figures.read(metrics, &self.actors, &changes, tick);
-        (point.crashes, point.problems) = (crashes, health.problem_count);
-        frame.health = health;
-        frame.health.starting = is_starting;
+        let facts = Facts {
+            clock: tick.clock,
+            has_metrics: metrics.is_some(),
+            actors: &self.actors,
+            kinds: &self.kinds.kinds,
+            incidents: &self.events.incidents,
+            dead_trees: &self.dead_trees,
+            executor_stuck_since: self.probe.check(system, tick.clock, changes.has_progress),
+            memory: &self.usage.memory,
+            memory_limit: usage.and_then(|usage| usage.memory_limit),
+            report: &report,
+        };
+        let verdict = checks::run(&facts, &mut self.problems);
+        self.mark(&verdict);
+        for event in reports::events(&self.frame.health, &verdict.health, tick.now) {
+            self.events.add(event);
+        }
+
+        let (mut frame, point) = self.figures.read(metrics, &self.actors, &changes, tick);
+        let point = Point {
+            crashes,
+            problems: verdict.health.problem_count,
+            severity: verdict.health.severity,
+            memory: process.as_ref().map(|process| process.memory),
+            cpu: process.as_ref().map(|process| process.cpu),
+            ..point
+        };
+        frame.health = verdict.health;
+        frame.health.starting |= is_starting;
+        (frame.process, frame.panels) = (process, reports::panels(&report));
+        self.kinds.describe(&mut frame.protocols, &frame.health);
         frame.lists = lists::lists(&self.actors, &frame.protocols);
         frame.graph.groups = graph::groups(&self.actors);
         self.senders
@@ -106,6 +172,11 @@ impl Recorder {
             senders.draw(&mut frame.graph, &self.actors);
         }
 
+        self.keep(frame, point, events, settings);
+    }
+
+    /// Makes a frame the newest, and adds it to the ring.
+    fn keep(&mut self, frame: Frame, point: Point, events: Vec<Event>, settings: &Settings) {
         let (kept, is_whole) = pack::within(&frame, &self.actors, settings.history_bytes / FRAMES);
         // The copy has no spare capacity.
         let kept = Bytes::copy_from_slice(&kept);
@@ -125,7 +196,7 @@ impl Recorder {
         }
     }
 
-    fn tick(&mut self, now: f64) -> Tick {
+    fn tick(&mut self, now: f64, settings: &Settings) -> Tick {
         let since = |at: Option<&f64>| at.map_or(0.0, |at| now - at);
         let (step, window) = (since(self.times.back()), since(self.times.front()));
         if self.times.len() == WINDOW {
@@ -138,26 +209,26 @@ impl Recorder {
             now,
             step,
             window,
+            clock: Clock {
+                now,
+                window: seconds(settings.interval * 5).max(10.0),
+                stuck_after: seconds(settings.stuck_after),
+            },
         }
     }
 
-    /// Runs the checks, and marks the actors in trouble.
-    fn check(&mut self, now: f64, has_metrics: bool, settings: &Settings) -> Health {
-        let facts = Facts {
-            now,
-            stuck_after: seconds(settings.stuck_after),
-            has_metrics,
-            actors: &self.actors,
-            incidents: &self.events.incidents,
-            ended_losses: &self.losses.of_ended,
-        };
-        let (health, troubles) = checks::run(&facts, &self.frame.health);
-        for (id, trouble) in troubles {
-            if let Some(index) = position(&self.actors, id) {
-                self.actors[index].trouble = self.actors[index].trouble.max(Some(trouble));
+    /// Marks the actors that are in trouble or stuck.
+    fn mark(&mut self, verdict: &Verdict) {
+        for (id, trouble) in &verdict.troubles {
+            if let Some(index) = position(&self.actors, *id) {
+                self.actors[index].trouble = self.actors[index].trouble.max(Some(*trouble));
             }
         }
-        health
+        for id in &verdict.stuck {
+            if let Some(index) = position(&self.actors, *id) {
+                self.actors[index].stuck = true;
+            }
+        }
     }
 
     /// Returns the seconds since the start of the system.

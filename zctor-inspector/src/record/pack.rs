@@ -68,7 +68,7 @@ fn shorten(frame: &mut Frame, length: usize) {
     });
     frame.graph.edges.truncate(length);
     frame.protocols = top(take(&mut frame.protocols), length, |protocol| {
-        rank(protocol.rate)
+        (protocol.trouble, rank(protocol.rate))
     });
     let variants = frame
         .protocols
@@ -81,6 +81,10 @@ fn shorten(frame: &mut Frame, length: usize) {
         });
     for (index, message) in top(variants, length, |(_, message)| rank(message.rate)) {
         frame.protocols[index].messages.push(message);
+    }
+    for panel in &mut frame.panels {
+        panel.left_out += panel.rows.len().saturating_sub(length);
+        panel.rows.truncate(length);
     }
     frame.workers.truncate(length);
     frame.health.problems.truncate(length);

@@ -140,7 +140,7 @@ fn blocked_actor_is_named_with_its_chain_until_it_goes_on() {
         .collect();
     assert_eq!(chain, ["Relay", "Relay", "Block"]);
     drop(gate);
-    client.frame(|frame| frame["health"]["text"] == "All well: 7 checks");
+    client.frame(|frame| frame["health"]["text"] == "All well: 11 checks");
 }
 
 #[test]
@@ -219,7 +219,7 @@ fn last_restart_and_giving_up_are_reported() {
 }
 
 #[test]
-fn losses_of_living_and_of_ended_actors_count_once() {
+fn drop_policy_and_kill_are_counted_and_are_no_problem() {
     let client = Client::new(quick());
     let gauge = Gauge::builder(Machine)
         .name("gauge")
@@ -228,9 +228,17 @@ fn losses_of_living_and_of_ended_actors_count_once() {
     client.system.pause_actor(gauge.id());
     client.frame(|frame| frame["actors"][0]["state"] == "paused");
     (0..4).for_each(|_| gauge.value().unwrap());
-    problem(&client, "lost", "gauge lost 3 messages");
+    client.frame(|frame| frame["actors"][0]["lost"] == 3);
     gauge.kill();
-    problem(&client, "lost", "Gauge actors that ended lost 4 messages");
+    client.frame(|frame| frame["totals"]["lost"] == 4);
+    client.next_frame();
+    let news = client.get("/api/live");
+    assert!(
+        items(&news["points"])
+            .iter()
+            .all(|point| point["problems"] == 0)
+    );
+    assert!(item(&news["events"], "kind", "dropped").is_object());
 }
 
 #[test]
@@ -241,7 +249,7 @@ fn checks_without_metrics_say_not_checked() {
     let frame = client.frame(|frame| frame["totals"]["handled"] == 1);
     assert_eq!(
         frame["health"]["text"],
-        "Nothing found: 4 checks, 3 not checked"
+        "Nothing found: 7 checks, 4 not checked"
     );
     assert_eq!(
         item(&frame["health"]["checks"], "check", "blocked")["status"],
@@ -329,5 +337,5 @@ fn earlier_restarts_of_a_replaced_child_are_not_recent() {
     assert_ne!(office.porter().id(), old.id());
     office.porter().panic("expected").unwrap();
     client.frame(|frame| item(&frame["actors"], "restarts", 5).is_object());
-    assert_eq!(client.next_frame()["health"]["text"], "All well: 7 checks");
+    assert_eq!(client.next_frame()["health"]["text"], "All well: 11 checks");
 }

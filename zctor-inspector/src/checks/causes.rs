@@ -1,0 +1,128 @@
+//! Tells causes from symptoms. A symptom is not shown as a problem, but as a part of its cause.
+//!
+//! `waits.rs` does this for single actors that wait for one another. This file does it for kinds of
+//! actors, and across checks: if `Api` times out because it waits for `Db`, and `Db` restarts again
+//! and again, the restarts are the one problem.
+
+use std::cmp::Reverse;
+
+use super::facts::Facts;
+use super::merge::Candidate;
+use crate::model::health::{Check, Severity};
+
+/// The longest chain of kinds that is followed.
+const DEPTH: usize = 8;
+/// The most symptoms that the detail of a problem names.
+const SYMPTOMS: usize = 2;
+
+/// Returns the kinds on which `protocol` depends, the nearest first. The first is a kind that `error`
+/// names, because an actor that passes on the error of another one never seems to wait for it.
+pub(super) fn dependencies(
+    facts: &Facts<'_>,
+    protocol: &'static str,
+    error: Option<&str>,
+) -> Vec<&'static str> {
+    let awaited = |kind: &str| facts.kinds.get(kind)?.awaited();
+    let is_named = |kind: &&str| *kind != protocol && error.is_some_and(|text| names(text, kind));
+    let named = facts.kinds.keys().copied().find(is_named);
+    let mut chain = Vec::new();
+    let mut next = named.or_else(|| awaited(protocol));
+    while let Some(kind) = next
+        && kind != protocol
+        && !chain.contains(&kind)
+        && chain.len() < DEPTH
+    {
+        chain.push(kind);
+        next = awaited(kind);
+    }
+    chain
+}
+
+/// Returns true if a text has the label of an actor of the protocol, such as `Db#7`.
+fn names(text: &str, protocol: &str) -> bool {
+    let is_in_word = |letter: char| letter.is_alphanumeric() || letter == '_';
+    text.match_indices(protocol).any(|(at, _)| {
+        !text[..at].ends_with(is_in_word) && text[at + protocol.len()..].starts_with('#')
+    })
+}
+
+/// Removes the symptoms, and adds their severity and their actors to their causes.
+pub(super) fn fold(mut all: Vec<Candidate>) -> Vec<Candidate> {
+    all.sort_by(|a, b| a.problem.since.total_cmp(&b.problem.since));
+    all.sort_by_key(|candidate| candidate.key.check);
+    let mut symptoms = vec![Vec::new(); all.len()];
+    // From the likeliest symptom on. A removed one cannot be a cause, so a cycle leaves one problem.
+    for index in (0..all.len()).rev() {
+        let causes = all.iter().enumerate().filter(|(other, _)| *other != index);
+        let distances = causes.filter_map(|(other, cause)| {
+            let distance = distance(cause, &all[index], other < index)?;
+            Some((Reverse(distance), other))
+        });
+        let Some((_, cause)) = distances.min() else {
+            continue;
+        };
+        let (symptom, theirs) = (all.remove(index), symptoms.remove(index));
+        let cause = cause - usize::from(cause > index);
+        absorb(&mut all[cause], &mut symptoms[cause], symptom, theirs);
+    }
+    for (candidate, symptoms) in all.iter_mut().zip(symptoms) {
+        let detail = &mut candidate.problem.detail;
+        for symptom in symptoms.iter().take(SYMPTOMS) {
+            let separator = if detail.is_empty() { "" } else { "; " };
+            *detail = format!("{detail}{separator}{symptom}");
+        }
+    }
+    all
+}
+
+/// Returns `None` unless `cause` explains `symptom`. Otherwise it returns how far down the symptom's
+/// dependencies the cause lies: the farthest cause is the true one.
+fn distance(cause: &Candidate, symptom: &Candidate, comes_first: bool) -> Option<usize> {
+    let (check, ties) = (symptom.key.check, &symptom.ties);
+    match check {
+        Check::Executor | Check::Added(_) => return None,
+        Check::Blocked | Check::FullMailbox | Check::OldMail | Check::Failures
+            if cause.key.check == Check::Executor =>
+        {
+            return Some(usize::MAX);
+        }
+        Check::Circle | Check::Blocked => return None,
+        _ if ties.is_unreachable && cause.ties.explains_unreachable => return Some(DEPTH + 1),
+        _ => {}
+    }
+    // A warning about one connection must not hide that most requests of its kind fail.
+    let is_crashing = matches!(cause.key.check, Check::Restarts | Check::Crashes);
+    let is_enough = cause.problem.severity >= symptom.problem.severity
+        || (is_crashing && (ties.is_crash || check == Check::Breaker));
+    // Stalls and restarts are about certain actors, and another actor of the kind is no cause.
+    let is_same_actor = !matches!(check, Check::FullMailbox | Check::OldMail | Check::Restarts)
+        || symptom.blamed.iter().all(|id| cause.blamed.contains(id))
+        || (cause.key.check == Check::Restarts && check != Check::Restarts);
+    let kinds = symptom.key.protocol.iter().chain(&ties.depends_on);
+    let explained = kinds.enumerate().filter(|&(distance, kind)| {
+        let is_cause = distance > 0 || (comes_first && is_same_actor);
+        cause.ties.explains.contains(kind)
+            || (cause.key.protocol == Some(kind) && is_enough && is_cause)
+    });
+    explained.map(|(distance, _)| distance).last()
+}
+
+fn absorb(cause: &mut Candidate, texts: &mut Vec<String>, symptom: Candidate, theirs: Vec<String>) {
+    let (problem, other) = (&mut cause.problem, symptom.problem);
+    // The worst effect on callers is named first, and mere repetitions of the cause not at all.
+    if other.check == Check::Failures {
+        let position = if other.severity == Severity::Critical {
+            0
+        } else {
+            texts.len()
+        };
+        texts.insert(position, other.detail);
+    } else if other.protocol != problem.protocol && !symptom.ties.is_crash {
+        texts.push(other.text);
+    }
+    texts.extend(theirs);
+    problem.severity = problem.severity.max(other.severity);
+    problem.event = problem.event.or(other.event);
+    cause.affected.extend(symptom.blamed);
+    cause.affected.extend(symptom.affected);
+}

@@ -1,0 +1,144 @@
+//! Makes one problem of equal findings, and looks up the actors that it affects.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, HashSet};
+
+use super::facts::Facts;
+use super::finding::{Finding, Hurts, Key, Ties};
+use super::restarts;
+use super::waits::{self, Waits};
+use crate::model::actor::ActorRef;
+use crate::model::health::{Check, Problem, Severity};
+use crate::model::text::grouped;
+
+/// The most affected actors that a problem names.
+pub(super) const HURTS: usize = 8;
+/// Stuck actors that no actor waits for are only a warning if they are fewer than one in so many of
+/// their kind. One hung connection of thousands is not an outage.
+const FEW_OF: u64 = 100;
+
+/// A problem that may still turn out to be a symptom of another one.
+#[derive(Clone, Debug)]
+pub(super) struct Candidate {
+    pub(super) key: Key,
+    pub(super) problem: Problem,
+    pub(super) ties: Ties,
+    /// The ids of all actors that are its cause, and of all that it affects.
+    pub(super) blamed: Vec<u64>,
+    pub(super) affected: Vec<u64>,
+}
+
+pub(super) fn merge(
+    facts: &Facts<'_>,
+    waits: &Waits,
+    mut findings: Vec<Finding>,
+) -> Vec<Candidate> {
+    // The first finding of a key speaks for all, so the order must not change by chance.
+    findings.sort_by(|a, b| a.since.total_cmp(&b.since));
+    findings.sort_by_cached_key(|finding| {
+        let waiters = match finding.hurts {
+            Hurts::Waiters(cause) => waits.direct_waiters(cause).len(),
+            _ => 0,
+        };
+        (
+            finding.key.check,
+            Reverse(finding.severity),
+            Reverse(waiters),
+        )
+    });
+    // One blocked actor also has old mail and fills mailboxes: that is one problem.
+    let mut causes = HashSet::new();
+    findings.retain(|finding| match finding.hurts {
+        Hurts::Waiters(cause) => causes.insert(cause),
+        _ => true,
+    });
+    let mut groups = BTreeMap::<Key, Vec<Finding>>::new();
+    for finding in findings {
+        groups.entry(finding.key.clone()).or_default().push(finding);
+    }
+    let groups = groups.into_values();
+    groups.map(|equal| candidate(facts, waits, equal)).collect()
+}
+
+fn candidate(facts: &Facts<'_>, waits: &Waits, mut equal: Vec<Finding>) -> Candidate {
+    let count = equal.len();
+    let since = equal
+        .iter()
+        .map(|finding| finding.since)
+        .fold(f64::MAX, f64::min);
+    let blamed = equal.iter().filter_map(|finding| finding.who.as_ref());
+    let blamed = blamed.map(|who| who.id).collect();
+    let awaited = equal.iter().filter_map(|finding| match finding.hurts {
+        Hurts::Waiters(cause) => Some(cause),
+        _ => None,
+    });
+    let awaited: Vec<usize> = awaited.collect();
+    let mut first = equal.swap_remove(0);
+    for other in equal {
+        first.ties.explains.extend(other.ties.explains);
+        first.ties.explains_unreachable |= other.ties.explains_unreachable;
+    }
+
+    let (mut hurts, mut chain) = (Vec::new(), Vec::new());
+    match first.hurts {
+        Hurts::Known(known) => hurts = known,
+        Hurts::Relatives(index) => hurts = restarts::relatives(facts, &facts.actors[index]),
+        Hurts::Waiters(_) => {
+            let (all, path) = waits.behind(&awaited);
+            hurts.extend(all.iter().map(|index| facts.actors[*index].reference()));
+            chain = waits::chain(facts.actors, &path);
+            if let (Some(who), Some(names)) = (&first.who, names(&hurts))
+                && count == 1
+                && first.key.check != Check::Circle
+            {
+                first.text = format!("{} holds up {names}", who.name);
+            }
+            let kind = first
+                .key
+                .protocol
+                .map_or(0, |protocol| facts.live(protocol));
+            if hurts.is_empty() && count as u64 * FEW_OF < kind {
+                first.severity = Severity::Warning;
+            }
+        }
+    }
+    if let Some(plural) = first.plural.filter(|_| count > 1) {
+        let example = first.who.as_ref().map_or(&*first.text, |who| &who.name);
+        first.detail = format!("for example, {example}: {}", first.detail);
+        first.text = format!("{} {plural}", grouped(count as u64));
+    }
+
+    let affected = hurts.iter().map(|actor| actor.id).collect();
+    let hurt_count = hurts.len();
+    hurts.truncate(HURTS);
+    Candidate {
+        problem: Problem {
+            check: first.key.check,
+            severity: first.severity,
+            count,
+            protocol: first.key.protocol,
+            who: first.who,
+            text: first.text,
+            detail: first.detail,
+            rule: String::new(),
+            since,
+            hurts,
+            hurt_count,
+            chain,
+            event: first.event,
+        },
+        key: first.key,
+        ties: first.ties,
+        blamed,
+        affected,
+    }
+}
+
+fn names(actors: &[ActorRef]) -> Option<String> {
+    Some(match actors {
+        [] => return None,
+        [only] => only.name.to_string(),
+        [first, second] => format!("{} and {}", first.name, second.name),
+        [first, rest @ ..] => format!("{} and {} more", first.name, rest.len()),
+    })
+}

@@ -1,0 +1,109 @@
+//! The checks of what callers experience: failed requests and lost messages.
+
+use zctor::observe::FailureKind;
+
+use super::causes::dependencies;
+use super::facts::Facts;
+use super::finding::{Finding, Key, Ties};
+use crate::model::health::Check;
+use crate::model::kind::{Kind, Requests};
+use crate::model::limits::CRITICAL_SHARE;
+use crate::model::recurrence::Share;
+use crate::model::text::{counted, first_line, percent, quoted, span};
+
+/// Finds a variant with a high share of failed requests.
+pub(super) fn failures(
+    facts: &Facts<'_>,
+    (protocol, message): (&'static str, &'static str),
+    requests: &Requests,
+) -> Option<Finding> {
+    let since = requests.failures.high_since?;
+    let kind = requests.prevailing?;
+    let (error, who) = requests.quote(Some(kind));
+    let is_slow = matches!(kind, FailureKind::TimedOut | FailureKind::Cancelled);
+    let depends_on = dependencies(facts, protocol, error.filter(|_| !is_slow));
+    let (effect, verb) = match kind {
+        FailureKind::TimedOut => ("is too slow, and its callers time out", "time out"),
+        FailureKind::Cancelled => ("is too slow, and its callers give up", "are cancelled"),
+        FailureKind::Refused => ("refuses requests", "are refused"),
+        FailureKind::Unreachable => ("cannot be reached", "are unreachable"),
+        _ => ("has crashed, and its requests fail", "fail"),
+    };
+    // A kind that spends its time waiting for another one is not the slow one.
+    let mut text = match depends_on.last().filter(|_| is_slow) {
+        Some(slow) => format!("{slow} is too slow, and requests to {protocol} {verb}"),
+        None => format!("{protocol} {effect}"),
+    };
+    if let Some(error) = error.filter(|_| kind != FailureKind::Cancelled) {
+        text = format!("{text}: {}", first_line(error));
+    }
+    let detail = share(facts, &requests.failures, protocol, message, verb);
+    let finding = Finding {
+        who: who
+            .filter(|_| depends_on.is_empty() && facts.live(protocol) <= 1)
+            .cloned(),
+        ties: Ties {
+            depends_on,
+            is_unreachable: kind == FailureKind::Unreachable,
+            is_crash: kind == FailureKind::Crashed,
+            ..Ties::default()
+        },
+        ..Finding::new(
+            Key::new(Check::Failures, protocol, message),
+            since,
+            text,
+            detail,
+        )
+    };
+    Some(finding.critical_if(requests.failures.value >= CRITICAL_SHARE))
+}
+
+/// Finds a variant that is nearly always answered with its declared error. That is an outage if the
+/// variant has worked before. Otherwise it may be the program's ordinary answer.
+pub(super) fn errors(
+    facts: &Facts<'_>,
+    (protocol, message): (&'static str, &'static str),
+    requests: &Requests,
+) -> Option<Finding> {
+    let since = requests.errors.high_since?;
+    let (error, who) = requests.quote(None);
+    let answer = error.map_or_else(|| "errors".to_owned(), quoted);
+    let key = Key::new(Check::Failures, protocol, &format!("errors of {message}"));
+    let text = format!("{protocol} answers `{message}` with {answer}");
+    let detail = share(facts, &requests.errors, protocol, message, "get an error");
+    let finding = Finding {
+        who: who.filter(|_| facts.live(protocol) <= 1).cloned(),
+        ties: Ties {
+            depends_on: dependencies(facts, protocol, error),
+            ..Ties::default()
+        },
+        ..Finding::new(key, since, text, detail)
+    };
+    Some(finding.critical_if(requests.has_worked))
+}
+
+fn share(facts: &Facts<'_>, share: &Share, protocol: &str, message: &str, verb: &str) -> String {
+    format!(
+        "{} of the requests `{protocol}::{message}` {verb} ({} in {})",
+        percent(share.value),
+        counted(share.failures(facts.clock), "request"),
+        span(facts.clock.window)
+    )
+}
+
+/// Finds a kind that keeps losing messages which it has accepted.
+pub(super) fn lost(facts: &Facts<'_>, protocol: &'static str, kind: &Kind) -> Option<Finding> {
+    let since = kind.losses.high_since?;
+    let detail = format!(
+        "{} of its messages are accepted and then dropped unhandled ({} in {})",
+        percent(kind.losses.value),
+        counted(kind.losses.failures(facts.clock), "message"),
+        span(facts.clock.window)
+    );
+    let text = format!("{protocol} loses messages");
+    let mut finding = Finding::new(Key::new(Check::Lost, protocol, ""), since, text, detail);
+    // Crashes drop mailboxes, and a lost node takes the tells that were on their way.
+    finding.ties.is_crash = true;
+    finding.ties.is_unreachable = kind.actors.latest() == 0 && kind.spawned.latest() == 0;
+    Some(finding.critical_if(kind.losses.value >= CRITICAL_SHARE))
+}

@@ -1,0 +1,76 @@
+//! Keeps problems from flapping.
+//!
+//! Many conditions come and go while their cause lasts. For example, an actor whose handlers each
+//! take 6 s is stuck in only one frame of six. So a problem stays for a few frames after its
+//! condition, and keeps its beginning, its severity and its position in the list.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::finding::Key;
+use super::merge::Candidate;
+use crate::model::health::{Problem, Severity};
+
+/// The number of frames for which a problem outlasts its condition.
+pub(super) const HOLD: u64 = 6;
+
+/// The problems of the last frames.
+#[derive(Debug, Default)]
+pub(crate) struct Memory {
+    frame: u64,
+    known: BTreeMap<Key, Known>,
+    /// The problems of the frame before, in the order in which they were shown.
+    order: Vec<Key>,
+}
+
+#[derive(Debug)]
+struct Known {
+    candidate: Candidate,
+    /// The last frame in which it was found, and in which it was critical.
+    found_in: u64,
+    critical_in: Option<u64>,
+}
+
+impl Memory {
+    /// Returns a problem that is still being reported.
+    pub(super) fn reported(&self, key: &Key) -> Option<&Problem> {
+        self.known.get(key).map(|known| &known.candidate.problem)
+    }
+
+    /// Adds the candidates of a frame, and returns them with those that are still held.
+    pub(super) fn hold(&mut self, found: Vec<Candidate>) -> Vec<Candidate> {
+        self.frame += 1;
+        let now = self.frame;
+        self.known.retain(|_, known| now - known.found_in <= HOLD);
+        for mut candidate in found {
+            let problem = &mut candidate.problem;
+            let mut critical_in = (problem.severity == Severity::Critical).then_some(now);
+            if let Some(old) = self.known.get(&candidate.key) {
+                problem.since = problem.since.min(old.candidate.problem.since);
+                critical_in = critical_in.or(old.critical_in.filter(|frame| now - frame <= HOLD));
+            }
+            if critical_in.is_some() {
+                problem.severity = Severity::Critical;
+            }
+            let known = Known {
+                candidate,
+                found_in: now,
+                critical_in,
+            };
+            self.known.insert(known.candidate.key.clone(), known);
+        }
+        let all = self.known.values();
+        all.map(|known| known.candidate.clone()).collect()
+    }
+
+    /// Sorts problems by severity. Among equally severe ones, those that were shown keep their order.
+    pub(super) fn sort(&mut self, problems: &mut [Candidate]) {
+        let shown: BTreeMap<_, _> = self.order.iter().zip(0..).collect();
+        problems.sort_by(|a, b| a.problem.since.total_cmp(&b.problem.since));
+        problems.sort_by_cached_key(|each| {
+            let position = shown.get(&each.key).copied().unwrap_or(usize::MAX);
+            (Reverse(each.problem.severity), position, each.key.check)
+        });
+        self.order = problems.iter().map(|each| each.key.clone()).collect();
+    }
+}

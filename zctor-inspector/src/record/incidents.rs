@@ -1,0 +1,177 @@
+//! Notes the events that the checks need, because they leave no trace in a snapshot.
+
+use zctor::observe::FailedRoot;
+use zctor::{EventKind, ExitReason, ShutdownReason};
+
+use super::actors::{Tick, reference};
+use crate::model::actor::{Actor, ActorRef};
+use crate::model::encode::seconds;
+use crate::model::incident::{DeadTree, Incident, Mishap};
+use crate::model::kind::{Crash, Kinds};
+use crate::model::text::{QUOTE_BYTES, TEXT_BYTES, bounded, quoted};
+
+/// The most incidents that are kept.
+const INCIDENTS: usize = 20;
+
+/// An event that adds to an incident.
+pub(super) struct Occurrence {
+    pub(super) mishap: Mishap,
+    protocol: &'static str,
+    who: ActorRef,
+    others: Vec<ActorRef>,
+    /// The kind of the actor that crashed, and a clause such as `packer panicked with “…”`.
+    cause: Option<(&'static str, String)>,
+    detail: String,
+}
+
+/// Returns the occurrence that an event is, if any.
+pub(super) fn occurrence(actors: &[Actor], event: &zctor::Event) -> Option<Occurrence> {
+    let label = event.actor()?;
+    let who = reference(actors, label);
+    let (mishap, others, reason) = match event.kind() {
+        EventKind::ChildNotStarted {
+            actor,
+            reason: reason @ ExitReason::Crashed(_),
+            ..
+        } => (
+            Mishap::NotStarted,
+            vec![reference(actors, actor)],
+            Some(reason),
+        ),
+        EventKind::Deadlock { cycle, .. } => {
+            let members = cycle.actors().map(|label| reference(actors, label));
+            let others = members.filter(|member| member.id != who.id);
+            (Mishap::Deadlock, others.collect(), None)
+        }
+        EventKind::Stopped(reason) | EventKind::Exited(reason) => {
+            let children = actors.iter().filter(|actor| actor.parent == Some(who.id));
+            let last = last_exit(reason)?;
+            (
+                Mishap::GaveUp,
+                children.map(Actor::reference).collect(),
+                Some(last),
+            )
+        }
+        _ => return None,
+    };
+    let cause = std::iter::successors(reason, |reason| last_exit(reason)).last();
+    Some(Occurrence {
+        mishap,
+        protocol: label.protocol(),
+        who,
+        others,
+        cause: cause.and_then(|reason| crash_clause(actors, reason)),
+        detail: match event.kind() {
+            EventKind::Deadlock { cycle, .. } => bounded(cycle, TEXT_BYTES),
+            other => bounded(other, TEXT_BYTES),
+        },
+    })
+}
+
+/// Returns the last exit of a child, if `reason` says that its supervisor gave up.
+fn last_exit(reason: &ExitReason) -> Option<&ExitReason> {
+    match reason {
+        ExitReason::ShutdownFor(reason) => match &**reason {
+            ShutdownReason::GaveUp { last, .. } => Some(last),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+fn crash_clause(actors: &[Actor], reason: &ExitReason) -> Option<(&'static str, String)> {
+    let ExitReason::Crashed(crash) = reason else {
+        return None;
+    };
+    let who = reference(actors, crash.actor());
+    let verb = if crash.is_panic() {
+        "panicked"
+    } else {
+        "failed"
+    };
+    let clause = format!("{} {verb} with {}", who.name, quoted(&cause(crash)));
+    Some((crash.actor().protocol(), clause))
+}
+
+/// Returns the error's own text. It comes from a user's `Display`, which `bounded` guards.
+fn cause(crash: &zctor::Crash) -> String {
+    bounded(
+        std::fmt::from_fn(|f| f.write_str(&crash.cause())),
+        QUOTE_BYTES,
+    )
+}
+
+/// Adds an occurrence to the incident of its kind of actor.
+pub(super) fn add(incidents: &mut Vec<Incident>, new: Occurrence, event: u64, tick: Tick) {
+    let is_same = |old: &Incident| (old.mishap, old.protocol) == (new.mishap, new.protocol);
+    let old = incidents.iter().position(is_same);
+    let mut incident = match old {
+        Some(index) => incidents.remove(index),
+        None => Incident::new(new.mishap, new.protocol, new.who.clone()),
+    };
+    incident.recent.note(tick.clock, 1);
+    let (crashed, clause) = new.cause.unzip();
+    if incident
+        .cause
+        .offer(tick.clock, &clause.unwrap_or_default())
+    {
+        (incident.who, incident.others) = (new.who, new.others);
+        (incident.crashed, incident.detail) = (crashed, new.detail);
+        incident.event = Some(event);
+    }
+    if incidents.len() == INCIDENTS {
+        incidents.remove(0);
+    }
+    incidents.push(incident);
+}
+
+/// Counts a crash for its kind of actor. Returns true if the crash is like the one that is quoted.
+pub(super) fn count_crash(
+    kinds: &mut Kinds,
+    actors: &[Actor],
+    crash: &zctor::Crash,
+    tick: Tick,
+) -> bool {
+    let crashes = &mut kinds.entry(crash.actor().protocol()).or_default().crashes;
+    crashes.recent.note(tick.clock, 1);
+    let is_new_series = crashes.recent.total() == 1;
+    let quoted_before = crashes.cause.text().map(str::to_owned);
+    let is_quoted = crashes.cause.offer(tick.clock, &cause(crash));
+    if is_quoted && (is_new_series || crashes.cause.text() != quoted_before.as_deref()) {
+        let location = crash.location().map(|location| format!(", at {location}"));
+        let place = format!("{}{}", crash.place(), location.unwrap_or_default());
+        crashes.example = Some(Crash {
+            who: reference(actors, crash.actor()),
+            is_panic: crash.is_panic(),
+            place: bounded(place, TEXT_BYTES),
+            event: None,
+        });
+    }
+    is_quoted
+}
+
+/// Brings the dead trees up to date. A known one is kept, because the rows with its names are gone.
+pub(super) fn update_dead_trees(trees: &mut Vec<DeadTree>, roots: &[FailedRoot], actors: &[Actor]) {
+    trees.retain(|tree| {
+        roots
+            .iter()
+            .any(|root| root.label.id().get() == tree.who.id)
+    });
+    for root in roots {
+        if trees
+            .iter()
+            .all(|tree| tree.who.id != root.label.id().get())
+        {
+            let crashed = root.crashed.as_ref();
+            trees.push(DeadTree {
+                who: reference(actors, &root.label),
+                protocol: root.label.protocol(),
+                at: seconds(root.at),
+                gave_up: root.gave_up,
+                crashed: crashed.map(|label| (reference(actors, label), label.protocol())),
+                is_panic: root.is_panic,
+                cause: bounded(&root.cause, QUOTE_BYTES),
+            });
+        }
+    }
+}

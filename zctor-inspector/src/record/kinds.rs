@@ -1,0 +1,236 @@
+//! Updates the memory of each kind of actor from the rows and the metrics.
+
+use std::collections::BTreeMap;
+
+use zctor::observe::{FailureKind, MessageMetrics, ProtocolMetrics, SystemMetrics};
+
+use super::actors::{Tick, reference};
+use super::counts::RequestCounts;
+use crate::model::actor::{Actor, State, find};
+use crate::model::encode::seconds;
+use crate::model::frame::Protocol;
+use crate::model::health::Health;
+use crate::model::kind::{Kind, Kinds, Requests};
+use crate::model::limits::{CRITICAL_SHARE, ERROR_SHARE, FAILURE_SHARE, REPEATED};
+use crate::settings::Declarations;
+
+/// An actor that exits, such as a closed connection, leaves senders that find it gone and mail that
+/// is dropped. So many of each are ordinary for one exit.
+const REFUSALS_OF_AN_EXIT: f64 = 3.0;
+const LOSSES_OF_AN_EXIT: f64 = 100.0;
+/// The fewest good answers that show that a handler has worked.
+const GOOD_ANSWERS: u64 = 20;
+
+#[derive(Default)]
+pub(super) struct KindReader {
+    pub(super) kinds: Kinds,
+    /// The counts of the frame before, by protocol and variant.
+    before: BTreeMap<(&'static str, &'static str), RequestCounts>,
+    excuses: BTreeMap<&'static str, Excuses>,
+}
+
+/// The refusals and losses that recent exits of a kind still explain.
+#[derive(Default)]
+struct Excuses {
+    refusals: f64,
+    losses: f64,
+    /// The counts of the frame before.
+    exited: u64,
+    lost: u64,
+}
+
+#[derive(Default)]
+struct Sums {
+    actors: u64,
+    mail: u64,
+    unbounded_mail: u64,
+}
+
+impl KindReader {
+    /// Notes the live actors of each kind, and the kinds for which they wait.
+    pub(super) fn read_rows(&mut self, actors: &[Actor], tick: Tick) {
+        for kind in self.kinds.values_mut() {
+            kind.busy *= tick.fading();
+            kind.exits *= tick.fading();
+            kind.waits_for.retain(|_, waits| {
+                *waits *= tick.fading();
+                *waits > 0.01
+            });
+        }
+        let mut sums = BTreeMap::<_, Sums>::new();
+        for actor in actors.iter().filter(|actor| actor.state != State::Ended) {
+            let sum = sums.entry(actor.protocol).or_default();
+            sum.actors += 1;
+            sum.mail += actor.mail;
+            if actor.capacity.is_none() {
+                sum.unbounded_mail += actor.in_mailbox();
+            }
+            if let Some(parent) = actor.parent.and_then(|id| find(actors, id)) {
+                self.kind(parent.protocol).children.insert(actor.protocol);
+            }
+            if actor.in_hand.is_some() {
+                let kind = self.kind(actor.protocol);
+                kind.busy += 1.0;
+                if let Some(wait) = actor.waits_for.first()
+                    && wait.protocol != actor.protocol
+                {
+                    *kind.waits_for.entry(wait.protocol).or_default() += 1.0;
+                }
+            }
+        }
+        for protocol in sums.keys() {
+            self.kind(protocol);
+        }
+        for (protocol, kind) in &mut self.kinds {
+            let sum = sums.remove(protocol).unwrap_or_default();
+            kind.actors.note(tick.now, sum.actors);
+            kind.mail.note(tick.now, sum.mail);
+            kind.unbounded_mail.note(tick.now, sum.unbounded_mail);
+        }
+    }
+
+    fn kind(&mut self, protocol: &'static str) -> &mut Kind {
+        self.kinds.entry(protocol).or_default()
+    }
+
+    /// Notes the requests and losses of each kind.
+    pub(super) fn read_metrics(
+        &mut self,
+        metrics: &SystemMetrics,
+        actors: &[Actor],
+        declared: &Declarations,
+        tick: Tick,
+    ) {
+        for protocol in &metrics.protocols {
+            let kind = self.kinds.entry(protocol.name).or_default();
+            let excuses = self.excuses.entry(protocol.name).or_default();
+            if protocol.spawned > kind.spawned.latest() {
+                kind.crashes.wiped_out = None;
+            }
+            note_totals(kind, excuses, protocol, tick);
+            for message in &protocol.messages {
+                let counts = RequestCounts::of(message);
+                let key = (protocol.name, message.name);
+                let before = self.before.insert(key, counts).unwrap_or_default();
+                if tick.n == 1 || counts.failures.total() + counts.errors == 0 {
+                    continue;
+                }
+                let mut new = counts.since(before);
+                new.failures.refused -= excuse(&mut excuses.refusals, new.failures.refused);
+                if declared.long_polls.contains_key(&key) {
+                    (new.failures.timed_out, new.failures.cancelled) = (0, 0);
+                }
+                if declared.expected_failures.contains(&key) {
+                    (new.failures.refused, new.failures.cancelled, new.errors) = (0, 0, 0);
+                }
+                let requests = kind.requests.entry(message.name).or_default();
+                note_requests(requests, before, new, tick);
+                note_errors(requests, message, actors, tick);
+            }
+        }
+    }
+
+    /// Adds the growth and the trouble of each kind to its entry in a frame.
+    pub(super) fn describe(&self, protocols: &mut [Protocol], health: &Health) {
+        for protocol in protocols {
+            if let Some(kind) = self.kinds.get(protocol.name) {
+                protocol.actor_growth = kind.actors.growth();
+                protocol.mail_growth = kind.mail.growth();
+            }
+            let problems = health.problems.iter();
+            let own = problems.filter(|problem| problem.protocol == Some(protocol.name));
+            protocol.trouble = own.map(|problem| problem.severity).max();
+        }
+    }
+
+    /// Notes which kinds have lost all their actors. The crashes of the frame must have been added.
+    pub(super) fn read_crashes(&mut self, tick: Tick) {
+        for kind in self.kinds.values_mut() {
+            kind.crashes.recent.note(tick.clock, 0);
+            let (crashes, _) = kind.crashes.recent.lately(tick.clock);
+            // The snapshot is older than the events, so it may have the actors for one more frame.
+            let has_just_crashed = kind.crashes.recent.last() >= Some(tick.now - tick.step * 1.5);
+            if kind.actors.latest() > 0 {
+                kind.crashes.wiped_out = None;
+            } else if has_just_crashed
+                && crashes >= REPEATED
+                && kind.crashed_share(crashes) >= CRITICAL_SHARE
+            {
+                kind.crashes.wiped_out.get_or_insert(tick.now);
+            }
+        }
+    }
+}
+
+fn note_totals(kind: &mut Kind, excuses: &mut Excuses, protocol: &ProtocolMetrics, tick: Tick) {
+    let sum = |count: fn(&MessageMetrics) -> u64| protocol.messages.iter().map(count).sum::<u64>();
+    let handled = sum(|message| message.handled + message.forwarded);
+    let lost = protocol
+        .dropped
+        .saturating_sub(sum(|message| message.overflowed));
+    let exited = protocol.spawned.saturating_sub(protocol.actors);
+    if tick.n > 1 {
+        let exits = exited.saturating_sub(excuses.exited) as f64;
+        kind.exits += exits;
+        // A sender may learn of an exit much later, so excuses fade more slowly than the rest.
+        let fading = tick.fading().cbrt();
+        excuses.losses = excuses.losses * fading + exits * LOSSES_OF_AN_EXIT;
+        excuses.refusals = if protocol.actors > 0 {
+            excuses.refusals * fading + exits * REFUSALS_OF_AN_EXIT
+        } else {
+            0.0
+        };
+        let new = lost.saturating_sub(excuses.lost);
+        let all = new + handled.saturating_sub(kind.handled.latest());
+        let unexplained = new - excuse(&mut excuses.losses, new);
+        kind.losses
+            .note(tick.clock, unexplained, all, FAILURE_SHARE);
+    }
+    (excuses.exited, excuses.lost) = (exited.max(excuses.exited), lost.max(excuses.lost));
+    kind.spawned.note(tick.now, protocol.spawned);
+    kind.handled.note(tick.now, handled);
+}
+
+/// Uses up excuses for at most `count` failures, and returns how many are excused.
+fn excuse(excuses: &mut f64, count: u64) -> u64 {
+    let excused = count.min(excuses.round() as u64);
+    *excuses = (*excuses - excused as f64).max(0.0);
+    excused
+}
+
+fn note_requests(requests: &mut Requests, before: RequestCounts, new: RequestCounts, tick: Tick) {
+    let (failed, all) = (new.failures.total(), new.requests);
+    requests
+        .failures
+        .note(tick.clock, failed, all, FAILURE_SHARE);
+    if requests.errors.high_since.is_none() {
+        let good = before.requests.saturating_sub(before.errors);
+        requests.has_worked = good >= GOOD_ANSWERS.max(before.errors);
+    }
+    requests
+        .errors
+        .note(tick.clock, new.errors, all, ERROR_SHARE);
+
+    for (kind, count) in new.failures.by_kind() {
+        let faded = requests.by_kind.entry(kind).or_default();
+        *faded = *faded * tick.fading() + count as f64;
+    }
+    let weight = |kind: &FailureKind| requests.by_kind.get(kind).copied().unwrap_or(0.0);
+    let most = requests.by_kind.iter().max_by(|a, b| a.1.total_cmp(b.1));
+    // Two kinds that are about equally frequent must not take turns in the headline.
+    if let Some((kind, count)) = most
+        && *count > requests.prevailing.as_ref().map_or(0.0, weight) * 2.0
+    {
+        requests.prevailing = Some(*kind);
+    }
+}
+
+fn note_errors(requests: &mut Requests, message: &MessageMetrics, actors: &[Actor], tick: Tick) {
+    for error in &message.last_errors {
+        let (quote, who) = requests.quotes.entry(error.kind).or_default();
+        let is_new = seconds(error.at) >= tick.now - tick.step * 2.0 || who.is_none();
+        if is_new && quote.offer(tick.clock, &error.text) {
+            *who = Some(reference(actors, &error.actor));
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! Turns the report of other crates into panels and events.
+
+use std::cmp::Reverse;
+
+use zctor_health::Report;
+
+use crate::model::event::{Event, Kind, Level};
+use crate::model::frame::{Panel, PanelRow};
+use crate::model::health::{Check, Health, Problem, Severity};
+use crate::model::text::{NAME_BYTES, bounded};
+
+/// The most rows of a panel.
+const ROWS: usize = 100;
+
+pub(super) fn panels(report: &Report) -> Vec<Panel> {
+    let mut rows: Vec<_> = report.rows.iter().collect();
+    let mut panels = Vec::<Panel>::new();
+    for row in &rows {
+        if panels.iter().all(|panel| panel.title != row.panel.title) {
+            panels.push(Panel {
+                title: row.panel.title,
+                columns: row.panel.columns,
+                ..Panel::default()
+            });
+        }
+    }
+    rows.sort_by_key(|row| Reverse(row.severity));
+    for panel in &mut panels {
+        let mut own = rows.iter().filter(|row| row.panel.title == panel.title);
+        let shown = own.by_ref().take(ROWS).map(|row| {
+            let cells = row.cells.iter().map(|cell| bounded(cell, NAME_BYTES));
+            PanelRow {
+                severity: row.severity,
+                cells: cells.collect(),
+            }
+        });
+        panel.rows = shown.collect();
+        panel.left_out = own.count();
+    }
+    panels
+}
+
+/// Returns an event for each problem of another crate that has begun or ended. The runtime has no
+/// events for them, and the list of events is where an operator reads what happened.
+pub(super) fn events(before: &Health, after: &Health, now: f64) -> Vec<Event> {
+    fn only_in<'a>(health: &'a Health, other: &'a Health) -> impl Iterator<Item = &'a Problem> {
+        health.problems.iter().filter(|problem| {
+            let is_same = |old: &Problem| old.check == problem.check && old.text == problem.text;
+            matches!(problem.check, Check::Added(_)) && !other.problems.iter().any(is_same)
+        })
+    }
+    let event = |level, text| Event {
+        level,
+        ..Event::new(now, Kind::Reported, None, text)
+    };
+    // A problem whose count has changed has a new text, but has not ended.
+    let ended = only_in(before, after).filter(|old| {
+        let continues = |new: &Problem| new.check == old.check && new.since == old.since;
+        !after.problems.iter().any(continues)
+    });
+    let ended = ended.map(|problem| event(Level::Info, format!("resolved: {}", problem.text)));
+    let begun = only_in(after, before).map(|problem| match problem.severity {
+        Severity::Critical => event(Level::Error, problem.text.clone()),
+        _ => event(Level::Warning, problem.text.clone()),
+    });
+    ended.chain(begun).collect()
+}

@@ -1,0 +1,178 @@
+//! The troubles of the example `troubles`, in simulated time and with the default settings.
+
+#[path = "../../examples/troubles/shop.rs"]
+mod shop;
+#[path = "../../examples/troubles/traffic.rs"]
+mod traffic;
+#[path = "../../examples/troubles/trouble.rs"]
+mod trouble;
+
+use std::panic::catch_unwind;
+use std::sync::atomic::Ordering::Relaxed;
+
+use zctor::sim::Sim;
+
+use self::shop::{Conn, ConnKind, POLL, State};
+use self::trouble::{TROUBLES, Trouble};
+use super::Recorder;
+use super::process::Usage;
+use crate::Inspector;
+use crate::model::health::{Health, Severity};
+use crate::settings::Settings;
+
+struct Watched {
+    recorder: Recorder,
+    settings: Settings,
+    state: State,
+    _check: zctor_health::Registration,
+    sim: Sim,
+}
+
+impl Watched {
+    fn start(seed: u64) -> Watched {
+        let sim = Sim::builder(seed).quiet().step_limit(u64::MAX).build();
+        let settings = Inspector::builder()
+            .long_poll::<Conn>(ConnKind::Poll, POLL)
+            .0;
+        let state = State::new(sim.system());
+        let mut recorder = Recorder::new(sim.system());
+        recorder.record(sim.system(), &settings, None);
+        Watched {
+            recorder,
+            settings,
+            _check: traffic::start(sim.system(), &state),
+            state,
+            sim,
+        }
+    }
+
+    /// Lets a second pass, and takes a frame.
+    fn next(&mut self) -> &Health {
+        self.sim.advance(self.settings.interval);
+        let actors = self.sim.system().actor_count() as u64;
+        let usage = Usage {
+            memory: (30 << 20) + (actors << 16) + self.state.leaked.load(Relaxed) as u64,
+            memory_limit: Some(4 << 30),
+            cpu_seconds: 0.0,
+        };
+        self.recorder
+            .record(self.sim.system(), &self.settings, Some(usage));
+        &self.recorder.frame.health
+    }
+
+    #[track_caller]
+    fn assert_well(&mut self, seconds: u32, context: &str) {
+        for second in 0..seconds {
+            let health = self.next();
+            assert_eq!(health.problems, [], "{context}, second {second}");
+        }
+    }
+}
+
+/// Returns the parts of the headline, the severity, and the seconds within which it must appear.
+fn expected(trouble: Trouble) -> (&'static [&'static str], Severity, u32) {
+    use Severity::{Critical, Warning};
+    match trouble {
+        Trouble::Slow => (
+            &["Db is too slow", "time out", "longer than 1s"],
+            Critical,
+            15,
+        ),
+        Trouble::Impatient => (&["Db is too slow, and its callers give up"], Critical, 15),
+        Trouble::Hang => (&["db holds up"], Critical, 15),
+        Trouble::Errors => (
+            &["Db answers `Query`", "too many connections"],
+            Critical,
+            15,
+        ),
+        Trouble::Breaker => (
+            &["db failed with", "provider is down", "`Charge`"],
+            Critical,
+            15,
+        ),
+        Trouble::Deadlock => (&["was in a deadlock"], Critical, 15),
+        Trouble::Refusals => (&["Cache refuses requests", "stopped"], Critical, 15),
+        Trouble::Panics => (
+            &["Conn actors panic with “the session has no"],
+            Critical,
+            15,
+        ),
+        Trouble::Restarts => (&["cache panics with “the cache is corrupt”"], Warning, 15),
+        Trouble::DeadTree => (&["cache panicked", "is corrupt", "gave up"], Critical, 15),
+        Trouble::LongPolls => (&["Conn actors are stuck in `Watch`"], Critical, 15),
+        Trouble::MailLeak => (&["the mail of Journal grows"], Warning, 60),
+        Trouble::ActorLeak => (&["the number of Conn actors grows"], Warning, 60),
+        Trouble::MemoryLeak => (&["memory grows", "Uploads"], Warning, 60),
+        Trouble::Licence => (&["the licence expires soon"], Warning, 15),
+    }
+}
+
+fn seeds() -> std::ops::Range<u64> {
+    let factor = std::env::var("ZCTOR_LONG_TESTS").ok();
+    0..factor.and_then(|factor| factor.parse().ok()).unwrap_or(1)
+}
+
+/// Turns a trouble on, and expects its cause to be the one problem until it is turned off.
+fn plant(trouble: Trouble, seed: u64) {
+    // Events are remembered for a minute, and a dead tree has no later ones.
+    let lasts = if trouble == Trouble::DeadTree { 70 } else { 20 };
+    let (parts, severity, limit) = expected(trouble);
+    let context = format!("{trouble:?} with seed {seed}");
+    let mut shop = Watched::start(seed);
+    shop.assert_well(20, &context);
+
+    shop.state.switch.set(Some(trouble));
+    let is_named = |health: &Health| {
+        let has_text = parts.iter().all(|part| health.text.contains(part));
+        has_text && health.problem_count == 1 && health.severity >= severity
+    };
+    let mut named_after = 0;
+    for second in 1..=limit + lasts {
+        let health = shop.next();
+        if !is_named(health) {
+            named_after = second;
+            assert!(
+                second < limit,
+                "{context}, second {second}: {:#?}",
+                health.problems
+            );
+        }
+    }
+    let health = &shop.recorder.frame.health;
+    assert_eq!(health.live, trouble != Trouble::DeadTree, "{context}");
+    let problem = format!("{}\n    {}", health.text, health.problems[0].detail);
+
+    shop.state.switch.set(None);
+    let well_after = (1..=30).find(|_| shop.next().problems.is_empty());
+    let health = &shop.recorder.frame.health;
+    let well_after = well_after.unwrap_or_else(|| panic!("{context}: {:#?}", health.problems));
+    shop.assert_well(10, &context);
+    assert!(shop.recorder.frame.health.live, "{context}");
+    println!(
+        "{context}: named after {} s, well after {well_after} s\n    {problem}",
+        named_after + 1
+    );
+}
+
+#[test]
+fn each_trouble_is_named_by_its_cause_until_it_ends() {
+    let cases = seeds().flat_map(|seed| TROUBLES.map(|(trouble, ..)| (trouble, seed)));
+    // Each case runs even if an earlier one fails, because a change of a rule affects several.
+    let failed = cases.filter(|&(trouble, seed)| catch_unwind(|| plant(trouble, seed)).is_err());
+    assert_eq!(failed.collect::<Vec<_>>(), []);
+}
+
+#[test]
+fn ten_minutes_of_bursty_traffic_raise_no_alarm() {
+    for seed in seeds() {
+        let mut shop = Watched::start(seed);
+        shop.assert_well(600, &format!("seed {seed}"));
+        let totals = &shop.recorder.frame.totals;
+        let failures = totals.requests.failures.unwrap().total();
+        // The traffic did have drops, and requests that failed with their connections.
+        assert!(
+            totals.handled > 10_000 && totals.lost > 1000 && failures > 100,
+            "{failures} failures, {totals:?}"
+        );
+    }
+}
