@@ -9,11 +9,11 @@ use crate::error::ServeError;
 use crate::inspector::Inspector;
 use crate::settings::{Settings, Token};
 
-/// Starts an inspector for `system` at a loopback address, on a thread of its own.
+/// Starts an inspector for `system` at a loopback address, on a dedicated thread.
 ///
-/// It runs until the system ends, also if the result is dropped, and does not keep the system
-/// running. Port 0 takes a free port: see [`Inspector::url`]. [`Inspector::builder`] has the
-/// settings.
+/// The inspector runs until the system ends, even if the result is dropped, and does not keep the
+/// system running. With port 0 it takes a free port, which [`Inspector::url`] returns. To change
+/// its settings, use [`Inspector::builder`].
 ///
 /// ```
 /// # use zctor::{Metrics, System};
@@ -26,12 +26,12 @@ use crate::settings::{Settings, Token};
 /// # Errors
 ///
 /// Fails if the address is invalid, in use or not a loopback address, or if the system has ended
-/// or has an inspector.
+/// or already has an inspector.
 pub fn serve(system: &System, address: impl ToSocketAddrs) -> Result<Inspector, ServeError> {
     Inspector::builder().serve(system, address)
 }
 
-/// The settings of an inspector. Each duration is between 10 ms and an hour.
+/// The settings of an inspector. Each duration must be between 10 ms and an hour.
 ///
 /// ```
 /// # use zctor_inspector::Inspector;
@@ -43,7 +43,7 @@ pub fn serve(system: &System, address: impl ToSocketAddrs) -> Result<Inspector, 
 /// # system.shutdown().wait() }
 /// ```
 #[derive(Clone, Debug, Default)]
-#[must_use = "the inspector starts with `serve`"]
+#[must_use = "the inspector starts with `serve` or `start`"]
 pub struct Builder(pub(crate) Settings);
 
 impl Inspector {
@@ -54,17 +54,28 @@ impl Inspector {
 }
 
 impl Builder {
-    /// Requires a token for all data: 16 to 256 letters, digits or `._~-`. An address that is not
-    /// a loopback address needs one.
+    /// Requires clients to send a token of 16 to 256 letters, digits or `._~-`. Only the empty page,
+    /// `/healthz` and `/readyz` are served without it. To listen on an address other than loopback,
+    /// you must set a token.
     pub fn token(mut self, token: impl AsRef<str>) -> Self {
         self.0.token = Some(Token::new(token.as_ref()));
         self
     }
 
     /// Accepts one more name in the `Host` header, on any port. `localhost` and loopback addresses
-    /// are always accepted, and with a token every IP address.
+    /// are always accepted, and with a token so is every IP address. Other names are refused,
+    /// because another site could point its own name at your machine (DNS rebinding).
     pub fn allow_host(mut self, name: impl Into<String>) -> Self {
         self.0.hosts.push(name.into());
+        self
+    }
+
+    /// Serves each path under `prefix` too, for a proxy that passes its prefix on. With
+    /// `"/inspector"`, for example, `/inspector/api/live` is answered like `/api/live`.
+    ///
+    /// You do not need this with axum's `nest_service`, which removes the prefix.
+    pub fn path_prefix(mut self, prefix: impl Into<String>) -> Self {
+        self.0.path_prefix = prefix.into();
         self
     }
 
@@ -74,28 +85,29 @@ impl Builder {
         self
     }
 
-    /// Sets the time between two frames, of which 300 are kept. The default is a second.
+    /// Sets the time between two frames. A frame is a record of the whole system with the results of
+    /// the checks, and the last 300 are kept. The default is one second.
     pub fn interval(mut self, interval: Duration) -> Self {
         self.0.interval = interval;
         self
     }
 
-    /// Sets the time after which the checks report a handler, a waiting message, a full mailbox or
-    /// a circle of waits. The default is 5 seconds.
+    /// Sets how long a handler may run, a message may wait, a mailbox may be full, or actors may wait
+    /// for each other in a cycle, before the checks report a problem. The default is 5 seconds.
     pub fn stuck_after(mut self, limit: Duration) -> Self {
         self.0.stuck_after = limit;
         self
     }
 
-    /// Sets the most bytes of the kept frames: at least 4 MiB. The default of 16 MiB holds some 250
-    /// actors a frame.
+    /// Sets the memory for the kept frames, which must be at least 4 MiB. With the default of 16 MiB,
+    /// each older frame keeps about 250 actors.
     pub fn history_bytes(mut self, bytes: usize) -> Self {
         self.0.history_bytes = bytes;
         self
     }
 
-    /// Sets the time in which a client must send a request, or read a frame of an answer. The
-    /// default is 15 seconds.
+    /// Sets the time in which a client of the inspector's own port must send a request, or read the
+    /// next part of an answer. A slower client is disconnected. The default is 15 seconds.
     pub fn client_timeout(mut self, limit: Duration) -> Self {
         self.0.client_timeout = limit;
         self
@@ -111,10 +123,7 @@ impl Builder {
         system: &System,
         address: impl ToSocketAddrs,
     ) -> Result<Inspector, ServeError> {
-        self.0.validate()?;
-        if system.has_ended() {
-            return Err(ServeError::SystemEnded);
-        }
+        self.validate(system)?;
         let addresses: Vec<_> = address
             .to_socket_addrs()
             .map_err(ServeError::InvalidAddress)?
@@ -125,6 +134,25 @@ impl Builder {
         if let (Some(address), None) = (public, &self.0.token) {
             return Err(ServeError::TokenRequired(*address));
         }
-        Inspector::start(system, self.0, &addresses)
+        Inspector::start(system, self.0, Some(&addresses))
+    }
+
+    /// Starts an inspector that opens no port. Mount its [`service`](Inspector::service) in your own
+    /// HTTP server, or read only its [`health`](Inspector::health).
+    ///
+    /// # Errors
+    ///
+    /// Fails if a setting is invalid, or if the system has ended or already has an inspector.
+    pub fn start(self, system: &System) -> Result<Inspector, ServeError> {
+        self.validate(system)?;
+        Inspector::start(system, self.0, None)
+    }
+
+    fn validate(&self, system: &System) -> Result<(), ServeError> {
+        self.0.validate()?;
+        if system.has_ended() {
+            return Err(ServeError::SystemEnded);
+        }
+        Ok(())
     }
 }

@@ -6,7 +6,7 @@ use std::{fmt, io};
 /// The reason why an inspector did not start. The system is not affected.
 #[non_exhaustive]
 pub enum ServeError {
-    /// The address is no `host:port`, or its host is unknown.
+    /// The address does not have the form `host:port`, or its host is unknown.
     InvalidAddress(io::Error),
     /// The address is not a loopback address, and no token is set.
     TokenRequired(SocketAddr),
@@ -17,14 +17,14 @@ pub enum ServeError {
     /// A setting of the [`Builder`](crate::Builder) is outside its limits.
     #[non_exhaustive]
     InvalidSetting {
-        /// The name of its method.
+        /// The name of the builder's method.
         setting: &'static str,
-        /// The values that it takes.
+        /// The values that the method accepts.
         expected: &'static str,
     },
     /// The system has shut down.
     SystemEnded,
-    /// The system has an inspector already, at this address.
+    /// The system already has an inspector, with this [address](crate::Inspector::address).
     AlreadyInspected(SocketAddr),
     /// The inspector's thread could not be started.
     Thread(io::Error),
@@ -50,6 +50,9 @@ impl fmt::Display for ServeError {
                 write!(f, "`{setting}` must be {expected}")
             }
             Self::SystemEnded => f.write_str("the system has shut down"),
+            Self::AlreadyInspected(address) if address.port() == 0 => {
+                f.write_str("the system has one without a port; use it, or stop it first")
+            }
             Self::AlreadyInspected(address) => write!(
                 f,
                 "the system has one at http://{address}/; use it, or stop it first"

@@ -1,27 +1,31 @@
 //! The thread of an inspector, from its start to its end.
 
 use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, PoisonError, Weak, mpsc};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use tokio::sync::Notify;
-use tokio::sync::mpsc::{Receiver, channel};
+use tokio::sync::mpsc::{Receiver, UnboundedReceiver, channel};
 use tokio::task::LocalSet;
 use tokio::time::{Instant, timeout, timeout_at};
 use zctor::System;
 
 use crate::error::ServeError;
-use crate::http::{self, Server};
+use crate::health::Health;
+use crate::http::{self, Call, InspectorService, Server};
 use crate::nodes::{Membership, Nodes, READS, Read, Reader};
 use crate::settings::Settings;
+use crate::verdict::{Stale, Verdict};
 
 /// The time for which clients can still learn that the system has ended.
 const LINGER: Duration = Duration::from_secs(3);
 /// The longest time until the end of the system is noticed.
 const POLL: Duration = Duration::from_millis(250);
+/// The address of an inspector that does not listen.
+const NO_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
 
 /// The inspectors of this process. Each entry lives as long as its thread.
 static RUNNING: Mutex<Vec<Weak<Running>>> = Mutex::new(Vec::new());
@@ -31,17 +35,38 @@ struct Running {
     address: SocketAddr,
     stop: Notify,
     cluster: Membership,
+    verdict: Arc<Verdict>,
 }
 
-/// A running inspector: see [`serve`](crate::serve).
+/// The ways by which requests reach the thread.
+struct Entrances {
+    listener: Option<TcpListener>,
+    calls: UnboundedReceiver<Call>,
+    reads: Receiver<Read>,
+}
+
+/// Returns the verdict of the inspector of `system`, if one is running.
+pub(crate) fn verdict_of(system: &System) -> Option<Arc<Verdict>> {
+    let all = RUNNING
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .clone();
+    let mut all = all.iter().filter_map(Weak::upgrade);
+    let own = all.find(|running| running.system.is_same(system))?;
+    // An inspector is listed before it has taken its first frame.
+    (own.verdict.staleness() != Some(Stale::Stopped)).then(|| Arc::clone(&own.verdict))
+}
+
+/// A running inspector: see [`serve`](crate::serve) and [`Builder::start`](crate::Builder::start).
 ///
-/// Dropping it does not stop the inspector. It stops with [`stop`](Inspector::stop), or three
-/// seconds after its system has ended.
+/// Dropping this value does not stop the inspector. The inspector stops when you call
+/// [`stop`](Inspector::stop), or three seconds after its system has ended.
 #[derive(Debug)]
 pub struct Inspector {
     address: SocketAddr,
     running: Weak<Running>,
     reader: Reader,
+    service: InspectorService,
     thread: JoinHandle<()>,
 }
 
@@ -50,7 +75,7 @@ impl Inspector {
     pub(crate) fn start(
         system: &System,
         settings: Settings,
-        addresses: &[SocketAddr],
+        addresses: Option<&[SocketAddr]>,
     ) -> Result<Inspector, ServeError> {
         let mut all = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|entry| entry.strong_count() > 0);
@@ -58,23 +83,30 @@ impl Inspector {
         if let Some(other) = others.find(|other| other.system.is_same(system)) {
             return Err(ServeError::AlreadyInspected(other.address));
         }
-        let (listener, address) = bind(addresses)?;
+        let (listener, address) = addresses.map(bind).transpose()?.unzip();
+        let address = address.unwrap_or(NO_ADDRESS);
+        let verdict = Arc::new(Verdict::new(system));
         let entry = Arc::new(Running {
             system: system.unowned(),
             address,
             stop: Notify::new(),
             cluster: Membership::default(),
+            verdict: Arc::clone(&verdict),
         });
         let running = Arc::downgrade(&entry);
         all.push(Weak::clone(&running));
         drop(all);
 
         let (reader, reads) = channel(READS);
+        let (service, calls) = InspectorService::new(settings.clone(), verdict);
+        let entrances = Entrances {
+            listener,
+            calls,
+            reads,
+        };
         let (report, started) = mpsc::channel();
         let body = move || {
-            if let Err(error) = run(&entry, settings, listener, reads, || {
-                drop(report.send(Ok(())))
-            }) {
+            if let Err(error) = run(&entry, settings, entrances, || drop(report.send(Ok(())))) {
                 let _ = report.send(Err(error));
             }
         };
@@ -89,20 +121,56 @@ impl Inspector {
             address,
             running,
             reader: Reader(reader),
+            service,
             thread,
         })
     }
 
-    /// Returns the address at which it listens.
+    /// Returns the result of the checks in the newest frame, which is normally less than a second
+    /// old. The call does not wait for the inspector's thread, so an async handler can make it.
+    ///
+    /// ```
+    /// use zctor_inspector::{Inspector, Severity};
+    ///
+    /// # fn main() -> zctor::Result<()> {
+    /// # let system = zctor::System::new()?;
+    /// let inspector = Inspector::builder().start(&system)?;
+    /// let health = inspector.health();
+    /// if health.severity == Severity::Critical {
+    ///     eprintln!("{}", health.text);
+    /// }
+    /// # system.shutdown().wait() }
+    /// ```
+    ///
+    /// To call this from several places, give each a [`service`](Inspector::service), which can be
+    /// cloned and has the same method.
+    #[must_use]
+    pub fn health(&self) -> Health {
+        self.service.health()
+    }
+
+    /// Returns a tower service that answers the same paths as the inspector's own port. See
+    /// [`InspectorService`] for how to mount it.
+    #[must_use]
+    pub fn service(&self) -> InspectorService {
+        self.service.clone()
+    }
+
+    /// Returns the address at which the inspector listens, or `0.0.0.0:0` if it was
+    /// [started without a port](crate::Builder::start).
     #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Returns the address of the page, such as `http://127.0.0.1:7070/`. It has no token, so it
-    /// can be logged; a browser takes one behind it as `#token=…`.
+    /// Returns the URL of the page, such as `http://127.0.0.1:7070/`, or an empty string if the
+    /// inspector has no port. The URL does not contain the token, so you can log it. In a browser,
+    /// append the token as `#token=…`.
     #[must_use]
     pub fn url(&self) -> String {
+        if self.address == NO_ADDRESS {
+            return String::new();
+        }
         let mut address = self.address;
         if address.ip().is_unspecified() {
             address.set_ip(match address {
@@ -135,7 +203,8 @@ impl Inspector {
     }
 
     /// Closes the port and all connections, and waits for the thread. Actors that were paused
-    /// through this inspector resume.
+    /// through this inspector resume. From then on its [services](Inspector::service) refuse
+    /// requests, and their probes fail.
     pub fn stop(self) {
         if let Some(running) = self.running.upgrade() {
             running.stop.notify_one();
@@ -148,8 +217,7 @@ impl Inspector {
 fn run(
     running: &Running,
     settings: Settings,
-    listener: TcpListener,
-    reads: Receiver<Read>,
+    entrances: Entrances,
     started: impl FnOnce(),
 ) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -159,14 +227,19 @@ fn run(
         .build()?;
     let tasks = LocalSet::new();
     tasks.block_on(&runtime, async {
-        let listener = tokio::net::TcpListener::from_std(listener)?;
+        let listener = entrances.listener.map(tokio::net::TcpListener::from_std);
+        let listener = listener.transpose()?;
         let server = Rc::new(Server::new(
             running.system.unowned(),
             settings,
             running.cluster.clone(),
+            Arc::clone(&running.verdict),
         ));
-        tasks.spawn_local(http::accept(listener, Rc::clone(&server)));
-        tasks.spawn_local(http::answer_nodes(reads, Rc::clone(&server)));
+        if let Some(listener) = listener {
+            tasks.spawn_local(http::accept(listener, Rc::clone(&server)));
+        }
+        tasks.spawn_local(http::answer_calls(entrances.calls, Rc::clone(&server)));
+        tasks.spawn_local(http::answer_nodes(entrances.reads, Rc::clone(&server)));
         started();
         take_frames(&server, running).await;
         Ok(())
@@ -174,8 +247,7 @@ fn run(
 }
 
 async fn take_frames(server: &Server, running: &Running) {
-    let interval = server.settings.interval;
-    let mut due = Instant::now() + interval;
+    let mut due = Instant::now() + server.settings.interval;
     while timeout_at(due.min(Instant::now() + POLL), running.stop.notified())
         .await
         .is_err()
@@ -187,9 +259,7 @@ async fn take_frames(server: &Server, running: &Running) {
             return;
         }
         if begun >= due {
-            server.take_frame(false);
-            // With very many actors frames come less often, and take a fifth of a core at most.
-            due = begun + interval.max(begun.elapsed() * 5);
+            due = begun + server.take_frame(false);
         }
     }
 }

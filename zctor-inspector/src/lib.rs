@@ -8,12 +8,20 @@
 //! # system.shutdown().wait() }
 //! ```
 //!
-//! The first line of the page says that all is well, or names the actor that is the cause of a
-//! problem. Below are the supervision tree, rates, latencies and events of the last five minutes.
+//! The first line of the page says that all is well, or names the cause of a problem. Below it are
+//! the supervision tree, and the rates, latencies and events of the last five minutes.
 //!
-//! [`serve`] listens only on loopback and changes nothing in the system. [`Builder`] adds a token
-//! and controls, and [`json`] shows states through serde. The manual is `docs/inspector.md` of
-//! zctor, and `docs/inspector-api.md` has the JSON.
+//! | to | use |
+//! |---|---|
+//! | look at a system on your own machine | [`serve`], which listens only on loopback |
+//! | listen on another address, or let clients stop actors | [`Builder`] |
+//! | mount the page in your own router, behind your authentication | [`InspectorService`] |
+//! | act on the result of the checks | [`Inspector::health`], or `/api/health` |
+//! | answer the probes of Kubernetes | `/healthz` and `/readyz` |
+//! | export to Prometheus | `/metrics`, or [`prometheus_text`] |
+//! | show the state of an actor through serde | [`json`] |
+//!
+//! The manual begins at `docs/inspector.md` in zctor's repository.
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs, missing_debug_implementations)]
@@ -23,6 +31,7 @@ mod checks;
 mod declare;
 mod error;
 mod export;
+mod health;
 mod http;
 mod inspector;
 mod model;
@@ -32,11 +41,21 @@ mod page;
 mod record;
 mod serde_state;
 mod settings;
+mod verdict;
 
 pub use builder::{Builder, serve};
 pub use error::ServeError;
 #[cfg(feature = "metrics")]
 pub use export::{MetricsPublisher, publish_metrics};
 pub use export::{prometheus_text, prometheus_text_by_actor};
+pub use health::{Health, HealthProblem};
+pub use http::InspectorService;
 pub use inspector::Inspector;
 pub use serde_state::json;
+pub use zctor_health::Severity;
+
+/// The programs in the manual, as doc tests.
+#[cfg(doctest)]
+#[doc = include_str!("../../docs/health.md")]
+#[doc = include_str!("../../docs/inspector-access.md")]
+struct Manual;

@@ -13,6 +13,7 @@ use crate::error::ServeError;
 pub(crate) struct Settings {
     pub(crate) token: Option<Token>,
     pub(crate) hosts: Vec<String>,
+    pub(crate) path_prefix: String,
     pub(crate) controls: bool,
     pub(crate) interval: Duration,
     pub(crate) stuck_after: Duration,
@@ -33,6 +34,7 @@ impl Default for Settings {
         Settings {
             token: None,
             hosts: Vec::new(),
+            path_prefix: "/".to_owned(),
             controls: false,
             interval: Duration::from_secs(1),
             stuck_after: Duration::from_secs(5),
@@ -57,6 +59,11 @@ impl Settings {
                 self.hosts.iter().all(is_host),
                 "allow_host",
                 "a host name without scheme, port or wildcard",
+            ),
+            (
+                self.path_prefix.starts_with('/') && is_made_of(&self.path_prefix, b"/._~-%"),
+                "path_prefix",
+                "a path such as \"/inspector\"",
             ),
             (
                 times.contains(&self.interval),

@@ -3,7 +3,7 @@
 //! The facade's histograms take single observations, and replaying those would cost the recorder
 //! time and memory for each message. So buckets are counters, with the names of the text format.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::io;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread::{self, JoinHandle};
@@ -14,7 +14,6 @@ use zctor::System;
 
 use super::family::{Kind, Labels, Number};
 use super::reading::Reading;
-use super::table::GENERAL;
 
 const SHORTEST_PERIOD: Duration = Duration::from_millis(10);
 
@@ -22,8 +21,9 @@ const SHORTEST_PERIOD: Duration = Duration::from_millis(10);
 /// `period` (10 ms at least), and a last time when the publisher is dropped or the system has ended.
 ///
 /// The series are those of [`prometheus_text`](crate::prometheus_text), with the system's name in
-/// the label `system`. The facade's counters are integers, so sums of seconds are gauges. This
-/// needs no running inspector, and does not keep the system running.
+/// the label `system`. The facade's counters are integers, so sums of seconds are gauges. Only
+/// the results of the checks need a running inspector. The publisher does not keep the system
+/// running.
 ///
 /// # Errors
 ///
@@ -59,7 +59,8 @@ pub fn publish_metrics(system: &System, period: Duration) -> io::Result<MetricsP
     })
 }
 
-/// The guard that [`publish_metrics`] returns. Its drop waits for the last copy.
+/// The guard that [`publish_metrics`] returns. Dropping it copies the metrics a last time, and
+/// waits for that copy.
 #[derive(Debug)]
 #[must_use = "publishing ends when the publisher is dropped"]
 pub struct MetricsPublisher {
@@ -77,43 +78,52 @@ impl Drop for MetricsPublisher {
     }
 }
 
-type Gauges = HashSet<(String, Labels)>;
+/// The gauges of a reading, each with the value that it gets when its series disappears.
+type Gauges = HashMap<(String, Labels), f64>;
 
 /// Copies one reading, and returns the gauges that it has.
 fn publish(system: &System, earlier: &Gauges) -> Gauges {
     let reading = Reading::of(system);
     let mut gauges = Gauges::new();
-    for family in GENERAL {
+    for metric in reading.export(&[]) {
         // Described each time, since the recorder may be installed after the first copy.
         let mut described = HashSet::new();
-        for sample in family.samples(&reading) {
-            let name = format!("{}{}", family.name, sample.suffix);
-            let help = described
-                .insert(sample.suffix)
-                .then(|| family.help(&reading));
-            let mut labels = sample.labels;
-            labels.push(("system", reading.snapshot.name.clone()));
-            let value = match sample.number {
-                Number::Count(count) if family.kind != Kind::Gauge => {
-                    if let Some(help) = help {
-                        describe_counter!(name.clone(), help);
-                    }
-                    counter!(name, &labels).absolute(count);
-                    continue;
-                }
-                Number::Count(count) => count as f64,
-                Number::Seconds(seconds) => seconds,
+        for sample in metric.samples {
+            let name = format!("{}{}", metric.name, sample.suffix);
+            let help = described.insert(sample.suffix).then(|| metric.help.clone());
+            let labels = with_system(sample.labels, &reading.snapshot.name);
+            let (value, count) = match sample.number {
+                Number::Count(count) => (count as f64, Some(count)),
+                Number::Real { value, is_whole } => (value, is_whole.then_some(value as u64)),
             };
-            if let Some(help) = help {
-                describe_gauge!(name.clone(), help);
+            if let Some(count) = count.filter(|_| metric.kind != Kind::Gauge) {
+                if let Some(help) = help {
+                    describe_counter!(name.clone(), help);
+                }
+                counter!(name, &labels).absolute(count);
+            } else {
+                if let Some(help) = help {
+                    describe_gauge!(name.clone(), help);
+                }
+                gauge!(name.clone(), &labels).set(value);
+                gauges.insert((name, labels), metric.when_gone);
             }
-            gauge!(name.clone(), &labels).set(value);
-            gauges.insert((name, labels));
         }
     }
     // The facade cannot remove a series, and a recorder would repeat its last value.
-    for (name, labels) in earlier.difference(&gauges) {
-        gauge!(name.clone(), labels).set(0.0);
+    for (series @ (name, labels), when_gone) in earlier {
+        if !gauges.contains_key(series) {
+            gauge!(name.clone(), labels).set(*when_gone);
+        }
     }
     gauges
+}
+
+/// Adds the label `system`, and renames another crate's label of that name.
+fn with_system(mut labels: Labels, system: &str) -> Labels {
+    if let Some((name, _)) = labels.iter_mut().find(|(name, _)| *name == "system") {
+        *name = "exported_system";
+    }
+    labels.push(("system", system.to_owned()));
+    labels
 }

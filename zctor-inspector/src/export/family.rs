@@ -23,7 +23,22 @@ pub(super) struct Family {
     help: &'static str,
     /// True if the values are estimates in a system with `Metrics::Sampled`.
     sampled: bool,
+    is_optional: bool,
+    when_gone: f64,
     read: fn(&Reading) -> Series,
+}
+
+/// A metric with its present samples.
+pub(super) struct Metric {
+    pub name: String,
+    pub kind: Kind,
+    pub help: String,
+    /// True if the text has the help even without a sample, because the help says what is missing.
+    pub is_optional: bool,
+    /// The value that a gauge gets in the facade when its series disappears.
+    #[cfg_attr(not(feature = "metrics"), expect(dead_code))]
+    pub when_gone: f64,
+    pub samples: Vec<Sample>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -51,7 +66,12 @@ pub(super) struct Sample {
 #[derive(Clone, Copy)]
 pub(super) enum Number {
     Count(u64),
-    Seconds(f64),
+    Real {
+        value: f64,
+        /// True if the facade may cut the fraction off, to have a counter.
+        #[cfg_attr(not(feature = "metrics"), expect(dead_code))]
+        is_whole: bool,
+    },
 }
 
 impl Family {
@@ -66,6 +86,8 @@ impl Family {
             kind,
             help,
             sampled: false,
+            is_optional: false,
+            when_gone: 0.0,
             read,
         }
     }
@@ -78,7 +100,31 @@ impl Family {
         }
     }
 
-    pub fn help(&self, reading: &Reading) -> String {
+    /// Marks a metric that needs more than the system: see [`Metric::is_optional`].
+    pub const fn optional(self) -> Family {
+        Family {
+            is_optional: true,
+            ..self
+        }
+    }
+
+    /// Sets [`Metric::when_gone`], for a gauge whose 0 means that all is well.
+    pub const fn when_gone(self, when_gone: f64) -> Family {
+        Family { when_gone, ..self }
+    }
+
+    pub fn metric(&self, reading: &Reading) -> Metric {
+        Metric {
+            name: self.name.to_owned(),
+            kind: self.kind,
+            help: self.help(reading),
+            is_optional: self.is_optional,
+            when_gone: self.when_gone,
+            samples: self.samples(reading),
+        }
+    }
+
+    fn help(&self, reading: &Reading) -> String {
         if self.sampled && reading.is_sampled() {
             format!("{} Sampled: an estimate.", self.help)
         } else {
@@ -90,7 +136,7 @@ impl Family {
     ///
     /// Series with equal labels are added up: two enums may have one name, and Prometheus
     /// discards duplicates.
-    pub fn samples(&self, reading: &Reading) -> Vec<Sample> {
+    fn samples(&self, reading: &Reading) -> Vec<Sample> {
         let mut series = BTreeMap::<Labels, Value>::new();
         for (labels, value) in (self.read)(reading) {
             series
@@ -140,7 +186,10 @@ impl Sample {
         Sample {
             suffix,
             labels,
-            number: Number::Seconds(time.as_secs_f64()),
+            number: Number::Real {
+                value: time.as_secs_f64(),
+                is_whole: false,
+            },
         }
     }
 }

@@ -1,15 +1,17 @@
 //! Metrics for other tools: Prometheus text, and the `metrics` facade.
 //!
-//! `reading` reads a system once. `table` defines each metric as a function of that reading, and
-//! `family` turns a metric into samples. `text` and `facade` only write samples, so both have the
-//! same names and values.
+//! `reading` reads a system once. `table` and `verdict` define each metric as a function of that
+//! reading, `family` turns a metric into samples, and `added` has the metrics of other crates.
+//! `text` and `facade` only write samples, so both have the same names and values.
 
+mod added;
 #[cfg(feature = "metrics")]
 mod facade;
 mod family;
 mod reading;
 mod table;
 mod text;
+mod verdict;
 
 #[cfg(feature = "metrics")]
 pub use facade::{MetricsPublisher, publish_metrics};

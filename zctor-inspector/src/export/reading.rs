@@ -5,6 +5,14 @@ use std::time::Duration;
 
 use zctor::observe::{ActorSnapshot, Snapshot, SystemMetrics};
 use zctor::{CircuitState, Metrics, System};
+use zctor_health::Report;
+
+use super::added;
+use super::family::{Family, Metric};
+use super::table::GENERAL;
+use super::verdict::VERDICT;
+use crate::health::Health;
+use crate::inspector::verdict_of;
 
 /// The input of all metrics.
 pub(super) struct Reading {
@@ -13,6 +21,9 @@ pub(super) struct Reading {
     pub metrics: Option<SystemMetrics>,
     /// By the name of the protocol.
     pub live: BTreeMap<&'static str, Live>,
+    /// `None` if the system has no running inspector.
+    pub health: Option<Health>,
+    pub report: Report,
 }
 
 /// Sums over the live actors of a protocol.
@@ -48,11 +59,21 @@ impl Reading {
                 .filter(|(_, state)| *state == CircuitState::Open);
             sums.open_breakers += open.count() as u64;
         }
+        let report = zctor_health::collect(system);
         Reading {
             snapshot,
             metrics,
             live,
+            health: verdict_of(system).map(|verdict| verdict.health_with(report.is_starting)),
+            report,
         }
+    }
+
+    /// Returns the general metrics, those in `more`, and those of other crates.
+    pub fn export(&self, more: &'static [Family]) -> impl Iterator<Item = Metric> {
+        let own = GENERAL.iter().chain(VERDICT).chain(more);
+        own.map(|family| family.metric(self))
+            .chain(added::metrics(&self.report.samples))
     }
 
     pub fn is_sampled(&self) -> bool {

@@ -1,7 +1,7 @@
-//! The table of all metrics. Tests compare it with docs/prometheus.md and the Grafana dashboard.
+//! The table of the system's metrics. Tests compare it with docs/prometheus.md and the Grafana dashboard.
 
 use zctor::observe::{
-    ActorSnapshot, MessageMetrics, ProtocolMetrics, SystemMetrics, WorkerMetrics,
+    ActorSnapshot, FailureKind, MessageMetrics, ProtocolMetrics, SystemMetrics, WorkerMetrics,
 };
 
 use super::family::Kind::{Counter, Gauge, Histogram};
@@ -86,6 +86,30 @@ pub(super) const GENERAL: &[Family] = &[
         "zctor_messages_returned_total",
         "Messages that were refused and returned to their senders.",
         |reading| of_protocols(reading, |protocol| Count(protocol.returned)),
+    ),
+    Family::new(
+        Counter,
+        "zctor_messages_overflowed_total",
+        "Messages that the overflow policy of a full mailbox dropped. They also count as dropped.",
+        |reading| of_messages(reading, |message| Count(message.overflowed)),
+    ),
+    Family::new(
+        Counter,
+        "zctor_messages_forwarded_total",
+        "Messages that were passed to another node or to a replica group.",
+        |reading| of_messages(reading, |message| Count(message.forwarded)),
+    ),
+    Family::new(
+        Counter,
+        "zctor_requests_failed_total",
+        "Requests that failed, as their callers saw it.",
+        failed_requests,
+    ),
+    Family::new(
+        Counter,
+        "zctor_requests_skipped_total",
+        "Asks whose handlers did not run because the caller had gone. They also count as handled.",
+        |reading| of_messages(reading, |message| Count(message.skipped)),
     ),
     Family::new(
         Histogram,
@@ -197,6 +221,21 @@ fn dropped(reading: &Reading) -> Series {
             .sum();
         let rest = Count(protocol.dropped.saturating_sub(known));
         series.push((message_labels(protocol, "(unknown)"), rest));
+    }
+    series
+}
+
+/// Returns each kind even while it is 0, because `rate` misses the first increase of a new series.
+fn failed_requests(reading: &Reading) -> Series {
+    let mut series = Series::new();
+    for protocol in protocols(reading) {
+        for message in &protocol.messages {
+            series.extend(FailureKind::ALL.iter().map(|&kind| {
+                let mut labels = message_labels(protocol, message.name);
+                labels.push(("kind", kind.name().to_owned()));
+                (labels, Count(message.failures.of(kind)))
+            }));
+        }
     }
     series
 }

@@ -4,15 +4,16 @@ use std::fmt::{self, Write};
 
 use zctor::System;
 
-use super::family::{Family, Kind, Number, Sample};
+use super::family::{Family, Kind, Metric, Number, Sample};
 use super::reading::Reading;
-use super::table::{BY_ACTOR, GENERAL};
+use super::table::BY_ACTOR;
 
 /// Returns the metrics of a system in Prometheus's text format, by protocol and variant.
 ///
-/// The inspector serves this text at `/metrics`. A server of your own sends it with the content
-/// type `text/plain; version=0.0.4; charset=utf-8`. If the system's metrics are off, the text has
-/// only its actors, mail and open breakers.
+/// The inspector serves this text at `/metrics`. To serve it yourself, send it with the content type
+/// `text/plain; version=0.0.4; charset=utf-8`. The text includes the series that other crates report
+/// through `zctor-health`, and the results of the checks if the system has a running inspector. If
+/// the system's metrics are off, the text has no counters or times of messages.
 ///
 /// ```
 /// use zctor::{Metrics, System};
@@ -25,7 +26,7 @@ use super::table::{BY_ACTOR, GENERAL};
 /// ```
 #[must_use]
 pub fn prometheus_text(system: &System) -> String {
-    text(system, GENERAL)
+    text(system, &[])
 }
 
 /// Like [`prometheus_text`], but with up to six more series for each live actor.
@@ -34,61 +35,67 @@ pub fn prometheus_text(system: &System) -> String {
 /// live long. The inspector serves this text at `/metrics?by=actor`.
 #[must_use]
 pub fn prometheus_text_by_actor(system: &System) -> String {
-    text(system, GENERAL.iter().chain(BY_ACTOR))
+    text(system, BY_ACTOR)
 }
 
-fn text(system: &System, families: impl IntoIterator<Item = &'static Family>) -> String {
-    let reading = Reading::of(system);
+fn text(system: &System, more: &'static [Family]) -> String {
     let mut text = String::new();
-    for family in families {
-        write_family(&mut text, family, &reading).expect("a String accepts all writes");
+    for metric in Reading::of(system).export(more) {
+        write_metric(&mut text, &metric).expect("a String accepts all writes");
     }
     text
 }
 
-fn write_family(text: &mut String, family: &Family, reading: &Reading) -> fmt::Result {
-    let samples = family.samples(reading);
-    if samples.is_empty() {
+fn write_metric(text: &mut String, metric: &Metric) -> fmt::Result {
+    if metric.samples.is_empty() && !metric.is_optional {
         return Ok(());
     }
-    let kind = match family.kind {
+    let kind = match metric.kind {
         Kind::Counter => "counter",
         Kind::Gauge => "gauge",
         Kind::Histogram => "histogram",
     };
-    writeln!(text, "# HELP {} {}", family.name, family.help(reading))?;
-    writeln!(text, "# TYPE {} {kind}", family.name)?;
-    samples
-        .iter()
-        .try_for_each(|sample| write_sample(text, family.name, sample))
+    write!(text, "# HELP {} ", metric.name)?;
+    push_escaped(text, &metric.help, "\"");
+    writeln!(text, "\n# TYPE {} {kind}", metric.name)?;
+    let mut samples = metric.samples.iter();
+    samples.try_for_each(|sample| write_sample(text, &metric.name, sample))
 }
 
 fn write_sample(text: &mut String, name: &str, sample: &Sample) -> fmt::Result {
     write!(text, "{name}{}", sample.suffix)?;
     for (index, (label, value)) in sample.labels.iter().enumerate() {
-        write!(text, "{}{label}=", if index == 0 { '{' } else { ',' })?;
-        push_quoted(text, value);
+        write!(text, "{}{label}=\"", if index == 0 { '{' } else { ',' })?;
+        push_escaped(text, value, r#"\""#);
+        text.push('"');
     }
     if !sample.labels.is_empty() {
         text.push('}');
     }
     match sample.number {
         Number::Count(count) => writeln!(text, " {count}"),
-        Number::Seconds(seconds) => writeln!(text, " {seconds}"),
+        Number::Real {
+            value: f64::INFINITY,
+            ..
+        } => writeln!(text, " +Inf"),
+        Number::Real {
+            value: f64::NEG_INFINITY,
+            ..
+        } => writeln!(text, " -Inf"),
+        Number::Real { value, .. } => writeln!(text, " {value}"),
     }
 }
 
-fn push_quoted(text: &mut String, value: &str) {
-    text.push('"');
+/// Writes `quote` for each quotation mark, which the format escapes in a label but not in a help.
+fn push_escaped(text: &mut String, value: &str, quote: &str) {
     for character in value.chars() {
         match character {
             '\\' => text.push_str(r"\\"),
-            '"' => text.push_str(r#"\""#),
+            '"' => text.push_str(quote),
             '\n' => text.push_str(r"\n"),
             // The format has no escape for these, and `curl` prints the text to a terminal.
             control if control.is_control() => text.push(char::REPLACEMENT_CHARACTER),
             other => text.push(other),
         }
     }
-    text.push('"');
 }

@@ -1,8 +1,10 @@
 //! Responses and refusals.
 
 use std::collections::VecDeque;
+use std::convert::Infallible;
+use std::task::{Context, Poll, ready};
 
-use hyper::body::Bytes;
+use hyper::body::{Bytes, Frame, SizeHint};
 use hyper::header::{self, HeaderValue};
 use hyper::{Response, StatusCode};
 use serde::Serialize;
@@ -10,6 +12,7 @@ use serde_json::json;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use crate::model::encode::encode;
+use crate::verdict::Stale;
 
 pub(super) const JSON: &str = "application/json";
 pub(super) const HTML: &str = "text/html; charset=utf-8";
@@ -23,6 +26,26 @@ pub(super) struct Content {
     pub(super) stream: Option<mpsc::Receiver<Bytes>>,
     /// A place among the answers of its kind, until it is sent.
     pub(super) permit: Option<OwnedSemaphorePermit>,
+}
+
+impl Content {
+    pub(super) fn poll_frame(
+        &mut self,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
+        let part = match (self.parts.pop_front(), &mut self.stream) {
+            (None, Some(stream)) => ready!(stream.poll_recv(cx)),
+            (part, _) => part,
+        };
+        Poll::Ready(part.map(|part| Ok(Frame::data(part))))
+    }
+
+    pub(super) fn size_hint(&self) -> SizeHint {
+        match self.stream {
+            Some(_) => SizeHint::new(),
+            None => SizeHint::with_exact(self.parts.iter().map(|part| part.len() as u64).sum()),
+        }
+    }
 }
 
 pub(super) fn respond(
@@ -70,6 +93,7 @@ pub(super) enum Refusal {
     NotRestartable(String),
     TracingOff,
     Ended,
+    Stopped,
     Body,
     Internal(String),
     Unreachable(String),
@@ -101,7 +125,12 @@ impl Refusal {
                 "controls need `Inspector::builder().controls(true)`",
             ),
             Self::ReadOnly => (403, "read_only", "this needs the node's own inspector"),
-            Self::NotFound => (404, "not_found", "no such path; begin with / or /api/live"),
+            Self::NotFound => (
+                404,
+                "not_found",
+                "no such path; begin with / or /api/live. If a proxy passes a prefix on, set \
+                 `Inspector::builder().path_prefix(…)`",
+            ),
             Self::NoSuchActor => (404, "no_such_actor", "no running actor has this id"),
             Self::NoSuchFrame => (404, "no_such_frame", "this frame is not kept"),
             Self::NoSuchEvent => (404, "no_such_event", "this event is not kept"),
@@ -113,7 +142,8 @@ impl Refusal {
                 "tracing_off",
                 "this needs the feature `tracing` of zctor-inspector",
             ),
-            Self::Ended => (410, "ended", "the system has ended"),
+            Self::Ended => (410, "ended", Stale::Ended.text()),
+            Self::Stopped => (410, "stopped", Stale::Stopped.text()),
             Self::Body => (413, "body", "requests have no body"),
             Self::Internal(text) => (500, "internal", text),
             Self::Unreachable(text) => (502, "unreachable", text),

@@ -21,10 +21,12 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use super::answer::{Content, Refusal};
 use super::server::Server;
-use super::{guard, routes};
+use super::target::Target;
+use super::{guard, probes, routes};
 
 const CONNECTIONS: usize = 64;
-/// The connections beyond those that get a refusal, and their time. Any more are closed at once.
+/// The further connections that get only a refusal or the answer to a probe, and their timeout. Any
+/// more are closed immediately.
 const SURPLUS: usize = 64;
 const SURPLUS_TIME: Duration = Duration::from_secs(2);
 /// The limit for the head of a request. Browsers send the cookies of all ports of `localhost`.
@@ -101,21 +103,17 @@ async fn answer(
     is_surplus: bool,
 ) -> Response<Content> {
     let (head, body) = request.into_parts();
-    let refusal = match guard::admit(&server.settings, &head) {
+    let target = Target::of(&server.settings, &head);
+    // The probes and the page need no token, so they must not keep a connection open.
+    if let Some(response) = probes::answer(&server.verdict, &target) {
+        return closing(response);
+    }
+    let refusal = match guard::admit(&server.settings, &head, &target) {
         Err(refusal) => refusal,
         Ok(()) if is_surplus => Refusal::TooMany("connections"),
         Ok(()) if !body.is_end_stream() => Refusal::Body,
-        Ok(()) => {
-            let response = routes::route(server, &head)
-                .await
-                .unwrap_or_else(|refusal| refusal.response());
-            // The page needs no token, so it must not keep a connection open.
-            return if head.uri.path() == "/" {
-                closing(response)
-            } else {
-                response
-            };
-        }
+        Ok(()) if target.is_page() => return closing(routes::respond_to(server, &target).await),
+        Ok(()) => return routes::respond_to(server, &target).await,
     };
     closing(refusal.response())
 }
@@ -141,24 +139,12 @@ impl Body for Sending {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        let part = match (self.content.parts.pop_front(), &mut self.content.stream) {
-            (None, Some(stream)) => ready!(stream.poll_recv(cx)),
-            (part, _) => part,
-        };
+        let frame = ready!(self.content.poll_frame(cx));
         self.progress.set(Instant::now());
-        Poll::Ready(part.map(|part| Ok(Frame::data(part))))
+        Poll::Ready(frame)
     }
 
     fn size_hint(&self) -> SizeHint {
-        match self.content.stream {
-            Some(_) => SizeHint::new(),
-            None => SizeHint::with_exact(
-                self.content
-                    .parts
-                    .iter()
-                    .map(|part| part.len() as u64)
-                    .sum(),
-            ),
-        }
+        self.content.size_hint()
     }
 }

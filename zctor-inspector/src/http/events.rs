@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hyper::body::Bytes;
+use hyper::header::HeaderValue;
 use serde_json::json;
 use tokio::sync::mpsc;
 use tokio::task::{spawn_blocking, spawn_local};
@@ -101,6 +102,11 @@ pub(super) fn stream(server: &Rc<Server>, since: Option<u64>, limit: Option<u64>
     let (sender, receiver) = mpsc::channel(1);
     spawn_local(feed(Rc::clone(server), cursor, sender));
     let mut response = respond("application/x-ndjson", []);
+    // Without this header nginx holds lines back until its buffer is full.
+    let unbuffered = HeaderValue::from_static("no");
+    response
+        .headers_mut()
+        .insert("x-accel-buffering", unbuffered);
     response.body_mut().stream = Some(receiver);
     response.body_mut().permit = Some(permit);
     Ok(response)

@@ -7,20 +7,45 @@ use hyper::http::request::Parts;
 use hyper::http::uri::Authority;
 
 use super::answer::Refusal;
+use super::target::Target;
 use crate::settings::Settings;
 
-pub(super) fn admit(settings: &Settings, request: &Parts) -> Result<(), Refusal> {
+/// The header of the page's own requests. Another site's page can send it only after a preflight,
+/// which is refused like any request of that site.
+const OWN_REQUEST: &str = "x-zctor-inspector";
+
+/// Guards the inspector's own port.
+pub(super) fn admit(settings: &Settings, request: &Parts, target: &Target) -> Result<(), Refusal> {
     let host = only(request, HOST.as_str())
         .filter(|host| is_own_host(settings, host))
-        .filter(|host| request.uri.authority().is_none_or(|target| target == host))
+        .filter(|host| request.uri.authority().is_none_or(|named| named == host))
         .ok_or(Refusal::ForeignHost)?;
-    if request.headers.contains_key(ORIGIN)
-        && !only(request, ORIGIN.as_str()).is_some_and(|origin| is_origin_of(origin, host))
-    {
+    admit_at(Some(host), settings, request, target)
+}
+
+/// Guards the service in the user's server, whose host names are the user's concern.
+pub(super) fn admit_mounted(
+    settings: &Settings,
+    request: &Parts,
+    target: &Target,
+) -> Result<(), Refusal> {
+    // HTTP/2 has the host in the URI.
+    let host = request.uri.authority().map(Authority::as_str);
+    let host = host.or_else(|| only(request, HOST.as_str()));
+    admit_at(host, settings, request, target)
+}
+
+fn admit_at(
+    host: Option<&str>,
+    settings: &Settings,
+    request: &Parts,
+    target: &Target,
+) -> Result<(), Refusal> {
+    if request.headers.contains_key(ORIGIN) && !is_same_origin(request, host) {
         return Err(Refusal::ForeignOrigin);
     }
     // The page holds no data, and other sites may link to it.
-    if request.uri.path() == "/" {
+    if target.is_page() {
         return Ok(());
     }
     // Browsers send no `Origin` for the images and scripts of other sites.
@@ -67,6 +92,17 @@ fn is_own_host(settings: &Settings, host: &str) -> bool {
             .hosts
             .iter()
             .any(|allowed| allowed.eq_ignore_ascii_case(name))
+}
+
+/// A proxy may have replaced `Host`, so the browser's own word counts too. Browsers give that word
+/// only over HTTPS and on localhost, which is the reason for the page's header.
+fn is_same_origin(request: &Parts, host: Option<&str>) -> bool {
+    let origin = only(request, ORIGIN.as_str());
+    origin
+        .zip(host)
+        .is_some_and(|(origin, host)| is_origin_of(origin, host))
+        || only(request, "sec-fetch-site") == Some("same-origin")
+        || request.headers.contains_key(OWN_REQUEST)
 }
 
 fn is_origin_of(origin: &str, host: &str) -> bool {

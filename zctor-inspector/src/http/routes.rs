@@ -4,24 +4,34 @@ use std::borrow::Cow;
 use std::rc::Rc;
 
 use hyper::header::{CONTENT_SECURITY_POLICY, HeaderValue};
-use hyper::http::request::Parts;
-use hyper::{Method, Uri};
+use hyper::{Method, Response, Uri};
 use zctor::System;
 
-use super::answer::{Answer, HTML, Refusal, respond, respond_json};
+use super::answer::{Answer, Content, HTML, Refusal, respond, respond_json};
 use super::server::Server;
-use super::{actor, events, follow, frames, nodes};
+use super::target::Target;
+use super::{actor, events, follow, frames, nodes, probes};
 use crate::model::text::NAME_BYTES;
 use crate::{export, page};
 
-pub(super) async fn route(server: &Rc<Server>, request: &Parts) -> Answer {
-    let (path, query) = split(&request.uri);
+/// Answers a client that the guard has admitted.
+pub(super) async fn respond_to(server: &Rc<Server>, target: &Target) -> Response<Content> {
+    let answer = route(server, target).await;
+    let mut response = answer.unwrap_or_else(|refusal| refusal.response());
+    if target.accepts_gzip {
+        server.gzip.borrow_mut().compress(&mut response);
+    }
+    response
+}
+
+async fn route(server: &Rc<Server>, target: &Target) -> Answer {
+    let (path, query) = (segments(&target.path), Query(&target.query));
     let changes = match path[..] {
         ["api", "actors", _, action] => action != "state",
         ["api", "follows"] => true,
         _ => false,
     };
-    match (changes, &request.method) {
+    match (changes, &target.method) {
         (true, &Method::POST) | (false, &Method::GET | &Method::HEAD) => {}
         (true, _) => return Err(Refusal::Method("POST")),
         (false, _) => return Err(Refusal::Method("GET, HEAD")),
@@ -35,7 +45,7 @@ pub(super) async fn route(server: &Rc<Server>, request: &Parts) -> Answer {
     match query.get("node") {
         Some(node) if path != [""] && !is_own(&node) => {
             require_shared(&path)?;
-            nodes::forward(server, &node, &request.uri.to_string()).await
+            nodes::forward(server, &node, &format!("{}?{}", target.path, target.query)).await
         }
         _ => answer(server, &path, query).await,
     }
@@ -44,20 +54,19 @@ pub(super) async fn route(server: &Rc<Server>, request: &Parts) -> Answer {
 /// Answers another node. Its request is never forwarded again.
 pub(super) async fn route_for_node(server: &Rc<Server>, target: &str) -> Answer {
     let uri: Uri = target.parse().map_err(|_| Refusal::NotFound)?;
-    let (path, query) = split(&uri);
+    let path = segments(uri.path());
     require_shared(&path)?;
-    answer(server, &path, query).await
+    answer(server, &path, Query(uri.query().unwrap_or_default())).await
 }
 
-fn split(uri: &Uri) -> (Vec<&str>, Query<'_>) {
-    let path = uri.path().splitn(6, '/').skip(1).collect();
-    (path, Query(uri.query().unwrap_or_default()))
+fn segments(path: &str) -> Vec<&str> {
+    path.splitn(6, '/').skip(1).collect()
 }
 
 /// Refuses the paths that other nodes cannot read.
 fn require_shared(path: &[&str]) -> Result<(), Refusal> {
     match path {
-        ["api", "live" | "summary"]
+        ["api", "live" | "summary" | "health"]
         | ["api", "frames" | "actors" | "events", _]
         | ["api", "actors", _, "state"] => Ok(()),
         _ => Err(Refusal::ReadOnly),
@@ -69,6 +78,7 @@ async fn answer(server: &Rc<Server>, path: &[&str], query: Query<'_>) -> Answer 
         [""] => page(),
         ["api", "nodes"] => Ok(nodes::list(server).await),
         ["api", "summary"] => Ok(respond_json(&nodes::summary(server))),
+        ["api", "health"] => Ok(probes::health(&server.verdict)),
         ["metrics"] => metrics(server, query.get("by").as_deref()),
         ["api", "live"] => {
             let flows = query.number("flows")?.is_some_and(|flows| flows > 0);

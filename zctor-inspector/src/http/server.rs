@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use hyper::body::Bytes;
 use serde::Serialize;
@@ -13,6 +13,7 @@ use zctor::observe::{Follow, Watch};
 use zctor::{ActorId, Metrics, System};
 
 use super::answer::Refusal;
+use super::gzip::Gzip;
 use super::leases::Leases;
 use crate::model::actor::position;
 use crate::model::encode::{rounded, seconds};
@@ -21,6 +22,7 @@ use crate::model::text::{NAME_BYTES, bounded};
 use crate::nodes::Membership;
 use crate::record::Recorder;
 use crate::settings::Settings;
+use crate::verdict::Verdict;
 
 const STREAMS: usize = 8;
 /// Each save that is being read keeps the frames of its moment alive.
@@ -32,6 +34,8 @@ pub(crate) struct Server {
     pub(super) system: System,
     pub(super) info: Info,
     pub(super) recorder: RefCell<Recorder>,
+    pub(super) verdict: Arc<Verdict>,
+    pub(super) gzip: RefCell<Gzip>,
     pub(super) ended: Cell<bool>,
     pub(super) new_frame: Notify,
     pub(super) watches: RefCell<Leases<Watching, 32>>,
@@ -76,8 +80,14 @@ pub(super) struct Info {
 }
 
 impl Server {
-    pub(crate) fn new(system: System, settings: Settings, cluster: Membership) -> Server {
+    pub(crate) fn new(
+        system: System,
+        settings: Settings,
+        cluster: Membership,
+        verdict: Arc<Verdict>,
+    ) -> Server {
         let recorder = Recorder::start(&system, &settings);
+        verdict.publish(&recorder, settings.interval);
         let unix_time = UNIX_EPOCH.elapsed().unwrap_or_default();
         let info = Info {
             api: 1,
@@ -100,6 +110,8 @@ impl Server {
             system,
             info,
             recorder: RefCell::new(recorder),
+            verdict,
+            gzip: RefCell::default(),
             ended: Cell::new(false),
             new_frame: Notify::new(),
             watches: RefCell::new(Leases::new()),
@@ -116,19 +128,26 @@ impl Server {
         }
     }
 
-    pub(crate) fn take_frame(&self, is_last: bool) {
+    /// Takes a frame, and returns the time from its beginning until the next frame is due.
+    pub(crate) fn take_frame(&self, is_last: bool) -> Duration {
+        let begun = Instant::now();
         let mut recorder = self.recorder.borrow_mut();
         recorder.take_frame(&self.system, &self.settings);
         self.watches.borrow_mut().expire(self.settings.lease());
         self.follows.borrow_mut().expire(FOLLOW_LEASE);
         self.states.borrow_mut().clear();
         self.exports.take();
+        self.gzip.take();
         self.nodes.take();
         self.paused
             .borrow_mut()
             .retain(|id| position(&recorder.actors, *id).is_some());
         self.ended.set(is_last);
         self.new_frame.notify_waiters();
+        // With very many actors frames come less often, and take a fifth of a core at most.
+        let pause = self.settings.interval.max(begun.elapsed() * 5);
+        self.verdict.publish(&recorder, pause);
+        pause
     }
 
     /// Returns the system, unless it has ended.
@@ -141,9 +160,11 @@ impl Server {
     }
 }
 
-/// Resumes the paused actors, which no client could do any more.
+/// Withdraws the verdict, and resumes the paused actors, which no client could do any more. This
+/// runs even if the thread panics.
 impl Drop for Server {
     fn drop(&mut self) {
+        self.verdict.close();
         for id in self.paused.take() {
             self.system.resume_actor(ActorId::from_number(id));
         }

@@ -3,8 +3,12 @@
 mod api;
 mod clerks;
 mod client;
+mod compression;
 mod error_causes;
 mod export;
 mod guards;
 mod health;
+mod mounted;
+mod proxied;
 mod starting;
+mod verdict;

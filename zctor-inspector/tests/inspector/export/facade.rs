@@ -8,8 +8,9 @@ use std::time::Duration;
 use metrics::{Counter, Gauge, Histogram, Key, KeyName, Metadata, Recorder, SharedString, Unit};
 use zctor::Metrics;
 use zctor::prelude::*;
-use zctor_inspector::{prometheus_text, publish_metrics};
+use zctor_inspector::{Inspector, prometheus_text, publish_metrics};
 
+use super::added::awkward_series;
 use super::{Oven, Stone, eventually, samples, system};
 
 /// The bits of each value, by its key and by whether it is a gauge.
@@ -105,4 +106,29 @@ fn gauge_without_series_falls_to_zero() {
     eventually("one actor", || actors() == Some(1.0));
     oven.stop();
     eventually("no actor", || actors() == Some(0.0));
+}
+
+#[test]
+fn stopped_inspector_and_dropped_registration_do_not_read_as_well() {
+    install();
+    let system = system("stale", Metrics::Off);
+    let inspector = Inspector::builder().start(&system).unwrap();
+    let registration = awkward_series(&system);
+    let _publisher = publish_metrics(&system, Duration::ZERO).unwrap();
+    let value = |series| recorded("stale").get(series).copied();
+    let (check, free) = (
+        r#"zctor_health_check{check="breaker"}"#,
+        r#"disk_free{exported_system="down"}"#,
+    );
+    eventually("a copy", || value("sent_total") == Some(8.0));
+    assert_eq!(value(check), Some(0.0));
+    assert_eq!(value(free), Some(f64::NEG_INFINITY));
+
+    inspector.stop();
+    drop(registration);
+    eventually("critical", || value("zctor_health_severity") == Some(2.0));
+    eventually("not live", || value("zctor_health_live") == Some(0.0));
+    for series in [check, free] {
+        eventually(series, || value(series).is_some_and(f64::is_nan));
+    }
 }

@@ -1,5 +1,7 @@
 //! Prometheus text, the dashboard and the `metrics` facade.
 
+mod added;
+mod alerts;
 #[cfg(feature = "metrics")]
 mod facade;
 mod real_prometheus;

@@ -12,6 +12,7 @@ use zctor::Metrics;
 use zctor::prelude::*;
 use zctor_inspector::{Inspector, prometheus_text_by_actor};
 
+use super::added::awkward_series;
 use super::{AWKWARD_NAME, DASHBOARD, Oven, Stone, eventually, namesake, system};
 
 const MISSING: &str = "install prometheus and promtool";
@@ -41,6 +42,24 @@ fn promtool_accepts_text_of_each_mode() {
             .unwrap();
         assert!(promtool.wait().unwrap().success(), "{text}");
     }
+}
+
+#[test]
+#[ignore = "needs promtool"]
+fn promtool_accepts_checks_and_series_of_other_crates() {
+    let system = system("bakery", Metrics::Sampled);
+    let _registration = awkward_series(&system);
+    Inspector::builder().start(&system).unwrap();
+    let mut promtool = Command::new("promtool")
+        .args(["check", "metrics"])
+        .stdin(Stdio::piped())
+        .spawn()
+        .expect(MISSING);
+    let text = prometheus_text_by_actor(&system);
+    let mut input = promtool.stdin.take().unwrap();
+    input.write_all(text.as_bytes()).unwrap();
+    drop(input);
+    assert!(promtool.wait().unwrap().success(), "{text}");
 }
 
 #[test]

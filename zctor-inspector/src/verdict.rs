@@ -1,0 +1,194 @@
+//! The health of the newest frame, which any thread reads without the inspector's thread.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use hyper::body::Bytes;
+use serde_json::json;
+use zctor::System;
+use zctor_health::Severity;
+
+use crate::health::{Health, HealthProblem};
+use crate::model::encode::encode;
+use crate::model::health::Status;
+use crate::record::{Recorder, Startup};
+
+/// The time by which a frame may be late. After it the inspector's thread is considered hung.
+const GRACE: Duration = Duration::from_secs(30);
+
+pub(crate) struct Verdict {
+    system: System,
+    /// `None` before the first frame, and after the inspector has stopped.
+    newest: Mutex<Option<Arc<Newest>>>,
+}
+
+struct Newest {
+    health: Health,
+    /// The body of `/api/health`.
+    json: Bytes,
+    was_starting: bool,
+    startup: Startup,
+    expires: Instant,
+}
+
+/// The reason why there is no current frame.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Stale {
+    Ended,
+    Stopped,
+    Hung,
+}
+
+impl Stale {
+    pub(crate) fn text(self) -> &'static str {
+        match self {
+            Stale::Ended => "the system has ended",
+            Stale::Stopped => "the inspector has stopped",
+            Stale::Hung => "the inspector hangs, perhaps in a function that a check registered",
+        }
+    }
+}
+
+impl Verdict {
+    pub(crate) fn new(system: &System) -> Verdict {
+        Verdict {
+            system: system.unowned(),
+            newest: Mutex::new(None),
+        }
+    }
+
+    /// Stores the health of the newest frame. The next frame is due after `pause`.
+    pub(crate) fn publish(&self, recorder: &Recorder, pause: Duration) {
+        let found = &recorder.frame.health;
+        let problems = found.problems.iter().map(|problem| HealthProblem {
+            check: problem.check.id(),
+            severity: problem.severity,
+            text: problem.text.clone(),
+            detail: problem.detail.clone(),
+            count: problem.count,
+        });
+        let checks = found.checks.iter();
+        let checks = checks.filter(|outcome| outcome.status != Status::NotChecked);
+        let json = json!({
+            "severity": found.severity.name(),
+            "text": found.text,
+            "problems": found.problems,
+            "checks": found.checks,
+        });
+        *self.lock() = Some(Arc::new(Newest {
+            health: Health {
+                severity: found.severity,
+                text: found.text.clone(),
+                problems: problems.collect(),
+                is_live: found.live,
+                is_ready: false,
+                checks: checks
+                    .map(|outcome| (outcome.check.id(), outcome.severity))
+                    .collect(),
+            },
+            json: encode(&json).into(),
+            was_starting: found.starting,
+            startup: recorder.startup.clone(),
+            expires: Instant::now() + pause * 2 + GRACE,
+        }));
+    }
+
+    /// Discards the last frame, because no other will follow.
+    pub(crate) fn close(&self) {
+        *self.lock() = None;
+    }
+
+    /// Returns the health without calling the functions of other crates, whose locks the caller
+    /// may hold.
+    pub(crate) fn health(&self) -> Health {
+        self.read(|newest| newest.was_starting)
+    }
+
+    /// Like [`health`](Verdict::health), for a caller that has asked the other crates if they are
+    /// starting.
+    pub(crate) fn health_with(&self, others_start: bool) -> Health {
+        self.read(|_| others_start)
+    }
+
+    pub(crate) fn is_live(&self) -> bool {
+        self.current().is_ok_and(|newest| newest.health.is_live)
+    }
+
+    /// Asks the other crates, because one that registered after the newest frame may be starting.
+    pub(crate) fn is_ready(&self) -> bool {
+        self.read(|_| zctor_health::collect(&self.system).is_starting)
+            .is_ready
+    }
+
+    /// Returns the severity, and the body of `/api/health`.
+    pub(crate) fn json(&self) -> (Severity, Bytes) {
+        match self.current() {
+            Ok(newest) => (newest.health.severity, newest.json.clone()),
+            Err(stale) => {
+                let severity = Severity::Critical;
+                let json = json!({
+                    "severity": severity.name(),
+                    "text": stale.text(),
+                    "problems": [],
+                    "checks": [],
+                });
+                (severity, encode(&json).into())
+            }
+        }
+    }
+
+    pub(crate) fn staleness(&self) -> Option<Stale> {
+        self.current().err()
+    }
+
+    fn read(&self, others_start: impl FnOnce(&Newest) -> bool) -> Health {
+        match self.current() {
+            Ok(newest) => Health {
+                is_ready: newest.health.is_live
+                    && !self.system.is_shutting_down()
+                    && !newest.startup.is_starting(&self.system)
+                    && !others_start(&newest),
+                ..newest.health.clone()
+            },
+            Err(stale) => Health::unknown(stale.text()),
+        }
+    }
+
+    fn current(&self) -> Result<Arc<Newest>, Stale> {
+        if self.system.has_ended() {
+            return Err(Stale::Ended);
+        }
+        let newest = self.lock().clone().ok_or(Stale::Stopped)?;
+        if Instant::now() > newest.expires {
+            return Err(Stale::Hung);
+        }
+        Ok(newest)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<Arc<Newest>>> {
+        self.newest.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::settings::Settings;
+
+    #[test]
+    fn overdue_frame_is_critical_until_the_next_one() {
+        let system = System::new().unwrap();
+        let recorder = Recorder::start(&system, &Settings::default());
+        let verdict = Verdict::new(&system);
+        verdict.publish(&recorder, Duration::ZERO);
+        Arc::get_mut(verdict.lock().as_mut().unwrap())
+            .unwrap()
+            .expires -= GRACE * 2;
+        assert_eq!(verdict.health(), Health::unknown(Stale::Hung.text()));
+        assert_eq!(verdict.json().0, Severity::Critical);
+        assert!(!verdict.is_live());
+
+        verdict.publish(&recorder, Duration::from_secs(3600));
+        assert!(verdict.health().is_ready());
+    }
+}
