@@ -52,9 +52,13 @@ fn probes_need_no_token_host_or_free_connection_and_say_one_word() {
     let client = Client::new(quick().token("0123456789abcdef"));
     assert_eq!(client.request("GET /api/health").outcome(), "401 token");
     let _idle: Vec<_> = (0..64).map(|_| client.open("")).collect();
-    assert_eq!(client.request("GET /").outcome(), "503 too_many");
+    // Beyond the limit, a client that is slow to send its request gets no answer.
+    let ask = |line, host| {
+        eventually(|| Some(client.with_headers(line, &[host])).filter(|answer| answer.status != 0))
+    };
+    assert_eq!(ask("GET /", "Host: localhost").outcome(), "503 too_many");
     for line in ["GET /healthz", "GET /readyz?node=b"] {
-        let answer = client.with_headers(line, &["Host: pod.test:7070"]);
+        let answer = ask(line, "Host: pod.test:7070");
         assert_eq!((answer.status, &*answer.body), (200, "ok"), "{line}");
     }
 }
