@@ -13,6 +13,7 @@ use super::table::GENERAL;
 use super::verdict::VERDICT;
 use crate::health::Health;
 use crate::inspector::verdict_of;
+use crate::record::process::{self, Usage};
 
 /// The input of all metrics.
 pub(super) struct Reading {
@@ -24,6 +25,8 @@ pub(super) struct Reading {
     /// `None` if the system has no running inspector.
     pub health: Option<Health>,
     pub report: Report,
+    /// `None` if the system's metrics are off, or the operating system does not report it.
+    pub process: Option<Usage>,
 }
 
 /// Sums over the live actors of a protocol.
@@ -61,6 +64,7 @@ impl Reading {
         }
         let report = zctor_health::collect(system);
         Reading {
+            process: metrics.as_ref().and_then(|_| process::read()),
             snapshot,
             metrics,
             live,

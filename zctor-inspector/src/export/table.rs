@@ -1,5 +1,7 @@
 //! The table of the system's metrics. Tests compare it with docs/prometheus.md and the Grafana dashboard.
 
+use std::time::Duration;
+
 use zctor::observe::{
     ActorSnapshot, FailureKind, MessageMetrics, ProtocolMetrics, SystemMetrics, WorkerMetrics,
 };
@@ -8,6 +10,7 @@ use super::family::Kind::{Counter, Gauge, Histogram};
 use super::family::Value::{Count, Time, Times};
 use super::family::{Family, Labels, Series, Value};
 use super::reading::{Live, Reading, mail};
+use crate::record::process::Usage;
 
 /// The metrics whose number of series does not depend on the number of actors.
 pub(super) const GENERAL: &[Family] = &[
@@ -150,6 +153,34 @@ pub(super) const GENERAL: &[Family] = &[
         "Worker threads that a handler blocks.",
         |reading| of_system(reading, |system| Count(system.blocked_workers as u64)),
     ),
+    Family::new(
+        Gauge,
+        "zctor_process_resident_memory_bytes",
+        "Resident memory of the process. Needs Linux, and metrics on.",
+        |reading| of_process(reading, |usage| Some(Count(usage.memory))),
+    )
+    .optional(),
+    Family::new(
+        Gauge,
+        "zctor_process_memory_limit_bytes",
+        "Memory limit of the container. Needs Linux, metrics on, and a limit.",
+        |reading| of_process(reading, |usage| usage.memory_limit.map(Count)),
+    )
+    .optional()
+    .when_gone(f64::NAN),
+    Family::new(
+        Counter,
+        "zctor_process_cpu_seconds_total",
+        "User and system CPU time of the process. Needs Linux, and metrics on.",
+        |reading| {
+            of_process(reading, |usage| {
+                Duration::try_from_secs_f64(usage.cpu_seconds)
+                    .ok()
+                    .map(Time)
+            })
+        },
+    )
+    .optional(),
 ];
 
 /// The metrics with a series for each live actor. They have names of their own, so that a sum
@@ -257,6 +288,11 @@ fn of_system(reading: &Reading, value: fn(&SystemMetrics) -> Value) -> Series {
         .iter()
         .map(|system| (Labels::new(), value(system)))
         .collect()
+}
+
+fn of_process(reading: &Reading, value: fn(&Usage) -> Option<Value>) -> Series {
+    let value = reading.process.as_ref().and_then(value);
+    Series::from_iter(value.map(|value| (Labels::new(), value)))
 }
 
 fn of_workers(reading: &Reading, value: fn(&WorkerMetrics) -> Value) -> Series {

@@ -76,3 +76,14 @@ fn check_has_a_series_only_while_it_runs() {
     inspector.stop();
     assert_eq!(value("zctor_health_severity"), None);
 }
+
+#[test]
+#[cfg(target_os = "linux")]
+fn process_reports_its_memory_and_a_growing_cpu_time() {
+    let system = system("bakery", Metrics::Sampled);
+    let value = |series| samples(&prometheus_text(&system))[series];
+    assert!(value("zctor_process_resident_memory_bytes") > 1e6);
+    let cpu = "zctor_process_cpu_seconds_total";
+    let before = value(cpu);
+    eventually(cpu, || value(cpu) > before);
+}
