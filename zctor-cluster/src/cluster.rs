@@ -15,6 +15,7 @@ use crate::driver::Driver;
 use crate::error::ClusterError;
 use crate::events::ClusterEvent;
 use crate::guard::plain;
+use crate::health::Reports;
 use crate::keeper;
 use crate::names::directory::{Directory, Title, check_name};
 use crate::names::kinds::factory;
@@ -58,7 +59,8 @@ use crate::{Config, Node};
 #[derive(Clone)]
 pub struct Cluster {
     directory: Arc<Directory>,
-    driver: Arc<Driver>,
+    pub(crate) driver: Arc<Driver>,
+    pub(crate) reports: Arc<Reports>,
     killed: Predecessors,
 }
 
@@ -83,10 +85,12 @@ impl Cluster {
             let sessions = Arc::new(Sessions(Arc::clone(&directory)));
             let driver = Driver::start(&system, config, sessions).await;
             let driver = Arc::new(driver.map_err(ClusterError::Join)?);
-            keeper::start(&directory, &driver, says_goodbye);
+            let reports = Reports::new(&system, &driver);
+            keeper::start(&directory, &driver, &reports, says_goodbye);
             Ok(Cluster {
                 directory,
                 driver,
+                reports,
                 killed: Predecessors::default(),
             })
         })

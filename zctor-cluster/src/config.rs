@@ -137,7 +137,9 @@ impl Config {
     /// Makes the shutdown of the system end with [`leave`](crate::Cluster::leave), after the actors
     /// and the replicas have stopped. Use it for a node that is stopped on purpose, such as a pod.
     ///
-    /// Without this setting a shutdown says no goodbye, so the other nodes treat this node as dead.
+    /// Without this setting a shutdown says no goodbye, so the other nodes treat this node as dead:
+    /// they keep dialing it, and its last confirmations of tells may not arrive. Their health checks
+    /// report no lost node in either case.
     pub fn leave_at_shutdown(mut self) -> Self {
         self.leaves_at_shutdown = true;
         self

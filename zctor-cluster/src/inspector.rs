@@ -1,21 +1,20 @@
 //! Connects the inspectors of all nodes, through one registered actor on each.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use zctor::prelude::*;
 use zctor_inspector::Inspector;
-use zctor_inspector::nodes::{Document, Nodes, Reader};
+use zctor_inspector::nodes::{Departure, Document, Nodes, Reader};
 
 use crate::cluster::Cluster;
 use crate::error::ClusterError;
 use crate::events::ClusterEvent;
 use crate::guard::lock;
+use crate::health::severity_of_loss;
 
-/// The most nodes that are remembered after they have left.
-const DEPARTURES: usize = 100;
 /// The limit of an ask, beyond those of the inspector.
 const ASK_TIME: Duration = Duration::from_secs(15);
 
@@ -69,13 +68,8 @@ enum NodeInspector {
     Changed(ClusterEvent),
 }
 
-#[derive(Default)]
-struct Known {
-    /// The agents of other nodes that were looked up.
-    agents: BTreeMap<String, NodeInspectorHandle>,
-    /// The name, the time and the reason of each departure, the oldest first.
-    departed: VecDeque<(String, Instant, String)>,
-}
+/// The agents of other nodes that were looked up.
+type Known = BTreeMap<String, NodeInspectorHandle>;
 
 struct Agent {
     reader: Reader,
@@ -88,22 +82,9 @@ impl NodeInspectorActor for Agent {
         self.reader.read(target, |document| reply.send(document));
     }
 
-    fn changed(&mut self, event: ClusterEvent, ctx: &mut Context<NodeInspector>) {
-        let mut known = lock(&self.known);
-        match event {
-            ClusterEvent::Joined { node } => {
-                known.departed.retain(|(name, ..)| name != node.name())
-            }
-            ClusterEvent::Left { node, reason } => {
-                known.agents.remove(node.name());
-                if known.departed.len() == DEPARTURES {
-                    known.departed.pop_front();
-                }
-                known
-                    .departed
-                    .push_back((node.name().to_owned(), ctx.now(), reason));
-            }
-            _ => {}
+    fn changed(&mut self, event: ClusterEvent) {
+        if let ClusterEvent::Left { node, .. } = event {
+            lock(&self.known).remove(node.name());
         }
     }
 }
@@ -117,7 +98,7 @@ struct View {
 
 impl View {
     async fn agent_of(&self, node: &str) -> Result<NodeInspectorHandle, String> {
-        let known = lock(&self.known).agents.get(node).cloned();
+        let known = lock(&self.known).get(node).cloned();
         if let Some(agent) = known.filter(|agent| agent.is_alive()) {
             return Ok(agent);
         }
@@ -132,9 +113,7 @@ impl View {
             ClusterError::Unreachable { .. } => "it is not in the cluster".to_owned(),
             other => other.to_string(),
         })?;
-        lock(&self.known)
-            .agents
-            .insert(node.to_owned(), agent.clone());
+        lock(&self.known).insert(node.to_owned(), agent.clone());
         Ok(agent)
     }
 }
@@ -152,11 +131,15 @@ impl Nodes for View {
             .collect()
     }
 
-    fn departed(&self) -> Vec<(String, Duration, String)> {
-        let now = self.cluster.system().now();
-        let departed = lock(&self.known).departed.clone().into_iter();
+    fn departed(&self) -> Vec<Departure> {
+        let departed = self.cluster.driver.overview().departed.into_iter();
         departed
-            .map(|(name, at, why)| (name, now.saturating_duration_since(at), why))
+            .map(|gone| Departure {
+                severity: severity_of_loss(&gone),
+                name: gone.name,
+                ago: gone.ago,
+                reason: gone.reason,
+            })
             .collect()
     }
 

@@ -9,19 +9,29 @@ use std::time::Duration;
 use zctor::__private::Phase;
 
 use crate::driver::Driver;
+use crate::health::Reports;
 use crate::names::directory::Directory;
 
 /// The time between two looks at the queues during a shutdown.
 const INTERVAL: Duration = Duration::from_millis(2);
+/// The time for which a silent peer can delay a shutdown by not confirming its notice.
+const NOTICE_TIME: Duration = Duration::from_millis(250);
 
-pub(crate) fn start(directory: &Arc<Directory>, driver: &Arc<Driver>, says_goodbye: bool) {
+pub(crate) fn start(
+    directory: &Arc<Directory>,
+    driver: &Arc<Driver>,
+    reports: &Arc<Reports>,
+    says_goodbye: bool,
+) {
     let services = &directory.host.services;
     let work = format!("the node `{}` to deliver its messages", directory.host.name);
     let mut hook = services.shutdown_hook(Phase::Cluster, work);
     // It also closes if the system ends and drops this task.
     let directory = scopeguard::guard(Arc::clone(directory), |it| it.close());
+    let reports = scopeguard::guard(Arc::clone(reports), |reports| reports.close());
     let driver = Arc::clone(driver);
     services.spawn(async move {
+        let _reports = reports;
         let mut left = pin!(driver.left());
         let has_left = poll_fn(|cx| match left.as_mut().poll(cx) {
             Poll::Ready(()) => Poll::Ready(true),
@@ -34,6 +44,8 @@ pub(crate) fn start(directory: &Arc<Directory>, driver: &Arc<Driver>, says_goodb
             return driver.leave().await;
         }
         let host = &directory.host;
+        let notice = driver.announce_shutdown();
+        let _ = host.services.timeout(NOTICE_TIME, notice).await;
         while !host.has_delivered_all() && !hook.is_given_up() {
             host.services.sleep(INTERVAL).await;
         }

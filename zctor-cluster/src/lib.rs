@@ -20,6 +20,7 @@ mod driver;
 mod error;
 mod events;
 mod guard;
+mod health;
 #[cfg(feature = "inspector")]
 mod inspector;
 mod keeper;

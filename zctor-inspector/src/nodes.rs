@@ -6,12 +6,26 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::mpsc;
+use zctor_health::Severity;
 
 /// The most requests of other nodes that wait, and that are being answered.
 pub(crate) const READS: usize = 256;
 
 /// The HTTP status and the JSON of an answer, or the reason why there is none.
 pub type Document = Result<(u16, String), String>;
+
+/// A node that has gone, and has not come back.
+#[derive(Clone, Debug)]
+pub struct Departure {
+    /// The name of the node.
+    pub name: String,
+    /// The time since the node has gone.
+    pub ago: Duration,
+    /// The reason why the node is considered gone.
+    pub reason: String,
+    /// `Ok`, unless the check `nodes` reports the node as lost.
+    pub severity: Severity,
+}
 
 /// The cluster of an inspector.
 pub trait Nodes: Send + Sync {
@@ -21,8 +35,8 @@ pub trait Nodes: Send + Sync {
     /// Returns the names of the other nodes that can be reached.
     fn others(&self) -> Vec<String>;
 
-    /// Returns the nodes that have left, each with the time since then and the reason.
-    fn departed(&self) -> Vec<(String, Duration, String)>;
+    /// Returns the nodes that have left or were lost.
+    fn departed(&self) -> Vec<Departure>;
 
     /// Passes a path with its query to the [`Reader`] of another node.
     fn read<'a>(

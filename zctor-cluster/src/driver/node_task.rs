@@ -88,10 +88,14 @@ impl Future for NodeTask {
         // This registers the waker before the tick, so that no later input is missed.
         this.act(cx);
         this.accept(cx);
-        let (has_left, deadline) = this.shared.update(|membership, now| {
+        let (has_left, is_announced, deadline) = this.shared.update(|membership, now| {
             membership.tick(now);
-            (membership.has_left(), membership.deadline())
+            let is_announced = membership.is_shutdown_announced();
+            (membership.has_left(), is_announced, membership.deadline())
         });
+        if is_announced {
+            this.shared.announced.notify_one();
+        }
         if has_left {
             this.act(cx);
             return Poll::Ready(());

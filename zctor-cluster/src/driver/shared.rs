@@ -5,6 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
+use tokio::sync::Notify;
+
 use super::clock::Clock;
 use super::upper::Upper;
 use crate::session::{Action, Command, Event, Hello, LaneId, Membership};
@@ -43,6 +45,8 @@ pub(super) struct Shared {
     pub(super) clock: Clock,
     /// The actions for the node's task: all but commands.
     pub(super) actions: Inbox<Action>,
+    /// Signals that all peers know of the shutdown.
+    pub(super) announced: Notify,
     state: Mutex<State>,
 }
 
@@ -62,6 +66,7 @@ impl Shared {
             local,
             clock,
             actions: Inbox::default(),
+            announced: Notify::new(),
             state,
         })
     }
@@ -73,6 +78,10 @@ impl Shared {
             waker.wake();
         }
         result
+    }
+
+    pub(super) fn read<T>(&self, read: impl FnOnce(&Membership, Duration) -> T) -> T {
+        read(&lock(&self.state).membership, self.clock.now())
     }
 
     /// Calls the membership, and passes its actions on to the tasks.

@@ -13,7 +13,7 @@ use crate::config::Config;
 use crate::guard::plain;
 use crate::link::{Endpoint, LinkError, LinkErrorKind};
 use crate::session::limits::{MAX_TEXT, Timing, is_address};
-use crate::session::{Hello, JoinError, Membership, Node};
+use crate::session::{Hello, JoinError, Membership, Node, Overview};
 
 /// A running node. It runs until it leaves or its system ends, also if this value is dropped.
 pub(crate) struct Driver {
@@ -102,6 +102,25 @@ impl Driver {
 
     pub(crate) fn address(&self) -> String {
         self.shared.local.address.clone()
+    }
+
+    pub(crate) fn overview(&self) -> Overview {
+        self.shared.read(Membership::overview)
+    }
+
+    pub(crate) fn may_be_restarting(&self, node: &str) -> bool {
+        (self.shared).read(|membership, now| membership.may_be_restarting(now, node))
+    }
+
+    /// Returns false if the node has left, or its task was dropped.
+    pub(crate) fn is_running(&self) -> bool {
+        self.running.try_read().is_err()
+    }
+
+    /// Tells the peers that this system shuts down, and waits until all have confirmed that.
+    pub(crate) async fn announce_shutdown(&self) {
+        (self.shared).input(|membership, _| membership.announce_shutdown());
+        self.shared.announced.notified().await;
     }
 
     /// Sends the payloads that are ready, exchanges goodbyes, and frees the address and the name.

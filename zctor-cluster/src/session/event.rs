@@ -25,6 +25,8 @@ pub(crate) enum Event {
     Alive(u64),
     /// One of the nodes leaves: the session sends the payloads that are ready, and a goodbye.
     Closing,
+    /// The system of the peer shuts down, and will drop the lane without a goodbye.
+    ShutsDown,
     /// The last event of each session.
     Ended(End),
 }

@@ -11,7 +11,7 @@ use std::time::Duration;
 use super::end::{End, Refusal, Violation};
 use super::event::{Command, Event};
 use super::frame::{Frame, Hello};
-use super::limits::{PAYLOAD_ROOM, Timing};
+use super::limits::{PAYLOAD_ROOM, SHUTDOWN_PING, Timing};
 use super::node::Node;
 use super::outgoing::Outgoing;
 use crate::guard::plain;
@@ -246,7 +246,12 @@ impl Session {
             }
             (Frame::Heartbeat, State::Up) => {}
             (Frame::Peers(peers), State::Up) => self.events.push_back(Event::Peers(peers)),
-            (Frame::Ping(probe), State::Up) => self.outgoing.push_control(Frame::Pong(probe)),
+            (Frame::Ping(probe), State::Up) => {
+                self.outgoing.push_control(Frame::Pong(probe));
+                if probe == SHUTDOWN_PING {
+                    self.events.push_back(Event::ShutsDown);
+                }
+            }
             (Frame::Pong(probe), State::Up) => self.events.push_back(Event::Alive(probe)),
             (Frame::Accept, State::AwaitOffer) => self.ask_membership(true),
             (Frame::Accept, State::AwaitAnswer(peer)) => self.establish(now, peer.clone()),

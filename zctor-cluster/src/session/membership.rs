@@ -3,14 +3,17 @@
 //! A name passes to another lane only after the holder has reported its end. If another instance
 //! asks for a name, the holder is probed: an answer refuses the newcomer, and an end admits it.
 
+mod notice;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use super::departures::Departures;
 use super::end::{End, Refusal};
 use super::event::{Action, Command, Event, LaneId};
 use super::frame::{Contact, Hello};
 use super::joining::Joining;
-use super::limits::{MAX_PEERS, MAX_UNFINISHED};
+use super::limits::{MAX_PEERS, MAX_UNFINISHED, SHUTDOWN_PING};
 use super::node::{Incarnations, Node};
 use super::problems::{Problem, Problems};
 use super::seeds::Seeds;
@@ -31,8 +34,11 @@ pub(crate) struct Membership {
     seeds: Seeds,
     targets: Targets,
     incarnations: Incarnations,
+    departures: Departures,
     joining: Option<Joining>,
     leaving: bool,
+    /// The lanes whose peers have not confirmed the notice of the shutdown. None before a shutdown.
+    unaware: Option<BTreeSet<LaneId>>,
     next_gossip: Duration,
     gossip_turn: usize,
     problems: Problems,
@@ -48,6 +54,8 @@ struct LaneRecord {
     is_stranger: bool,
     /// True if one of the two nodes leaves.
     is_closing: bool,
+    /// True if the peer has announced its shutdown.
+    shuts_down: bool,
     phase: Phase,
 }
 
@@ -85,8 +93,10 @@ impl Membership {
             seeds: Seeds::new(&local, seeds),
             targets: Targets::new(&local),
             incarnations: Incarnations::default(),
+            departures: Departures::default(),
             joining: Some(Joining::new(join_deadline)),
             leaving: false,
+            unaware: None,
             next_gossip: local.timing.0,
             gossip_turn: 0,
             problems: Problems::default(),
@@ -197,7 +207,9 @@ impl Membership {
                 if let Some((_, contact)) = &record.peer {
                     self.seeds.connected(contact);
                     self.targets.connected(contact);
+                    self.departures.joined(now, &contact.name);
                 }
+                self.announce_on(lane);
                 self.introduce(lane);
                 // A session ignores probes during its handshake.
                 self.decide_again(lane);
@@ -213,12 +225,14 @@ impl Membership {
                     self.targets.learn(now, contact);
                 }
             }
+            Event::Alive(SHUTDOWN_PING) => self.stop_announcing_on(lane),
             Event::Alive(probe) => {
                 for newcomer in self.take_waiting(lane, probe) {
                     self.command(newcomer, Command::Refuse(Refusal::NameTaken));
                 }
             }
             Event::Closing => record.is_closing = true,
+            Event::ShutsDown => record.shuts_down = true,
             Event::Ended(end) => self.ended(now, lane, &end),
         }
     }
@@ -298,6 +312,7 @@ impl Membership {
             peer: None,
             is_stranger: false,
             is_closing: false,
+            shuts_down: false,
             phase: Phase::Handshake,
         };
         self.lanes.insert(self.last_lane, record);
@@ -386,12 +401,15 @@ impl Membership {
             (Phase::Ended, _) => return,
             (Phase::Up { since }, Some((node, contact))) => {
                 let session = (now.saturating_sub(since), end);
+                let (manner, reason) = record.departure(end);
+                self.departures.departed(now, &contact.name, manner, reason);
                 self.incarnations.record_departure(node);
                 self.seeds.disconnected(now, &contact.name, session);
                 self.targets.disconnected(now, contact, session);
             }
             _ => self.handshake_failed(now, lane, end),
         }
+        self.stop_announcing_on(lane);
         if *end != End::Evicted && !self.leaving {
             self.add_unfinished(lane);
         }

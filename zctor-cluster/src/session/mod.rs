@@ -8,6 +8,7 @@
 //! Begin with `docs/cluster-protocol.md`, then read `machine.rs` and `membership.rs`. The folder
 //! uses only the error type and the frame limit of `link`.
 
+mod departures;
 mod end;
 mod event;
 mod frame;
@@ -20,6 +21,7 @@ mod machine;
 mod membership;
 mod node;
 mod outgoing;
+mod overview;
 mod problems;
 mod retry;
 mod seeds;
@@ -27,6 +29,7 @@ mod targets;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use departures::Departure;
 pub(crate) use end::End;
 pub(crate) use event::{Action, Command, Event, LaneId};
 pub(crate) use frame::Hello;
@@ -34,3 +37,4 @@ pub use join_error::JoinError;
 pub(crate) use machine::Session;
 pub(crate) use membership::Membership;
 pub use node::Node;
+pub(crate) use overview::Overview;

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::departures::MISSED_FOR;
 use super::end::End;
 use super::frame::{Contact, Hello};
 use super::limits::{MAX_DIALS, MAX_PEERS, Timing};
@@ -14,8 +15,6 @@ use super::problems::{self, Problem, Source};
 use super::retry::Retry;
 use super::seeds::IsLinked;
 
-/// The time for which a node that vanished without a goodbye is dialed.
-const REMEMBERED: Duration = Duration::from_secs(3600);
 const MAX_TARGETS: usize = 4 * MAX_PEERS;
 /// The number of lost nodes that are dialed at the full rate.
 const LATEST: usize = 8;
@@ -65,7 +64,7 @@ impl Target {
     /// Returns the time after which a failure removes the target.
     fn expires(&self) -> Duration {
         let listed = self.listing.as_ref().map(|it| it.expires);
-        let lost = self.loss.as_ref().map(|it| it.time + REMEMBERED);
+        let lost = self.loss.as_ref().map(|it| it.time + MISSED_FOR);
         listed.max(lost).unwrap_or_default()
     }
 
@@ -108,6 +107,16 @@ impl Targets {
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Target> {
         self.by_address.values()
+    }
+
+    /// Returns the nodes that peers keep listing and that this node cannot reach, each with the
+    /// last error. The wait outlasts the listing of a node that has left meanwhile.
+    pub(super) fn unreached(&self, now: Duration) -> impl Iterator<Item = (&str, &End)> {
+        let patience = 2 * self.timing.handshake();
+        let is_unreached =
+            move |target: &&Target| target.is_listed(now) && target.retry.is_problem(now, patience);
+        let unreached = self.iter().filter(is_unreached);
+        unreached.filter_map(|target| Some((&*target.name, target.retry.failure.as_ref()?)))
     }
 
     /// Returns the address to dial next, and its time.

@@ -1,6 +1,8 @@
 //! The inspectors of real nodes on loopback.
 
 use crate::executors;
+use crate::joining::{frame, hello};
+use crate::links::support::{send, within};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::thread;
@@ -9,7 +11,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use zctor::Metrics;
 use zctor::prelude::*;
-use zctor_cluster::link::Direct;
+use zctor_cluster::link::{Direct, Link};
 use zctor_cluster::{Cluster, ClusterError, Config};
 use zctor_inspector::Inspector;
 
@@ -155,4 +157,28 @@ fn node_takes_another_inspector_only_after_the_first_has_stopped() {
     listed(&page, "status", &["well", "unknown"]);
     inspect(&b);
     listed(&page, "status", &["well", "well"]);
+}
+
+#[test]
+fn node_is_marked_as_lost_if_it_vanishes_and_not_if_it_shuts_down() {
+    let (_m, m) = node("m", None);
+    let (page, (system, _b)) = (inspect(&m), node("b", Some(&m)));
+    system.shutdown().wait().unwrap();
+    // Node `a` completes the handshake, and drops its connection.
+    within(async move {
+        let endpoint = Direct::new("127.0.0.1:0").listen("a").await.unwrap();
+        let mut lane = endpoint.open(&m.address()).await.unwrap();
+        send(&mut lane, &hello(endpoint.address())).await.unwrap();
+        send(&mut lane, &frame(b"", 1, 3)).await.unwrap();
+        m.wait_for_node("a").await.unwrap();
+    });
+
+    let mut list = until(&page, "/api/nodes", |list| {
+        (0..2).all(|row| list["nodes"][row]["status"] == "left")
+    });
+    let nodes = list["nodes"].take();
+    let marks = [0, 1].map(|row| json!([nodes[row]["lost"], nodes[row]["severity"]]));
+    assert_eq!(json!(marks), json!([[true, "critical"], [false, "ok"]]));
+    assert!(nodes[2]["severity"].is_string());
+    assert_eq!(nodes[1]["text"], "it has shut down");
 }

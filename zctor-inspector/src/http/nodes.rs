@@ -15,7 +15,7 @@ use tokio::time::timeout;
 use super::answer::{Answer, Content, JSON, Refusal, respond};
 use super::server::Server;
 use crate::model::encode::{encode, rounded, seconds};
-use crate::model::health::Status;
+use crate::model::health::{Severity, Status};
 use crate::model::text::{TEXT_BYTES, bounded, span};
 use crate::nodes::{Document, Nodes};
 
@@ -27,6 +27,8 @@ const ANSWER_TIME: Duration = Duration::from_secs(10);
 #[derive(Deserialize, Serialize)]
 pub(super) struct Summary {
     status: String,
+    /// None if it is unknown. A node of an earlier release does not send it.
+    severity: Option<String>,
     text: String,
     figures: Option<Figures>,
 }
@@ -39,6 +41,7 @@ struct Figures {
     p99: Option<f64>,
     busy: Option<f64>,
     lost: u64,
+    failure_rate: Option<f64>,
 }
 
 #[derive(Serialize)]
@@ -47,12 +50,14 @@ struct Row {
     #[serde(flatten)]
     summary: Summary,
     left_ago: Option<f64>,
+    lost: bool,
 }
 
 impl Summary {
     fn without_figures(status: &str, text: &str) -> Summary {
         Summary {
             status: status.to_owned(),
+            severity: None,
             text: bounded(text, TEXT_BYTES),
             figures: None,
         }
@@ -71,6 +76,7 @@ pub(super) fn summary(server: &Server) -> Summary {
         _ => "unknown",
     };
     Summary {
+        severity: Some(health.severity.to_string()),
         figures: Some(Figures {
             actors: totals.actors,
             rate: totals.rate,
@@ -78,6 +84,7 @@ pub(super) fn summary(server: &Server) -> Summary {
             p99: totals.handling.as_ref().map(|times| times.p99),
             busy: totals.busy,
             lost: totals.lost,
+            failure_rate: None,
         }),
         ..Summary::without_figures(status, &health.text)
     }
@@ -113,15 +120,20 @@ async fn ask_all(server: &Server, nodes: Arc<dyn Nodes>) -> Bytes {
     let mut present = asked.join_all().await;
     present.push((nodes.name().to_owned(), summary(server)));
 
-    let departed = nodes.departed().into_iter().map(|(name, ago, why)| Row {
-        name,
-        summary: Summary::without_figures("left", &why),
-        left_ago: Some(rounded(seconds(ago))),
+    let departed = nodes.departed().into_iter().map(|gone| Row {
+        name: gone.name,
+        summary: Summary {
+            severity: Some(gone.severity.to_string()),
+            ..Summary::without_figures("left", &gone.reason)
+        },
+        left_ago: Some(rounded(seconds(gone.ago))),
+        lost: gone.severity != Severity::Ok,
     });
     let present = present.into_iter().map(|(name, summary)| Row {
         name,
         summary,
         left_ago: None,
+        lost: false,
     });
     // A node that has just left or come back is in both lists.
     let rows: BTreeMap<_, _> = departed
@@ -150,4 +162,18 @@ pub(super) async fn forward(server: &Server, node: &str, target: &str) -> Answer
 async fn read(nodes: &dyn Nodes, node: &str, target: &str, limit: Duration) -> Document {
     let answer = timeout(limit, nodes.read(node, target)).await;
     answer.unwrap_or_else(|_| Err(format!("no answer within {}", span(seconds(limit)))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn summary_of_an_earlier_release_is_read_without_the_new_fields() {
+        let figures = json!({"actors": 1, "rate": 0.0, "mail": 0, "lost": 0});
+        let summary = json!({"status": "well", "text": "All well", "figures": figures});
+        let summary: Summary = serde_json::from_value(summary).unwrap();
+        assert_eq!(summary.severity, None);
+        assert_eq!(summary.figures.unwrap().failure_rate, None);
+    }
 }

@@ -2,12 +2,14 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use rustls::pki_types::UnixTime;
 use zctor::__private::LogEntry;
 use zctor::System;
+use zctor_health::Registration;
 
+use super::health::Condition;
 use super::watch::{Report, Watch, digest};
 use super::{Renewable, Role, Text};
 use crate::guard::lock;
@@ -78,10 +80,14 @@ impl<T: Renewable> Source<T> {
         // The program may have read the files long before this join.
         source.reload(&mut watch).await;
         let follower = source.clone();
+        let condition = Arc::new(Mutex::new(watch.condition()));
+        let registration = owner.register(Arc::clone(&condition));
         tokio::spawn(async move {
+            let _registration = registration;
             loop {
                 tokio::time::sleep(PERIOD).await;
                 let reports = [follower.reload(&mut watch).await, watch.warn(now())];
+                *lock(&condition) = watch.condition();
                 for report in reports.into_iter().flatten() {
                     owner.report(T::KIND, report);
                 }
@@ -115,6 +121,17 @@ impl Owner {
             node: node.to_owned(),
             system: system.map(System::unowned),
         }
+    }
+
+    fn register(&self, condition: Arc<Mutex<Condition>>) -> Option<Registration> {
+        let (node, system) = (self.node.clone(), self.system.clone()?);
+        Some(zctor_health::register(
+            self.system.as_ref()?,
+            move |report| {
+                let now = system.time().duration_since(UNIX_EPOCH).unwrap_or_default();
+                lock(&condition).write(report, &node, now.as_secs());
+            },
+        ))
     }
 
     fn report(&self, kind: &'static str, report: Report) {

@@ -3,6 +3,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
+use super::health::Condition;
 use super::{Text, Validity, span};
 use crate::link::{LinkError, LinkErrorKind};
 
@@ -52,6 +53,8 @@ pub(super) struct Watch<T> {
     /// The digest of the texts of `value`.
     in_use: u64,
     refused: Option<Refused>,
+    /// The dates of `value`, which take a check of its signatures to find.
+    validity: Option<Validity>,
     /// The time of the next warning. None if `value` never expires.
     warning: Option<u64>,
 }
@@ -72,8 +75,10 @@ pub(super) fn digest(content: &(impl Hash + ?Sized)) -> u64 {
 impl<T: Renewable> Watch<T> {
     /// Begins with `value`. `in_use` is the digest of its texts, if they are from files.
     pub(super) fn new(value: Arc<T>, in_use: Option<u64>, check: Check<T>) -> Self {
+        let validity = value.validity();
         Self {
-            warning: value.validity().map(Validity::first_warning),
+            validity,
+            warning: validity.map(Validity::first_warning),
             value,
             check,
             has_files: in_use.is_some(),
@@ -122,21 +127,37 @@ impl<T: Renewable> Watch<T> {
         let left = validity.map(|it| span(it.until.saturating_sub(now)));
         let left = left.map_or_else(String::new, |left| format!(", which expires in {left}"));
         let report = Report::Renewed(format!("has reloaded {}{left}", value.name()));
+        self.validity = validity;
         self.warning = validity.map(Validity::first_warning);
         (self.value, self.in_use) = (Arc::new(value), digest);
         report
     }
 
-    /// Returns the warning of the expiry, if one is due.
-    pub(super) fn warn(&mut self, now: u64) -> Option<Report> {
-        self.warning.filter(|&due| now >= due)?;
-        let (validity, name) = (self.value.validity()?, self.value.name());
-        self.warning = Some(validity.next_warning(now));
-        let remedy = match (&self.refused, self.has_files) {
+    pub(super) fn condition(&self) -> Condition {
+        let lasting = self.refused.as_ref().filter(|refused| refused.is_reported);
+        Condition {
+            kind: T::KIND,
+            name: self.value.name().to_owned(),
+            validity: self.validity,
+            refusal: lasting.map(|refused| refused.error.to_string()),
+            remedy: self.remedy(),
+        }
+    }
+
+    fn remedy(&self) -> String {
+        match (&self.refused, self.has_files) {
             (Some(refused), _) => format!("Its renewal cannot be used, because {}", refused.error),
             (None, true) => "Renew the file, and the node reloads it".to_owned(),
             (None, false) => "Renew it and restart the node, which reloads only files".to_owned(),
-        };
+        }
+    }
+
+    /// Returns the warning of the expiry, if one is due.
+    pub(super) fn warn(&mut self, now: u64) -> Option<Report> {
+        self.warning.filter(|&due| now >= due)?;
+        let (validity, name) = (self.validity?, self.value.name());
+        self.warning = Some(validity.next_warning(now));
+        let remedy = self.remedy();
         Some(match validity.until.checked_sub(now) {
             Some(left) => Report::Warning(format!(
                 "uses {name}, which expires in {}. {remedy}",

@@ -7,6 +7,7 @@ mod credit;
 mod ends;
 mod errors;
 mod handles;
+mod health;
 mod messages;
 mod names;
 mod net;

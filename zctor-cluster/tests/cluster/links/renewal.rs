@@ -165,3 +165,43 @@ fn later_start_uses_the_latest_files_unless_they_are_unusable() {
         assert_reaches(&*listen(tls, "a").await, &*listen(old.tls("b"), "b").await).await;
     });
 }
+
+/// Waits until the problems of `system` are empty, or are one with these words.
+fn until_reported(system: &zctor::System, words: Option<&str>) -> zctor_health::Report {
+    loop {
+        let report = zctor_health::collect(system);
+        match (&report.problems[..], words) {
+            ([], None) => return report,
+            ([(_, problem)], Some(words)) if problem.text.contains(words) => return report,
+            _ => std::thread::sleep(Duration::from_millis(50)),
+        }
+    }
+}
+
+#[test]
+fn health_names_a_near_expiry_and_a_broken_renewal_until_the_node_leaves() {
+    within(async {
+        let (authority, folder) = (Authority::new(), Folder::new());
+        let own = authority.issue_with("a", |params| {
+            params.not_after = (SystemTime::now() + Duration::from_secs(3600)).into();
+        });
+        write(&folder.0, &authority.pem(), &own);
+        let system = zctor::System::new().unwrap();
+        let config = Config::new("a", Direct::new("127.0.0.1:0").tls(read(&folder.0)));
+        let node = Cluster::join(&system, config).await.unwrap();
+        let report = until_reported(&system, Some("tls.crt` will expire soon"));
+        let expiry = &report.samples[0];
+        assert_eq!(
+            expiry.series.name,
+            "zctor_cluster_certificate_expiry_seconds"
+        );
+        assert!((1.0..=3600.0).contains(&expiry.value), "{expiry:?}");
+
+        write(&folder.0, &authority.pem(), &authority.issue("a"));
+        until_reported(&system, None);
+        std::fs::write(folder.0.join("tls.key"), own.key).unwrap();
+        until_reported(&system, Some("the certificate cannot be reloaded: the key"));
+        node.leave().await.unwrap();
+        assert!(until_reported(&system, None).checks.is_empty());
+    });
+}
