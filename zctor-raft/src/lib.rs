@@ -51,6 +51,7 @@ extern crate self as zctor_raft;
 
 mod client;
 pub mod coordination;
+mod health;
 mod machine;
 mod network;
 mod replica;

@@ -67,11 +67,11 @@ pub(super) struct Lane {
     current: BTreeMap<u64, OpenRequest>,
     repeated: BTreeMap<u64, OpenRequest>,
     requests: u64,
-    answered_at: Instant,
+    pub(super) answered_at: Instant,
     /// The last answer to the commands that its messages have waited for.
     held_until: Instant,
     /// True once a node has turned out to have a replica.
-    has_found: bool,
+    pub(super) has_found: bool,
 }
 
 impl Lane {

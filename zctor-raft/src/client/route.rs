@@ -15,6 +15,7 @@ use zctor_cluster::{Cluster, Remote};
 
 use super::lane::Access;
 use super::queue::{Answer, Phase, Queue, Queued};
+use super::silence::Monitor;
 use super::task::{self, deliver};
 use crate::machine::format::MAX_MESSAGE;
 use crate::network::Peers;
@@ -38,6 +39,7 @@ pub(crate) fn handle<P: Remote>(cluster: &Cluster, name: &str, peers: Peers) -> 
         cluster,
         peers,
         P::schema().name(),
+        Monitor::new::<P>(cluster.system(), name),
         max_bytes,
         queue,
         Actor::of(&handle),

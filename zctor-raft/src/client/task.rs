@@ -17,6 +17,7 @@ use zctor_cluster::Cluster;
 
 use super::lane::{Access, GIVE_UP_AFTER, Lane};
 use super::queue::{Phase, Queue, Queued};
+use super::silence::Monitor;
 use crate::machine::format::{Outcome, UNDECODABLE};
 use crate::network::{CallError, Peers};
 
@@ -44,6 +45,7 @@ struct Client {
     rejected: u64,
     calls: Vec<OpenCall>,
     timer: Option<(Instant, Sleep)>,
+    monitor: Monitor,
     ending: Ending,
     hook: ShutdownHook,
     /// The queue was closed for the shutdown.
@@ -54,6 +56,7 @@ pub(super) fn start(
     cluster: &Cluster,
     peers: Peers,
     protocol: &str,
+    monitor: Monitor,
     max_bytes: usize,
     queue: Arc<Queue>,
     actor: Actor,
@@ -74,6 +77,7 @@ pub(super) fn start(
         rejected: 0,
         calls: Vec::new(),
         timer: None,
+        monitor,
         ending: Ending::Shutdown,
         hook,
         has_closed: false,
@@ -120,6 +124,9 @@ impl Client {
         self.send(now);
         let has_result = self.receive(polled, cx, now);
         self.answer();
+        // Any replica answers a stale query, so its lane says nothing about the majority.
+        let [commands, queries, _] = &self.lanes;
+        self.monitor.observe([commands, queries], now);
         if phase == Phase::Stopping && self.messages.is_empty() {
             return Poll::Ready(if shuts_down {
                 Ending::Shutdown

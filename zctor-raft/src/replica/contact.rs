@@ -20,9 +20,9 @@ use crate::runtime::sleep;
 use crate::types::{MemberId, StoredMembership};
 
 /// The election timeouts without an answer after which the contact is lost.
-const LOST_AFTER: u32 = 2;
+pub(super) const LOST_AFTER: u32 = 2;
 /// The election timeouts after which a silence is a warning. An election takes less.
-const WARN_AFTER: u32 = 5;
+pub(super) const WARN_AFTER: u32 = 5;
 
 /// The election timeouts between two calls of a leader without a majority, and so for an election. A
 /// member whose answers are lost or late may hear each call.
@@ -37,13 +37,13 @@ struct Muting {
 }
 
 /// The times at which a leader has sent the last requests that were answered.
-struct Answers {
+pub(super) struct Answers {
     of_majority: Option<Instant>,
-    of_members: BTreeMap<MemberId, Instant>,
+    pub(super) of_members: BTreeMap<MemberId, Instant>,
 }
 
 impl Answers {
-    fn of(metrics: &Metrics) -> Answers {
+    pub(super) fn of(metrics: &Metrics) -> Answers {
         let others = metrics.heartbeat.iter().flatten();
         Answers {
             of_majority: metrics.last_quorum_acked.map(|it| it.into_inner().into()),
@@ -149,11 +149,13 @@ impl Member {
                 }
             }
             self.controls.mute(term, muted);
+            self.note_progress(&metrics, now);
             contact_at = self
                 .contact_at(&metrics)
                 .unwrap_or(contact_at)
                 .max(contact_at);
             let is_lost = now >= contact_at + timeout * WARN_AFTER && self.is_member(&metrics);
+            lock(&self.progress).has_lost_contact = is_lost;
             let warning = match is_lost && self.store.is_full() {
                 true => Some(CANNOT_FOLLOW.to_owned()),
                 false => warning(leads, is_lost, &names(members, silent)),

@@ -46,7 +46,7 @@ pub(crate) fn start<P: Replicated>(
     config: Config,
     machine: Machine,
 ) -> Pending<Replica<P>> {
-    let control = Control::start(cluster.clone(), name.to_owned(), config, machine);
+    let control = Control::start(cluster.clone(), name.to_owned(), P::NAME, config, machine);
     let name = name.to_owned();
     Pending::new(cluster.system(), async move {
         let control = control.await?;
@@ -199,10 +199,16 @@ impl<P: Replicated> Replica<P> {
 }
 
 impl Control {
-    fn start(cluster: Cluster, name: String, config: Config, machine: Machine) -> Pending<Control> {
+    fn start(
+        cluster: Cluster,
+        name: String,
+        protocol: &'static str,
+        config: Config,
+        machine: Machine,
+    ) -> Pending<Control> {
         Pending::new(&cluster.system().clone(), async move {
             let changes = machine.changes();
-            let running = launch(&cluster, &name, config, machine).await?;
+            let running = launch(&cluster, &name, protocol, config, machine).await?;
             Ok(Control {
                 cluster,
                 running,

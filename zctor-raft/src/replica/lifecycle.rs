@@ -58,6 +58,7 @@ pub(super) struct End {
 
 struct Launch {
     name: String,
+    protocol: &'static str,
     config: Config,
     machine: Machine,
     peers: Peers,
@@ -67,6 +68,7 @@ struct Launch {
 pub(super) async fn launch(
     cluster: &Cluster,
     name: &str,
+    protocol: &'static str,
     config: Config,
     machine: Machine,
 ) -> Result<Running, ReplicaError> {
@@ -76,6 +78,7 @@ pub(super) async fn launch(
     let scope = Scope::new(&system, config.election_timeout / 2);
     let launch = Launch {
         name: name.to_owned(),
+        protocol,
         config,
         machine,
         peers: Peers::new(cluster, name),
@@ -107,6 +110,7 @@ impl Launch {
             member.close(endpoint).await;
             return drop(started.send(Err(error)));
         }
+        let registration = member.register_health();
         let (ended, end) = watch::channel(None);
         let running = Running {
             member: Arc::downgrade(&member),
@@ -124,7 +128,9 @@ impl Launch {
             }
         };
         let reason = reason.unwrap_or(Ok(()));
+        drop(registration);
         if let Err(error) = &reason {
+            member.register_failure(error);
             member.report(
                 LogEntry::error("replica_stopped"),
                 &format!("stopped: {error}"),
@@ -147,6 +153,7 @@ impl Launch {
     async fn open(self, stopper: Stopper) -> Result<(Arc<Member>, Option<Backup>), ReplicaError> {
         let Launch {
             name,
+            protocol,
             config,
             machine,
             peers,
@@ -175,6 +182,7 @@ impl Launch {
         let versions = Versions::new(vocabulary, store.announcements().await);
         let member = Member {
             name,
+            protocol,
             config,
             scope,
             peers,
@@ -194,6 +202,7 @@ impl Launch {
             adopted: Notify::new(),
             raft: OnceLock::new(),
             heard_at: Mutex::default(),
+            progress: Mutex::default(),
             has_no_heir: AtomicBool::new(false),
             is_unrepaired: AtomicBool::new(false),
             is_removed: AtomicBool::new(false),

@@ -14,6 +14,7 @@ use zctor::System;
 use zctor_cluster::__private::lock;
 
 use super::heartbeats::Throttle;
+use super::progress::Progress;
 use super::state::{State, Stopper};
 use super::status::Metrics;
 use super::versions::Versions;
@@ -29,6 +30,8 @@ pub(super) type Raft = openraft::Raft<Types, State>;
 
 pub(super) struct Member {
     pub(super) name: String,
+    /// The name of the actor's enum.
+    pub(super) protocol: &'static str,
     pub(super) config: Config,
     pub(super) scope: Scope,
     pub(super) peers: Peers,
@@ -56,6 +59,7 @@ pub(super) struct Member {
     pub(super) raft: OnceLock<Raft>,
     /// The time of the last heartbeat of a leader.
     pub(super) heard_at: Mutex<Option<Instant>>,
+    pub(super) progress: Mutex<Progress>,
     /// True while this replica leads although it is unfit, since no other voter could.
     pub(super) has_no_heir: AtomicBool,
     /// True while damaged data cannot be replaced by a snapshot.
@@ -169,7 +173,7 @@ impl Member {
         failure.unwrap_or_else(|| ReplicaError::Internal(error.to_string()))
     }
 
-    fn warnings(&self) -> MutexGuard<'_, BTreeMap<Topic, String>> {
+    pub(super) fn warnings(&self) -> MutexGuard<'_, BTreeMap<Topic, String>> {
         self.warnings.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -5,7 +5,7 @@
 //! `heartbeats` limits those during a sync, `state` applies entries, `snapshots` takes and receives
 //! snapshots, and `membership` changes the members. Four tasks keep a sick member from stopping the
 //! others: `contact`, `handover`, `log_cuts` and `upgrades`. `rescue` backs up a log without a
-//! majority. The other files are the public types.
+//! majority. `progress` notes who stays behind, and `health` reports to zctor-health. The other files are the public types.
 
 mod config;
 mod contact;
@@ -14,12 +14,14 @@ mod error;
 mod group;
 mod handle;
 mod handover;
+mod health;
 mod heartbeats;
 mod lifecycle;
 mod log_cuts;
 mod member;
 mod membership;
 mod pending;
+mod progress;
 mod rescue;
 mod seed;
 mod snapshots;

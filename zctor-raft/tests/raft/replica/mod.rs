@@ -5,6 +5,7 @@ mod backups;
 mod bad_input;
 mod failures;
 mod founding;
+mod health;
 mod latency;
 mod load;
 mod membership;
