@@ -3,7 +3,6 @@
 //! The survivor cannot know which of its last entries are committed. So they are applied to a copy
 //! of the state, and the replica itself stays a correct member, in case the majority returns.
 
-use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -14,7 +13,7 @@ use super::ReplicaError;
 use super::member::Member;
 use super::state::{Applied, snapshot_error};
 use crate::runtime::{Runtime, sleep};
-use crate::storage::{StorageError, StoredSnapshot};
+use crate::storage::StorageError;
 
 /// The size of the entries that are read at a time.
 const READ_BYTES: u64 = 1 << 20;
@@ -104,21 +103,5 @@ impl Member {
         let loaded = loaded.await.flatten();
         let machine = Some(loaded.map_err(|it| snapshot_error("read back", it))?);
         Ok(Applied { machine, meta })
-    }
-
-    /// Writes a snapshot that never becomes the current one. Its file ends with the result.
-    async fn save(
-        &self,
-        applied: impl Deref<Target = Applied> + Send + 'static,
-    ) -> Result<StoredSnapshot, ReplicaError> {
-        let mut writer = self.store.snapshot_writer();
-        let written = Runtime::spawn_blocking(move || {
-            let capture = applied.capture()?;
-            drop(applied);
-            capture.write(&mut writer).map(|()| writer)
-        });
-        let written = written.await.flatten();
-        let writer = written.map_err(|it| snapshot_error("written", it))?;
-        Ok(writer.finish().await?)
     }
 }

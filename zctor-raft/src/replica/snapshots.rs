@@ -1,5 +1,6 @@
 //! Snapshots: written, checked, and received in parts.
 
+use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -8,7 +9,7 @@ use openraft::AsyncRuntime;
 
 use super::ReplicaError;
 use super::member::{Incoming, Member, Topic};
-use super::state::snapshot_error;
+use super::state::{Applied, snapshot_error};
 use super::status::index_of;
 use crate::network::wire::{Request, Response};
 use crate::runtime::{Runtime, sleep};
@@ -96,19 +97,26 @@ impl Member {
         if meta.last_log_id <= intact.and_then(|(it, _)| it.last_log_id) {
             return Ok(());
         }
+        let data = self.save(applied).await?;
+        self.verify(data.clone()).await?;
+        Ok(self.store.set_snapshot(&meta, &data).await?)
+    }
+
+    /// Writes a snapshot without making it the current one. Until it becomes the current one, its
+    /// file is deleted when the result is dropped.
+    pub(super) async fn save(
+        &self,
+        applied: impl Deref<Target = Applied> + Send + 'static,
+    ) -> Result<StoredSnapshot, ReplicaError> {
         let mut writer = self.store.snapshot_writer();
         let written = Runtime::spawn_blocking(move || {
             let capture = applied.capture()?;
             drop(applied);
             capture.write(&mut writer).map(|()| writer)
         });
-        let writer = written
-            .await
-            .flatten()
-            .map_err(|it| snapshot_error("written", it))?;
-        let data = writer.finish().await?;
-        self.verify(data.clone()).await?;
-        Ok(self.store.set_snapshot(&meta, &data).await?)
+        let written = written.await.flatten();
+        let writer = written.map_err(|it| snapshot_error("written", it))?;
+        Ok(writer.finish().await?)
     }
 
     /// Checks that the state can be read from a snapshot.
