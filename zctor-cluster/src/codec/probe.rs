@@ -299,7 +299,7 @@ impl<'a, 'de> EnumAccess<'de> for Parts<'a> {
         self,
         seed: S,
     ) -> Result<(S::Value, Probe<'a>), CodecError> {
-        // The names include aliases, so a place among them may be that of another variant.
+        // The names include aliases, so the index of a name may be the index of another variant.
         if let Some(name) = self.name.filter(|_| self.probe.is_human_readable()) {
             let name = BorrowedStrDeserializer::<CodecError>::new(name);
             return Ok((seed.deserialize(name)?, self.probe));

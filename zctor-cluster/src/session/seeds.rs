@@ -1,7 +1,7 @@
 //! The seeds of a node: the addresses that each stands for, and the time to dial each address.
 //!
 //! A seed that is a name is looked up again and again, and all its addresses are dialed. An address
-//! may be that of a load balancer, so one answer does not show all the nodes behind it. Unless the
+//! may belong to a load balancer, so one answer does not show all the nodes behind it. Unless the
 //! node that answers advertises that very address, it is *sampled*: dialed again now and then, in
 //! case that another node answers. That is how islands find one another.
 
@@ -232,8 +232,8 @@ impl Seeds {
         }
     }
 
-    /// Takes the result of a lookup. After a failure the name has no addresses, because those of
-    /// a name that no longer exists may belong to others by now.
+    /// Takes the result of a lookup. After a failure the name has no addresses, because the
+    /// addresses of a name that no longer exists may belong to others by now.
     pub(super) fn looked_up(
         &mut self,
         now: Duration,
