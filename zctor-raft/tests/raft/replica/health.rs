@@ -80,6 +80,8 @@ fn rolling_restart_raises_nothing() {
 fn lost_majority_is_one_problem_on_each_survivor_and_client() {
     for keeps_leader in [true, false] {
         let mut world = World::new(0);
+        // These clients report before their nodes' replicas, whose own clients report later.
+        let early = ABC.map(|node| Journal::connect(&world.cluster(node), "journal"));
         let leader = world.found_with(on_disk);
         let survivor = if keeps_leader {
             &leader
@@ -90,7 +92,7 @@ fn lost_majority_is_one_problem_on_each_survivor_and_client() {
         others(survivor)
             .into_iter()
             .for_each(|node| world.crash(node));
-        let earlier = Journal::connect(&world.cluster(survivor), "journal");
+        let earlier = early[ABC.iter().position(|node| *node == survivor).unwrap()].clone();
         let handles = [earlier, world.at(survivor).handle(), world.client.clone()];
         let _waiting = handles.each_ref().map(|handle| handle.count().send());
         expect(
