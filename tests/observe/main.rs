@@ -9,6 +9,8 @@ mod backtraces;
 mod between_messages;
 mod control;
 mod event_kinds;
+mod failed_roots;
+mod failures;
 mod house;
 mod inspect_attribute;
 mod metrics;

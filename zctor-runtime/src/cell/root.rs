@@ -32,9 +32,8 @@ impl Core {
 
     #[cold]
     pub(super) fn root_registered(&self) {
-        if self.name().is_none() {
-            self.system.roots.add_unnamed(self.profile.id, self.id);
-        }
+        let unnamed = self.name().is_none().then_some(self.id);
+        self.system.roots.add(self.profile.id, unnamed);
     }
 
     /// Called when the children of a supervisor have started.
@@ -54,7 +53,7 @@ impl Core {
         let exit = if self.system.is_shutting_down() || matches!(reason, ExitReason::Killed) {
             RootExit::Other
         } else if gave_up || is_failure(reason) && !was_stopped {
-            let (crash, cause) = origin(reason, "it");
+            let (crash, cause) = origin(reason);
             RootExit::Failed(FailedRoot {
                 label: self.label(),
                 at: self.system.events.since_start(),
@@ -82,9 +81,9 @@ fn is_failure(reason: &ExitReason) -> bool {
 }
 
 /// Follows give-ups, failed starts and links to the exit that began them. Returns its crash, if it
-/// was one, and its text. `who` names the actor that has exited for `reason`.
-fn origin<'a>(mut reason: &'a ExitReason, who: &str) -> (Option<&'a Crash>, String) {
-    let mut who = who.to_owned();
+/// was one, and its text.
+fn origin(mut reason: &ExitReason) -> (Option<&Crash>, String) {
+    let mut who = "it".to_owned();
     loop {
         (who, reason) = match reason {
             ExitReason::Crashed(crash) => match crash.failure().and_then(|it| it.downcast_ref()) {

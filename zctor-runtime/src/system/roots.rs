@@ -3,7 +3,7 @@
 //! A liveness probe restarts the process for such a failure, so a supervisor that is one of many, for
 //! example one for each connection, must not be listed. The program does not say which is which.
 //! A protocol is considered to have many once one of its roots has exited in an orderly way, or two
-//! unnamed roots were alive together.
+//! unnamed roots or more than [`FEW`] roots were alive together.
 
 use std::any::TypeId;
 use std::sync::Mutex;
@@ -12,8 +12,9 @@ use std::time::Duration;
 use crate::id::{ActorId, ActorLabel};
 use crate::util::lock::lock;
 
-/// The most failures of one protocol that are kept, since a program can make up any number of names.
-const MAX_FAILURES: usize = 16;
+/// The most roots of one protocol that each matter to the whole program. No more failures are kept,
+/// since a program can make up any number of names.
+const FEW: usize = 16;
 
 /// A supervisor or pool without a parent that has failed permanently: see
 /// [`Snapshot::failed_roots`](crate::observe::Snapshot::failed_roots).
@@ -50,6 +51,7 @@ pub(crate) struct Roots(Mutex<Vec<OfProtocol>>);
 struct OfProtocol {
     protocol: TypeId,
     has_many: bool,
+    alive: usize,
     /// The live root without a name. The registry knows those with a name.
     unnamed: Option<ActorId>,
     /// At most one for each name, the oldest first.
@@ -75,6 +77,7 @@ impl Roots {
             all.push(OfProtocol {
                 protocol,
                 has_many: false,
+                alive: 0,
                 unnamed: None,
                 failures: Vec::new(),
             });
@@ -85,9 +88,11 @@ impl Roots {
         }
     }
 
-    pub(crate) fn add_unnamed(&self, protocol: TypeId, id: ActorId) {
+    pub(crate) fn add(&self, protocol: TypeId, unnamed: Option<ActorId>) {
         self.update(protocol, |roots| {
-            if roots.unnamed.replace(id).is_some() {
+            roots.alive += 1;
+            let is_second_unnamed = unnamed.is_some_and(|id| roots.unnamed.replace(id).is_some());
+            if is_second_unnamed || roots.alive > FEW {
                 roots.set_many();
             }
         });
@@ -99,12 +104,13 @@ impl Roots {
 
     pub(crate) fn exited(&self, protocol: TypeId, id: ActorId, exit: RootExit) {
         self.update(protocol, |roots| {
+            roots.alive = roots.alive.saturating_sub(1);
             roots.unnamed.take_if(|unnamed| *unnamed == id);
             match exit {
                 RootExit::Orderly => roots.set_many(),
                 RootExit::Failed(failed) => {
                     roots.forget(failed.label.name());
-                    if roots.failures.len() == MAX_FAILURES {
+                    if roots.failures.len() == FEW {
                         roots.failures.remove(0);
                     }
                     roots.failures.push(failed);

@@ -9,6 +9,7 @@ mod errors;
 mod handles;
 mod health;
 mod messages;
+mod metrics;
 mod names;
 mod net;
 mod shutdown;
