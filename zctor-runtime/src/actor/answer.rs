@@ -98,13 +98,19 @@ where
     #[inline]
     fn answer(output: F::Output, (port, counters): Fallible<'_, T, E>) -> Result<(), Failure> {
         let result = output.into_result();
-        if let Ok(Err(error)) = &result {
-            #[cfg(feature = "tracing")]
-            crate::trace::scope::mark_failed();
-            counters.0.count_error(error);
-        }
-        port.finish(result)
+        port.finish(result.map(|reply| reply.map_err(|error| counted(error, counters))))
     }
+}
+
+/// Counts a declared error. It takes the error by value, because a reference would keep every
+/// result of the handler in memory instead of registers.
+#[cold]
+#[inline(never)]
+fn counted<E: 'static>(error: E, counters: Counters<'_>) -> E {
+    #[cfg(feature = "tracing")]
+    crate::trace::scope::mark_failed();
+    counters.0.count_error(&error);
+    error
 }
 
 /// Stands for the port of a future that has its own.

@@ -61,7 +61,7 @@ impl Core {
     }
 
     /// Counts and records that the current ask is skipped, as its caller has gone.
-    #[cold]
+    #[inline(never)]
     pub(crate) fn count_skipped(&self) {
         self.tally().skipped.fetch_add(1, Relaxed);
         if let Some(outcomes) = self.outcomes(self.variant_in_hand().map(Variant::name)) {

@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::fmt;
 use std::future::poll_fn;
+use std::mem::ManuallyDrop;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
@@ -63,7 +64,8 @@ use crate::util::cold_option::ColdOption;
 pub struct Ask<P: Protocol, T, E = Infallible> {
     /// Has the message until it is queued, and keeps the actor alive.
     delivery: Delivery<P>,
-    answer: Answer<T, E>,
+    /// Dropped by [`Answer::abandon`].
+    answer: ManuallyDrop<Answer<T, E>>,
     /// Its circuit breaker and its rate limit.
     guard: ColdOption<Box<Guard<E>>>,
 }
@@ -81,7 +83,7 @@ pub fn ask<P: Protocol, T, E>(
     let answer = Answer::new(awaited, P::kind(&envelope).name(), limit);
     Ask {
         delivery: Delivery::new(handle, envelope),
-        answer,
+        answer: ManuallyDrop::new(answer),
         guard: ColdOption::NONE,
     }
 }
@@ -244,7 +246,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         let refused = queue_now(guard, &mut self.delivery, &mut self.answer).err();
         let actor = Arc::clone(self.delivery.handle().cell()) as Arc<dyn AnyActor>;
         Sent {
-            answer: self.answer.take(),
+            answer: ManuallyDrop::new(self.answer.take()),
             guard: ColdOption::new(self.guard.take()),
             actor,
             refused,
@@ -363,23 +365,19 @@ impl<P: Protocol, T, E> Future for Ask<P, T, E> {
 impl<P: Protocol, T, E> Drop for Ask<P, T, E> {
     #[inline]
     fn drop(&mut self) {
-        if self.answer.is_open() {
-            count_dropped(self.guard.as_deref(), &self.delivery, &self.answer);
+        if !self.answer.is_empty() {
+            abandon(self.guard.as_deref(), &self.delivery, &mut self.answer);
         }
     }
 }
 
-/// Counts an ask that is dropped before its end. Waiting for a slot or a permit is part of the ask:
+/// Abandons the answer of an ask that is dropped. Waiting for a slot or a permit is part of the ask:
 /// behind a stuck actor with a full mailbox, every caller gives up there.
 #[cold]
 #[inline(never)]
-fn count_dropped<T, E>(
-    guard: Option<&Guard<E>>,
-    delivery: &dyn AnyDelivery,
-    answer: &Answer<T, E>,
-) {
+fn abandon<T, E>(guard: Option<&Guard<E>>, delivery: &dyn AnyDelivery, answer: &mut Answer<T, E>) {
     let has_begun = delivery.has_begun() || guard.is_some_and(Guard::is_waiting);
-    answer.count_dropped(delivery.actor(), has_begun);
+    answer.abandon(delivery.actor(), has_begun);
 }
 
 impl<P: Protocol, T, E> fmt::Debug for Ask<P, T, E> {
@@ -400,7 +398,8 @@ impl<P: Protocol, T, E> fmt::Debug for Ask<P, T, E> {
 /// If the future is dropped, the actor skips the message, unless the handler has already started.
 #[must_use = "dropping it withdraws the ask; await it, or wait for it with `.wait()`"]
 pub struct Sent<T, E = Infallible> {
-    answer: Answer<T, E>,
+    /// Dropped by [`Answer::abandon`].
+    answer: ManuallyDrop<Answer<T, E>>,
     guard: ColdOption<Box<Guard<E>>>,
     actor: Arc<dyn AnyActor>,
     refused: Option<AskError<E>>,
@@ -449,8 +448,8 @@ impl<T, E> Future for Sent<T, E> {
 impl<T, E> Drop for Sent<T, E> {
     #[inline]
     fn drop(&mut self) {
-        if self.answer.is_open() {
-            self.answer.count_dropped(&self.actor, true);
+        if !self.answer.is_empty() {
+            self.answer.abandon(&self.actor, true);
         }
     }
 }

@@ -179,20 +179,28 @@ impl<T, E> Answer<T, E> {
     }
 
     /// Returns true until the ask has ended with a reply or an error.
-    #[inline(always)]
-    pub(crate) fn is_open(&self) -> bool {
+    fn is_open(&self) -> bool {
         !self.reply.is_done() || self.rare.is_some()
     }
 
-    /// Counts an open ask that is dropped as cancelled, unless its answer has arrived, or it has
-    /// never been sent and never waited to be.
+    /// Returns true if there is nothing to drop, as after most replies. The owner checks this in
+    /// place of the drop of each field, so that counting cancellations costs other asks nothing.
+    #[inline(always)]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.reply.is_done() && self.is_plain() && self.note.is_none() && self.handed_over.is_none()
+    }
+
+    /// Drops the fields. An open ask is counted as cancelled, unless its answer has arrived, or it
+    /// has never been sent and never waited to be.
     #[cold]
     #[inline(never)]
-    pub(crate) fn count_dropped(&self, actor: &Core, has_begun: bool) {
+    pub(crate) fn abandon(&mut self, actor: &Core, has_begun: bool) {
         let has_crashed = matches!(self.rare.as_deref(), Some(Rare::Crashed(_)));
-        if (has_begun || self.rare.is_some()) && !self.reply.is_sent() {
+        if self.is_open() && (has_begun || self.rare.is_some()) && !self.reply.is_sent() {
             count_dropped(actor, self.message, has_crashed);
         }
+        self.finish();
+        self.handed_over.clear();
     }
 
     /// Moves the ask out, and leaves one that has ended.
