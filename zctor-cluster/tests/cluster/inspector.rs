@@ -100,7 +100,7 @@ fn one_inspector_lists_all_nodes_and_reads_their_actors() {
     (0..7).for_each(|_| bank.charge().unwrap());
 
     let lines = [
-        "All well: 7 checks",
+        "All well: 12 checks",
         "bank does not take its mail",
         "it has no inspector: call `cluster.inspect` there",
     ];

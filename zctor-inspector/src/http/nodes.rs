@@ -84,7 +84,7 @@ pub(super) fn summary(server: &Server) -> Summary {
             p99: totals.handling.as_ref().map(|times| times.p99),
             busy: totals.busy,
             lost: totals.lost,
-            failure_rate: None,
+            failure_rate: totals.requests.failure_rate,
         }),
         ..Summary::without_figures(status, &health.text)
     }
