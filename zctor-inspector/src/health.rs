@@ -5,8 +5,8 @@ use zctor_health::Severity;
 /// The result of an inspector's checks at one moment: see
 /// [`Inspector::health`](crate::Inspector::health).
 ///
-/// If the system has ended, or the inspector has stopped or hangs, the severity is critical, the
-/// `text` says why, and the system is neither live nor ready.
+/// If the system has ended, or the inspector has stopped or hangs, the severity is critical and the
+/// `text` says why. A fault of the inspector itself does not change whether the system is live.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Health {

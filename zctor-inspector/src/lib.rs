@@ -57,5 +57,6 @@ pub use zctor_health::Severity;
 /// The programs in the manual, as doc tests.
 #[cfg(doctest)]
 #[doc = include_str!("../../docs/health.md")]
+#[doc = include_str!("../../docs/inspector-checks.md")]
 #[doc = include_str!("../../docs/inspector-access.md")]
 struct Manual;

@@ -1,5 +1,7 @@
 //! The health of the newest frame, which any thread reads without the inspector's thread.
 
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -20,6 +22,9 @@ pub(crate) struct Verdict {
     system: System,
     /// `None` before the first frame, and after the inspector has stopped.
     newest: Mutex<Option<Arc<Newest>>>,
+    /// The liveness in the last frame. It outlasts the frame, because a fault of the inspector must
+    /// not make Kubernetes restart a service that works.
+    was_live: AtomicBool,
 }
 
 struct Newest {
@@ -54,6 +59,7 @@ impl Verdict {
         Verdict {
             system: system.unowned(),
             newest: Mutex::new(None),
+            was_live: AtomicBool::new(true),
         }
     }
 
@@ -75,6 +81,7 @@ impl Verdict {
             "problems": found.problems,
             "checks": found.checks,
         });
+        self.was_live.store(found.live, Relaxed);
         *self.lock() = Some(Arc::new(Newest {
             health: Health {
                 severity: found.severity,
@@ -111,7 +118,7 @@ impl Verdict {
     }
 
     pub(crate) fn is_live(&self) -> bool {
-        self.current().is_ok_and(|newest| newest.health.is_live)
+        self.was_live.load(Relaxed) && !self.system.has_ended()
     }
 
     /// Asks the other crates, because one that registered after the newest frame may be starting.
@@ -150,7 +157,11 @@ impl Verdict {
                     && !others_start(&newest),
                 ..newest.health.clone()
             },
-            Err(stale) => Health::unknown(stale.text()),
+            Err(stale) => Health {
+                is_live: self.is_live(),
+                is_ready: self.is_live() && !self.system.is_shutting_down(),
+                ..Health::unknown(stale.text())
+            },
         }
     }
 
@@ -184,9 +195,9 @@ mod tests {
         Arc::get_mut(verdict.lock().as_mut().unwrap())
             .unwrap()
             .expires -= GRACE * 2;
-        assert_eq!(verdict.health(), Health::unknown(Stale::Hung.text()));
+        assert_eq!(verdict.health().text, Stale::Hung.text());
         assert_eq!(verdict.json().0, Severity::Critical);
-        assert!(!verdict.is_live());
+        assert!(verdict.is_live() && verdict.is_ready());
 
         verdict.publish(&recorder, Duration::from_secs(3600));
         assert!(verdict.health().is_ready());

@@ -37,13 +37,14 @@ pub(super) fn breaker(facts: &Facts<'_>, actor: &Actor) -> Option<Finding> {
     let error = causes
         .into_iter()
         .find_map(|cause| requests?.quote(cause).0);
-    let failed = error.map(|error| format!("failed with {} and ", quoted(error)));
-    let (failed, message) = (failed.unwrap_or_default(), breaker.message);
-    let predicates = [
-        &*format!("{failed}refuses the callers of `{message}`"),
-        &*format!("{failed}refuse the callers of `{message}`"),
-    ];
+    let message = breaker.message;
+    let predicates = ["refuses", "refuse"].map(|verb| format!("{verb} the callers of `{message}`"));
+    let predicates = predicates.each_ref().map(String::as_str);
     let mut finding = Finding::about(actor, Check::Breaker, since, predicates, detail);
+    if let Some(error) = error.map(quoted) {
+        finding.text = format!("after {error}, {}", finding.text);
+        finding.plural = finding.plural.map(|text| format!("{text} after {error}"));
+    }
     message.clone_into(&mut finding.key.topic);
     finding.ties.depends_on = dependencies(facts, actor.protocol, error);
     Some(finding)

@@ -10,6 +10,7 @@ use super::family::Kind::{Counter, Gauge, Histogram};
 use super::family::Value::{Count, Time, Times};
 use super::family::{Family, Labels, Series, Value};
 use super::reading::{Live, Reading, mail};
+use crate::model::text::UNKNOWN;
 use crate::record::process::Usage;
 
 /// The metrics whose number of series does not depend on the number of actors.
@@ -251,7 +252,7 @@ fn dropped(reading: &Reading) -> Series {
             .map(|message| message.dropped)
             .sum();
         let rest = Count(protocol.dropped.saturating_sub(known));
-        series.push((message_labels(protocol, "(unknown)"), rest));
+        series.push((message_labels(protocol, UNKNOWN), rest));
     }
     series
 }
@@ -260,12 +261,21 @@ fn dropped(reading: &Reading) -> Series {
 fn failed_requests(reading: &Reading) -> Series {
     let mut series = Series::new();
     for protocol in protocols(reading) {
-        for message in &protocol.messages {
-            series.extend(FailureKind::ALL.iter().map(|&kind| {
-                let mut labels = message_labels(protocol, message.name);
+        for &kind in &FailureKind::ALL[..] {
+            let mut rest = protocol.failures.of(kind);
+            let mut add = |message, count| {
+                let mut labels = message_labels(protocol, message);
                 labels.push(("kind", kind.name().to_owned()));
-                (labels, Count(message.failures.of(kind)))
-            }));
+                series.push((labels, Count(count)));
+            };
+            for message in &protocol.messages {
+                add(message.name, message.failures.of(kind));
+                rest = rest.saturating_sub(message.failures.of(kind));
+            }
+            // Few programs have values that a `Recipient` returns, so these series come on demand.
+            if rest > 0 {
+                add(UNKNOWN, rest);
+            }
         }
     }
     series

@@ -7,6 +7,8 @@ pub(crate) const NAME_BYTES: usize = 120;
 pub(crate) const TEXT_BYTES: usize = 1000;
 /// The most bytes of an error in a headline.
 pub(crate) const QUOTE_BYTES: usize = 200;
+/// The name of a variant that is not known. No variant can have it.
+pub(crate) const UNKNOWN: &str = "(unknown)";
 
 struct Bounded {
     text: String,

@@ -1,6 +1,6 @@
-//! The counts of requests that the runtime's metrics give for a variant.
+//! The counts of requests that the runtime's metrics give for a variant or a protocol.
 
-use zctor::observe::{FailureKind, MessageMetrics};
+use zctor::observe::{self, FailureKind, MessageMetrics, ProtocolMetrics};
 
 use crate::model::frame::Failures;
 
@@ -15,18 +15,50 @@ pub(super) struct RequestCounts {
 
 impl RequestCounts {
     pub(super) fn of(message: &MessageMetrics) -> RequestCounts {
+        RequestCounts {
+            // Each replica counts the errors of its whole group, but handles none of its messages.
+            errors: if message.handled > 0 {
+                message.errors
+            } else {
+                0
+            },
+            skipped: message.skipped,
+            ..RequestCounts::new(message.handled + message.forwarded, message.failures)
+        }
+    }
+
+    pub(super) fn of_protocol(protocol: &ProtocolMetrics) -> RequestCounts {
+        let sum = |count: fn(&MessageMetrics) -> u64| protocol.messages.iter().map(count).sum();
+        let arrived = sum(|message| message.handled + message.forwarded);
+        RequestCounts {
+            skipped: sum(|message| message.skipped),
+            ..RequestCounts::new(arrived, protocol.failures)
+        }
+    }
+
+    /// Returns the failures of values that a `Recipient` returned before they had a variant. They
+    /// are measured against all requests of the protocol.
+    pub(super) fn without_variant(protocol: &ProtocolMetrics) -> RequestCounts {
+        let all = RequestCounts::of_protocol(protocol);
+        let variants = protocol.messages.iter().map(RequestCounts::of);
+        RequestCounts {
+            requests: all.requests,
+            ..variants.fold(all, RequestCounts::since)
+        }
+    }
+
+    fn new(arrived: u64, failures: observe::Failures) -> RequestCounts {
         let failures = Failures {
-            timed_out: message.failures.of(FailureKind::TimedOut),
-            cancelled: message.failures.of(FailureKind::Cancelled),
-            refused: message.failures.of(FailureKind::Refused),
-            crashed: message.failures.of(FailureKind::Crashed),
-            unreachable: message.failures.of(FailureKind::Unreachable),
+            timed_out: failures.of(FailureKind::TimedOut),
+            cancelled: failures.of(FailureKind::Cancelled),
+            refused: failures.of(FailureKind::Refused),
+            crashed: failures.of(FailureKind::Crashed),
+            unreachable: failures.of(FailureKind::Unreachable),
         };
         RequestCounts {
-            requests: message.handled + message.forwarded + failures.refused + failures.unreachable,
+            requests: arrived + failures.refused + failures.unreachable,
             failures,
-            errors: message.errors,
-            skipped: message.skipped,
+            ..RequestCounts::default()
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use zctor::observe::{MessageMetrics, ProtocolMetrics, SystemMetrics, Times};
+use zctor::observe::{ProtocolMetrics, SystemMetrics, Times};
 
 use super::actors::{Changes, Tick};
 use super::counts::RequestCounts;
@@ -81,12 +81,8 @@ impl Figures {
             frame.totals.waiting = timing(&new.waiting().since(&first.waiting()));
             frame.totals.ready_wait = timing(&new.ready_wait.since(&first.ready_wait));
             let [now, at_first, at_last] = [new, first, last].map(|metrics| {
-                requests(
-                    metrics
-                        .protocols
-                        .iter()
-                        .flat_map(|protocol| &protocol.messages),
-                )
+                let protocols = metrics.protocols.iter().map(RequestCounts::of_protocol);
+                protocols.fold(RequestCounts::default(), RequestCounts::plus)
             });
             frame.totals.requests = failed_requests(now, at_first, tick.window);
             point.failures = now.since(at_last).failures.total();
@@ -150,6 +146,7 @@ pub(super) fn by_name(mut metrics: SystemMetrics) -> SystemMetrics {
         }
         kept.actors += other.actors;
         kept.spawned += other.spawned;
+        kept.failures.merge(&other.failures);
         kept.restarts += other.restarts;
         kept.dropped += other.dropped;
         for message in other.messages.drain(..) {
@@ -209,6 +206,8 @@ fn measure(
     earlier: Option<&ProtocolMetrics>,
     window: f64,
 ) {
+    let before = earlier.map(RequestCounts::of_protocol).unwrap_or_default();
+    out.requests = failed_requests(RequestCounts::of_protocol(new), before, window);
     let earlier = earlier.iter().flat_map(|protocol| &protocol.messages);
     let earlier: BTreeMap<_, _> = earlier.map(|message| (message.name, message)).collect();
     let (none, mut all) = (Times::default(), Times::default());
@@ -218,6 +217,7 @@ fn measure(
             .handling
             .since(old.map_or(&none, |old| &old.handling));
         all.merge(&handling);
+        let before = old.copied().map(RequestCounts::of).unwrap_or_default();
         let last_error = message.last_errors.iter().max_by_key(|error| error.at);
         out.messages.push(Message {
             name: message.name,
@@ -232,15 +232,10 @@ fn measure(
             dropped: message.dropped,
             handling: timing(&handling),
             waiting: timing(&message.waiting.since(old.map_or(&none, |old| &old.waiting))),
-            requests: failed_requests(requests([message]), requests(old.copied()), window),
+            requests: failed_requests(RequestCounts::of(message), before, window),
             last_error: last_error.map(|error| bounded(&error.text, QUOTE_BYTES)),
         });
     }
-    out.requests = failed_requests(
-        requests(&new.messages),
-        requests(earlier.into_values()),
-        window,
-    );
     out.name = new.name;
     out.spawned = new.spawned;
     out.restarts = new.restarts;
@@ -250,11 +245,6 @@ fn measure(
             .fold(0.0, |sum, message| sum + message.rate),
     );
     out.p99 = timing(&all).map(|timing| timing.p99);
-}
-
-fn requests<'a>(messages: impl IntoIterator<Item = &'a MessageMetrics>) -> RequestCounts {
-    let counts = messages.into_iter().map(RequestCounts::of);
-    counts.fold(RequestCounts::default(), RequestCounts::plus)
 }
 
 fn failed_requests(now: RequestCounts, earlier: RequestCounts, window: f64) -> Failed {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use zctor::observe::{FailureKind, MessageMetrics, ProtocolMetrics, SystemMetrics};
+use zctor::observe::{FailureKind, LastError, MessageMetrics, ProtocolMetrics, SystemMetrics};
 
 use super::actors::{Tick, reference};
 use super::counts::RequestCounts;
@@ -12,6 +12,7 @@ use crate::model::frame::Protocol;
 use crate::model::health::Health;
 use crate::model::kind::{Kind, Kinds, Requests};
 use crate::model::limits::{CRITICAL_SHARE, ERROR_SHARE, FAILURE_SHARE, REPEATED};
+use crate::model::text::UNKNOWN;
 use crate::settings::Declarations;
 
 /// An actor that exits, such as a closed connection, leaves senders that find it gone and mail that
@@ -108,9 +109,16 @@ impl KindReader {
                 kind.crashes.wiped_out = None;
             }
             note_totals(kind, excuses, protocol, tick);
-            for message in &protocol.messages {
-                let counts = RequestCounts::of(message);
-                let key = (protocol.name, message.name);
+            let variants = protocol.messages.iter().map(|message| {
+                (
+                    message.name,
+                    RequestCounts::of(message),
+                    &message.last_errors[..],
+                )
+            });
+            let others = (UNKNOWN, RequestCounts::without_variant(protocol), &[][..]);
+            for (message, counts, errors) in variants.chain([others]) {
+                let key = (protocol.name, message);
                 let before = self.before.insert(key, counts).unwrap_or_default();
                 if tick.n == 1 || counts.failures.total() + counts.errors == 0 {
                     continue;
@@ -123,9 +131,9 @@ impl KindReader {
                 if declared.expected_failures.contains(&key) {
                     (new.failures.refused, new.failures.cancelled, new.errors) = (0, 0, 0);
                 }
-                let requests = kind.requests.entry(message.name).or_default();
+                let requests = kind.requests.entry(message).or_default();
                 note_requests(requests, before, new, tick);
-                note_errors(requests, message, actors, tick);
+                note_errors(requests, errors, actors, tick);
             }
         }
     }
@@ -165,9 +173,8 @@ impl KindReader {
 fn note_totals(kind: &mut Kind, excuses: &mut Excuses, protocol: &ProtocolMetrics, tick: Tick) {
     let sum = |count: fn(&MessageMetrics) -> u64| protocol.messages.iter().map(count).sum::<u64>();
     let handled = sum(|message| message.handled + message.forwarded);
-    let lost = protocol
-        .dropped
-        .saturating_sub(sum(|message| message.overflowed));
+    // The other drops of a protocol are values of topics and recipients, dropped by a policy.
+    let lost = sum(|message| message.dropped.saturating_sub(message.overflowed));
     let exited = protocol.spawned.saturating_sub(protocol.actors);
     if tick.n > 1 {
         let exits = exited.saturating_sub(excuses.exited) as f64;
@@ -225,8 +232,8 @@ fn note_requests(requests: &mut Requests, before: RequestCounts, new: RequestCou
     }
 }
 
-fn note_errors(requests: &mut Requests, message: &MessageMetrics, actors: &[Actor], tick: Tick) {
-    for error in &message.last_errors {
+fn note_errors(requests: &mut Requests, errors: &[LastError], actors: &[Actor], tick: Tick) {
+    for error in errors {
         let (quote, who) = requests.quotes.entry(error.kind).or_default();
         let is_new = seconds(error.at) >= tick.now - tick.step * 2.0 || who.is_none();
         if is_new && quote.offer(tick.clock, &error.text) {

@@ -37,3 +37,35 @@ impl Probe {
             .then_some(self.worked_at)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use zctor::sim::Sim;
+
+    use super::*;
+
+    #[test]
+    fn executor_is_stuck_only_while_neither_the_probe_nor_an_actor_runs() {
+        // A simulation runs no task unless it is told to.
+        let (sim, mut probe) = (Sim::new(0), Probe::default());
+        let mut check = |now, progress| {
+            let (window, stuck_after) = (10.0, 5.0);
+            probe.check(
+                sim.system(),
+                Clock {
+                    now,
+                    window,
+                    stuck_after,
+                },
+                progress,
+            )
+        };
+        assert_eq!(check(1.0, false), None);
+        assert_eq!(check(60.0, false), None, "the whole process was paused");
+        assert_eq!(check(61.0, true), None, "the executor is only overloaded");
+        let stuck: Vec<_> = (62..68).map(|now| check(f64::from(now), false)).collect();
+        assert_eq!(stuck, [None, None, None, None, Some(61.0), Some(61.0)]);
+        sim.run_until_idle();
+        assert_eq!(check(68.0, false), None);
+    }
+}

@@ -85,11 +85,7 @@ fn expected(trouble: Trouble) -> (&'static [&'static str], Severity, u32) {
             Critical,
             15,
         ),
-        Trouble::Breaker => (
-            &["db failed with", "provider is down", "`Charge`"],
-            Critical,
-            15,
-        ),
+        Trouble::Breaker => (&["provider is down”, db refuses", "`Charge`"], Critical, 15),
         Trouble::Deadlock => (&["was in a deadlock"], Critical, 15),
         Trouble::Refusals => (&["Cache refuses requests", "stopped"], Critical, 15),
         Trouble::Panics => (

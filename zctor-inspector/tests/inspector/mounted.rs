@@ -132,7 +132,7 @@ fn token_is_required_when_mounted_too() {
 }
 
 #[test]
-fn stopped_inspector_ends_streams_and_never_reads_as_well() {
+fn stopped_inspector_ends_streams_and_is_critical_but_fails_no_probe() {
     let (shop, inspector) = shop(quick());
     let service = inspector.service();
     let stream = send(shop.address, "GET /admin/inspector/api/events", ADMIN);
@@ -145,7 +145,7 @@ fn stopped_inspector_ends_streams_and_never_reads_as_well() {
     assert_eq!(health.json()["text"], "the inspector has stopped");
     assert_eq!(
         ["/healthz", "/readyz"].map(|path| shop.anonymous(path)),
-        [503; 2]
+        [200; 2]
     );
     assert_eq!(service.health().severity, Severity::Critical);
 

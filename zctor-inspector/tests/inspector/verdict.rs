@@ -7,7 +7,7 @@ use zctor::prelude::*;
 use zctor_health::Report;
 use zctor_inspector::Severity;
 
-use crate::clerks::{Clerk, Desk, Office, OfficeChildren, OfficeHandle, block, clerk};
+use crate::clerks::{Clerk, Desk, Office, OfficeChildren, OfficeHandle, Rooms, block, clerk};
 use crate::client::{Client, eventually, item, quick};
 
 fn probes(client: &Client) -> [u16; 2] {
@@ -93,16 +93,50 @@ fn system_is_not_ready_during_its_shutdown_and_not_live_after_it() {
     let client = Client::new(quick());
     let bank = clerk(&client.system, "bank");
     let blocked = block(&bank);
-    let shutdown = client.system.shutdown();
+    let system = client.system.clone();
+    let shutdown = std::thread::spawn(move || system.shutdown().wait());
+    eventually(|| client.system.is_shutting_down().then_some(()));
     let health = client.inspector.health();
     assert!(!health.is_ready());
     // On a slow machine the shutdown may have given up waiting.
     assert!(health.is_live() || client.system.has_ended());
 
     drop(blocked);
-    let _ = shutdown.wait();
+    let _ = shutdown.join();
     eventually(|| client.system.has_ended().then_some(()));
     let health = client.inspector.health();
     assert_eq!(health.text, "the system has ended");
     assert!(health.severity == Severity::Critical && !health.is_live());
+}
+
+#[test]
+fn root_that_gave_up_fails_the_probes_until_it_is_started_again() {
+    let client = Client::new(quick());
+    let office = Office::start(&client.system, Rooms).wait().unwrap();
+    for _ in 0..4 {
+        let porter = office.porter();
+        porter.panic("expected").unwrap();
+        let _ = porter.count().wait();
+    }
+    eventually(|| (probes(&client) == [503, 503]).then_some(()));
+    let health = client.inspector.health();
+    let cause = "porter panicked with “expected”, so Office#1 gave up restarting its children";
+    assert!(health.text.ends_with(cause), "{health:?}");
+
+    let _office = Office::start(&client.system, Rooms).wait().unwrap();
+    eventually(|| (probes(&client) == [200, 200]).then_some(()));
+}
+
+#[test]
+fn failures_of_a_recipient_are_a_problem_and_a_series() {
+    let client = Client::new(quick());
+    let bank = clerk(&client.system, "bank");
+    let notes = bank.recipient(Clerk::Note);
+    bank.stop();
+    eventually(|| {
+        let _ = notes.tell(String::new());
+        (client.inspector.health().text == "Clerk refuses requests").then_some(())
+    });
+    let series = r#"{protocol="Clerk",message="(unknown)",kind="refused"}"#;
+    assert!(client.request("GET /metrics").body.contains(series));
 }
