@@ -118,22 +118,55 @@ fn each_way_to_fail_has_its_cause() {
 
 #[test]
 fn supervisor_that_is_one_of_many_is_not_listed() {
-    let scenarios: [fn(&Sim); 5] = [
-        |sim| site(sim).stop(),
-        |sim| drop(site(sim)),
-        |sim| named(sim, "job").task().leave().unwrap(),
-        |sim| [site(sim), site(sim)].iter().for_each(|site| site.kill()),
-        |sim| (0..17).for_each(|job| drop(named(sim, &job.to_string()))),
+    type Scenario = fn(&Sim);
+    let scenarios: [(u32, Scenario); 5] = [
+        (3, |sim| site(sim).stop()),
+        (3, |sim| drop(site(sim))),
+        (3, |sim| named(sim, "job").task().leave().unwrap()),
+        (1, |sim| {
+            [site(sim), site(sim)].iter().for_each(|site| site.kill())
+        }),
+        (1, |sim| {
+            (0..17).for_each(|job| drop(named(sim, &job.to_string())))
+        }),
     ];
-    for earlier in scenarios {
+    for (times, earlier) in scenarios {
         let sim = quiet(1);
-        earlier(&sim);
-        sim.run_until_idle();
+        for _ in 0..times {
+            earlier(&sim);
+            sim.run_until_idle();
+        }
         let root = site(&sim);
         root.guard().panic().unwrap();
         assert!(failed(&sim).is_empty());
         assert!(!root.is_alive());
     }
+}
+
+#[test]
+fn root_that_was_once_stopped_and_started_again_is_listed() {
+    let sim = quiet(1);
+    site(&sim).stop();
+    sim.run_until_idle();
+    let root = site(&sim);
+    root.guard().panic().unwrap();
+    assert_eq!(failed(&sim).len(), 1);
+}
+
+#[test]
+fn command_to_a_killed_root_is_refused_after_its_exit() {
+    let sim = quiet(1);
+    let root = site(&sim);
+    root.kill();
+    sim.run_until_idle();
+    root.restart_child("guard").wait().unwrap_err();
+    let metrics = sim.system().metrics().unwrap();
+    let site = metrics
+        .protocols
+        .iter()
+        .find(|protocol| protocol.name == "Site");
+    let failures = site.unwrap().failures;
+    assert_eq!((failures.total(), failures.after_exit()), (1, 1));
 }
 
 #[test]

@@ -10,6 +10,7 @@ use crate::exit::poll_errors::AnyError;
 use crate::exit::{Crash, ExitReason};
 use crate::mailbox::refused::{Problem, Refused};
 use crate::metrics::failures::{FailureKind, LastError, Outcomes};
+use crate::protocol::Variant;
 use crate::util::catch_panic;
 
 impl Core {
@@ -35,7 +36,7 @@ impl Core {
         if message.is_some() {
             self.keep_text(outcomes, Some(kind), &|| Some(truncate(error)));
         }
-        outcomes.add_failures(kind, count);
+        outcomes.add_failures(kind, count, self.is_ending());
     }
 
     /// Counts the current ask as answered with its declared `error`.
@@ -51,6 +52,18 @@ impl Core {
                 let text = catch_panic::catch(|| text_of(AnyError::Declared(error)))??;
                 Some(truncate(&text))
             });
+            outcomes.errors.fetch_add(1, Relaxed);
+        }
+    }
+
+    /// Counts a declared error that the caller of an ask has received, if the reply was deferred.
+    /// Such a reply does not know its actor, so the actor's side cannot count it.
+    #[cold]
+    pub(crate) fn count_deferred_error(&self, message: &str) {
+        let is_deferred = |variant: &Variant| variant.name() == message && variant.is_deferred();
+        if let Some(outcomes) = self.outcomes(Some(message))
+            && self.variants().iter().any(is_deferred)
+        {
             outcomes.errors.fetch_add(1, Relaxed);
         }
     }

@@ -301,6 +301,7 @@ impl<T, E> Answer<T, E> {
             Some(Ok(value)) => return Poll::Ready(Ok(value)),
             Some(Err(NoReply::Failed(error))) => {
                 tracker::ask_failed(|| actor.failed_ask(self.message));
+                actor.count_deferred_error(self.message);
                 return Poll::Ready(Err(AskError::Failed(error)));
             }
             Some(Err(NoReply::Fault(fault))) => AskError::of_fault(fault, actor, self.message),

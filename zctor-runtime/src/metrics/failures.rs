@@ -13,6 +13,8 @@ use crate::id::ActorLabel;
 use crate::util::lock::lock;
 
 const KINDS: usize = FailureKind::ALL.len();
+/// The counts of the kinds, and then the count of [`Failures::after_exit`].
+const COUNTS: usize = KINDS + 1;
 
 /// The nanoseconds between two texts of one variant and kind. An outage fails every request, and
 /// formatting each error would add to the load.
@@ -80,7 +82,7 @@ impl FailureKind {
 /// # Ok::<(), Failure>(())
 /// ```
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Failures([u64; KINDS]);
+pub struct Failures([u64; COUNTS]);
 
 impl Failures {
     /// Returns the number of requests that failed in this way.
@@ -92,7 +94,14 @@ impl Failures {
     /// Returns the number of failed requests of all kinds.
     #[must_use]
     pub fn total(&self) -> u64 {
-        self.0.iter().sum()
+        self.0[..KINDS].iter().sum()
+    }
+
+    /// Returns the number of `Refused` requests whose actor had exited, or was exiting. Some of
+    /// these are ordinary if actors come and go, because a sender learns of an exit in this way.
+    #[must_use]
+    pub fn after_exit(&self) -> u64 {
+        self.0[KINDS]
     }
 
     /// Adds the counts of `other`, to sum up several variants.
@@ -122,7 +131,7 @@ pub struct LastError {
 /// The counters of a variant that a message does not touch if a local actor handles it well.
 #[derive(Default)]
 pub(crate) struct Outcomes {
-    failures: [AtomicU64; KINDS],
+    failures: [AtomicU64; COUNTS],
     pub(crate) skipped: AtomicU64,
     pub(crate) errors: AtomicU64,
     pub(crate) overflowed: AtomicU64,
@@ -134,8 +143,11 @@ pub(crate) struct Outcomes {
 }
 
 impl Outcomes {
-    pub(crate) fn add_failures(&self, kind: FailureKind, count: u64) {
+    pub(crate) fn add_failures(&self, kind: FailureKind, count: u64, has_exited: bool) {
         self.failures[kind as usize].fetch_add(count, Relaxed);
+        if has_exited && kind == FailureKind::Refused {
+            self.failures[KINDS].fetch_add(count, Relaxed);
+        }
     }
 
     /// Returns true for one caller a second, which then calls [`keep`](Outcomes::keep).

@@ -206,7 +206,7 @@ fn count(system: &SystemInner, protocol: TypeId, message: &str, error: &dyn fmt:
     } else if let Some(meter) = meter.find(protocol) {
         // There is no actor that a text could name.
         let outcomes = meter.outcomes(Some(message));
-        outcomes.add_failures(FailureKind::Refused, 1);
+        outcomes.add_failures(FailureKind::Refused, 1, false);
     }
 }
 

@@ -19,6 +19,7 @@ use crate::deadlock::tracker::Note;
 use crate::executor::block_on::wait;
 use crate::id::ActorLabel;
 use crate::messaging::handle::Handle;
+use crate::metrics::failures::FailureKind;
 use crate::protocol::Protocol;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
@@ -56,6 +57,16 @@ impl<P: Protocol> Handle<P> {
     }
 }
 
+/// Counts a command to a supervisor that has exited as a failed request. Other errors are answers.
+#[cold]
+fn count_refusal(child_table: Option<&ChildTable>, error: &ChildError) {
+    if matches!(error, ChildError::Stopped { .. })
+        && let Some(supervisor) = child_table.and_then(|table| table.supervisor.upgrade())
+    {
+        supervisor.count_failures(None, FailureKind::Refused, 1, error);
+    }
+}
+
 impl Call {
     fn stopped(&self) -> ChildError {
         let supervisor = self.supervisor.clone();
@@ -84,7 +95,9 @@ impl Call {
 
     pub(crate) fn poll(&mut self, cx: &mut task::Context<'_>) -> Poll<Answer> {
         if let Some(begin) = self.begin.take() {
-            self.send(begin)?;
+            let child_table = self.child_table.clone();
+            self.send(begin)
+                .inspect_err(|error| count_refusal(child_table.as_deref(), error))?;
         }
         let Some(answer) = &mut self.answer else {
             return Poll::Pending;

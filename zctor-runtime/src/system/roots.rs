@@ -2,8 +2,8 @@
 //!
 //! A liveness probe restarts the process for such a failure, so a supervisor that is one of many, for
 //! example one for each connection, must not be listed. The program does not say which is which.
-//! A protocol is considered to have many once one of its roots has exited in an orderly way, or two
-//! unnamed roots or more than [`FEW`] roots were alive together.
+//! A protocol is considered to have many once [`ORDERLY_EXITS`] of its roots have exited in an
+//! orderly way, or two unnamed roots or more than [`FEW`] roots were alive together.
 
 use std::any::TypeId;
 use std::sync::Mutex;
@@ -15,6 +15,8 @@ use crate::util::lock::lock;
 /// The most roots of one protocol that each matter to the whole program. No more failures are kept,
 /// since a program can make up any number of names.
 const FEW: usize = 16;
+/// Fewer orderly exits may be a temporary pool, or a tree that was restarted with new settings.
+const ORDERLY_EXITS: u32 = 3;
 
 /// A supervisor or pool without a parent that has failed permanently: see
 /// [`Snapshot::failed_roots`](crate::observe::Snapshot::failed_roots).
@@ -52,6 +54,7 @@ struct OfProtocol {
     protocol: TypeId,
     has_many: bool,
     alive: usize,
+    orderly_exits: u32,
     /// The live root without a name. The registry knows those with a name.
     unnamed: Option<ActorId>,
     /// At most one for each name, the oldest first.
@@ -78,6 +81,7 @@ impl Roots {
                 protocol,
                 has_many: false,
                 alive: 0,
+                orderly_exits: 0,
                 unnamed: None,
                 failures: Vec::new(),
             });
@@ -107,7 +111,12 @@ impl Roots {
             roots.alive = roots.alive.saturating_sub(1);
             roots.unnamed.take_if(|unnamed| *unnamed == id);
             match exit {
-                RootExit::Orderly => roots.set_many(),
+                RootExit::Orderly => {
+                    roots.orderly_exits += 1;
+                    if roots.orderly_exits == ORDERLY_EXITS {
+                        roots.set_many();
+                    }
+                }
                 RootExit::Failed(failed) => {
                     roots.forget(failed.label.name());
                     if roots.failures.len() == FEW {
