@@ -47,6 +47,8 @@ pub struct Report {
     pub samples: Vec<Sample>,
     /// The rows of all panels.
     pub rows: Vec<Row>,
+    /// The protocols whose failed requests the inspector's own check ignores.
+    pub covered: Vec<&'static str>,
     /// True if a component is still starting.
     pub is_starting: bool,
 }
@@ -101,6 +103,14 @@ impl Report {
             severity,
             cells: cells.into_iter().take(panel.columns.len()).collect(),
         });
+    }
+
+    /// Notes that the component's checks cover the failed requests of an internal protocol, given as
+    /// the name of its enum. Those failures are still counted, but are not reported a second time.
+    pub fn covers(&mut self, protocol: &'static str) {
+        if !self.covered.contains(&protocol) {
+            self.covered.push(protocol);
+        }
     }
 
     /// Notes that the component is still starting. Meanwhile the inspector's `/readyz` fails, so

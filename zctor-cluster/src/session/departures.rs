@@ -9,6 +9,8 @@ use super::limits::MAX_PEERS;
 pub(super) const MISSED_FOR: Duration = Duration::from_secs(3600);
 /// The time in which a node that was stopped on purpose may be expected back.
 const RESTART_TIME: Duration = Duration::from_secs(120);
+/// A node that stops so soon after its join, such as a job or a tool, has not replaced a lost one.
+const VISIT: Duration = Duration::from_secs(300);
 /// The number of departures that are kept, unless more nodes are missed.
 const KEPT: usize = 100;
 
@@ -27,8 +29,6 @@ pub(super) enum Manner {
     /// The node has said goodbye, or has announced its shutdown.
     Orderly,
     Lost,
-    /// The node was lost, and a node with a new name has joined since.
-    Replaced,
 }
 
 struct Record {
@@ -36,11 +36,13 @@ struct Record {
     time: Duration,
     reason: String,
     manner: Manner,
+    /// The node with a new name that has joined since this one was lost, and the time of its join.
+    successor: Option<(String, Duration)>,
 }
 
 impl Record {
     fn is_missed(&self, now: Duration) -> bool {
-        self.manner == Manner::Lost && now < self.time + MISSED_FOR
+        self.manner == Manner::Lost && self.successor.is_none() && now < self.time + MISSED_FOR
     }
 }
 
@@ -55,11 +57,20 @@ pub(super) struct Departures {
 impl Departures {
     pub(super) fn departed(&mut self, now: Duration, name: &str, manner: Manner, reason: String) {
         self.losses += u64::from(manner == Manner::Lost);
+        if manner == Manner::Orderly {
+            let is_visitor = |(successor, joined): &mut (String, Duration)| {
+                successor == name && now < *joined + VISIT
+            };
+            for record in &mut self.records {
+                record.successor.take_if(is_visitor);
+            }
+        }
         self.records.push_back(Record {
             name: name.to_owned(),
             time: now,
             reason,
             manner,
+            successor: None,
         });
         while self.records.len() > KEPT {
             let settled = self
@@ -79,7 +90,7 @@ impl Departures {
         if let Some(index) = self.records.iter().position(|record| record.name == name) {
             self.records.remove(index);
         } else if let Some(lost) = self.records.iter_mut().find(|record| record.is_missed(now)) {
-            lost.manner = Manner::Replaced;
+            lost.successor = Some((name.to_owned(), now));
         }
     }
 
@@ -140,6 +151,17 @@ mod tests {
         departures.joined(START, "a");
         assert_eq!(missed(&departures, START), ["b"]);
         assert!(missed(&departures, MISSED_FOR).is_empty());
+    }
+
+    #[test]
+    fn short_visit_replaces_no_lost_node() {
+        let mut departures = Departures::default();
+        departures.departed(START, "db", Manner::Lost, String::new());
+        for (name, stay, expected) in [("job", VISIT / 2, 1), ("db-2", VISIT, 0)] {
+            departures.joined(START, name);
+            departures.departed(stay, name, Manner::Orderly, String::new());
+            assert_eq!(missed(&departures, stay).len(), expected, "{name}");
+        }
     }
 
     #[test]

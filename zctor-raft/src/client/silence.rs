@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use zctor::Protocol;
 use zctor::System;
 use zctor_cluster::__private::lock;
 use zctor_cluster::Remote;
@@ -10,6 +11,7 @@ use zctor_health::{Problem, Registration};
 
 use super::lane::Lane;
 use crate::health::{MAJORITY, add_symptom, subject};
+use crate::network::wire::RaftEndpoint;
 
 /// The silence that is a problem. A client does not know the election timeout of its group.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -81,6 +83,7 @@ impl Monitor {
         let (stored, clock) = (Arc::clone(&silence), system.unowned());
         let registration = zctor_health::register(system, move |report| {
             report.check(MAJORITY);
+            report.covers(RaftEndpoint::NAME);
             let now = clock.now();
             let problem = lock(&stored).problem(&group, now);
             if let Some(problem) = problem {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
+use zctor::Protocol;
 use zctor_cluster::__private::{lock, plain};
 use zctor_health::{Check, Panel, Problem, Registration, Report, Series};
 
@@ -12,6 +13,7 @@ use super::member::{Member, Topic};
 use super::progress::Laggard;
 use super::{ReplicaError, Role, Status};
 use crate::health::{DISK, LAG, MAJORITY, add_cause, subject};
+use crate::network::wire::RaftEndpoint;
 
 const REPLICAS: Panel = Panel::new(
     "Replicas",
@@ -113,6 +115,7 @@ impl Facts {
         for check in [MAJORITY, LAG, DISK] {
             report.check(check);
         }
+        report.covers(RaftEndpoint::NAME);
         let problems = self.problems();
         let worst = problems.iter().map(|(_, problem)| problem.severity).max();
         for found in problems {
