@@ -3,7 +3,7 @@ rule_files: [alerts.yml]
 evaluation_interval: 30s
 
 tests:
-  - name: healthy system with a short problem and a few failures raises nothing
+  - name: healthy system with a short problem raises nothing
     interval: 30s
     input_series:
       - {series: 'up{job="shop",instance="a"}', values: 1x60}
@@ -11,11 +11,6 @@ tests:
       - {series: 'zctor_health_check{job="shop",instance="a",check="blocked"}', values: 0x9 2 0x49}
       - {series: 'zctor_health_live{job="shop",instance="a"}', values: 1x60}
       - {series: 'zctor_health_ready{job="shop",instance="a"}', values: 0x3 1x56}
-      - {series: 'zctor_messages_handled_total{job="shop",protocol="Bank",message="Charge"}', values: 0+1000x60}
-      - {series: 'zctor_messages_forwarded_total{job="shop",protocol="Bank",message="Charge"}', values: 0x60}
-      - {series: 'zctor_requests_failed_total{job="shop",protocol="Bank",message="Charge",kind="timed_out"}', values: 0+10x60}
-      - {series: 'zctor_requests_failed_total{job="shop",protocol="Bank",message="Charge",kind="cancelled"}', values: 0+500x60}
-      - {series: 'zctor_requests_failed_total{job="shop",protocol="Bank",message="Charge",kind="refused"}', values: 0x60}
     promql_expr_test:
       - expr: count_over_time(ALERTS{alertstate="firing"}[30m])
         eval_time: 30m
@@ -72,25 +67,6 @@ tests:
             exp_annotations:
               summary: slow has been starting or shutting down for 10 minutes
               description: It gets no requests from Kubernetes.
-
-  - name: requests that all time out fire although none is handled, and a rare request does not
-    interval: 1m
-    input_series:
-      - {series: 'zctor_messages_handled_total{job="shop",protocol="Bank",message="Charge"}', values: 0x15}
-      - {series: 'zctor_messages_forwarded_total{job="shop",protocol="Bank",message="Charge"}', values: 0x15}
-      - {series: 'zctor_requests_failed_total{job="shop",protocol="Bank",message="Charge",kind="timed_out"}', values: 0+60x15}
-      - {series: 'zctor_requests_failed_total{job="shop",protocol="Bank",message="Charge",kind="refused"}', values: 0x15}
-      - {series: 'zctor_messages_handled_total{job="shop",protocol="Bank",message="Audit"}', values: 0x15}
-      - {series: 'zctor_messages_forwarded_total{job="shop",protocol="Bank",message="Audit"}', values: 0x15}
-      - {series: 'zctor_requests_failed_total{job="shop",protocol="Bank",message="Audit",kind="refused"}', values: 0+1x15}
-    alert_rule_test:
-      - alertname: ZctorRequestsFail
-        eval_time: 10m
-        exp_alerts:
-          - exp_labels: {severity: warning, job: shop, protocol: Bank, message: Charge}
-            exp_annotations:
-              summary: More than 5 % of the requests Bank.Charge fail in shop
-              description: The label `kind` of the failed requests says how they fail.
 
   - name: silent instance fires, but neither a removed pod nor another program does
     interval: 1m

@@ -36,25 +36,6 @@ groups:
           summary: "{{ $labels.instance }} has been starting or shutting down for 10 minutes"
           description: It gets no requests from Kubernetes.
 
-      - alert: ZctorRequestsFail
-        # A refused request is never handled, and a proxy forwards instead of handling. Many
-        # instances that each see too few failures for their own check are added up here.
-        expr: |
-          (
-            sum by (job, protocol, message) (rate(zctor_requests_failed_total{kind!="cancelled"}[5m]))
-            / (
-              sum by (job, protocol, message) (rate(zctor_messages_handled_total[5m]))
-              + sum by (job, protocol, message) (rate(zctor_messages_forwarded_total[5m]))
-              + sum by (job, protocol, message) (rate(zctor_requests_failed_total{kind=~"refused|unreachable"}[5m]))
-            ) > 0.05
-          )
-          and sum by (job, protocol, message) (increase(zctor_requests_failed_total{kind!="cancelled"}[5m])) >= 10
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "More than 5 % of the requests {{ $labels.protocol }}.{{ $labels.message }} fail in {{ $labels.job }}"
-          description: The label `kind` of the failed requests says how they fail.
-
       - alert: ZctorHealthMissing
         # A pod that was removed has no `up`, so a deployment does not raise this alert.
         expr: |

@@ -45,4 +45,29 @@ impl Builder {
         expected.insert((P::NAME, message.name()));
         self
     }
+
+    /// Declares a message whose declared error is never an ordinary answer, such as a database query.
+    ///
+    /// By default errors are a problem only if they are 80 % of the answers. With this, they are
+    /// judged like timeouts: 5 % are a warning, and 25 % are critical. The message is named as for
+    /// [`long_poll`](Builder::long_poll).
+    pub fn strict_errors<P: Protocol>(mut self, message: P::Kind) -> Self {
+        let strict = &mut self.0.declared.strict_errors;
+        strict.insert((P::NAME, message.name()));
+        self
+    }
+
+    /// Declares that the number of actors of a protocol ordinarily grows up to `count`, for example
+    /// because there is one for each active customer. Only growth beyond `count` is reported.
+    pub fn expect_actors<P: Protocol>(mut self, count: u64) -> Self {
+        self.0.declared.expected_actors.insert(P::NAME, count);
+        self
+    }
+
+    /// Declares a supervisor without a parent that the service can work without, such as one for each
+    /// tenant or job. If it gives up, that is reported, but does not fail `/healthz` and `/readyz`.
+    pub fn optional_root<P: Protocol>(mut self) -> Self {
+        self.0.declared.optional_roots.insert(P::NAME);
+        self
+    }
 }

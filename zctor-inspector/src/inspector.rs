@@ -204,7 +204,7 @@ impl Inspector {
 
     /// Closes the port and all connections, and waits for the thread. Actors that were paused
     /// through this inspector resume. From then on its [services](Inspector::service) refuse
-    /// requests, and their probes fail.
+    /// requests, except for `/api/health`, which is critical, and the probes.
     pub fn stop(self) {
         if let Some(running) = self.running.upgrade() {
             running.stop.notify_one();

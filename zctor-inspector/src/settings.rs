@@ -22,11 +22,15 @@ pub(crate) struct Settings {
     pub(crate) declared: Declarations,
 }
 
-/// The messages whose delays or failures are ordinary, by protocol and variant.
+/// The delays and failures that are ordinary. Messages are given by protocol and variant.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Declarations {
     pub(crate) long_polls: BTreeMap<(&'static str, &'static str), Duration>,
     pub(crate) expected_failures: BTreeSet<(&'static str, &'static str)>,
+    pub(crate) strict_errors: BTreeSet<(&'static str, &'static str)>,
+    /// The number of actors up to which each protocol may grow.
+    pub(crate) expected_actors: BTreeMap<&'static str, u64>,
+    pub(crate) optional_roots: BTreeSet<&'static str>,
 }
 
 impl Default for Settings {

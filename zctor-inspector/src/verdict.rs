@@ -22,16 +22,17 @@ pub(crate) struct Verdict {
     system: System,
     /// `None` before the first frame, and after the inspector has stopped.
     newest: Mutex<Option<Arc<Newest>>>,
-    /// The liveness in the last frame. It outlasts the frame, because a fault of the inspector must
+    /// The state in the last frame. It outlasts the frame, because a fault of the inspector must
     /// not make Kubernetes restart a service that works.
     was_live: AtomicBool,
+    was_starting: AtomicBool,
+    has_been_ready: AtomicBool,
 }
 
 struct Newest {
     health: Health,
     /// The body of `/api/health`.
     json: Bytes,
-    was_starting: bool,
     startup: Startup,
     expires: Instant,
 }
@@ -60,6 +61,8 @@ impl Verdict {
             system: system.unowned(),
             newest: Mutex::new(None),
             was_live: AtomicBool::new(true),
+            was_starting: AtomicBool::new(false),
+            has_been_ready: AtomicBool::new(false),
         }
     }
 
@@ -82,6 +85,7 @@ impl Verdict {
             "checks": found.checks,
         });
         self.was_live.store(found.live, Relaxed);
+        self.was_starting.store(found.starting, Relaxed);
         *self.lock() = Some(Arc::new(Newest {
             health: Health {
                 severity: found.severity,
@@ -94,7 +98,6 @@ impl Verdict {
                     .collect(),
             },
             json: encode(&json).into(),
-            was_starting: found.starting,
             startup: recorder.startup.clone(),
             expires: Instant::now() + pause * 2 + GRACE,
         }));
@@ -108,23 +111,29 @@ impl Verdict {
     /// Returns the health without calling the functions of other crates, whose locks the caller
     /// may hold.
     pub(crate) fn health(&self) -> Health {
-        self.read(|newest| newest.was_starting)
+        self.health_with(self.was_starting.load(Relaxed))
     }
 
     /// Like [`health`](Verdict::health), for a caller that has asked the other crates if they are
     /// starting.
     pub(crate) fn health_with(&self, others_start: bool) -> Health {
-        self.read(|_| others_start)
+        self.read(|| others_start)
     }
 
     pub(crate) fn is_live(&self) -> bool {
         self.was_live.load(Relaxed) && !self.system.has_ended()
     }
 
-    /// Asks the other crates, because one that registered after the newest frame may be starting.
+    /// Asks the other crates until the system has been ready, because one that registered after the
+    /// newest frame may be starting. Later probes must not run code that could block their threads.
     pub(crate) fn is_ready(&self) -> bool {
-        self.read(|_| zctor_health::collect(&self.system).is_starting)
-            .is_ready
+        let health = if self.has_been_ready.load(Relaxed) {
+            self.health()
+        } else {
+            self.read(|| zctor_health::collect(&self.system).is_starting)
+        };
+        self.has_been_ready.fetch_or(health.is_ready, Relaxed);
+        health.is_ready
     }
 
     /// Returns the severity, and the body of `/api/health`.
@@ -148,18 +157,20 @@ impl Verdict {
         self.current().err()
     }
 
-    fn read(&self, others_start: impl FnOnce(&Newest) -> bool) -> Health {
+    fn read(&self, others_start: impl FnOnce() -> bool) -> Health {
         match self.current() {
             Ok(newest) => Health {
                 is_ready: newest.health.is_live
                     && !self.system.is_shutting_down()
                     && !newest.startup.is_starting(&self.system)
-                    && !others_start(&newest),
+                    && !others_start(),
                 ..newest.health.clone()
             },
             Err(stale) => Health {
                 is_live: self.is_live(),
-                is_ready: self.is_live() && !self.system.is_shutting_down(),
+                is_ready: self.is_live()
+                    && !self.system.is_shutting_down()
+                    && !self.was_starting.load(Relaxed),
                 ..Health::unknown(stale.text())
             },
         }

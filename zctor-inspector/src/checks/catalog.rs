@@ -2,7 +2,7 @@
 
 use super::facts::Facts;
 use crate::model::health::{Check, Outcome, Severity, Status};
-use crate::model::limits::{ERROR_SHARE, FAILURE_SHARE, REPEATED};
+use crate::model::limits::{ERRORS, FAILURES, REPEATED};
 use crate::model::text::{percent, span};
 
 const NO_METRICS: &str = "metrics are off: build the system with `.metrics(Metrics::Sampled)`";
@@ -10,12 +10,14 @@ const NO_METRICS: &str = "metrics are off: build the system with `.metrics(Metri
 /// Returns the outcomes of all checks as if they had found nothing.
 pub(super) fn outcomes(facts: &Facts<'_>) -> Vec<Outcome> {
     let limit = span(facts.clock.stuck_after);
-    let (failures, errors) = (percent(FAILURE_SHARE), percent(ERROR_SHARE));
+    let (failures, errors) = (percent(FAILURES.share), percent(ERRORS.share));
     let own = [
         (
             Check::Blocked,
             "Handlers that block",
-            format!("one handler runs for {limit} without waiting for an actor"),
+            format!(
+                "one handler runs for {limit} without waiting for an actor, and is no declared `long_poll`"
+            ),
         ),
         (
             Check::OldMail,
@@ -63,7 +65,8 @@ pub(super) fn outcomes(facts: &Facts<'_>) -> Vec<Outcome> {
         (
             Check::Growth,
             "Growth without bound",
-            "mail, actors or memory grow steadily for 45 s, or for 9 min".to_owned(),
+            "mailboxes, actors or memory have grown throughout the last 45 s or the last 9 min"
+                .to_owned(),
         ),
         (
             Check::Executor,

@@ -9,31 +9,77 @@ use std::cmp::Reverse;
 use super::facts::Facts;
 use super::merge::Candidate;
 use crate::model::health::{Check, Severity};
+use crate::model::kind::{Kind, Requests};
 
 /// The longest chain of kinds that is followed.
 const DEPTH: usize = 8;
 /// The most symptoms that the detail of a problem names.
 const SYMPTOMS: usize = 2;
 
-/// Returns the kinds on which `protocol` depends, the nearest first. The first is a kind that `error`
-/// names, because an actor that passes on the error of another one never seems to wait for it.
-pub(super) fn dependencies(
+/// Returns the kind that an error of `protocol` names, and the kinds for which that one waits. An
+/// actor that passes on the error of another one never seems to wait for it.
+pub(super) fn named_in(
     facts: &Facts<'_>,
     protocol: &'static str,
     error: Option<&str>,
 ) -> Vec<&'static str> {
-    let awaited = |kind: &str| facts.kinds.get(kind)?.awaited();
     let is_named = |kind: &&str| *kind != protocol && error.is_some_and(|text| names(text, kind));
-    let named = facts.kinds.keys().copied().find(is_named);
+    chain(facts, protocol, facts.kinds.keys().copied().find(is_named))
+}
+
+/// Returns the kind whose declared error a variant of `protocol` passes on.
+///
+/// If both have the same text, the one that waits for the other passes it on. If no wait was seen, the
+/// younger actor does, because a program starts an actor after those that it needs.
+pub(super) fn source_of_error(
+    facts: &Facts<'_>,
+    protocol: &str,
+    own: &Requests,
+) -> Option<&'static str> {
+    let (text, who) = own.quote(None);
+    let (text, id) = (text?, who?.id);
+    let waits_for = |from: &str, to: &str| {
+        facts
+            .kinds
+            .get(from)
+            .is_some_and(|kind| kind.waits_for.contains_key(to))
+    };
+    let others = facts.kinds.iter().filter(|(name, _)| **name != protocol);
+    let mut failing = others.flat_map(|(name, kind)| {
+        kind.requests
+            .values()
+            .map(move |requests| (*name, requests))
+    });
+    let source = failing.find(|(name, requests)| {
+        let (Some(theirs), Some(other)) = requests.quote(None) else {
+            return false;
+        };
+        let is_upstream = theirs.len() < text.len()
+            || waits_for(protocol, name)
+            || (other.id < id && !waits_for(name, protocol));
+        requests.errors.high_since.is_some() && text.contains(theirs) && is_upstream
+    });
+    source.map(|(name, _)| name)
+}
+
+/// Returns the kinds for which `protocol` waits most of the time, directly or not, the nearest first.
+pub(super) fn awaited_by(facts: &Facts<'_>, protocol: &'static str) -> Vec<&'static str> {
+    chain(
+        facts,
+        protocol,
+        facts.kinds.get(protocol).and_then(Kind::awaited),
+    )
+}
+
+fn chain(facts: &Facts<'_>, protocol: &str, mut next: Option<&'static str>) -> Vec<&'static str> {
     let mut chain = Vec::new();
-    let mut next = named.or_else(|| awaited(protocol));
     while let Some(kind) = next
         && kind != protocol
         && !chain.contains(&kind)
         && chain.len() < DEPTH
     {
         chain.push(kind);
-        next = awaited(kind);
+        next = facts.kinds.get(kind).and_then(Kind::awaited);
     }
     chain
 }
@@ -49,14 +95,14 @@ fn names(text: &str, protocol: &str) -> bool {
 /// Removes the symptoms, and adds their severity and their actors to their causes.
 pub(super) fn fold(mut all: Vec<Candidate>) -> Vec<Candidate> {
     all.sort_by(|a, b| a.problem.since.total_cmp(&b.problem.since));
-    all.sort_by_key(|candidate| candidate.key.check);
+    all.sort_by_key(|candidate| (candidate.key.check, !candidate.was_shown));
     let mut symptoms = vec![Vec::new(); all.len()];
     // From the likeliest symptom on. A removed one cannot be a cause, so a cycle leaves one problem.
     for index in (0..all.len()).rev() {
         let causes = all.iter().enumerate().filter(|(other, _)| *other != index);
         let distances = causes.filter_map(|(other, cause)| {
             let distance = distance(cause, &all[index], other < index)?;
-            Some((Reverse(distance), other))
+            Some((Reverse((cause.problem.severity, distance)), other))
         });
         let Some((_, cause)) = distances.min() else {
             continue;
@@ -87,8 +133,18 @@ fn distance(cause: &Candidate, symptom: &Candidate, comes_first: bool) -> Option
             return Some(usize::MAX);
         }
         Check::Circle | Check::Blocked => return None,
+        Check::Breaker if ties.is_timeout && cause.key.check == Check::Failures => {
+            return (cause.ties.is_timeout && cause.key.protocol == symptom.key.protocol)
+                .then_some(0);
+        }
+        Check::Failures if ties.is_timeout && cause.key.check == Check::Breaker => return None,
         _ if ties.is_unreachable && cause.ties.explains_unreachable => return Some(DEPTH + 1),
         _ => {}
+    }
+    // Another crate knows why requests fail, but a crash has its own error, which tells more.
+    let is_crash = ties.is_crash || check == Check::Restarts;
+    if is_crash && matches!(cause.key.check, Check::Added(_)) {
+        return None;
     }
     // A warning about one connection must not hide that most requests of its kind fail.
     let is_crashing = matches!(cause.key.check, Check::Restarts | Check::Crashes);
@@ -101,8 +157,14 @@ fn distance(cause: &Candidate, symptom: &Candidate, comes_first: bool) -> Option
     let kinds = symptom.key.protocol.iter().chain(&ties.depends_on);
     let explained = kinds.enumerate().filter(|&(distance, kind)| {
         let is_cause = distance > 0 || (comes_first && is_same_actor);
-        cause.ties.explains.contains(kind)
-            || (cause.key.protocol == Some(kind) && is_enough && is_cause)
+        let is_about = cause.key.protocol == Some(kind)
+            || (distance > 0
+                && cause
+                    .ties
+                    .absorbed
+                    .iter()
+                    .any(|key| key.protocol == Some(kind)));
+        cause.ties.explains.contains(kind) || (is_about && is_enough && is_cause)
     });
     explained.map(|(distance, _)| distance).last()
 }
@@ -117,12 +179,17 @@ fn absorb(cause: &mut Candidate, texts: &mut Vec<String>, symptom: Candidate, th
             texts.len()
         };
         texts.insert(position, other.detail);
-    } else if other.protocol != problem.protocol && !symptom.ties.is_crash {
+    } else if other.protocol != problem.protocol
+        && !symptom.ties.is_crash
+        && other.check != Check::Restarts
+    {
         texts.push(other.text);
     }
     texts.extend(theirs);
     problem.severity = problem.severity.max(other.severity);
     problem.event = problem.event.or(other.event);
+    cause.ties.absorbed.push(symptom.key);
+    cause.ties.absorbed.extend(symptom.ties.absorbed);
     cause.affected.extend(symptom.blamed);
     cause.affected.extend(symptom.affected);
 }

@@ -2,7 +2,7 @@
 
 use zctor::observe::FailureKind;
 
-use super::causes::dependencies;
+use super::causes::{awaited_by, named_in};
 use super::facts::Facts;
 use super::finding::{Finding, Key, Ties};
 use crate::model::actor::{Actor, Circuit};
@@ -23,10 +23,13 @@ pub(super) fn breaker(facts: &Facts<'_>, actor: &Actor) -> Option<Finding> {
     } else {
         "half open"
     };
-    let detail = format!(
-        "its circuit breaker is {state}; {} just went back",
-        counted(actor.track.refused, "message")
-    );
+    let mut detail = format!("its circuit breaker is {state}");
+    if actor.track.refused > 0 {
+        detail = format!(
+            "{detail}; {} just went back",
+            counted(actor.track.refused, "message")
+        );
+    }
     let kind = facts.kinds.get(actor.protocol);
     let requests = kind.and_then(|kind| kind.requests.get(breaker.message));
     let causes = [
@@ -34,9 +37,8 @@ pub(super) fn breaker(facts: &Facts<'_>, actor: &Actor) -> Option<Finding> {
         Some(FailureKind::Crashed),
         Some(FailureKind::TimedOut),
     ];
-    let error = causes
-        .into_iter()
-        .find_map(|cause| requests?.quote(cause).0);
+    let quote = |cause| Some((cause, requests?.quote(cause).0?));
+    let (cause, error) = causes.into_iter().find_map(quote).unzip();
     let message = breaker.message;
     let predicates = ["refuses", "refuse"].map(|verb| format!("{verb} the callers of `{message}`"));
     let predicates = predicates.each_ref().map(String::as_str);
@@ -45,8 +47,13 @@ pub(super) fn breaker(facts: &Facts<'_>, actor: &Actor) -> Option<Finding> {
         finding.text = format!("after {error}, {}", finding.text);
         finding.plural = finding.plural.map(|text| format!("{text} after {error}"));
     }
+    finding.ties.is_timeout = cause == Some(Some(FailureKind::TimedOut));
     message.clone_into(&mut finding.key.topic);
-    finding.ties.depends_on = dependencies(facts, actor.protocol, error);
+    finding.ties.depends_on = named_in(facts, actor.protocol, error);
+    finding
+        .ties
+        .depends_on
+        .extend(awaited_by(facts, actor.protocol));
     Some(finding)
 }
 
@@ -62,23 +69,30 @@ pub(super) fn crashes(facts: &Facts<'_>, protocol: &'static str, kind: &Kind) ->
     let detail = match (crashes.recent.total(), kind.actors.latest()) {
         (0, _) => format!("none is left; they crashed {}", example.place),
         (count, left) => format!(
-            "{} crashes within a minute, {} alive; for example, {} {}",
+            "{} {} within a minute, {} alive; for example, {} {}",
             grouped(count),
-            grouped(left),
+            if count == 1 { "crash" } else { "crashes" },
+            counted(left, "actor"),
             example.who.name,
             example.place
         ),
     };
     let finding = Finding {
         event: example.event,
+        last_failure: crashes
+            .recent
+            .last()
+            .filter(|_| crashes.wiped_out.is_none()),
         ties: Ties {
-            depends_on: dependencies(facts, protocol, Some(cause)),
+            depends_on: named_in(facts, protocol, Some(cause)),
             is_crash: true,
             ..Ties::default()
         },
         ..Finding::new(Key::new(Check::Crashes, protocol, ""), since, text, detail)
     };
-    let (lately, _) = crashes.recent.lately(clock);
+    let lately = crashes.recent.lately(clock);
     let is_widespread = lately >= REPEATED && kind.crashed_share(lately) >= CRITICAL_SHARE;
-    Some(finding.critical_if(is_widespread || crashes.wiped_out.is_some()))
+    // Perhaps no actor of the kind is needed now. If one is, failed requests keep this critical.
+    let is_fresh_loss = crashes.wiped_out.is_some() && crashes.recent.total() >= REPEATED;
+    Some(finding.critical_if(is_widespread || is_fresh_loss))
 }

@@ -13,9 +13,13 @@ pub(super) struct Finding {
     pub(super) plural: Option<String>,
     pub(super) detail: String,
     pub(super) since: f64,
+    /// The time of the last failure, for a finding that outlasts its failures.
+    pub(super) last_failure: Option<f64>,
     pub(super) hurts: Hurts,
     pub(super) event: Option<u64>,
     pub(super) ties: Ties,
+    /// The stride of the rise, for a finding of growth.
+    pub(super) stride: usize,
 }
 
 /// The identity of a problem. Findings with one key are equal, in one frame and from one to the next.
@@ -48,6 +52,10 @@ pub(super) struct Ties {
     /// True if the finding is about requests to unreachable actors, or to crashed ones.
     pub(super) is_unreachable: bool,
     pub(super) is_crash: bool,
+    /// True if the finding is about timeouts, or about a breaker that they have opened.
+    pub(super) is_timeout: bool,
+    /// The symptoms that have become a part of it.
+    pub(super) absorbed: Vec<Key>,
 }
 
 impl Finding {
@@ -61,9 +69,11 @@ impl Finding {
             plural: None,
             detail,
             since,
+            last_failure: None,
             hurts: Hurts::Known(Vec::new()),
             event: None,
             ties: Ties::default(),
+            stride: 0,
         }
     }
 

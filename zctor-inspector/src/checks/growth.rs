@@ -7,7 +7,7 @@ use super::facts::Facts;
 use super::finding::{Finding, Key};
 use super::rise::{Rise, STRIDES, VALUES};
 use super::steady::Memory;
-use crate::model::health::Check;
+use crate::model::health::{Check, Severity};
 use crate::model::kind::Kind;
 use crate::model::text::{bytes, grouped, span};
 use crate::model::trend::Trend;
@@ -20,20 +20,30 @@ const BYTES: [u64; 2] = [16 << 20, 48 << 20];
 const SOON: f64 = 300.0;
 
 pub(super) fn findings(facts: &Facts<'_>, before: &Memory) -> Vec<Finding> {
-    let mut findings = Vec::new();
+    let mut growing = Vec::new();
     for (protocol, kind) in facts.kinds {
-        findings.extend(mail(facts, before, protocol, kind));
-        findings.extend(actors(facts, before, protocol, kind));
+        growing.extend(mail(facts, before, protocol, kind));
+        growing.extend(actors(facts, before, protocol, kind));
     }
-    match (memory(facts, before), findings.first_mut()) {
-        // The memory is a symptom of the mail or the actors.
-        (Some(memory), Some(cause)) => {
-            cause.detail = format!("{}; {}", cause.detail, memory.detail);
-            cause.severity = memory.severity;
+    if let Some((memory, rise)) = memory(facts, before) {
+        // The memory is a symptom of messages or actors that grow at a comparable pace.
+        let causes = growing
+            .iter_mut()
+            .filter(|(_, cause)| cause.part() >= rise.part() / 2.0);
+        match causes.max_by_key(|(_, cause)| cause.a_minute()) {
+            Some((cause, _)) => {
+                cause.detail = format!("{}; {}", cause.detail, memory.detail);
+                cause.severity = memory.severity;
+            }
+            None => growing.push((memory, rise)),
         }
-        (memory, _) => findings.extend(memory),
     }
-    findings
+    growing.into_iter().map(|(finding, _)| finding).collect()
+}
+
+/// Returns true if the problem with this key was last found with this stride.
+fn is_reported(before: &Memory, key: &Key, stride: usize) -> bool {
+    before.reported(key).is_some_and(|old| old.stride == stride)
 }
 
 fn mail(
@@ -41,21 +51,21 @@ fn mail(
     before: &Memory,
     protocol: &'static str,
     kind: &Kind,
-) -> Option<Finding> {
+) -> Option<(Finding, Rise)> {
     let key = Key::new(Check::Growth, protocol, "mail");
-    let is_reported = before.reported(&key).is_some();
     let rise = STRIDES.into_iter().find_map(|stride| {
+        let is_reported = is_reported(before, &key, stride);
         // More actors have more mail.
         let actors = Rise::of(&kind.actors, stride).map_or(0, Rise::total);
         Rise::steady(&kind.unbounded_mail, stride, MESSAGES + actors, is_reported)
     })?;
-    let text = format!("the mail of {protocol} grows without bound");
+    let text = format!("the queued messages of {protocol} grow without bound");
     let detail = format!(
         "{} messages wait, {} more each minute",
         grouped(kind.unbounded_mail.latest()),
         grouped(rise.a_minute())
     );
-    Some(warning(facts, key, rise, text, detail))
+    Some((warning(facts, key, rise, text, detail), rise))
 }
 
 fn actors(
@@ -63,20 +73,23 @@ fn actors(
     before: &Memory,
     protocol: &'static str,
     kind: &Kind,
-) -> Option<Finding> {
+) -> Option<(Finding, Rise)> {
+    if kind.actors.latest() <= kind.expected_actors {
+        return None;
+    }
     let key = Key::new(Check::Growth, protocol, "actors");
-    let is_reported = before.reported(&key).is_some();
     let rise = STRIDES.into_iter().find_map(|stride| {
+        let is_reported = is_reported(before, &key, stride);
         let rise = Rise::steady(&kind.actors, stride, ACTORS, is_reported)?;
         (is_reported || is_leak(kind, rise)).then_some(rise)
     })?;
     let text = format!("the number of {protocol} actors grows without bound");
     let detail = format!(
-        "{} are alive, {} more each minute",
+        "{} are alive, {} more each minute; if that is ordinary, declare it with `expect_actors`",
         grouped(kind.actors.latest()),
         grouped(rise.a_minute())
     );
-    Some(warning(facts, key, rise, text, detail))
+    Some((warning(facts, key, rise, text, detail), rise))
 }
 
 /// Tells a leak of actors from rising load. Leaked actors stay, and have no work.
@@ -101,11 +114,16 @@ fn is_leak(kind: &Kind, actors: Rise) -> bool {
     }
 }
 
-fn memory(facts: &Facts<'_>, before: &Memory) -> Option<Finding> {
+fn memory(facts: &Facts<'_>, before: &Memory) -> Option<(Finding, Rise)> {
     let key = Key::new(Check::Growth, None, "memory");
     let reported = before.reported(&key);
     let rise = STRIDES.into_iter().zip(BYTES).find_map(|(stride, least)| {
-        let rise = Rise::steady(facts.memory, stride, least, reported.is_some())?;
+        let rise = Rise::steady(
+            facts.memory,
+            stride,
+            least,
+            is_reported(before, &key, stride),
+        )?;
         (!follows_load(facts, before, rise)).then_some(rise)
     })?;
     let now = facts.memory.latest();
@@ -125,12 +143,15 @@ fn memory(facts: &Facts<'_>, before: &Memory) -> Option<Finding> {
     }
     let text = match (reported, suspect) {
         // The evidence for the suspect fades as the growth goes on.
-        (Some(old), _) => old.text.clone(),
-        (None, Some(kind)) => format!("memory grows without bound, with the messages of {kind}"),
+        (Some(old), _) => old.problem.text.clone(),
+        (None, Some(kind)) => format!("memory grows without bound while {kind} handles messages"),
         (None, None) => "memory grows without bound".to_owned(),
     };
     let finding = warning(facts, key, rise, text, detail);
-    Some(finding.critical_if(left.is_some_and(|left| left < SOON)))
+    Some((
+        finding.critical_if(left.is_some_and(|left| left < SOON)),
+        rise,
+    ))
 }
 
 /// Returns true if the memory grows only in proportion to actors whose growth is healthy.
@@ -191,5 +212,9 @@ fn busiest(facts: &Facts<'_>, rise: Rise) -> Option<&'static str> {
 }
 
 fn warning(facts: &Facts<'_>, key: Key, rise: Rise, text: String, detail: String) -> Finding {
-    Finding::new(key, facts.clock.now - rise.seconds(), text, detail).critical_if(false)
+    Finding {
+        severity: Severity::Warning,
+        stride: rise.stride,
+        ..Finding::new(key, facts.clock.now - rise.seconds(), text, detail)
+    }
 }

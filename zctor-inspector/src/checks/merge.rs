@@ -7,14 +7,16 @@ use super::facts::Facts;
 use super::finding::{Finding, Hurts, Key, Ties};
 use super::restarts;
 use super::waits::{self, Waits};
-use crate::model::actor::ActorRef;
+use crate::model::actor::{ActorRef, find};
 use crate::model::health::{Check, Problem, Severity};
 use crate::model::text::grouped;
 
 /// The most affected actors that a problem names.
 pub(super) const HURTS: usize = 8;
-/// Stuck actors that no actor waits for are only a warning if they are fewer than one in so many of
-/// their kind. One hung connection of thousands is not an outage.
+/// The most actors that a kind may have had, for a headline to name one of them.
+const NAMED: u64 = 8;
+/// If fewer than one in this number of a kind's actors are stuck, and no actor waits for them, that is
+/// only a warning. One hung connection of thousands is not an outage.
 const FEW_OF: u64 = 100;
 
 /// A problem that may still turn out to be a symptom of another one.
@@ -23,6 +25,11 @@ pub(super) struct Candidate {
     pub(super) key: Key,
     pub(super) problem: Problem,
     pub(super) ties: Ties,
+    pub(super) stride: usize,
+    /// True if it was a problem, and not a symptom, in the frame before.
+    pub(super) was_shown: bool,
+    /// The last time that its condition was certainly true.
+    pub(super) seen_at: f64,
     /// The ids of all actors that are its cause, and of all that it affects.
     pub(super) blamed: Vec<u64>,
     pub(super) affected: Vec<u64>,
@@ -87,7 +94,7 @@ fn candidate(facts: &Facts<'_>, waits: &Waits, mut equal: Vec<Finding>) -> Candi
             let (all, path) = waits.behind(&awaited);
             hurts.extend(all.iter().map(|index| facts.actors[*index].reference()));
             chain = waits::chain(facts.actors, &path);
-            if let (Some(who), Some(names)) = (&first.who, names(&hurts))
+            if let (Some(who), Some(names)) = (&first.who, names(facts, &hurts, first.key.protocol))
                 && count == 1
                 && first.key.check != Check::Circle
             {
@@ -118,8 +125,8 @@ fn candidate(facts: &Facts<'_>, waits: &Waits, mut equal: Vec<Finding>) -> Candi
             count,
             protocol: first.key.protocol,
             who: first.who,
-            text: first.text,
-            detail: first.detail,
+            text: first.text.replace(char::is_control, " "),
+            detail: first.detail.replace(char::is_control, " "),
             rule: String::new(),
             since,
             hurts,
@@ -129,12 +136,24 @@ fn candidate(facts: &Facts<'_>, waits: &Waits, mut equal: Vec<Finding>) -> Candi
         },
         key: first.key,
         ties: first.ties,
+        stride: first.stride,
+        was_shown: false,
+        seen_at: first.last_failure.unwrap_or(facts.clock.now),
         blamed,
         affected,
     }
 }
 
-fn names(actors: &[ActorRef]) -> Option<String> {
+/// Names the actors that wait. Those of a numerous kind come and go, so only their kind is named.
+fn names(facts: &Facts<'_>, actors: &[ActorRef], cause: Option<&str>) -> Option<String> {
+    let protocol = find(facts.actors, actors.first()?.id)?.protocol;
+    let spawned = facts
+        .kinds
+        .get(protocol)
+        .map_or(0, |kind| kind.spawned.latest());
+    if Some(protocol) != cause && spawned.max(facts.live(protocol)) > NAMED {
+        return Some(format!("the {protocol} actors"));
+    }
     Some(match actors {
         [] => return None,
         [only] => only.name.to_string(),

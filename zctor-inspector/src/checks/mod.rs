@@ -27,6 +27,8 @@ mod steady;
 mod tests;
 mod waits;
 
+use std::collections::BTreeSet;
+
 pub(crate) use self::facts::Facts;
 use self::finding::Finding;
 pub(crate) use self::steady::Memory;
@@ -50,18 +52,19 @@ pub(crate) fn run(facts: &Facts<'_>, memory: &mut Memory) -> Verdict {
     let waits = Waits::new(facts);
     let findings = find(facts, &waits, memory);
     let mut checks = catalog::outcomes(facts);
-    // Symptoms fail their checks too, although they are not shown as problems.
-    for finding in &findings {
-        mark(&mut checks, finding.key.check, Severity::Warning);
-    }
-
+    let failed: BTreeSet<_> = findings.iter().map(|finding| finding.key.check).collect();
     let mut candidates = memory.hold(merge::merge(facts, &waits, findings));
+    // Symptoms fail their checks too, although they are not shown as problems.
+    for check in failed.into_iter().filter(|_| !candidates.is_empty()) {
+        mark(&mut checks, check, Severity::Warning);
+    }
     for candidate in &candidates {
         mark(&mut checks, candidate.key.check, candidate.problem.severity);
     }
     let uncompared = candidates.split_off(candidates.len().min(COMPARED));
     let mut candidates = causes::fold(candidates);
     candidates.extend(uncompared);
+    memory.note_symptoms(&candidates, facts.clock.now);
     memory.sort(&mut candidates);
 
     let problem_count = candidates.len();
@@ -93,6 +96,7 @@ fn find(facts: &Facts<'_>, waits: &Waits, memory: &Memory) -> Vec<Finding> {
     findings.extend(stalls::executor(facts));
     for (index, actor) in facts.actors.iter().enumerate() {
         findings.extend(stalls::blocked(facts, waits, index));
+        findings.extend(stalls::unanswered(facts, waits, index));
         findings.extend(stalls::old_mail(facts, waits, index));
         findings.extend(stalls::full_mailbox(facts, waits, index));
         findings.extend(faults::breaker(facts, actor));
@@ -103,7 +107,10 @@ fn find(facts: &Facts<'_>, waits: &Waits, memory: &Memory) -> Vec<Finding> {
     }
     for (protocol, kind) in facts.kinds {
         findings.extend(faults::crashes(facts, protocol, kind));
-        findings.extend(requests::lost(facts, protocol, kind));
+        if facts.report.covered.contains(protocol) {
+            continue;
+        }
+        findings.extend(requests::lost(protocol, kind));
         for (message, failed) in &kind.requests {
             findings.extend(requests::failures(facts, (protocol, message), failed));
             findings.extend(requests::errors(facts, (protocol, message), failed));

@@ -2,13 +2,13 @@
 
 use zctor::observe::FailureKind;
 
-use super::causes::dependencies;
+use super::causes::{awaited_by, named_in, source_of_error};
 use super::facts::Facts;
 use super::finding::{Finding, Key, Ties};
 use crate::model::health::Check;
 use crate::model::kind::{Kind, Requests};
 use crate::model::limits::CRITICAL_SHARE;
-use crate::model::recurrence::Share;
+use crate::model::share::Share;
 use crate::model::text::{counted, first_line, percent, quoted, span};
 
 /// Finds a variant with a high share of failed requests.
@@ -19,9 +19,19 @@ pub(super) fn failures(
 ) -> Option<Finding> {
     let since = requests.failures.high_since?;
     let kind = requests.prevailing?;
+    // Some clients always leave early, whatever the service does.
+    let critical_share = match kind {
+        FailureKind::Cancelled if requests.failures.value < CRITICAL_SHARE => return None,
+        FailureKind::Cancelled => CRITICAL_SHARE * 2.0,
+        _ => CRITICAL_SHARE,
+    };
     let (error, who) = requests.quote(Some(kind));
     let is_slow = matches!(kind, FailureKind::TimedOut | FailureKind::Cancelled);
-    let depends_on = dependencies(facts, protocol, error.filter(|_| !is_slow));
+    let mut depends_on = named_in(facts, protocol, error.filter(|_| !is_slow));
+    // A kind that waits is slow or has full mailboxes, but does not crash for that reason.
+    if depends_on.is_empty() && kind != FailureKind::Crashed {
+        depends_on = awaited_by(facts, protocol);
+    }
     let (effect, verb) = match kind {
         FailureKind::TimedOut => ("is too slow, and its callers time out", "time out"),
         FailureKind::Cancelled => ("is too slow, and its callers give up", "are cancelled"),
@@ -37,14 +47,16 @@ pub(super) fn failures(
     if let Some(error) = error.filter(|_| kind != FailureKind::Cancelled) {
         text = format!("{text}: {}", first_line(error));
     }
-    let detail = share(facts, &requests.failures, protocol, message, verb);
+    let detail = share(&requests.failures, protocol, message, verb);
     let finding = Finding {
         who: who
             .filter(|_| depends_on.is_empty() && facts.live(protocol) <= 1)
             .cloned(),
+        last_failure: Some(requests.failures.last()),
         ties: Ties {
             depends_on,
             is_unreachable: kind == FailureKind::Unreachable,
+            is_timeout: is_slow,
             is_crash: kind == FailureKind::Crashed,
             ..Ties::default()
         },
@@ -55,7 +67,7 @@ pub(super) fn failures(
             detail,
         )
     };
-    Some(finding.critical_if(requests.failures.value >= CRITICAL_SHARE))
+    Some(finding.critical_if(requests.failures.value >= critical_share))
 }
 
 /// Finds a variant that is nearly always answered with its declared error. That is an outage if the
@@ -67,42 +79,51 @@ pub(super) fn errors(
 ) -> Option<Finding> {
     let since = requests.errors.high_since?;
     let (error, who) = requests.quote(None);
+    let mut depends_on = named_in(facts, protocol, error);
+    depends_on.extend(source_of_error(facts, protocol, requests));
     let answer = error.map_or_else(|| "errors".to_owned(), quoted);
     let key = Key::new(Check::Failures, protocol, &format!("errors of {message}"));
     let text = format!("{protocol} answers `{message}` with {answer}");
-    let detail = share(facts, &requests.errors, protocol, message, "get an error");
+    let detail = share(&requests.errors, protocol, message, "get an error");
     let finding = Finding {
         who: who.filter(|_| facts.live(protocol) <= 1).cloned(),
+        last_failure: Some(requests.errors.last()),
         ties: Ties {
-            depends_on: dependencies(facts, protocol, error),
+            depends_on,
             ..Ties::default()
         },
         ..Finding::new(key, since, text, detail)
     };
-    Some(finding.critical_if(requests.has_worked))
+    let is_critical = if requests.is_strict {
+        requests.errors.value >= CRITICAL_SHARE
+    } else {
+        requests.has_worked
+    };
+    Some(finding.critical_if(is_critical))
 }
 
-fn share(facts: &Facts<'_>, share: &Share, protocol: &str, message: &str, verb: &str) -> String {
+fn share(share: &Share, protocol: &str, message: &str, verb: &str) -> String {
     format!(
-        "{} of the requests `{protocol}::{message}` {verb} ({} in {})",
+        "{} of the requests {protocol}.{message} {verb} ({} in {})",
         percent(share.value),
-        counted(share.failures(facts.clock), "request"),
-        span(facts.clock.window)
+        counted(share.failures, "failure"),
+        span(share.seconds)
     )
 }
 
 /// Finds a kind that keeps losing messages which it has accepted.
-pub(super) fn lost(facts: &Facts<'_>, protocol: &'static str, kind: &Kind) -> Option<Finding> {
+pub(super) fn lost(protocol: &'static str, kind: &Kind) -> Option<Finding> {
     let since = kind.losses.high_since?;
     let detail = format!(
         "{} of its messages are accepted and then dropped unhandled ({} in {})",
         percent(kind.losses.value),
-        counted(kind.losses.failures(facts.clock), "message"),
-        span(facts.clock.window)
+        counted(kind.losses.failures, "message"),
+        span(kind.losses.seconds)
     );
     let text = format!("{protocol} loses messages");
     let mut finding = Finding::new(Key::new(Check::Lost, protocol, ""), since, text, detail);
     // Crashes drop mailboxes, and a lost node takes the tells that were on their way.
+    finding.last_failure = Some(kind.losses.last());
     finding.ties.is_crash = true;
     finding.ties.is_unreachable = kind.actors.latest() == 0 && kind.spawned.latest() == 0;
     Some(finding.critical_if(kind.losses.value >= CRITICAL_SHARE))

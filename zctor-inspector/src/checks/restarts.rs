@@ -1,6 +1,6 @@
 //! The checks of supervision: repeated restarts, incidents, and trees that are dead.
 
-use super::causes::dependencies;
+use super::causes::named_in;
 use super::facts::Facts;
 use super::finding::{Finding, Hurts, Key};
 use crate::model::actor::{Actor, ActorRef, State, find};
@@ -37,7 +37,10 @@ pub(super) fn restarts(facts: &Facts<'_>, index: usize) -> Option<Finding> {
     let mut detail = format!("{} within a minute", counted(count, "restart"));
     if let Some(budget) = budget {
         let within = span(budget.within);
-        detail = format!("{detail}; {} allowed in {within}", budget.max);
+        detail = format!(
+            "{detail}; its supervisor allows {} within {within}",
+            budget.max
+        );
     }
     let crashes = facts.kinds.get(actor.protocol).map(|kind| &kind.crashes);
     let crashes = crashes.filter(|_| actor.failed > 0 || actor.track.crash.is_some());
@@ -65,7 +68,7 @@ pub(super) fn restarts(facts: &Facts<'_>, index: usize) -> Option<Finding> {
     finding.hurts = Hurts::Relatives(index);
     finding.event = actor.track.crash;
     if let Some((cause, _)) = crash {
-        finding.ties.depends_on = dependencies(facts, actor.protocol, Some(cause));
+        finding.ties.depends_on = named_in(facts, actor.protocol, Some(cause));
     }
     Some(finding.critical_if(is_ongoing && (is_last || actor.state == State::Restarting)))
 }
@@ -121,6 +124,10 @@ pub(super) fn incident(facts: &Facts<'_>, incident: &Incident) -> Option<Finding
     let key = Key::new(check, incident.protocol, predicate);
     let mut finding = Finding::new(key, since, text, incident.detail.clone());
     finding.who = Some(incident.who.clone());
+    if incident.recent.total() > 1 {
+        let times = counted(incident.recent.total(), "time");
+        finding.detail = format!("{times} within a minute; for example: {}", finding.detail);
+    }
     finding.hurts = Hurts::Known(incident.others.clone());
     finding.event = incident.event;
     if check == Check::Restarts {
@@ -128,8 +135,8 @@ pub(super) fn incident(facts: &Facts<'_>, incident: &Incident) -> Option<Finding
         finding.ties.explains.push(incident.protocol);
     }
     // One connection's supervisor among thousands, or one deadlock, is not an outage.
-    let is_only_one = check == Check::Restarts && facts.live(incident.protocol) <= 1;
-    let (lately, _) = incident.recent.lately(facts.clock);
+    let is_only_one = check == Check::Restarts && facts.live(incident.protocol) == 1;
+    let lately = incident.recent.lately(facts.clock);
     let share = facts
         .kinds
         .get(incident.protocol)

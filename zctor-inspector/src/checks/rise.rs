@@ -49,10 +49,12 @@ impl Rise {
             let mut plateaus = earlier
                 .windows(PLATEAU)
                 .filter_map(|steps| steps.iter().min());
-            total >= least.max(rise.values[0] / 100)
-                && thirds.iter().all(|third| third * 9 >= total)
-                && rise.steps().filter(|step| *step > 0).count() >= VALUES - 3
-                && plateaus.all(|plateau| *plateau < rise.values[6])
+            let is_large = total >= least.max(rise.values[0] / 100);
+            // Each third has at least a third of its even share, and at most two steps are flat.
+            let is_even = thirds.iter().all(|third| third * 9 >= total)
+                && rise.steps().filter(|step| *step == 0).count() <= 2;
+            // The whole last third must be higher, or the top of a wave would do.
+            is_large && is_even && plateaus.all(|plateau| *plateau < rise.values[6])
         };
         is_steady.then_some(rise)
     }
@@ -78,6 +80,7 @@ impl Rise {
         ((VALUES - 1) * self.stride) as f64 * STEP
     }
 
+    /// Returns the mean growth in one minute.
     pub(super) fn a_minute(self) -> u64 {
         (self.total() as f64 * 60.0 / self.seconds()).round() as u64
     }

@@ -3,7 +3,7 @@
 use super::facts::Facts;
 use super::finding::{Finding, Hurts, Key};
 use super::waits::{CHAIN, Waits};
-use crate::model::actor::{Actor, Awaited, State};
+use crate::model::actor::{Actor, Awaited, State, Wait};
 use crate::model::health::Check;
 use crate::model::text::{counted, span};
 
@@ -68,6 +68,45 @@ pub(super) fn blocked(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<
         Check::Blocked,
         since,
         ["is stuck in a handler", &format!("are stuck in `{code}`")],
+        detail,
+    )
+}
+
+/// Finds an actor that takes asks but does not answer them, because it has deferred the replies.
+pub(super) fn unanswered(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<Finding> {
+    let (actor, waiters) = (&facts.actors[index], waits.direct_waiters(index));
+    if waiters.is_empty() || facts.is_stalled(actor) || waits.cause(index) != index {
+        return None;
+    }
+    let waiters = waiters
+        .iter()
+        .filter(|waiter| waits.cause(**waiter) == index);
+    let waiters = waiters.map(|waiter| &facts.actors[*waiter]);
+    let asks = waiters.filter_map(|waiter| {
+        let is_ask = |wait: &&Wait| wait.actor.id == actor.id && wait.kind == Awaited::Answer;
+        let message = waiter.waits_for.iter().find(is_ask)?.message;
+        let hangs = facts.is_stalled(waiter) && !facts.is_polling(waiter);
+        hangs.then_some((waiter.track.progress_at, message))
+    });
+    // A long handler may make many short asks. Then the actor has handled at least one message for
+    // each such caller, or still has it in its mailbox.
+    let served = actor.mail + actor.track.handled + u64::from(actor.in_hand.is_some());
+    let count = asks.clone().count() as u64;
+    let (since, message) = asks
+        .min_by(|a, b| a.0.total_cmp(&b.0))
+        .filter(|_| count > served)?;
+    let detail = format!(
+        "a deferred reply to `{message}` has been awaited for {}",
+        span(facts.clock.now - since)
+    );
+    let predicates = ["does not answer", &*format!("do not answer `{message}`")];
+    blame(
+        facts,
+        waits,
+        index,
+        Check::Blocked,
+        since,
+        predicates,
         detail,
     )
 }
@@ -203,7 +242,11 @@ fn blame(
         // A mailbox that moves and one that stands still are the same problem at different times.
         finding.key.topic.clear();
     }
-    Some(finding)
+    // A slow first start fails the readiness probe instead, and a backlog that shrinks needs no help.
+    let is_draining = check == Check::OldMail && cause == index && actor.track.growth < 0;
+    let is_harmless =
+        actor.state == State::Starting || (is_draining && waits.direct_waiters(cause).is_empty());
+    Some(finding.critical_if(!is_harmless))
 }
 
 fn waiting(actor: &Actor) -> String {

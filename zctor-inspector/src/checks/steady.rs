@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use super::finding::Key;
 use super::merge::Candidate;
-use crate::model::health::{Problem, Severity};
+use crate::model::health::Severity;
 
 /// The number of frames for which a problem outlasts its condition.
 pub(super) const HOLD: u64 = 6;
@@ -29,12 +29,14 @@ struct Known {
     /// The last frame in which it was found, and in which it was critical.
     found_in: u64,
     critical_in: Option<u64>,
+    /// The problem of which it was last a symptom, and the time.
+    explained_by: Option<(Key, f64)>,
 }
 
 impl Memory {
     /// Returns a problem that is still being reported.
-    pub(super) fn reported(&self, key: &Key) -> Option<&Problem> {
-        self.known.get(key).map(|known| &known.candidate.problem)
+    pub(super) fn reported(&self, key: &Key) -> Option<&Candidate> {
+        self.known.get(key).map(|known| &known.candidate)
     }
 
     /// Adds the candidates of a frame, and returns them with those that are still held.
@@ -43,9 +45,19 @@ impl Memory {
         let now = self.frame;
         self.known.retain(|_, known| now - known.found_in <= HOLD);
         for mut candidate in found {
+            candidate.was_shown = self.order.contains(&candidate.key);
             let problem = &mut candidate.problem;
             let mut critical_in = (problem.severity == Severity::Critical).then_some(now);
-            if let Some(old) = self.known.get(&candidate.key) {
+            let mut explained_by = None;
+            if let Some(old) = self.known.remove(&candidate.key) {
+                explained_by = old.explained_by;
+                // Callers with a timeout wait for a stuck actor in some frames, and not in others.
+                let before = &old.candidate.problem;
+                if problem.hurts.is_empty() && !before.chain.is_empty() && problem.who == before.who
+                {
+                    problem.text.clone_from(&before.text);
+                    problem.chain.clone_from(&before.chain);
+                }
                 problem.since = problem.since.min(old.candidate.problem.since);
                 critical_in = critical_in.or(old.critical_in.filter(|frame| now - frame <= HOLD));
             }
@@ -56,11 +68,30 @@ impl Memory {
                 candidate,
                 found_in: now,
                 critical_in,
+                explained_by,
             };
             self.known.insert(known.candidate.key.clone(), known);
         }
-        let all = self.known.values();
-        all.map(|known| known.candidate.clone()).collect()
+        // A symptom that has ceased ends with its cause, and does not take over the headline.
+        let outlasts_cause = |known: &Known| {
+            let cause = known.explained_by.as_ref();
+            cause.is_some_and(|(key, at)| {
+                !self.known.contains_key(key) && known.candidate.seen_at <= *at
+            })
+        };
+        let current = self.known.values().filter(|known| !outlasts_cause(known));
+        current.map(|known| known.candidate.clone()).collect()
+    }
+
+    /// Notes the symptoms that have become parts of these problems.
+    pub(super) fn note_symptoms(&mut self, problems: &[Candidate], now: f64) {
+        for cause in problems {
+            for symptom in &cause.ties.absorbed {
+                if let Some(known) = self.known.get_mut(symptom) {
+                    known.explained_by = Some((cause.key.clone(), now));
+                }
+            }
+        }
     }
 
     /// Sorts problems by severity. Among equally severe ones, those that were shown keep their order.

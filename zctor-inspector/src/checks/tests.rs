@@ -156,6 +156,7 @@ fn old_mail_is_blamed_on_the_end_of_the_waits() {
     (all[0].mail, all[0].oldest_mail) = (3, 8.0);
     only_problem(&all, Check::OldMail, "stock is behind with its mail");
     waits(&mut all, 0, 1, Awaited::Answer);
+    all[1].track.handled = 1;
     let problem = only_problem(&all, Check::OldMail, "bank holds up stock");
     assert_eq!(
         problem.detail,
@@ -278,7 +279,7 @@ fn repeated_restarts_are_blamed_on_the_child_that_exits() {
     let problem = only_problem(&all, Check::Restarts, "packer restarts again and again");
     assert_eq!(
         problem.detail,
-        "3 restarts within a minute; 5 allowed in 60 s"
+        "3 restarts within a minute; its supervisor allows 5 within 60 s"
     );
     assert_eq!(problem.hurts, [all[2].reference()]);
 }
@@ -307,6 +308,40 @@ fn two_restarts_are_silent_unless_none_is_left() {
         Check::Restarts,
         "packer ends shop with one more crash",
     );
+}
+
+#[test]
+fn deferred_reply_that_never_comes_is_blamed_on_its_actor() {
+    let mut all = actors(&["conn 1", "conn 2", "pool"]);
+    (0..2).for_each(|conn| waits(&mut all, conn, 2, Awaited::Answer));
+    all[2].track.handled = 1;
+    let problem = only_problem(&all, Check::Blocked, "pool holds up conn 1 and conn 2");
+    assert_eq!(
+        problem.detail,
+        "a deferred reply to `Ask` has been awaited for 10 s"
+    );
+    // Each caller may be making one short ask after another.
+    all[2].track.handled = 2;
+    assert_silent(&all);
+}
+
+#[test]
+fn first_start_and_shrinking_backlog_are_warnings() {
+    let mut all = actors(&["db"]);
+    (all[0].state, all[0].track.hook) = (State::Starting, Some(("on_start", 80.0)));
+    assert_eq!(check(&facts(&all)).severity, Severity::Warning);
+    let mut all = actors(&["db"]);
+    (all[0].mail, all[0].oldest_mail, all[0].track.growth) = (900, 8.0, -250);
+    assert_eq!(check(&facts(&all)).severity, Severity::Warning);
+}
+
+#[test]
+fn old_mail_of_a_child_that_cannot_restart_is_a_symptom() {
+    let mut all = actors(&["shop", "db"]);
+    restarts(&mut all[1], 3);
+    (all[1].state, all[1].track.exited_at) = (State::Restarting, Some(70.0));
+    (all[1].mail, all[1].oldest_mail) = (19, 8.0);
+    only_problem(&all, Check::Restarts, "db restarts again and again");
 }
 
 #[test]

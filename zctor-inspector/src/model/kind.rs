@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use zctor::observe::FailureKind;
 
 use super::actor::ActorRef;
-use super::recurrence::{Quote, Recurrence, Share};
+use super::recurrence::{Quote, Recurrence};
+use super::share::Share;
 use super::trend::Trend;
 
 pub(crate) type Kinds = BTreeMap<&'static str, Kind>;
@@ -14,6 +15,10 @@ pub(crate) type Kinds = BTreeMap<&'static str, Kind>;
 #[derive(Debug, Default)]
 pub(crate) struct Kind {
     pub(crate) actors: Trend,
+    /// The number of actors that the program has declared to be ordinary.
+    pub(crate) expected_actors: u64,
+    /// The actors that it had when it last had any.
+    pub(crate) population: Option<Population>,
     /// All waiting messages, and those in unbounded mailboxes.
     pub(crate) mail: Trend,
     pub(crate) unbounded_mail: Trend,
@@ -34,6 +39,15 @@ pub(crate) struct Kind {
     pub(crate) children: BTreeSet<&'static str>,
 }
 
+/// A time in which a kind has had actors in each frame.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Population {
+    pub(crate) first_seen: f64,
+    pub(crate) last_seen: f64,
+    /// The number of actors in the last of those frames.
+    pub(crate) actors: u64,
+}
+
 /// The failed requests of one variant.
 #[derive(Debug, Default)]
 pub(crate) struct Requests {
@@ -42,6 +56,8 @@ pub(crate) struct Requests {
     pub(crate) errors: Share,
     /// True if most answers were no errors before the share of errors became high.
     pub(crate) has_worked: bool,
+    /// True if the program has declared that errors are failures.
+    pub(crate) is_strict: bool,
     /// The failures of each kind, fading, and the kind that prevails.
     pub(crate) by_kind: BTreeMap<FailureKind, f64>,
     pub(crate) prevailing: Option<FailureKind>,

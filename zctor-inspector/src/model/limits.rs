@@ -1,10 +1,18 @@
-//! The thresholds that both the recorder and the checks use. docs/inspector.md states them.
+//! The thresholds that both the recorder and the checks use. docs/inspector-checks.md states them.
 
-/// The share of failed or lost requests that is a problem, and the share that is critical.
-pub(crate) const FAILURE_SHARE: f64 = 0.05;
+use super::share::Rule;
+
+/// The rule for failed requests and lost messages, and the share of them that is critical.
+pub(crate) const FAILURES: Rule = Rule {
+    share: 0.05,
+    failures: 3,
+};
 pub(crate) const CRITICAL_SHARE: f64 = 0.25;
-/// The share of answers with a declared error that is a problem. It is high, because such errors
-/// are often ordinary answers, like "not found".
-pub(crate) const ERROR_SHARE: f64 = 0.8;
+/// The rule for answers with a declared error. It is lenient, because such errors are often ordinary
+/// answers, like "not found" or "wrong password".
+pub(crate) const ERRORS: Rule = Rule {
+    share: 0.8,
+    failures: 10,
+};
 /// The number of restarts or crashes within a minute that is a problem.
 pub(crate) const REPEATED: u64 = 3;

@@ -11,6 +11,7 @@ pub(crate) mod incident;
 pub(crate) mod kind;
 pub(crate) mod limits;
 pub(crate) mod recurrence;
+pub(crate) mod share;
 pub(crate) mod text;
 pub(crate) mod track;
 pub(crate) mod trend;

@@ -1,12 +1,7 @@
-//! Turns events, such as crashes and failed requests, into conditions with a beginning and an end.
+//! Turns events, such as crashes, into conditions with a beginning and an end.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
-
-/// The fewest frames with failures that make a condition. A single burst is only an event.
-const OCCASIONS: usize = 3;
-/// The fewest failures in a window whose share is considered.
-const FAILURES: u64 = 5;
 
 /// The time of a frame, and the time scales of the checks. All are seconds.
 #[derive(Clone, Copy, Debug)]
@@ -60,14 +55,18 @@ impl Recurrence {
         self.0.iter().map(|(_, count)| count).sum()
     }
 
-    /// Returns the sum and the number of frames within the window.
-    pub(crate) fn lately(&self, clock: Clock) -> (u64, usize) {
+    pub(crate) fn in_this_frame(&self, clock: Clock) -> u64 {
+        let newest = self.0.back().filter(|(at, _)| *at == clock.now);
+        newest.map_or(0, |(_, count)| *count)
+    }
+
+    /// Returns the sum within the window.
+    pub(crate) fn lately(&self, clock: Clock) -> u64 {
         let recent = self.0.iter().rev();
         recent
             .take_while(|(at, _)| clock.now - at < clock.window)
-            .fold((0, 0), |(sum, frames), (_, count)| {
-                (sum + count, frames + 1)
-            })
+            .map(|(_, count)| count)
+            .sum()
     }
 
     pub(crate) fn is_ongoing(&self, clock: Clock) -> bool {
@@ -78,81 +77,39 @@ impl Recurrence {
     }
 }
 
-/// The share of requests that fail, and the time since which it has been too high.
-#[derive(Debug, Default)]
-pub(crate) struct Share {
-    failed: Recurrence,
-    /// All requests since the first failure that is remembered.
-    all: Recurrence,
-    /// The number of consecutive frames, among those with requests, in which every request failed.
-    run: usize,
-    /// The first frame of the present series of failures.
-    began: f64,
-    /// The share in the last window that had requests.
-    pub(crate) value: f64,
-    pub(crate) high_since: Option<f64>,
-}
-
-impl Share {
-    /// Adds the counts of a frame. The share becomes high at `limit` and stays high down to half of
-    /// it, so that a share near the limit does not flap.
-    pub(crate) fn note(&mut self, clock: Clock, failed: u64, all: u64, limit: f64) {
-        if failed > 0 && self.run == 0 && self.failed.lately(clock).0 == 0 {
-            self.began = clock.now;
-        }
-        self.failed.note(clock, failed);
-        if self.failed.first().is_none() {
-            *self = Share::default();
-            return;
-        }
-        // A request that times out is counted in a later frame than the one in which it began.
-        self.all.note(clock, all.max(failed));
-        if all.max(failed) > 0 {
-            self.run = if failed >= all { self.run + 1 } else { 0 };
-        }
-        let ((failures, occasions), (requests, _)) =
-            (self.failed.lately(clock), self.all.lately(clock));
-        if requests > 0 {
-            self.value = failures as f64 / requests as f64;
-        }
-        if self.high_since.is_some() {
-            let lasts = self.value >= limit / 2.0 && self.failed.is_ongoing(clock);
-            self.high_since = self.high_since.filter(|_| lasts);
-        } else if failed > 0 && self.value >= limit {
-            // With little traffic a window never has enough failures, but each request fails.
-            let is_frequent = failures >= FAILURES && occasions >= OCCASIONS;
-            self.high_since = (is_frequent || self.run >= OCCASIONS).then_some(self.began);
-        }
-    }
-
-    /// Returns the number of failures in the window.
-    pub(crate) fn failures(&self, clock: Clock) -> u64 {
-        self.failed.lately(clock).0
-    }
-}
-
 /// The text of an error that is quoted in a headline. Errors often differ only in an id or a
 /// duration, so the first text stays while similar ones keep coming.
 #[derive(Debug, Default)]
 pub(crate) struct Quote(Option<(Rc<str>, f64)>);
 
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Offered {
+    /// The text is the new quote.
+    Quoted,
+    /// The old quote stays, and the text is like it or not.
+    Similar,
+    Different,
+}
+
 impl Quote {
-    /// Notes an occurrence of an error. Returns true if `text` is like the one that is quoted now.
-    pub(crate) fn offer(&mut self, clock: Clock, text: &str) -> bool {
+    /// Notes an occurrence of an error.
+    pub(crate) fn offer(&mut self, clock: Clock, text: &str) -> Offered {
         fn letters(text: &str) -> impl Iterator<Item = char> {
             text.chars().filter(|letter| !letter.is_ascii_digit())
         }
         match &mut self.0 {
-            Some((kept, seen_at)) if letters(kept).eq(letters(text)) => {
-                if clock.now - *seen_at > clock.memory() {
-                    *kept = text.into();
-                }
+            Some((kept, seen_at))
+                if letters(kept).eq(letters(text)) && clock.now - *seen_at <= clock.memory() =>
+            {
                 *seen_at = clock.now;
+                Offered::Similar
             }
-            Some((_, seen_at)) if clock.now - *seen_at <= clock.window => return false,
-            _ => self.0 = Some((text.into(), clock.now)),
+            Some((_, seen_at)) if clock.now - *seen_at <= clock.window => Offered::Different,
+            _ => {
+                self.0 = Some((text.into(), clock.now));
+                Offered::Quoted
+            }
         }
-        true
     }
 
     pub(crate) fn text(&self) -> Option<&str> {
@@ -170,48 +127,6 @@ mod tests {
             window: 10.0,
             stuck_after: 5.0,
         }
-    }
-
-    /// Returns the seconds, of 300, in which the share is high. `frame` gives failed and all requests.
-    fn high_seconds(frame: impl Fn(usize) -> (u64, u64)) -> Vec<usize> {
-        let mut share = Share::default();
-        let is_high = |second: &usize| {
-            let (failed, all) = frame(*second);
-            share.note(clock(*second), failed, all, 0.05);
-            share.high_since.is_some()
-        };
-        (0..300).filter(is_high).collect()
-    }
-
-    #[test]
-    fn share_is_high_from_the_third_bad_frame_until_shortly_after_the_last() {
-        let seconds = high_seconds(|second| (if second < 200 { 50 } else { 0 }, 100));
-        assert!(seconds.into_iter().eq(2..=204));
-    }
-
-    #[test]
-    fn single_burst_and_low_share_are_not_high() {
-        assert_eq!(
-            high_seconds(|second| (5000 * u64::from(second == 9), 5000)),
-            [0; 0]
-        );
-        assert_eq!(high_seconds(|_| (4, 100)), [0; 0]);
-    }
-
-    #[test]
-    fn rare_requests_that_all_fail_stay_high_between_requests() {
-        let seconds = high_seconds(|second| match second {
-            200 => (0, 1),
-            ..200 if second % 20 == 0 => (1, 1),
-            _ => (0, 0),
-        });
-        assert!(seconds.into_iter().eq(40..200));
-    }
-
-    #[test]
-    fn share_around_the_limit_does_not_flap() {
-        let seconds = high_seconds(|second| (if second / 15 % 2 == 0 { 6 } else { 4 }, 100));
-        assert!(seconds.into_iter().eq(2..300));
     }
 
     #[test]

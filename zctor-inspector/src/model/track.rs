@@ -29,7 +29,8 @@ pub(crate) struct Track {
     pub(crate) oldest: Option<(u64, f64)>,
     pub(crate) mail_since: Option<f64>,
     pub(crate) full_since: Option<f64>,
-    /// The number of messages that it refused within the window.
+    /// The numbers of messages that it handled and that it refused within the window.
+    pub(crate) handled: u64,
     pub(crate) refused: u64,
     /// The first and the last time that a breaker was open, until all are closed.
     pub(crate) open: Option<(f64, f64)>,

@@ -260,7 +260,8 @@ fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Chang
     track.seen_in = tick.n;
     track.growth = counts.mail.wrapping_sub(past.mail).cast_signed();
     track.refused = counts.returned.saturating_sub(past.returned);
-    row.rate = rate(counts.handled.saturating_sub(past.handled), tick.window);
+    track.handled = counts.handled.saturating_sub(past.handled);
+    row.rate = rate(track.handled, tick.window);
     let mean = counts
         .nanos
         .saturating_sub(past.nanos)

@@ -9,6 +9,8 @@ pub(super) struct RequestCounts {
     /// About all requests: a request that is waiting in a mailbox is not counted yet.
     pub(super) requests: u64,
     pub(super) failures: Failures,
+    /// The refusals by actors that had exited.
+    pub(super) after_exit: u64,
     pub(super) errors: u64,
     pub(super) skipped: u64,
 }
@@ -48,6 +50,7 @@ impl RequestCounts {
     }
 
     fn new(arrived: u64, failures: observe::Failures) -> RequestCounts {
+        let after_exit = failures.after_exit();
         let failures = Failures {
             timed_out: failures.of(FailureKind::TimedOut),
             cancelled: failures.of(FailureKind::Cancelled),
@@ -58,6 +61,7 @@ impl RequestCounts {
         RequestCounts {
             requests: arrived + failures.refused + failures.unreachable,
             failures,
+            after_exit,
             ..RequestCounts::default()
         }
     }
@@ -81,6 +85,7 @@ impl RequestCounts {
                 crashed: operation(left.crashed, right.crashed),
                 unreachable: operation(left.unreachable, right.unreachable),
             },
+            after_exit: operation(self.after_exit, other.after_exit),
             errors: operation(self.errors, other.errors),
             skipped: operation(self.skipped, other.skipped),
         }

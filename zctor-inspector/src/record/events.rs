@@ -94,11 +94,13 @@ impl EventReader {
             }
         }
         let mut drafts: Vec<_> = self.pending.drain(..).map(Draft::from).collect();
+        let (mut read, mut missed) = (0, 0);
         for event in self.events.try_iter().take(READ + 1) {
             if let EventKind::Missed(count) = event.kind() {
-                self.missed += count;
+                missed += count;
                 continue;
             }
+            read += 1;
             note_exit(actors, &event);
             let mut draft = draft(actors, &event);
             if let (Some(draft), EventKind::Crashed(crash)) = (&mut draft, event.kind())
@@ -110,6 +112,8 @@ impl EventReader {
             // This may drop a user's error.
             let _ = catch_unwind(AssertUnwindSafe(move || drop(event)));
         }
+        incidents::count_missed_crashes(kinds, missed, read, tick);
+        self.missed += missed;
         let crashes = drafts
             .iter()
             .filter(|draft| draft.event.kind == Kind::Crashed)
@@ -180,7 +184,7 @@ impl EventReader {
             remember(&mut example.event);
         }
         if let Some(occurrence) = draft.incident {
-            incidents::add(&mut self.incidents, occurrence, event.n, tick);
+            incidents::add(&mut self.incidents, occurrence, actors, event.n, tick);
         }
         event
     }

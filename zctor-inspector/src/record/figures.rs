@@ -257,6 +257,8 @@ fn failed_requests(now: RequestCounts, earlier: RequestCounts, window: f64) -> F
             failed as f64 / new.requests.max(failed).max(1) as f64,
         )),
         skipped: now.skipped,
+        request_rate: rate(new.requests, window),
+        error_rate: rate(new.errors, window),
     }
 }
 

@@ -8,6 +8,7 @@ use crate::model::actor::{Actor, ActorRef};
 use crate::model::encode::seconds;
 use crate::model::incident::{DeadTree, Incident, Mishap};
 use crate::model::kind::{Crash, Kinds};
+use crate::model::recurrence::Offered;
 use crate::model::text::{QUOTE_BYTES, TEXT_BYTES, bounded, quoted};
 
 /// The most incidents that are kept.
@@ -44,13 +45,7 @@ pub(super) fn occurrence(actors: &[Actor], event: &zctor::Event) -> Option<Occur
             (Mishap::Deadlock, others.collect(), None)
         }
         EventKind::Stopped(reason) | EventKind::Exited(reason) => {
-            let children = actors.iter().filter(|actor| actor.parent == Some(who.id));
-            let last = last_exit(reason)?;
-            (
-                Mishap::GaveUp,
-                children.map(Actor::reference).collect(),
-                Some(last),
-            )
+            (Mishap::GaveUp, Vec::new(), Some(last_exit(reason)?))
         }
         _ => return None,
     };
@@ -102,7 +97,13 @@ fn cause(crash: &zctor::Crash) -> String {
 }
 
 /// Adds an occurrence to the incident of its kind of actor.
-pub(super) fn add(incidents: &mut Vec<Incident>, new: Occurrence, event: u64, tick: Tick) {
+pub(super) fn add(
+    incidents: &mut Vec<Incident>,
+    new: Occurrence,
+    actors: &[Actor],
+    event: u64,
+    tick: Tick,
+) {
     let is_same = |old: &Incident| (old.mishap, old.protocol) == (new.mishap, new.protocol);
     let old = incidents.iter().position(is_same);
     let mut incident = match old {
@@ -114,10 +115,17 @@ pub(super) fn add(incidents: &mut Vec<Incident>, new: Occurrence, event: u64, ti
     if incident
         .cause
         .offer(tick.clock, &clause.unwrap_or_default())
+        == Offered::Quoted
     {
         (incident.who, incident.others) = (new.who, new.others);
         (incident.crashed, incident.detail) = (crashed, new.detail);
         incident.event = Some(event);
+        if new.mishap == Mishap::GaveUp {
+            let children = actors
+                .iter()
+                .filter(|actor| actor.parent == Some(incident.who.id));
+            incident.others = children.map(Actor::reference).collect();
+        }
     }
     if incidents.len() == INCIDENTS {
         incidents.remove(0);
@@ -134,10 +142,8 @@ pub(super) fn count_crash(
 ) -> bool {
     let crashes = &mut kinds.entry(crash.actor().protocol()).or_default().crashes;
     crashes.recent.note(tick.clock, 1);
-    let is_new_series = crashes.recent.total() == 1;
-    let quoted_before = crashes.cause.text().map(str::to_owned);
-    let is_quoted = crashes.cause.offer(tick.clock, &cause(crash));
-    if is_quoted && (is_new_series || crashes.cause.text() != quoted_before.as_deref()) {
+    let offered = crashes.cause.offer(tick.clock, &cause(crash));
+    if offered == Offered::Quoted {
         let location = crash.location().map(|location| format!(", at {location}"));
         let place = format!("{}{}", crash.place(), location.unwrap_or_default());
         crashes.example = Some(Crash {
@@ -147,7 +153,17 @@ pub(super) fn count_crash(
             event: None,
         });
     }
-    is_quoted
+    offered != Offered::Different
+}
+
+/// Counts crashes for `missed` events, as if those had been like the `read` events of this frame.
+/// Otherwise a storm of crashes would seem to have spared most actors.
+pub(super) fn count_missed_crashes(kinds: &mut Kinds, missed: u64, read: u64, tick: Tick) {
+    for kind in kinds.values_mut() {
+        let recent = &mut kind.crashes.recent;
+        let crashes = recent.in_this_frame(tick.clock);
+        recent.note(tick.clock, crashes.saturating_mul(missed) / read.max(1));
+    }
 }
 
 /// Brings the dead trees up to date. A known one is kept, because the rows with its names are gone.

@@ -8,19 +8,19 @@ use super::actors::{Tick, reference};
 use super::counts::RequestCounts;
 use crate::model::actor::{Actor, State, find};
 use crate::model::encode::seconds;
-use crate::model::frame::Protocol;
-use crate::model::health::Health;
-use crate::model::kind::{Kind, Kinds, Requests};
-use crate::model::limits::{CRITICAL_SHARE, ERROR_SHARE, FAILURE_SHARE, REPEATED};
+use crate::model::frame::Frame;
+use crate::model::kind::{Kind, Kinds, Population, Requests};
+use crate::model::limits::{ERRORS, FAILURES, REPEATED};
+use crate::model::recurrence::Offered;
 use crate::model::text::UNKNOWN;
 use crate::settings::Declarations;
 
 /// An actor that exits, such as a closed connection, leaves senders that find it gone and mail that
-/// is dropped. So many of each are ordinary for one exit.
+/// is dropped. These are the most refusals and lost messages that are ordinary for one exit.
 const REFUSALS_OF_AN_EXIT: f64 = 3.0;
 const LOSSES_OF_AN_EXIT: f64 = 100.0;
 /// The fewest good answers that show that a handler has worked.
-const GOOD_ANSWERS: u64 = 20;
+const GOOD_ANSWERS: u64 = 10;
 
 #[derive(Default)]
 pub(super) struct KindReader {
@@ -49,7 +49,7 @@ struct Sums {
 
 impl KindReader {
     /// Notes the live actors of each kind, and the kinds for which they wait.
-    pub(super) fn read_rows(&mut self, actors: &[Actor], tick: Tick) {
+    pub(super) fn read_rows(&mut self, actors: &[Actor], declared: &Declarations, tick: Tick) {
         for kind in self.kinds.values_mut() {
             kind.busy *= tick.fading();
             kind.exits *= tick.fading();
@@ -84,6 +84,15 @@ impl KindReader {
         }
         for (protocol, kind) in &mut self.kinds {
             let sum = sums.remove(protocol).unwrap_or_default();
+            kind.expected_actors = declared.expected_actors.get(protocol).copied().unwrap_or(0);
+            if sum.actors > 0 {
+                let continued = kind.population.filter(|_| kind.actors.latest() > 0);
+                kind.population = Some(Population {
+                    first_seen: continued.map_or(tick.now, |population| population.first_seen),
+                    last_seen: tick.now,
+                    actors: sum.actors,
+                });
+            }
             kind.actors.note(tick.now, sum.actors);
             kind.mail.note(tick.now, sum.mail);
             kind.unbounded_mail.note(tick.now, sum.unbounded_mail);
@@ -124,7 +133,8 @@ impl KindReader {
                     continue;
                 }
                 let mut new = counts.since(before);
-                new.failures.refused -= excuse(&mut excuses.refusals, new.failures.refused);
+                let after_exit = new.after_exit.min(new.failures.refused);
+                new.failures.refused -= excuse(&mut excuses.refusals, after_exit);
                 if declared.long_polls.contains_key(&key) {
                     (new.failures.timed_out, new.failures.cancelled) = (0, 0);
                 }
@@ -132,20 +142,31 @@ impl KindReader {
                     (new.failures.refused, new.failures.cancelled, new.errors) = (0, 0, 0);
                 }
                 let requests = kind.requests.entry(message).or_default();
+                requests.is_strict = declared.strict_errors.contains(&key);
                 note_requests(requests, before, new, tick);
                 note_errors(requests, errors, actors, tick);
             }
         }
     }
 
-    /// Adds the growth and the trouble of each kind to its entry in a frame.
-    pub(super) fn describe(&self, protocols: &mut [Protocol], health: &Health) {
-        for protocol in protocols {
+    /// Adds the growth and the trouble of each kind to a frame. Declared errors become a part of
+    /// the rates of failures while they are a problem.
+    pub(super) fn describe(&self, frame: &mut Frame) {
+        for protocol in &mut frame.protocols {
             if let Some(kind) = self.kinds.get(protocol.name) {
                 protocol.actor_growth = kind.actors.growth();
                 protocol.mail_growth = kind.mail.growth();
+                for message in &mut protocol.messages {
+                    let requests = kind.requests.get(message.name);
+                    if requests.is_some_and(|requests| requests.errors.high_since.is_some()) {
+                        let errors = message.requests.error_rate;
+                        message.requests.include_errors(errors);
+                        protocol.requests.include_errors(errors);
+                        frame.totals.requests.include_errors(errors);
+                    }
+                }
             }
-            let problems = health.problems.iter();
+            let problems = frame.health.problems.iter();
             let own = problems.filter(|problem| problem.protocol == Some(protocol.name));
             protocol.trouble = own.map(|problem| problem.severity).max();
         }
@@ -155,19 +176,29 @@ impl KindReader {
     pub(super) fn read_crashes(&mut self, tick: Tick) {
         for kind in self.kinds.values_mut() {
             kind.crashes.recent.note(tick.clock, 0);
-            let (crashes, _) = kind.crashes.recent.lately(tick.clock);
-            // The snapshot is older than the events, so it may have the actors for one more frame.
-            let has_just_crashed = kind.crashes.recent.last() >= Some(tick.now - tick.step * 1.5);
             if kind.actors.latest() > 0 {
                 kind.crashes.wiped_out = None;
-            } else if has_just_crashed
-                && crashes >= REPEATED
-                && kind.crashed_share(crashes) >= CRITICAL_SHARE
-            {
+            } else if is_wiped_out(kind, tick) {
                 kind.crashes.wiped_out.get_or_insert(tick.now);
             }
         }
     }
+}
+
+/// Returns true if the last actors of a kind have just crashed, and they were many or had lived for
+/// long. A short job that crashes leaves nothing missing.
+fn is_wiped_out(kind: &Kind, tick: Tick) -> bool {
+    let recent = &kind.crashes.recent;
+    kind.population.is_some_and(|last| {
+        // The snapshot is older than the events, so it may have the actors for one more frame.
+        let has_just_gone = tick.now - last.last_seen <= tick.step * 2.5;
+        let matters =
+            last.actors >= REPEATED || last.last_seen - last.first_seen >= tick.clock.window;
+        has_just_gone
+            && matters
+            && recent.last() >= Some(last.last_seen)
+            && recent.lately(tick.clock) * 2 >= last.actors
+    })
 }
 
 fn note_totals(kind: &mut Kind, excuses: &mut Excuses, protocol: &ProtocolMetrics, tick: Tick) {
@@ -182,16 +213,11 @@ fn note_totals(kind: &mut Kind, excuses: &mut Excuses, protocol: &ProtocolMetric
         // A sender may learn of an exit much later, so excuses fade more slowly than the rest.
         let fading = tick.fading().cbrt();
         excuses.losses = excuses.losses * fading + exits * LOSSES_OF_AN_EXIT;
-        excuses.refusals = if protocol.actors > 0 {
-            excuses.refusals * fading + exits * REFUSALS_OF_AN_EXIT
-        } else {
-            0.0
-        };
+        excuses.refusals = excuses.refusals * fading + exits * REFUSALS_OF_AN_EXIT;
         let new = lost.saturating_sub(excuses.lost);
         let all = new + handled.saturating_sub(kind.handled.latest());
         let unexplained = new - excuse(&mut excuses.losses, new);
-        kind.losses
-            .note(tick.clock, unexplained, all, FAILURE_SHARE);
+        kind.losses.note(tick.clock, unexplained, all, FAILURES);
     }
     (excuses.exited, excuses.lost) = (exited.max(excuses.exited), lost.max(excuses.lost));
     kind.spawned.note(tick.now, protocol.spawned);
@@ -207,16 +233,17 @@ fn excuse(excuses: &mut f64, count: u64) -> u64 {
 
 fn note_requests(requests: &mut Requests, before: RequestCounts, new: RequestCounts, tick: Tick) {
     let (failed, all) = (new.failures.total(), new.requests);
-    requests
-        .failures
-        .note(tick.clock, failed, all, FAILURE_SHARE);
+    requests.failures.note(tick.clock, failed, all, FAILURES);
     if requests.errors.high_since.is_none() {
         let good = before.requests.saturating_sub(before.errors);
         requests.has_worked = good >= GOOD_ANSWERS.max(before.errors);
     }
-    requests
-        .errors
-        .note(tick.clock, new.errors, all, ERROR_SHARE);
+    requests.errors.note(
+        tick.clock,
+        new.errors,
+        all,
+        if requests.is_strict { FAILURES } else { ERRORS },
+    );
 
     for (kind, count) in new.failures.by_kind() {
         let faded = requests.by_kind.entry(kind).or_default();
@@ -236,7 +263,7 @@ fn note_errors(requests: &mut Requests, errors: &[LastError], actors: &[Actor], 
     for error in errors {
         let (quote, who) = requests.quotes.entry(error.kind).or_default();
         let is_new = seconds(error.at) >= tick.now - tick.step * 2.0 || who.is_none();
-        if is_new && quote.offer(tick.clock, &error.text) {
+        if is_new && quote.offer(tick.clock, &error.text) != Offered::Different {
             *who = Some(reference(actors, &error.actor));
         }
     }

@@ -117,7 +117,7 @@ impl Recorder {
         }
         let metrics = metrics.map(figures::by_name);
         let changes = actors::update(&mut self.actors, snapshot.actors, &settings.declared, tick);
-        self.kinds.read_rows(&self.actors, tick);
+        self.kinds.read_rows(&self.actors, &settings.declared, tick);
         if let Some(metrics) = &metrics {
             self.kinds
                 .read_metrics(metrics, &self.actors, &settings.declared, tick);
@@ -129,7 +129,14 @@ impl Recorder {
             .events
             .read(&mut self.actors, &mut self.kinds.kinds, tick);
         self.kinds.read_crashes(tick);
-        incidents::update_dead_trees(&mut self.dead_trees, &snapshot.failed_roots, &self.actors);
+        let mut roots = snapshot.failed_roots;
+        roots.retain(|root| {
+            !settings
+                .declared
+                .optional_roots
+                .contains(root.label.protocol())
+        });
+        incidents::update_dead_trees(&mut self.dead_trees, &roots, &self.actors);
         let process = usage.map(|usage| self.usage.read(usage, tick.now));
         let report = zctor_health::collect(system);
 
@@ -163,7 +170,7 @@ impl Recorder {
         frame.health = verdict.health;
         frame.health.starting |= is_starting;
         (frame.process, frame.panels) = (process, reports::panels(&report));
-        self.kinds.describe(&mut frame.protocols, &frame.health);
+        self.kinds.describe(&mut frame);
         frame.lists = lists::lists(&self.actors, &frame.protocols);
         frame.graph.groups = graph::groups(&self.actors);
         self.senders
@@ -211,7 +218,7 @@ impl Recorder {
             window,
             clock: Clock {
                 now,
-                window: seconds(settings.interval * 5).max(10.0),
+                window: (seconds(settings.interval).max(step) * 5.0).max(10.0),
                 stuck_after: seconds(settings.stuck_after),
             },
         }

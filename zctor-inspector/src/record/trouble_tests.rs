@@ -11,25 +11,32 @@ use std::panic::catch_unwind;
 use std::sync::atomic::Ordering::Relaxed;
 
 use zctor::sim::Sim;
+use zctor::{Spawn, Supervisor};
 
-use self::shop::{Conn, ConnKind, POLL, State};
+use self::shop::{Conn, ConnKind, Db, DbKind, POLL, Shop, State};
 use self::trouble::{TROUBLES, Trouble};
 use super::Recorder;
 use super::process::Usage;
-use crate::Inspector;
 use crate::model::health::{Health, Severity};
 use crate::settings::Settings;
+use crate::{Builder, Inspector};
 
 struct Watched {
     recorder: Recorder,
     settings: Settings,
     state: State,
-    _check: zctor_health::Registration,
+    check: Option<zctor_health::Registration>,
     sim: Sim,
 }
 
 impl Watched {
     fn start(seed: u64) -> Watched {
+        let mut shop = Watched::idle(seed);
+        shop.check = Some(traffic::start(shop.sim.system(), &shop.state));
+        shop
+    }
+
+    fn idle(seed: u64) -> Watched {
         let sim = Sim::builder(seed).quiet().step_limit(u64::MAX).build();
         let settings = Inspector::builder()
             .long_poll::<Conn>(ConnKind::Poll, POLL)
@@ -40,7 +47,7 @@ impl Watched {
         Watched {
             recorder,
             settings,
-            _check: traffic::start(sim.system(), &state),
+            check: None,
             state,
             sim,
         }
@@ -79,7 +86,7 @@ fn expected(trouble: Trouble) -> (&'static [&'static str], Severity, u32) {
             15,
         ),
         Trouble::Impatient => (&["Db is too slow, and its callers give up"], Critical, 15),
-        Trouble::Hang => (&["db holds up"], Critical, 15),
+        Trouble::Hang => (&["db holds up the Conn actors"], Critical, 15),
         Trouble::Errors => (
             &["Db answers `Query`", "too many connections"],
             Critical,
@@ -96,7 +103,7 @@ fn expected(trouble: Trouble) -> (&'static [&'static str], Severity, u32) {
         Trouble::Restarts => (&["cache panics with “the cache is corrupt”"], Warning, 15),
         Trouble::DeadTree => (&["cache panicked", "is corrupt", "gave up"], Critical, 15),
         Trouble::LongPolls => (&["Conn actors are stuck in `Watch`"], Critical, 15),
-        Trouble::MailLeak => (&["the mail of Journal grows"], Warning, 60),
+        Trouble::MailLeak => (&["the queued messages of Journal grow"], Warning, 60),
         Trouble::ActorLeak => (&["the number of Conn actors grows"], Warning, 60),
         Trouble::MemoryLeak => (&["memory grows", "Uploads"], Warning, 60),
         Trouble::Licence => (&["the licence expires soon"], Warning, 15),
@@ -136,10 +143,22 @@ fn plant(trouble: Trouble, seed: u64) {
     }
     let health = &shop.recorder.frame.health;
     assert_eq!(health.live, trouble != Trouble::DeadTree, "{context}");
+    let cause = health.problems[0].check;
     let problem = format!("{}\n    {}", health.text, health.problems[0].detail);
 
     shop.state.switch.set(None);
-    let well_after = (1..=30).find(|_| shop.next().problems.is_empty());
+    let well_after = (1..=30).find(|second| {
+        let health = shop.next();
+        // No symptom may outlast the cause, and take over the headline.
+        let is_well = health.problems.is_empty();
+        let check = health.problems.first().map(|problem| problem.check);
+        assert!(
+            is_well || check == Some(cause),
+            "{context}, {second} s after: {}",
+            health.text
+        );
+        is_well
+    });
     let health = &shop.recorder.frame.health;
     let well_after = well_after.unwrap_or_else(|| panic!("{context}: {:#?}", health.problems));
     shop.assert_well(10, &context);
@@ -156,6 +175,54 @@ fn each_trouble_is_named_by_its_cause_until_it_ends() {
     // Each case runs even if an earlier one fails, because a change of a rule affects several.
     let failed = cases.filter(|&(trouble, seed)| catch_unwind(|| plant(trouble, seed)).is_err());
     assert_eq!(failed.collect::<Vec<_>>(), []);
+}
+
+#[test]
+fn mass_crash_beyond_the_event_limit_lasts_until_an_actor_is_back() {
+    let mut shop = Watched::idle(0);
+    let handle = shop
+        .sim
+        .block_on(Shop::start(shop.sim.system(), shop.state.clone()));
+    let handle = handle.unwrap().unwrap();
+    let spawn = |shop: &Watched| Conn::spawn(shop.sim.system(), shop.state.clone());
+    let all: Vec<_> = (0..5000).map(|_| spawn(&shop)).collect();
+    shop.assert_well(2, "before");
+    shop.state.switch.set(Some(Trouble::Panics));
+    let _asks: Vec<_> = all
+        .iter()
+        .map(|conn| conn.request(handle.clone()).send())
+        .collect();
+    for second in 0..90 {
+        let health = shop.next();
+        assert!(
+            health.text.starts_with("Conn actors panic"),
+            "{second}: {}",
+            health.text
+        );
+        assert!(
+            second >= 60 || health.severity == Severity::Critical,
+            "{second}"
+        );
+    }
+    let _conn = spawn(&shop);
+    assert!((0..10).any(|_| shop.next().problems.is_empty()));
+}
+
+#[test]
+fn declarations_excuse_a_ramp_of_actors_and_report_fewer_errors() {
+    let mut shop = Watched::start(0);
+    let builder = Builder(shop.settings.clone()).expect_actors::<Conn>(10_000);
+    shop.settings = builder.strict_errors::<Db>(DbKind::Query).0;
+    shop.state.switch.set(Some(Trouble::ActorLeak));
+    shop.assert_well(70, "a ramp");
+    // Errors in every third second are far below the default limit.
+    for second in 0..12 {
+        shop.state
+            .switch
+            .set((second % 3 == 0).then_some(Trouble::Errors));
+        shop.next();
+    }
+    assert!(shop.next().text.starts_with("Db answers `Query` with"));
 }
 
 #[test]

@@ -76,16 +76,15 @@ impl OfficeChildren for SlowRooms {
 fn starting_system_is_live_but_not_ready_before_the_next_frame() {
     let client = Client::new(quick().interval(Duration::from_secs(3600)));
     let (release, released) = mpsc::channel();
-    let _office = Office::spawn(&client.system, SlowRooms(released));
+    let office = Office::spawn(&client.system, SlowRooms(released));
     assert_eq!(probes(&client), [200, 503]);
     assert!(!client.inspector.health().is_ready());
-    drop(release);
-    eventually(|| (probes(&client) == [200, 200]).then_some(()));
-
     let registration = zctor_health::register(&client.system, Report::starting);
+    drop(release);
+    office.porter().count().wait().unwrap();
     assert_eq!(probes(&client), [200, 503]);
     drop(registration);
-    assert_eq!(probes(&client), [200, 200]);
+    eventually(|| (probes(&client) == [200, 200]).then_some(()));
 }
 
 #[test]
@@ -125,6 +124,24 @@ fn root_that_gave_up_fails_the_probes_until_it_is_started_again() {
 
     let _office = Office::start(&client.system, Rooms).wait().unwrap();
     eventually(|| (probes(&client) == [200, 200]).then_some(()));
+}
+
+#[test]
+fn optional_root_that_gave_up_fails_no_probe() {
+    let client = Client::new(quick().optional_root::<Office>());
+    let office = Office::start(&client.system, Rooms).wait().unwrap();
+    (0..4).for_each(|_| drop(office.porter().panic("expected")));
+    eventually(|| {
+        client
+            .inspector
+            .health()
+            .text
+            .contains("gave up")
+            .then_some(())
+    });
+    client.next_frame();
+    assert_eq!(client.system.snapshot().failed_roots.len(), 1);
+    assert_eq!(probes(&client), [200, 200]);
 }
 
 #[test]

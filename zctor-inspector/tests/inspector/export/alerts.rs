@@ -21,7 +21,7 @@ fn promtool_passes_the_tests_of_the_rules() {
 }
 
 #[test]
-fn each_series_and_kind_of_the_rules_exists_before_any_failure() {
+fn each_series_of_the_rules_exists_before_any_failure() {
     let system = system("bakery", Metrics::Sampled);
     let _oven = Oven::spawn(&system, Stone);
     Inspector::builder().start(&system).unwrap();
@@ -34,10 +34,5 @@ fn each_series_and_kind_of_the_rules_exists_before_any_failure() {
     assert!(names.len() > 5);
     for name in names {
         assert!(exists(format!("{name}{{")), "{name}");
-    }
-    for matcher in rules.split("{kind").skip(1) {
-        for kind in matcher.split('"').nth(1).unwrap().split('|') {
-            assert!(exists(format!("kind={kind:?}")), "{kind}");
-        }
     }
 }
