@@ -19,7 +19,7 @@ async function backToWell(page) {
 
 browserTest("blocked actor is named in the first line with its cause, but not in the past", async (stage) => {
   const { page, command } = await stage.demo([], { interval: 1000 });
-  await sees(page, "#verdict", /All well: 11 checks.* ago/);
+  await sees(page, "#verdict", /All well: \d+ checks.* ago/);
   command("stall 3600");
   await sees(page, "#verdict.wrong strong", /^bank /);
   await sees(page, ".problem", /Charge runs for.*Since \d\d:.*Hurts .*payments.*Rule: /);

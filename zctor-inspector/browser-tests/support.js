@@ -77,6 +77,11 @@ export class Stage {
     this.browser = browser;
   }
 
+  /** Runs `cleanup` when the test ends. */
+  defer(cleanup) {
+    this.#cleanups.push(cleanup);
+  }
+
   async folder() {
     const folder = await mkdtemp(join(tmpdir(), "zctor-page-"));
     this.#cleanups.push(() => rm(folder, { recursive: true }));

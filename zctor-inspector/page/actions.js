@@ -23,6 +23,16 @@ export function select({ id, name }, focus = true) {
   void refreshActor();
 }
 
+/**
+ * Shows a tab.
+ * @param {string} tab
+ * @param {string} query the search on it
+ */
+export function openTab(tab, query = state.query) {
+  update({ tab, query, dialog: null });
+  byId("view")?.focus();
+}
+
 export function deselect() {
   update({ selected: null, detail: null, actorState: null });
   const target = opener?.isConnected && opener !== document.body ? opener : byId("view");

@@ -7,6 +7,7 @@ import { h } from "./dom.js";
 import { eventLine, eventsUntil } from "./events.js";
 import { duration, number } from "./format.js";
 import { actorLink, iconButton, sampledTag, sentence, table } from "./parts.js";
+import { stateOf, troubleOf } from "./severity.js";
 import { clock, isLive, state, update } from "./state.js";
 
 /** @param {Ref} selected @param {Frame} frame */
@@ -26,7 +27,7 @@ export function actorPanel({ id, name }, frame) {
       "header",
       {},
       h("h2", {}, name),
-      actor && h("span.tag", { class: `state ${actor.state}` }, actor.state),
+      actor && h("span.tag.state", { class: troubleOf(actor, frame) ?? actor.state }, stateOf(actor)),
       iconButton("close", "Close", deselect),
       h(
         "p.dim",

@@ -1,7 +1,9 @@
 // The JSON of docs/inspector-api.md, as far as the page reads it. Only the type checker uses this file.
+// Optional fields are missing in the answers of older nodes.
 
 type Ref = { id: number; name: string };
 type Times = { count: number; mean: number; p50: number; p90: number; p99: number; max: number; sampled: boolean };
+type Severity = "ok" | "warning" | "critical";
 type Control = "pause" | "resume" | "stop" | "kill" | "restart";
 
 interface Info {
@@ -23,9 +25,19 @@ interface Cluster {
 interface ClusterNode {
   name: string;
   status: "well" | "wrong" | "unknown" | "left";
+  severity?: Severity | null;
+  lost?: boolean;
   text: string;
   left_ago: number | null;
-  figures: { actors: number; rate: number; mail: number; p99: number | null; busy: number | null; lost: number } | null;
+  figures: {
+    actors: number;
+    rate: number;
+    failure_rate?: number | null;
+    mail: number;
+    p99: number | null;
+    busy: number | null;
+    lost: number;
+  } | null;
 }
 
 interface Live {
@@ -51,6 +63,10 @@ interface Point {
   restarts: number;
   crashes: number;
   problems: number;
+  severity?: Severity;
+  failures?: number;
+  memory?: number | null;
+  cpu?: number | null;
 }
 
 interface LogEvent {
@@ -67,6 +83,8 @@ interface LogEvent {
 }
 
 interface Check {
+  check: string;
+  severity?: Severity;
   title: string;
   status: "well" | "wrong" | "not_checked";
   rule: string;
@@ -75,6 +93,9 @@ interface Check {
 
 interface Problem {
   check: string;
+  severity?: Severity;
+  count?: number;
+  protocol?: string | null;
   who: Ref | null;
   text: string;
   detail: string;
@@ -86,12 +107,47 @@ interface Problem {
   event: number | null;
 }
 
-interface Variant {
+interface Failing {
+  failures?: Record<string, number> | null;
+  failure_rate?: number | null;
+  failure_share?: number | null;
+}
+
+interface Protocol extends Failing {
+  name: string;
+  actors: number;
+  mail: number;
+  rate: number;
+  restarts: number;
+  actor_growth?: number;
+  mail_growth?: number;
+  spawned?: number;
+  trouble?: Severity | null;
+  messages: Variant[];
+}
+
+interface Process {
+  memory: number;
+  memory_limit: number | null;
+  memory_growth: number;
+  cpu: number | null;
+}
+
+interface Panel {
+  title: string;
+  columns: string[];
+  rows: { severity: Severity; cells: string[] }[];
+  left_out: number;
+}
+
+interface Variant extends Failing {
   name: string;
   rate: number;
   handled: number;
   failed: number;
   dropped: number;
+  skipped?: number;
+  last_error?: string | null;
   handling: Times | null;
   waiting: Times | null;
 }
@@ -111,13 +167,17 @@ interface Frame {
   window: number;
   health: {
     status: "well" | "wrong";
+    severity?: Severity;
+    live?: boolean;
+    starting?: boolean;
     text: string;
     checked: number;
     problem_count: number;
     checks: Check[];
     problems: Problem[];
   };
-  totals: {
+  totals: Failing & {
+    skipped?: number;
     actors: number;
     rate: number;
     mail: number;
@@ -129,7 +189,9 @@ interface Frame {
     ready_wait: Times | null;
   };
   workers: { index: number; busy: number; steals: number }[];
-  protocols: { name: string; actors: number; mail: number; rate: number; messages: Variant[] }[];
+  protocols: Protocol[];
+  process?: Process | null;
+  panels?: Panel[];
   lists: {
     mail: { actor: Ref; mail: number; growth: number }[];
     slowest: { protocol: string; message: string; p99: number }[];
@@ -166,6 +228,7 @@ interface Actor extends Ref {
   in_hand?: { message: string; since: number };
   waits_for?: { actor: Ref; message: string; kind: string }[];
   breakers?: { message: string; state: string }[];
+  stuck?: boolean;
   trouble?: "cause" | "hurt";
 }
 

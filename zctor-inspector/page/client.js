@@ -1,6 +1,8 @@
 // Requests to the inspector, with the token.
 
-const TOKEN_KEY = `zctor-token ${location.pathname}`;
+/** The path of the page as a folder: a router or a proxy may serve it with or without the last slash. */
+const BASE = location.pathname.replace(/\/?$/, "/");
+const TOKEN_KEY = `zctor-token ${BASE}`;
 const TIME_LIMIT_MS = 15_000;
 
 /** The node that the page shows, unless that is the one that serves it. */
@@ -44,18 +46,21 @@ export function hasToken() {
 /** @param {string} path below `api/` @param {string} method */
 export async function request(path, method = "GET") {
   if (/[^ -~]/.test(token)) throw new RequestError(401, "A token has only ASCII characters.");
-  const url = new URL(`api/${path}`, location.href);
+  const url = new URL(`${location.protocol}//${location.host}${BASE}api/${path}`);
   if (OTHER_NODE && path !== "nodes") url.searchParams.set("node", OTHER_NODE);
   const response = await fetch(url, {
     method,
     cache: "no-store",
-    headers: token ? { Authorization: `Bearer ${token}` } : {},
+    headers: { "X-Zctor-Inspector": "1", ...(token && { Authorization: `Bearer ${token}` }) },
     signal: AbortSignal.timeout(path === "save" ? 10 * TIME_LIMIT_MS : TIME_LIMIT_MS),
   }).catch(() => {
     throw new RequestError(0, "The inspector does not answer: the program has ended, or cannot be reached.");
   });
   if (response.ok) return response;
   const body = await response.json().catch(() => null);
+  // The token does not help against the login of a router or proxy in front of the inspector.
+  if (response.status === 401 && body?.error !== "token")
+    throw new Error("The server in front of the inspector wants a login (status 401): reload the page.");
   throw new RequestError(response.status, body?.text ?? `The server answers with status ${response.status}.`);
 }
 

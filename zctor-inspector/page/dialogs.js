@@ -4,10 +4,12 @@
 /** @import { Dialog } from "./state.js" */
 import { control, select } from "./actions.js";
 import { byId, h, patch } from "./dom.js";
+import { FAILURE_KINDS, failingMessages } from "./failures.js";
 import { duration, number, percent } from "./format.js";
 import { travel } from "./history.js";
 import { KEY_HELP } from "./keys.js";
-import { badge, iconButton, meter, sampledTag, sentence, table } from "./parts.js";
+import { badge, iconButton, messageLink, meter, sampledTag, sentence, table } from "./parts.js";
+import { statusTone } from "./severity.js";
 import { clock, state, update } from "./state.js";
 
 /** @type {Record<string, [string, string]>} */
@@ -41,7 +43,9 @@ export function drawDialog() {
 function content(dialog) {
   switch (dialog.kind) {
     case "checks":
-      return ["Checks", state.frame?.health.checks.map(check)];
+      return ["Checks", state.frame && checks(state.frame)];
+    case "failures":
+      return ["Failed requests", state.frame && failures(state.frame)];
     case "workers":
       return ["Workers", state.frame && workers(state.frame)];
     case "keys":
@@ -69,15 +73,47 @@ function keyLine([keys, effect]) {
   ];
 }
 
-/** @param {Check} check */
-function check({ title, status, rule, why_not }) {
+/** @param {Frame} frame */
+function checks({ health }) {
+  const rank = (/** @type {Check} */ each) => ["warning", "wrong"].indexOf(statusTone(each));
+  return [
+    health.live === false && h("p.notice", {}, sentence("`/healthz` fails: a restart of the program would help.")),
+    health.checks.toSorted((a, b) => rank(b) - rank(a)).map(check),
+  ];
+}
+
+/** @param {Check} shown */
+function check(shown) {
+  const { title, status, rule, why_not } = shown;
+  const tone = statusTone(shown);
+  const result = { well: "well", warning: "warning", wrong: "critical", unknown: status.replace("_", " ") }[tone];
   return h(
     "div.check",
     {},
-    badge(status === "not_checked" ? "unknown" : status),
+    badge(tone),
     h("div", {}, h("strong", {}, title), h("p.dim", {}, sentence(why_not ?? `Rule: ${rule}`))),
-    h("span", { class: status === "wrong" ? "bad" : "dim" }, status.replace("_", " ")),
+    h("span", { class: status === "wrong" ? `toned ${tone}` : "dim" }, result),
   );
+}
+
+/** @param {Frame} frame */
+function failures(frame) {
+  const { failures: counts, skipped } = frame.totals;
+  if (!counts) return h("p.dim", {}, "Not measured: failed requests are counted only with metrics.");
+  /** @param {string} label @param {string} meaning @param {number | undefined} count */
+  const line = (label, meaning, count) =>
+    h("div.tally", {}, h("div", {}, h("strong", {}, label), h("p.dim", {}, meaning)), number(count));
+  const now = failingMessages(frame)
+    .slice(0, 10)
+    .map((each) => [messageLink(each.kind), percent(each.failure_share), number(each.failure_rate)]);
+  return [
+    now.length
+      ? table([`In the last ${duration(frame.window)}`, "Share", "Failed/s"], now)
+      : h("p", {}, `No request has failed in the last ${duration(frame.window)}.`),
+    h("h3", {}, "Since the start"),
+    Object.entries(FAILURE_KINDS).map(([kind, [label, meaning]]) => line(label, meaning, counts[kind])),
+    line("skipped", "Of these requests, the ones whose handler never ran because the caller had gone.", skipped),
+  ];
 }
 
 /** @param {Frame} frame */

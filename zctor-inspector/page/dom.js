@@ -1,6 +1,8 @@
 // Describes elements, and updates the document in place, so that focus, selection and scrolling survive a new frame.
 // Strings become text nodes: the page never parses HTML.
 
+import { directionRuns, isolated } from "./bidi.js";
+
 /**
  * @typedef {{ [K in keyof HTMLElementEventMap as `on${K}`]?: (event: HTMLElementEventMap[K]) => unknown }} Listeners
  * @typedef {Listeners & { key?: string | number, style?: Record<string, string>, [attribute: string]: unknown }} Props
@@ -9,6 +11,7 @@
  */
 
 const SVG_TAGS = new Set(["svg", "g", "path", "rect", "circle", "text", "title", "marker"]);
+const TEXT_ATTRIBUTES = new Set(["title", "aria-label"]);
 
 /** @type {WeakMap<Node, View>} */
 const views = new WeakMap();
@@ -34,7 +37,8 @@ export function h(selector, props = {}, ...children) {
  */
 export function patch(parent, content) {
   const old = Map.groupBy([...parent.childNodes].reverse(), (node) => views.get(node)?.key ?? "");
-  const nodes = flatten(content).map((view) => {
+  const nodes = flatten(content).map((child) => {
+    const view = typeof child === "string" ? directed(child, parent) : child;
     if (typeof view !== "string") return element(view, old.get(view.key)?.pop());
     const text = old.get("")?.pop() ?? new Text();
     if (text.nodeValue !== view) text.nodeValue = view;
@@ -46,6 +50,23 @@ export function patch(parent, content) {
     if (node === next) next = node.nextSibling;
     else parent.insertBefore(node, next);
   }
+}
+
+/**
+ * Isolates the right-to-left runs of a text. Elements do it where they can, so that a copied name has no hidden marks.
+ * @param {string} text
+ * @param {Element} parent
+ */
+function directed(text, parent) {
+  if (parent.localName === "bdi") return text;
+  const runs = directionRuns(text);
+  if (runs.length === 1) return runs[0];
+  if (parent instanceof SVGElement || parent.localName === "option") return isolated(text);
+  return h(
+    "span",
+    {},
+    runs.map((run, index) => (index % 2 ? h("bdi", {}, run) : run)),
+  );
 }
 
 /** @param {Content} content @returns {(View | string)[]} */
@@ -71,7 +92,7 @@ function element(view, existing) {
     else if (name === "style") Object.assign(node.style, value);
     else if (name.startsWith("on")) Reflect.set(node, name, typeof value === "function" ? listener(value) : null);
     else if (value == null || (value === false && !name.startsWith("aria-"))) node.removeAttribute(name);
-    else node.setAttribute(name, String(value));
+    else node.setAttribute(name, TEXT_ATTRIBUTES.has(name) ? isolated(String(value)) : String(value));
   }
   return node;
 }

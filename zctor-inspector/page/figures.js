@@ -3,30 +3,79 @@
 /** @import { Content } from "./dom.js" */
 import { chart, series } from "./chart.js";
 import { h } from "./dom.js";
-import { duration, number, percent } from "./format.js";
-import { sampledTag } from "./parts.js";
+import { bytes, duration, number, percent, signed } from "./format.js";
+import { mark, sampledTag } from "./parts.js";
+import { problemTone } from "./severity.js";
 import { state, update } from "./state.js";
 
 /** @param {Frame} frame */
-export function figures({ totals, at }) {
+export function figures({ totals, protocols, process, health, at }) {
   const points = state.points.filter((point) => point.at <= at && point.at > at - 60);
 
-  /** @param {keyof Point} name @param {Content} label @param {string} value @param {number} least */
-  function figure(name, label, value, least) {
-    const line = series(points, name, (_, index) => (index / (points.length - 1)) * 100, least);
-    return h("div.figure", { id: `figure-${name}` }, h("span.label", {}, label), h("strong", {}, value), chart(line));
+  /**
+   * @param {Exclude<keyof Point, "severity">} name
+   * @param {Content} label
+   * @param {Content} value
+   * @param {number} least the lowest top of the chart
+   * @param {Content} [note]
+   */
+  function figure(name, label, value, least, note) {
+    const x = (/** @type {Point} */ _, /** @type {number} */ index) => (index / (points.length - 1)) * 100;
+    return h(
+      "div.figure",
+      { id: `figure-${name}` },
+      h("span.label", {}, label),
+      h("strong", {}, value),
+      chart(series(points, name, (point) => point[name], x, least)),
+      h("small", {}, note),
+    );
   }
 
-  const workers = h("button.link", { onclick: () => update({ dialog: { kind: "workers" } }) }, "Workers busy");
+  /** @param {"actor_growth" | "mail_growth"} field */
+  function growth(field) {
+    const sum = protocols.reduce((total, kind) => total + (kind[field] ?? 0), 0);
+    return sum !== 0 && `${signed(sum)} in 1 min`;
+  }
+
+  /** @param {"workers" | "failures"} kind @param {string} label */
+  const opens = (kind, label) => h("button.link", { onclick: () => update({ dialog: { kind } }) }, label);
   const blocked = !!totals.blocked_workers && h("span.bad", {}, `${totals.blocked_workers} blocked`);
+  // Some failures are ordinary, so only the check decides on a colour.
+  const check = health.checks.find((each) => each.check === "failures" && each.status === "wrong");
+  const tone = check ? problemTone(check) : null;
   return h(
     "section.figures.card",
     { "aria-label": "Figures" },
-    figure("actors", "Actors", number(totals.actors), 1),
+    figure("actors", "Actors", number(totals.actors), 1, growth("actor_growth")),
     figure("rate", "Messages/s", number(totals.rate), 1),
-    figure("mail", "Mail waiting", number(totals.mail), 50),
-    figure("p99", ["99 % handled in", sampledTag()], duration(totals.handling?.p99), 1e-6),
-    figure("busy", [workers, blocked], percent(totals.busy), 1),
-    figure("lost", "Messages lost", number(totals.lost), 1),
+    totals.failure_rate !== undefined &&
+      figure(
+        "failures",
+        [opens("failures", "Failed requests"), mark(tone)],
+        h("span", { class: tone && `toned ${tone}` }, percent(totals.failure_share)),
+        5,
+        !!totals.failure_rate && `${number(totals.failure_rate)} a second`,
+      ),
+    figure("mail", "Mail waiting", number(totals.mail), 50, growth("mail_growth")),
+    figure("p99", "99 % handled in", duration(totals.handling?.p99), 1e-6, sampledTag()),
+    figure("busy", opens("workers", "Workers busy"), percent(totals.busy), 1, blocked),
+    figure("lost", "Messages lost", number(totals.lost), 1, totals.lost > 0 && "since the start"),
+    process && [
+      figure("memory", memoryLabel(process), bytes(process.memory), 1, memoryGrowth(process)),
+      figure("cpu", "CPU", process.cpu?.toFixed(2) ?? "–", 1, "cores"),
+    ],
   );
+}
+
+/** @param {Process} process */
+function memoryLabel({ memory_limit }) {
+  return memory_limit ? `Memory, of ${bytes(memory_limit)}` : "Memory";
+}
+
+/**
+ * Leaves out changes below 1 %, which an allocator makes all the time.
+ * @param {Process} process
+ */
+function memoryGrowth({ memory, memory_growth }) {
+  return Math.abs(memory_growth) > memory / 100 && `${signed(memory_growth, bytes)} in 1 min`;
 }

@@ -3,8 +3,8 @@
 import { follow } from "./actions.js";
 import { OTHER_NODE } from "./client.js";
 import { h, valueOf } from "./dom.js";
+import { messageKinds } from "./failures.js";
 import { duration, plural } from "./format.js";
-import { messageKinds } from "./messages.js";
 import { actorLink, empty } from "./parts.js";
 import { clock, state, update } from "./state.js";
 import { depthFirst } from "./tree-rows.js";

@@ -37,6 +37,18 @@ export function percent(share) {
   return share == null ? "–" : `${number(share * 100)} %`;
 }
 
+/** @param {Figure} count */
+export function bytes(count) {
+  if (count == null) return "–";
+  const power = clamp(Math.floor(Math.log2(count) / 10), 0, 4);
+  return `${number(count / 1024 ** power)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+}
+
+/** @param {number} change @param {(size: number) => string} format */
+export function signed(change, format = number) {
+  return `${change < 0 ? "−" : "+"}${format(Math.abs(change))}`;
+}
+
 /** @param {string} text @param {number} most characters */
 export function shorten(text, most) {
   const characters = [...text];

@@ -1,6 +1,7 @@
 // The nodes and edges of the graph: protocols and pools, or the actors of those that are open.
 
 import { number, plural } from "./format.js";
+import { troubleOf } from "./severity.js";
 
 /**
  * @typedef {{ key: string, name: string, note: string, rate: number, mail: number, trouble?: string, group?: string,
@@ -16,7 +17,8 @@ const MOST_EDGES = 80;
 const OUTSIDE = " outside";
 
 /** @param {Frame} frame @param {string[]} open the keys of the open groups */
-export function graphModel({ graph, actors }, open) {
+export function graphModel(frame, open) {
+  const { graph, actors } = frame;
   const members = Map.groupBy(actors, (actor) => actor.group ?? actor.protocol);
   /** @type {GraphNode[]} */
   const nodes = [];
@@ -44,14 +46,14 @@ export function graphModel({ graph, actors }, open) {
         rate: actor.rate ?? 0,
         mail: actor.mail ?? 0,
       };
-      nodes.push({ ...node, trouble: actor.trouble, actor });
+      nodes.push({ ...node, trouble: troubleOf(actor, frame), actor });
       places.set(actor.id, { key: node.key, group });
       rest.rate = Math.max(0, rest.rate - node.rate);
       rest.mail = Math.max(0, rest.mail - node.mail);
       rest.note = `${number(count - apart.length)} more`;
     }
     const trouble = ["cause", "hurt"].find((each) =>
-      all.some((actor) => actor.trouble === each && !apart.includes(actor)),
+      all.some((actor) => troubleOf(actor, frame) === each && !apart.includes(actor)),
     );
     const idleSupervisor = all[0]?.role === "supervisor" && !rate && !trouble;
     if (apart.length === 0 || count > apart.length) nodes.push({ ...rest, trouble, idleSupervisor });

@@ -1,15 +1,17 @@
 // The first line, which says that all is well or what is wrong, and the notices below it.
 
+/** @import { Tone } from "./severity.js" */
 import { OTHER_NODE } from "./client.js";
 import { h } from "./dom.js";
 import { duration, number, plural } from "./format.js";
 import { badge, icon, iconButton, sentence } from "./parts.js";
 import { save } from "./saved.js";
+import { statusTone } from "./severity.js";
 import { clock, dateOf, isLive, state, update } from "./state.js";
 
 /**
  * Returns the first line. It is never "well" for data that has gone stale.
- * @returns {{ status: "well" | "wrong" | "unknown", text: string, more: string }}
+ * @returns {{ status: Tone, text: string, more: string }}
  */
 export function verdict() {
   const { frame, connection, moment } = state;
@@ -23,11 +25,18 @@ export function verdict() {
   if (moment === null && connection === "lost") return unknown("Connection lost", last);
   if (isLive() && age > 4 + 2 * (state.info?.interval ?? 1)) return unknown(`No news for ${duration(age)}`, last);
 
-  const { status, text, checked, checks, problems, problem_count } = frame.health;
+  const { text, checked, checks, problems, problem_count, starting } = frame.health;
+  const status = statusTone(frame.health);
   const when = isLive() ? `${duration(Math.max(1, age))} ago` : `at ${clock(frame.at)}`;
-  if (status === "well") return { status: checked < checks.length ? "unknown" : "well", text, more: when };
+  if (frame.health.status !== "wrong")
+    return {
+      status: checked < checks.length ? "unknown" : status,
+      text,
+      more: starting ? `still starting, ${when}` : when,
+    };
   const skipped = checked < checks.length ? `, ${checks.length - checked} not checked` : "";
-  const more = `${plural(problem_count, "problem")} in ${plural(checked, "check")}${skipped}, ${when}`;
+  const found = plural(problem_count, status === "warning" ? "warning" : "problem");
+  const more = `${found} in ${plural(checked, "check")}${skipped}, ${when}`;
   return { status, text: problems[0]?.text ?? text, more };
 }
 

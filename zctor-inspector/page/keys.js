@@ -1,15 +1,15 @@
 // The keys that work anywhere on the page.
 
-import { deselect } from "./actions.js";
+import { deselect, openTab } from "./actions.js";
 import { byId, onKey } from "./dom.js";
 import { toggleTheme } from "./header.js";
 import { step, toggleFreeze, travel } from "./history.js";
 import { save } from "./saved.js";
-import { state, TABS, update } from "./state.js";
+import { state, tabNames, TABS, update } from "./state.js";
 
 export const KEY_HELP = [
   ["/", "Search; Enter opens the first actor found"],
-  ["1 2 3 4 5", TABS.join(", ")],
+  ["1 2 3 4 5 6 7", TABS.join(", ")],
   ["↑ ↓ j k", "Move in the tree"],
   ["← →", "Close or open a branch"],
   ["Enter", "Open an actor, or a node of the graph"],
@@ -27,7 +27,7 @@ export const KEY_HELP = [
 export function onPageKey(event) {
   if (state.dialog || event.target instanceof HTMLInputElement || event.target instanceof HTMLSelectElement) return;
   onKey(event, {
-    ...Object.fromEntries(TABS.map((tab, index) => [index + 1, () => openTab(tab)])),
+    ...Object.fromEntries(tabNames().map((tab, index) => [index + 1, () => openTab(tab)])),
     "/": focusSearch,
     "?": () => update({ dialog: { kind: "keys" } }),
     ",": () => step(-1),
@@ -46,12 +46,6 @@ function focusSearch() {
   const field = /** @type {HTMLInputElement | null} */ (byId("search"));
   field?.focus();
   field?.select();
-}
-
-/** @param {string} tab */
-function openTab(tab) {
-  update({ tab });
-  byId("view")?.focus();
 }
 
 function back() {

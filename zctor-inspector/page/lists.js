@@ -1,10 +1,11 @@
-// The three lists (most mail, slowest, most failures) and the last events.
+// The lists (failing requests, most mail, slowest, most failures) and the last events.
 
 /** @import { Content } from "./dom.js" */
-import { byId, h } from "./dom.js";
+import { h } from "./dom.js";
 import { eventLine, eventsUntil } from "./events.js";
-import { duration, number, plural } from "./format.js";
-import { actorLink, meter, sampledTag } from "./parts.js";
+import { failingMessages } from "./failures.js";
+import { duration, number, percent, plural } from "./format.js";
+import { actorLink, messageLink, meter, sampledTag } from "./parts.js";
 import { state, update } from "./state.js";
 
 /** @typedef {{ key: string | number, name: Content, value: number, text: Content }} Entry */
@@ -31,11 +32,20 @@ export function lists(frame) {
     value: failed + restarts,
     text: [failed && `${number(failed)} failed`, restarts && plural(restarts, "restart")].filter(Boolean).join(", "),
   }));
+  const requests = failingMessages(frame)
+    .slice(0, 10)
+    .map(({ kind, failure_rate, failure_share }) => ({
+      key: kind,
+      name: messageLink(kind),
+      value: failure_rate ?? 0,
+      text: [percent(failure_share), h("span.dim", {}, ` (${number(failure_rate)}/s)`)],
+    }));
   const events = eventsUntil(frame).slice(0, 4);
   const { longLists } = state;
   return h(
     "aside.side.card",
     { id: "lists", "aria-label": "Lists" },
+    requests.length > 0 && list("Failing requests", `last ${duration(frame.window)}`, "failures", requests, ""),
     list("Most mail", `growth in ${duration(frame.window)}`, "mail", mail, "No mail is waiting."),
     list(
       "Slowest",
@@ -44,8 +54,8 @@ export function lists(frame) {
       slowest,
       state.info?.metrics === "off" ? "Not measured: metrics are off." : "No message was timed.",
     ),
-    list("Most failures", "last minute", "crashes", failures, "No failures."),
-    [mail, slowest, failures].some((entries) => entries.length > AT_FIRST) &&
+    list("Most failures", "last minute", "crashes", failures, "No handler has failed."),
+    [requests, mail, slowest, failures].some((entries) => entries.length > AT_FIRST) &&
       h(
         "button.more",
         { onclick: () => update({ longLists: !longLists }) },
@@ -55,22 +65,13 @@ export function lists(frame) {
   );
 }
 
-/** @param {string} query */
-function messageLink(query) {
-  function onclick() {
-    update({ tab: "Messages", query });
-    byId("view")?.focus();
-  }
-  return h("button.link", { title: query, onclick }, query);
-}
-
 /** @param {string} title @param {Content} note @param {string} tone @param {Entry[]} entries @param {string} none */
 function list(title, note, tone, entries, none) {
   const top = Math.max(...entries.map((entry) => entry.value));
   const shown = state.longLists ? entries : entries.slice(0, AT_FIRST);
   return h(
     "section",
-    { "aria-label": title },
+    { key: title, "aria-label": title },
     h("h3", {}, title, h("small", {}, note)),
     shown.map(({ key, name, value, text }) =>
       h("div.entry", { key }, name, h("span", {}, text), meter(value / top, tone)),

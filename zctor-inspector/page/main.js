@@ -4,6 +4,7 @@
 // to descriptions of elements (dom.js). src/page/join.rs says which forms of import and export a module may use.
 
 import { actorPanel } from "./actor.js";
+import { isolated } from "./bidi.js";
 import { hasToken, takeTokenFromAddress, useToken } from "./client.js";
 import { drawDialog } from "./dialogs.js";
 import { byId, h, patch } from "./dom.js";
@@ -20,7 +21,13 @@ import { onUpdate, state } from "./state.js";
 import { strip } from "./strip.js";
 import { tabs } from "./tabs.js";
 
-const ICON_COLOURS = { well: "#16a06a", wrong: "#e5484d", unknown: "#8b93a5" };
+/** The icons of the browser's tab, which differ in shape as well as in colour. */
+const TAB_ICONS = {
+  well: '<circle cx="8" cy="8" r="6.5" fill="#16a06a"/>',
+  warning: '<path d="M8 1l8 14H0z" fill="#ec9a18"/>',
+  wrong: '<circle cx="8" cy="8" r="8" fill="#e5484d"/><path d="M8 3v6m0 2v2" stroke="#fff" stroke-width="2.5"/>',
+  unknown: '<circle cx="8" cy="8" r="5.5" fill="none" stroke="#8b93a5" stroke-width="2"/>',
+};
 
 function draw() {
   const focused = /** @type {HTMLElement | null} */ (document.activeElement);
@@ -72,10 +79,12 @@ function tokenForm() {
 /** Shows the first line in the title and the icon, but not in a hidden tab, which gets no news. */
 function drawBrowserTab() {
   const { status, text } = verdict();
-  const colour = ICON_COLOURS[document.hidden ? "unknown" : status];
-  const image = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 2 2"><circle cx="1" cy="1" r=".8" fill="${colour}"/></svg>`;
+  const shape = TAB_ICONS[document.hidden ? "unknown" : status];
+  const image = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16">${shape}</svg>`;
   const href = `data:image/svg+xml,${encodeURIComponent(image)}`;
-  const title = `${state.info?.system ?? "zctor"} · ${document.hidden ? "inspector" : text}`;
+  const line = `${status === "warning" ? "Warning: " : ""}${text.replaceAll("`", "")}`;
+  // A title takes its direction from its first letter, unless that is isolated.
+  const title = `${isolated(state.info?.system ?? "zctor")} · ${document.hidden ? "inspector" : isolated(line)}`;
   if (document.title !== title) document.title = title;
   if (byId("icon")?.getAttribute("href") !== href) byId("icon")?.setAttribute("href", href);
 }

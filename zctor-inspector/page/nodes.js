@@ -4,9 +4,10 @@ import { json, OTHER_NODE } from "./client.js";
 import { h } from "./dom.js";
 import { duration, number, percent } from "./format.js";
 import { badge, sentence, table } from "./parts.js";
+import { statusTone } from "./severity.js";
 import { state, update } from "./state.js";
 
-const HEADS = ["Node", "Now", "Actors", "Messages/s", "Mail", "99 % in", "Busy", "Lost"];
+const HEADS = ["Node", "Now", "Actors", "Messages/s", "Failed/s", "Mail", "99 % in", "Busy", "Mail lost"];
 
 let asking = false;
 
@@ -26,21 +27,24 @@ export function nodes() {
 }
 
 /** @param {ClusterNode} node */
-function cells({ name, status, text, left_ago, figures }) {
+function cells(node) {
+  const { name, status, lost, text, left_ago, figures } = node;
+  const tone = lost ? "wrong" : statusTone(node);
   const own = state.cluster?.own;
   const href = name === own ? location.pathname : `?${new URLSearchParams({ node: name })}`;
   const isOpen = name === (OTHER_NODE ?? own);
-  const line = left_ago === null ? text : `Left ${duration(Math.ceil(left_ago))} ago: ${text}`;
+  const line = left_ago === null ? text : `${lost ? "Lost" : "Left"} ${duration(Math.ceil(left_ago))} ago: ${text}`;
   return [
     h(
       "a",
       { href: status !== "left" && href, title: name, "aria-current": isOpen && "page" },
-      badge(status === "well" || status === "wrong" ? status : "unknown"),
+      badge(tone),
       h("span.clip", {}, name),
     ),
-    h("span", { class: status === "wrong" ? "bad" : !figures && "dim" }, sentence(line)),
+    h("span", { class: tone === "wrong" || tone === "warning" ? `toned ${tone}` : !figures && "dim" }, sentence(line)),
     number(figures?.actors),
     number(figures?.rate),
+    number(figures?.failure_rate),
     number(figures?.mail),
     duration(figures?.p99),
     percent(figures?.busy),

@@ -1,7 +1,8 @@
 // Small pieces that several views use.
 
 /** @import { Content } from "./dom.js" */
-import { select } from "./actions.js";
+/** @import { Tone } from "./severity.js" */
+import { openTab, select } from "./actions.js";
 import { h } from "./dom.js";
 import { clamp } from "./format.js";
 import { state } from "./state.js";
@@ -10,6 +11,7 @@ const ICONS = {
   logo: "M4.5 4.5h7l-7 7h7",
   well: "M4 8.5l2.7 2.7L12 5.3",
   wrong: "M8 4v4.5M8 11.7v.1",
+  warning: "M8 6.3v3.4M8 12.5v.1",
   unknown: "M4.5 8h7",
   search: "M7 2.5a4.5 4.5 0 100 9 4.5 4.5 0 000-9M10.5 10.5l3 3",
   save: "M8 2.5v7.5M5 7l3 3 3-3M3 13.5h10",
@@ -25,10 +27,19 @@ export function icon(name) {
 
 /**
  * Shows a status by colour and by shape.
- * @param {"well" | "wrong" | "unknown"} status
+ * @param {Tone} status
  */
 export function badge(status) {
   return h("span.badge", { class: status }, icon(status));
+}
+
+/**
+ * Marks a row as a warning or as critical, or not at all.
+ * @param {"warning" | "wrong" | null} tone
+ */
+export function mark(tone) {
+  const label = tone === "warning" ? "warning" : "critical";
+  return tone && h("span.badge.small", { class: tone, role: "img", "aria-label": label, title: label }, icon(tone));
 }
 
 /** @param {keyof typeof ICONS} name @param {string} label @param {() => unknown} onclick */
@@ -39,6 +50,11 @@ export function iconButton(name, label, onclick) {
 /** @param {Ref} actor */
 export function actorLink(actor) {
   return h("button.link", { key: actor.id, title: actor.name, onclick: () => select(actor) }, actor.name);
+}
+
+/** @param {string} kind as `Protocol.Message` */
+export function messageLink(kind) {
+  return h("button.link", { title: kind, onclick: () => openTab("Messages", kind) }, kind);
 }
 
 /**

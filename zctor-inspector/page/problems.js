@@ -1,10 +1,11 @@
 // The problems of a frame: the cause, the actors that it hurts, its beginning and its rule.
 
-import { select, showEvent } from "./actions.js";
+import { openTab, select, showEvent } from "./actions.js";
 import { h } from "./dom.js";
 import { number } from "./format.js";
 import { travel } from "./history.js";
-import { actorLink, sentence } from "./parts.js";
+import { actorLink, mark, sentence } from "./parts.js";
+import { problemTone } from "./severity.js";
 import { clock, state, update } from "./state.js";
 
 const AT_FIRST = 2;
@@ -17,7 +18,7 @@ export function problems({ health }) {
   const label = allProblems ? "Show fewer" : `Show ${health.problems.length - AT_FIRST} more`;
   return h(
     "section.problems.card",
-    { id: "problems", "aria-label": "Problems" },
+    { id: "problems", class: problemTone(health), "aria-label": "Problems" },
     shown.map(problem),
     health.problems.length > AT_FIRST &&
       h("button.more", { onclick: () => update({ allProblems: !allProblems }) }, label),
@@ -26,12 +27,14 @@ export function problems({ health }) {
 
 /** @param {Problem} found */
 function problem(found) {
-  const { who, since } = found;
+  const { who, since, protocol, count = 1 } = found;
+  const tone = problemTone(found);
   const event = state.events.find((each) => each.n === found.event);
   const toBeginning = () => travel(state.points.find((point) => point.at >= since)?.n ?? null);
   return h(
     "article.problem",
-    { key: `${found.check} ${who?.id}` },
+    { key: `${found.check} ${protocol} ${who?.id}`, class: tone },
+    mark(tone),
     h(
       "div.words",
       {},
@@ -39,6 +42,7 @@ function problem(found) {
       h(
         "p.dim",
         {},
+        count > 1 && [h("span.tag.count", {}, `${number(count)} equal problems`), " "],
         "Since ",
         h("button.link", { title: "Go to this moment", onclick: toBeginning }, clock(since)),
         hurts(found),
@@ -56,9 +60,21 @@ function problem(found) {
           { key: "event", onclick: () => showEvent(event) },
           event.has_backtrace ? "Backtrace" : "Event",
         ),
+      protocol && (!who || count > 1 || found.check === "failures") && tableButton(found.check, protocol),
       who && h("button.button", { onclick: () => select(who) }, "Inspect"),
     ),
   );
+}
+
+/**
+ * Leads from a problem about a kind of actor to the table with its figures.
+ * @param {string} check
+ * @param {string} protocol
+ */
+function tableButton(check, protocol) {
+  const [label, tab, query] =
+    check === "failures" ? ["Messages", "Messages", `${protocol}.`] : ["Kind", "Kinds", protocol];
+  return h("button.button", { key: "table", onclick: () => openTab(tab, query) }, label);
 }
 
 /** @param {Problem} found */

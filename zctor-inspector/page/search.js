@@ -1,5 +1,7 @@
 // The rule by which the search finds actors, messages and events.
 
+import { stateOf } from "./severity.js";
+
 /**
  * Returns a test for texts that contain each word of the query, in any case.
  * @param {string} query
@@ -20,5 +22,6 @@ export function matcher(query) {
  */
 export function searchText(actor, query) {
   const id = query.includes("#") ? `#${actor.id}` : "";
-  return `${actor.name} ${actor.child_name ?? ""} ${actor.protocol}${id} ${actor.state === "running" ? "" : actor.state}`;
+  const state = stateOf(actor);
+  return `${actor.name} ${actor.child_name ?? ""} ${actor.protocol}${id} ${state === "running" ? "" : state}`;
 }

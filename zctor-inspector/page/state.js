@@ -3,11 +3,11 @@
 /**
  * @typedef {"connecting" | "live" | "lost" | "ended" | "token" | "saved"} Connection
  * @typedef {"mail" | "rate" | "mean" | "max" | "restarts"} Column
- * @typedef {{ kind: "checks" | "keys" | "workers" } | { kind: "event", event: LogEvent }
+ * @typedef {{ kind: "checks" | "failures" | "keys" | "workers" } | { kind: "event", event: LogEvent }
  *   | { kind: "confirm", actor: Actor, control: Control }} Dialog
  */
 
-export const TABS = ["Tree", "Graph", "Messages", "Follow", "Events"];
+export const TABS = ["Tree", "Graph", "Messages", "Follow", "Events", "Kinds", "Panels"];
 
 /** Returns the part of the state that holds for one run of the program. */
 export function emptyRun() {
@@ -81,6 +81,11 @@ export function toast(news) {
   clearTimeout(toastTimer);
   toastTimer = setTimeout(() => update({ toast: "" }), 5000);
   update({ toast: news instanceof Error ? news.message : String(news) });
+}
+
+/** Returns the tabs on the page: that of the panels only while there are any, or it is open. */
+export function tabNames() {
+  return TABS.filter((tab) => tab !== "Panels" || tab === state.tab || state.frame?.panels?.length);
 }
 
 /** Returns true if the page shows the present of a running system. */

@@ -1,13 +1,18 @@
 // The strip of the last minutes: a slider that moves the whole page.
 
-import { chart, series } from "./chart.js";
+import { chart, roundTop, series, topLine } from "./chart.js";
 import { h, onKey } from "./dom.js";
-import { clamp, duration, number, plural } from "./format.js";
+import { clamp, number, plural } from "./format.js";
 import { step, toggleFreeze, travel } from "./history.js";
+import { problemTone } from "./severity.js";
 import { clock, isLive, state, update } from "./state.js";
 
 /** The seconds that the strip covers while the history is shorter. */
 const LEAST_SPAN = 20;
+
+/** The seconds between two labels of the time axis. */
+const TICK_STEPS = [5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600];
+const MOST_TICKS = 5;
 
 const KEYS = {
   ArrowLeft: () => step(-1),
@@ -50,10 +55,26 @@ export function strip(frame) {
     onpointermove: point,
     onpointerleave: () => update({ hover: null }),
   };
-  const bands = points.map((each, index) =>
-    each.problems ? `M${x(points[index - 1] ?? each)} 0H${x(each)}V100H${x(points[index - 1] ?? each)}Z` : "",
+  /** @param {"warning" | "wrong"} tone */
+  function bands(tone) {
+    const boxes = points.map((each, index) => {
+      const from = x(points[index - 1] ?? each);
+      return each.problems && problemTone(each) === tone ? `M${from} 0H${x(each)}V100H${from}Z` : "";
+    });
+    // A warning is a low band, so that it differs from a critical problem in more than its colour.
+    return h("path.bands", {
+      class: tone,
+      d: boxes.join(""),
+      transform: tone === "warning" && "matrix(1 0 0 .35 0 65)",
+    });
+  }
+  const failed = points.map((_, index) => failureRate(points, index));
+  const topRate = roundTop([...points.map((each) => each.rate), ...failed], 1);
+  const topMail = roundTop(
+    points.map((each) => each.mail),
+    50,
   );
-  const marks = points.map((each) => (each.crashes + each.restarts ? `M${x(each)} 8v.01` : ""));
+  const marks = points.map((each) => (each.crashes + each.restarts ? `M${x(each)} 22v.01` : ""));
   const chosen = points.find((each) => each.n === moment) ?? frame;
   return h(
     "section.strip.card",
@@ -62,41 +83,76 @@ export function strip(frame) {
       "div.track",
       { ...slider, onkeydown: (event) => onKey(event, KEYS) },
       chart(
-        h("path.bands", { d: bands.join("") }),
-        series(points, "rate", x, 1),
-        series(points, "mail", x, 50),
+        bands("warning"),
+        bands("wrong"),
+        topLine(),
+        series(points, "rate", (each) => each.rate, x, topRate),
+        series(points, "mail", (each) => each.mail, x, topMail),
+        failed.some(Boolean) && series(points, "failures", (_, index) => failed[index], x, topRate),
         h("path.marks", { d: marks.join("") }),
       ),
+      h("span.tops", {}, h("span.rate", {}, `${number(topRate)}/s`), h("span.mail", {}, `${number(topMail)} mail`)),
       hover && h("span.hairline", { style: { left: `${x(hover)}%` } }),
       h("span.thumb", { style: { left: `${x(chosen)}%` } }),
     ),
+    ticks(span, state.connection === "live" ? "now" : "end"),
     h(
       "div.axis",
       {},
-      h("span", {}, hover ? clock(hover.at) : `−${duration(span)}`),
-      legend(hover),
-      h("span.wide-only", {}, "drag to go back in time"),
+      legend(hover, hover ? failed[points.indexOf(hover)] : 0),
+      h("span.wide-only", {}, hover ? clock(hover.at) : "drag to go back in time"),
     ),
     h("div.moment", {}, h("time", {}, clock(frame.at)), modeButton()),
   );
 }
 
 /**
+ * Returns the failed requests a second between a point and the one before it.
+ * @param {Point[]} points
+ * @param {number} index
+ */
+function failureRate(points, index) {
+  const { at, failures = 0 } = points[index];
+  return failures / (index > 0 ? at - points[index - 1].at : (state.info?.interval ?? 1)) || 0;
+}
+
+/**
+ * Labels the time axis at round distances from its end.
+ * @param {number} span seconds
+ * @param {string} end the label of the last point
+ */
+function ticks(span, end) {
+  const gap = TICK_STEPS.find((each) => span / each <= MOST_TICKS) ?? span / MOST_TICKS;
+  const labels = Array.from({ length: Math.floor(span / gap) + 1 }, (_, index) => {
+    const ago = index * gap;
+    const text = gap % 60 ? `−${number(ago)} s` : `−${number(ago / 60)} min`;
+    return h("span", { style: { left: `${100 - (ago / span) * 100}%` } }, ago ? text : end);
+  });
+  return h("div.ticks", { "aria-hidden": true }, labels);
+}
+
+/**
  * Names the series, with their values at `point`.
  * @param {Point | null} point
+ * @param {number} failed requests a second at `point`
  */
-function legend(point) {
+function legend(point, failed) {
+  const hasFailures = state.points.at(-1)?.failures !== undefined;
+  const crashes = point && `${plural(point.crashes, "crash", "crashes")}, ${plural(point.restarts, "restart")}`;
+  const tone = point?.problems ? problemTone(point) : "wrong";
   return h(
     "span.legend",
     {},
     h("span.rate", {}, point && `${number(point.rate)} `, "messages/s"),
+    hasFailures && h("span.failures", {}, point && `${number(failed)} `, "failed/s"),
     h("span.mail", {}, point && `${number(point.mail)} `, "mail"),
+    h("span.crashes", {}, crashes ?? "crashes"),
     h(
-      "span.crashes",
-      {},
-      point ? `${plural(point.crashes, "crash", "crashes")}, ${plural(point.restarts, "restart")}` : "failures",
+      "span.problem-band",
+      { class: tone },
+      point ? plural(point.problems, tone === "warning" ? "warning" : "problem") : "critical",
     ),
-    h("span.problem-band", {}, point ? plural(point.problems, "problem") : "problems"),
+    !point && hasFailures && h("span.problem-band.warning", {}, "warning"),
   );
 }
 

@@ -4,20 +4,22 @@ import { byId, h, onKey, valueOf } from "./dom.js";
 import { events } from "./events.js";
 import { followView } from "./follow.js";
 import { graph } from "./graph.js";
+import { kinds } from "./kinds.js";
 import { messages } from "./messages.js";
-import { icon } from "./parts.js";
-import { state, TABS, update } from "./state.js";
+import { panels, panelsTone } from "./panels.js";
+import { icon, mark } from "./parts.js";
+import { state, tabNames, TABS, update } from "./state.js";
 import { goToMatch, tree } from "./tree.js";
 
 /** In the order of `TABS`. */
-const VIEWS = [tree, graph, messages, followView, events];
+const VIEWS = [tree, graph, messages, followView, events, kinds, panels];
 
 /** @param {Frame} frame */
 export function tabs(frame) {
-  const index = TABS.indexOf(state.tab);
+  const names = tabNames();
   /** @param {number} by */
   function move(by) {
-    update({ tab: TABS[(index + by + TABS.length) % TABS.length] });
+    update({ tab: names[(names.indexOf(state.tab) + by + names.length) % names.length] });
     byId(`tab-${state.tab}`)?.focus();
   }
   const keys = { ArrowLeft: () => move(-1), ArrowRight: () => move(1) };
@@ -27,24 +29,29 @@ export function tabs(frame) {
     h(
       "nav",
       {},
-      h("div", { role: "tablist", onkeydown: (event) => onKey(event, keys) }, TABS.map(tabButton)),
+      h(
+        "div",
+        { role: "tablist", onkeydown: (event) => onKey(event, keys) },
+        names.map((tab) => tabButton(tab, frame)),
+      ),
       searchField(),
     ),
     h(
       "div.panel",
       { id: "panel", key: state.tab, role: "tabpanel", "aria-labelledby": `tab-${state.tab}` },
-      VIEWS[index](frame),
+      VIEWS[TABS.indexOf(state.tab)](frame),
     ),
   );
 }
 
-/** @param {string} tab */
-function tabButton(tab) {
+/** @param {string} tab @param {Frame} frame */
+function tabButton(tab, frame) {
   const open = tab === state.tab;
   return h(
     "button.tab",
     { id: `tab-${tab}`, role: "tab", "aria-selected": open, tabindex: open ? 0 : -1, onclick: () => update({ tab }) },
     tab,
+    tab === "Panels" && mark(panelsTone(frame)),
   );
 }
 

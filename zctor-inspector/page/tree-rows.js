@@ -2,6 +2,7 @@
 
 /** @import { Column } from "./state.js" */
 import { matcher, searchText } from "./search.js";
+import { troubleOf } from "./severity.js";
 
 /**
  * @typedef {object} Row
@@ -12,6 +13,8 @@ import { matcher, searchText } from "./search.js";
  * @property {boolean} open
  * @property {boolean} found the search finds the actor
  * @property {boolean} visible the search finds the actor, or one below it
+ * @property {"cause" | "hurt" | undefined} trouble
+ * @property {{ cause: number, hurt: number }} below the numbers of its descendants in trouble
  * @property {Record<Column, number>} branch the sums of the actor and all below it; for times, the maximum
  */
 
@@ -19,11 +22,11 @@ import { matcher, searchText } from "./search.js";
 const MANY_CHILDREN = 50;
 
 /**
- * @param {Actor[]} actors
+ * @param {Frame} frame
  * @param {{ query: string, sort: Column | null, branches: Map<number, boolean> }} choices
  */
-export function treeRows(actors, { query, sort, branches }) {
-  const roots = link(actors, query);
+export function treeRows(frame, { query, sort, branches }) {
+  const roots = link(frame, query);
   for (const row of depthFirst(roots, (each) => each.children).reverse()) addToParent(row);
 
   /** @param {Row[]} siblings */
@@ -43,14 +46,14 @@ export function treeRows(actors, { query, sort, branches }) {
 
 /**
  * Returns the roots, which include actors whose parent is not in the frame.
- * @param {Actor[]} actors
+ * @param {Frame} frame
  * @param {string} query
  */
-function link(actors, query) {
+function link(frame, query) {
   const matches = matcher(query);
   /** @type {Map<number | undefined, Row>} */
   const rows = new Map();
-  for (const actor of actors) {
+  for (const actor of frame.actors) {
     const { mail = 0, rate = 0, mean = 0, max = 0, restarts = 0 } = actor;
     const found = !query || matches(searchText(actor, query));
     const branch = { mail, rate, mean, max, restarts };
@@ -62,6 +65,8 @@ function link(actors, query) {
       open: false,
       found,
       visible: found,
+      trouble: troubleOf(actor, frame),
+      below: { cause: 0, hurt: 0 },
       branch,
     });
   }
@@ -75,9 +80,12 @@ function link(actors, query) {
 }
 
 /** @param {Row} row */
-function addToParent({ parent, branch, visible }) {
+function addToParent({ parent, branch, visible, trouble, below }) {
   if (!parent) return;
   parent.visible ||= visible;
+  parent.below.cause += below.cause;
+  parent.below.hurt += below.hurt;
+  if (trouble) parent.below[trouble] += 1;
   parent.branch.mail += branch.mail;
   parent.branch.rate += branch.rate;
   parent.branch.restarts += branch.restarts;

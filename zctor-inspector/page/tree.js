@@ -6,7 +6,8 @@
 import { select } from "./actions.js";
 import { byId, h, onKey, patch } from "./dom.js";
 import { clamp, duration, number, plural } from "./format.js";
-import { empty, icon, meter, sampledTag } from "./parts.js";
+import { empty, icon, mark, meter, sampledTag } from "./parts.js";
+import { stateOf } from "./severity.js";
 import { state, update } from "./state.js";
 import { treeRows } from "./tree-rows.js";
 
@@ -30,7 +31,7 @@ let cache = { inputs: [], rows: [], topRate: 0 };
 function rows() {
   const inputs = [state.frame, state.query, state.sort, state.branches];
   if (inputs.some((input, index) => input !== cache.inputs[index])) {
-    const all = treeRows(state.frame?.actors ?? [], state);
+    const all = state.frame ? treeRows(state.frame, state) : [];
     cache = { inputs, rows: all, topRate: all.reduce((top, row) => Math.max(top, figure(row, "rate")), 0) };
   }
   return cache.rows;
@@ -112,11 +113,11 @@ function head(column, label) {
 
 /** @param {Row} row @param {Frame} frame */
 function line(row, frame) {
-  const { actor, depth, children } = row;
+  const { actor, depth, children, trouble } = row;
   const props = {
     id: `row-${actor.id}`,
     role: "treeitem",
-    class: [actor.trouble, actor.id === state.cursor && "cursor", (!row.found || actor.state === "ended") && "faded"]
+    class: [trouble, actor.id === state.cursor && "cursor", (!row.found || actor.state === "ended") && "faded"]
       .filter(Boolean)
       .join(" "),
     "aria-level": depth + 1,
@@ -139,10 +140,11 @@ function line(row, frame) {
       h("span.indent", { style: { width: `${Math.min(depth, 10) * 16}px` } }),
       children.length
         ? h("span.twist", { onclick: toggle }, icon("branch"))
-        : h("span.dot", { class: actor.trouble ?? actor.state }),
+        : h("span.dot", { class: trouble ?? actor.state }),
       h("span.name.clip", { title: actor.name }, actor.name),
       !actor.name.startsWith(`${kind}#`) && h("span.kind.clip.wide-only", {}, kind),
-      activity(actor, frame),
+      activity(row, frame),
+      !row.open && hiddenTrouble(row),
     ),
     COLUMNS.map(([column, , format]) => {
       const value = figure(row, column);
@@ -162,17 +164,38 @@ function line(row, frame) {
 
 /**
  * Tags an actor that does not simply run.
- * @param {Actor} actor
+ * @param {Row} row
  * @param {Frame} frame
  */
-function activity(actor, frame) {
+function activity({ actor, trouble }, frame) {
   const busy = actor.in_hand ? frame.at - actor.in_hand.since : 0;
   const awaited = actor.waits_for?.[0]?.actor;
-  const tag = (/** @type {Content} */ text) => h("span.tag.clip", { class: actor.trouble ?? actor.state }, text);
+  const stuck = stateOf(actor) === "stuck";
+  const tag = (/** @type {Content} */ text) => h("span.tag.clip", { class: trouble ?? actor.state }, text);
   if (actor.state !== "running") return tag(actor.state);
-  if (awaited && (busy >= 0.5 || actor.trouble)) return tag([h("span.waits", {}, "waits for "), awaited.name]);
-  if (busy >= 0.5) return tag(`${actor.in_hand?.message} for ${duration(busy)}`);
+  if (awaited && (busy >= 0.5 || trouble)) return tag([h("span.waits", {}, "waits for "), awaited.name]);
+  if (busy >= 0.5)
+    return tag([
+      stuck && "stuck",
+      h("span", { class: stuck && "wide-only" }, stuck && " in ", `${actor.in_hand?.message} for ${duration(busy)}`),
+    ]);
+  if (stuck) return tag("stuck");
   return actor.breakers?.some((breaker) => breaker.state === "open") && tag("breaker open");
+}
+
+/**
+ * Marks a closed row that hides actors in trouble.
+ * @param {Row} row
+ */
+function hiddenTrouble({ below: { cause, hurt } }) {
+  if (cause + hurt === 0) return null;
+  const tone = cause ? "wrong" : "warning";
+  return h(
+    "span.inside.marked.toned",
+    { class: tone, title: `${plural(cause + hurt, "actor")} in trouble in this branch` },
+    mark(tone),
+    h("span", {}, number(cause + hurt), h("span.wide-only", {}, " in trouble")),
+  );
 }
 
 /** @param {Row} row @param {boolean} open */

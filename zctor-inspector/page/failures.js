@@ -1,0 +1,57 @@
+// Failed requests, as their callers saw them.
+
+import { h } from "./dom.js";
+import { number, percent } from "./format.js";
+
+/** The ways in which a request can fail. @type {Record<string, [string, string]>} */
+export const FAILURE_KINDS = {
+  timed_out: ["timed out", "The timeout expired before the reply came."],
+  cancelled: ["cancelled", "The caller stopped waiting, for example in a timeout of its own."],
+  refused: ["refused", "The actor did not accept the request, for example because its mailbox was full."],
+  crashed: ["crashed", "The actor crashed before it replied."],
+  unreachable: ["unreachable", "The actor or its node had gone."],
+};
+
+/**
+ * Returns the kinds that have occurred, the most frequent first, such as `120 timed out, 3 refused`.
+ * @param {Failing} counted
+ */
+export function failureKinds({ failures }) {
+  return Object.entries(FAILURE_KINDS)
+    .map(([kind, [label]]) => ({ label, count: failures?.[kind] ?? 0 }))
+    .filter(({ count }) => count > 0)
+    .sort((a, b) => b.count - a.count)
+    .map(({ label, count }) => `${number(count)} ${label}`)
+    .join(", ");
+}
+
+/**
+ * Shows the share and the rate of the requests that fail now.
+ * @param {Failing} counted
+ */
+export function failing({ failure_rate, failure_share }) {
+  if (!failure_rate) return h("span.none", {}, number(failure_rate));
+  return [h("strong", {}, percent(failure_share)), h("span.dim.wide-only", {}, ` · ${number(failure_rate)}/s`)];
+}
+
+/**
+ * Returns the variants of all protocols, each with `kind` as `Protocol.Message`.
+ * @param {Frame} frame
+ */
+export function messageKinds(frame) {
+  return frame.protocols
+    .toSorted((a, b) => a.name.localeCompare(b.name))
+    .flatMap(({ name, messages }) =>
+      messages.map((each) => ({ ...each, protocol: name, kind: `${name}.${each.name}` })),
+    );
+}
+
+/**
+ * Returns the kinds of messages whose requests fail now, the worst first.
+ * @param {Frame} frame
+ */
+export function failingMessages(frame) {
+  return messageKinds(frame)
+    .filter((each) => each.failure_rate)
+    .sort((a, b) => (b.failure_rate ?? 0) - (a.failure_rate ?? 0));
+}
