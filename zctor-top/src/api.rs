@@ -1,9 +1,21 @@
 //! The answers of the inspector, with the fields that are shown. docs/inspector-api.md defines them.
+//!
+//! Older nodes lack some fields, which are optional here or have a default.
 
 use serde::Deserialize;
 
 /// The version of the API that these types describe.
 pub const VERSION: u32 = 1;
+
+#[derive(Clone, Copy, Deserialize, PartialEq)]
+#[serde(rename_all = "snake_case")]
+pub enum Severity {
+    Ok,
+    Warning,
+    Critical,
+    #[serde(other)]
+    Unknown,
+}
 
 #[derive(Deserialize)]
 pub struct Live {
@@ -34,6 +46,7 @@ pub struct Point {
     pub rate: f64,
     pub crashes: u64,
     pub problems: u64,
+    pub severity: Option<Severity>,
 }
 
 #[derive(Deserialize)]
@@ -64,13 +77,39 @@ pub struct Frame {
     pub protocols: Vec<Protocol>,
     pub lists: Lists,
     pub graph: Graph,
+    pub process: Option<Process>,
+    #[serde(default)]
+    pub panels: Vec<Panel>,
     pub actors: Vec<Actor>,
     pub left_out: u64,
     pub cut: bool,
 }
 
 #[derive(Deserialize)]
+pub struct Process {
+    pub memory: u64,
+    pub memory_limit: Option<u64>,
+    pub memory_growth: i64,
+    pub cpu: Option<f64>,
+}
+
+#[derive(Deserialize)]
+pub struct Panel {
+    pub title: String,
+    pub columns: Vec<String>,
+    pub rows: Vec<PanelRow>,
+    pub left_out: u64,
+}
+
+#[derive(Deserialize)]
+pub struct PanelRow {
+    pub severity: Option<Severity>,
+    pub cells: Vec<String>,
+}
+
+#[derive(Deserialize)]
 pub struct Health {
+    pub severity: Option<Severity>,
     pub status: String,
     pub text: String,
     pub problem_count: u64,
@@ -80,6 +119,7 @@ pub struct Health {
 
 #[derive(Deserialize)]
 pub struct Check {
+    pub severity: Option<Severity>,
     pub title: String,
     pub status: String,
     pub rule: String,
@@ -88,6 +128,8 @@ pub struct Check {
 
 #[derive(Deserialize)]
 pub struct Problem {
+    pub severity: Option<Severity>,
+    pub count: Option<u64>,
     pub who: Option<Reference>,
     pub text: String,
     pub detail: String,
@@ -107,7 +149,26 @@ pub struct ChainLink {
 }
 
 #[derive(Deserialize)]
+pub struct Failing {
+    pub failures: Option<Failures>,
+    pub failure_rate: Option<f64>,
+    pub failure_share: Option<f64>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct Failures {
+    pub timed_out: u64,
+    pub cancelled: u64,
+    pub refused: u64,
+    pub crashed: u64,
+    pub unreachable: u64,
+}
+
+#[derive(Deserialize)]
 pub struct Totals {
+    #[serde(flatten)]
+    pub failing: Failing,
     pub actors: u64,
     pub rate: f64,
     pub mail: u64,
@@ -137,6 +198,15 @@ pub struct Worker {
 #[derive(Deserialize)]
 pub struct Protocol {
     pub name: String,
+    pub actors: u64,
+    pub actor_growth: Option<i64>,
+    pub mail: u64,
+    pub mail_growth: Option<i64>,
+    pub rate: f64,
+    pub restarts: u64,
+    pub trouble: Option<Severity>,
+    #[serde(flatten)]
+    pub failing: Failing,
     pub messages: Vec<Message>,
 }
 
@@ -147,6 +217,11 @@ pub struct Message {
     pub handled: u64,
     pub failed: u64,
     pub dropped: u64,
+    #[serde(default)]
+    pub skipped: u64,
+    #[serde(flatten)]
+    pub failing: Failing,
+    pub last_error: Option<String>,
     pub handling: Option<Times>,
     pub waiting: Option<Times>,
 }
@@ -228,6 +303,7 @@ pub struct Actor {
     pub waits_for: Vec<Wait>,
     pub breakers: Vec<Breaker>,
     pub trouble: Option<String>,
+    pub stuck: bool,
 }
 
 #[derive(Deserialize)]
@@ -312,6 +388,17 @@ pub struct Step {
 pub struct Refusal {
     pub error: String,
     pub text: String,
+}
+
+impl Actor {
+    /// Returns the state to show. The inspector calls a stuck actor "running".
+    pub fn shown_state(&self) -> &str {
+        if self.stuck && self.state == "running" {
+            "stuck"
+        } else {
+            &self.state
+        }
+    }
 }
 
 impl Frame {

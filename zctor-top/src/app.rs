@@ -138,7 +138,7 @@ impl App {
             KeyCode::Char('q') => self.quit = true,
             KeyCode::Char('?') => self.state.open(Page::Help),
             KeyCode::Char('/') => self.state.mode = Mode::Search,
-            KeyCode::Char(digit @ '1'..='6') => self.show_tab(digit as usize - '1' as usize),
+            KeyCode::Char(digit @ '1'..='8') => self.show_tab(digit as usize - '1' as usize),
             KeyCode::Tab => self.show_tab(self.tab() + 1),
             KeyCode::BackTab => self.show_tab(self.tab() + TABS.len() - 1),
             KeyCode::Down | KeyCode::Char('j') => self.move_cursor(1),
@@ -203,6 +203,10 @@ impl App {
             Some(Link::Event(n)) => self.state.open(Page::Event(n)),
             Some(Link::Message { protocol, message }) => {
                 self.actions.push(Call::StartFollow { protocol, message })
+            }
+            Some(Link::Kind(protocol)) => {
+                self.state.open(Page::Tree);
+                self.search(format!("{protocol}#"));
             }
             None => {}
         }

@@ -53,7 +53,7 @@ impl Client {
 
     pub(crate) fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Error> {
         let request = self.agent.get(format!("{}/api/{path}", self.url));
-        self.read(self.with_token(request).call())
+        self.read(self.with_headers(request).call())
     }
 
     pub(crate) fn post<T: DeserializeOwned>(
@@ -65,7 +65,7 @@ impl Client {
             .agent
             .post(format!("{}/api/{path}", self.url))
             .query_pairs(query.iter().copied());
-        self.read(self.with_token(request).send(""))
+        self.read(self.with_headers(request).send(""))
     }
 
     pub(crate) fn no_inspector(&self, cause: impl ToString) -> Error {
@@ -75,7 +75,8 @@ impl Client {
         }
     }
 
-    fn with_token<B>(&self, request: RequestBuilder<B>) -> RequestBuilder<B> {
+    fn with_headers<B>(&self, request: RequestBuilder<B>) -> RequestBuilder<B> {
+        let request = request.header("x-zctor-inspector", "1");
         match &self.token {
             Some(token) => request.header("authorization", format!("Bearer {token}")),
             None => request,

@@ -17,6 +17,8 @@ pub enum Page {
     Events,
     Flows,
     Checks,
+    Kinds,
+    Panels,
     Actor(u64),
     Event(u64),
     Follow(u64),
@@ -24,13 +26,15 @@ pub enum Page {
 }
 
 /// The pages with a number key.
-pub const TABS: [(Page, &str); 6] = [
+pub const TABS: [(Page, &str); 8] = [
     (Page::Tree, "tree"),
     (Page::Lists, "lists"),
     (Page::Messages, "messages"),
     (Page::Events, "events"),
     (Page::Flows, "flows"),
     (Page::Checks, "checks"),
+    (Page::Kinds, "kinds"),
+    (Page::Panels, "panels"),
 ];
 
 /// The thing that Enter opens on a row.
@@ -38,7 +42,12 @@ pub const TABS: [(Page, &str); 6] = [
 pub enum Link {
     Actor(u64),
     Event(u64),
-    Message { protocol: String, message: String },
+    Message {
+        protocol: String,
+        message: String,
+    },
+    /// The actors of a protocol.
+    Kind(String),
 }
 
 /// A page, and the user's position on it.

@@ -76,6 +76,27 @@ pub fn rate(rate: f64) -> String {
     }
 }
 
+/// Formats a change as `+1,200` or `-3`.
+pub fn signed(change: i64, format: fn(u64) -> String) -> String {
+    let sign = if change < 0 { '-' } else { '+' };
+    format!("{sign}{}", format(change.unsigned_abs()))
+}
+
+/// Formats a share from 0 to 1. A small share is not rounded to zero.
+pub fn percent(share: f64) -> String {
+    if share > 0.0 && share < 0.0005 {
+        "<0.1 %".to_owned()
+    } else {
+        format!("{} %", rate(share * 100.0))
+    }
+}
+
+pub fn bytes(bytes: u64) -> String {
+    let power = (bytes.max(1).ilog2() / 10).min(4);
+    let unit = ["B", "KiB", "MiB", "GiB", "TiB"][power as usize];
+    format!("{} {unit}", rate(bytes as f64 / 1024_u64.pow(power) as f64))
+}
+
 /// Formats seconds as `4.2 ms`, and a time that was not measured as a dash.
 pub fn time(seconds: impl Into<Option<f64>>) -> String {
     let Some(seconds) = seconds.into() else {

@@ -19,7 +19,9 @@ pub fn actor(sheet: &mut Sheet, state: &State, frame: &Frame, id: u64) {
     if let Some(actor) = frame.actor(id).or(fetched) {
         sheet.set_title(format!(
             "{}  {}#{id}  {}",
-            actor.name, actor.protocol, actor.state
+            actor.name,
+            actor.protocol,
+            actor.shown_state()
         ));
         figures(sheet, frame, actor);
         if let Some((_, shown)) = state

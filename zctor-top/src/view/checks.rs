@@ -1,6 +1,7 @@
 //! The problems with their causes, the result of each check, and the worker threads.
 
-use super::sheet::{PLAIN, Sheet, WARNING, WELL, WRONG};
+use super::severity::Level;
+use super::sheet::{PLAIN, Sheet, WARNING, WELL};
 use crate::api::{Frame, Problem};
 use crate::state::Link;
 use crate::text::{count, time};
@@ -13,7 +14,10 @@ pub fn checks(sheet: &mut Sheet, frame: &Frame) {
     for check in &frame.health.checks {
         let (status, style) = match check.status.as_str() {
             "well" => ("well", WELL),
-            "wrong" => ("wrong", WRONG),
+            "wrong" => {
+                let level = Level::of_problem(check.severity);
+                (level.word(), level.style())
+            }
             _ => ("not checked", WARNING),
         };
         let reason = check.why_not.as_ref().unwrap_or(&check.rule);
@@ -46,10 +50,24 @@ pub fn checks(sheet: &mut Sheet, frame: &Frame) {
     }
 }
 
+/// Returns the number of equal problems, their duration and their rule.
+pub fn circumstances(frame: &Frame, problem: &Problem) -> String {
+    let equal = problem.count.filter(|equal| *equal > 1);
+    format!(
+        "  {}for {}; rule: {}",
+        equal
+            .map(|equal| format!("{} equal problems, ", count(equal)))
+            .unwrap_or_default(),
+        time(frame.at - problem.since),
+        problem.rule
+    )
+}
+
 fn problem(sheet: &mut Sheet, frame: &Frame, problem: &Problem) {
+    let level = Level::of_problem(problem.severity);
     sheet.paragraph(
-        &problem.text,
-        WRONG,
+        &format!("{}{}", level.prefix(), problem.text),
+        level.style(),
         problem.who.as_ref().map(|who| Link::Actor(who.id)),
     );
     sheet.paragraph(
@@ -57,11 +75,7 @@ fn problem(sheet: &mut Sheet, frame: &Frame, problem: &Problem) {
         PLAIN,
         problem.event.map(Link::Event),
     );
-    sheet.note(&format!(
-        "  for {}; rule: {}",
-        time(frame.at - problem.since),
-        problem.rule
-    ));
+    sheet.note(&circumstances(frame, problem));
     if !problem.hurts.is_empty() {
         let names: Vec<&str> = problem
             .hurts

@@ -3,12 +3,17 @@
 use ratatui::style::Stylize;
 use ratatui::text::{Line, Span};
 
+use super::checks::circumstances;
+use super::severity::Level;
 use super::sheet::{FAINT, PLAIN, WARNING, WELL, WRONG};
-use crate::api::{Frame, Point};
+use crate::api::{Frame, Point, Process};
 use crate::state::{State, TABS};
-use crate::text::{count, fit, rate, time};
+use crate::text::{bytes, count, fit, percent, rate, signed, time, wrap};
 
 const BARS: [&str; 8] = ["▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
+
+/// Beside a long name of the system, the first line is not wrapped into fewer columns than this.
+const NARROWEST_VERDICT: usize = 20;
 
 pub fn first_line(state: &State) -> Line<'static> {
     let system = state.info.as_ref().map_or("", |info| &info.system);
@@ -29,9 +34,31 @@ pub fn first_line(state: &State) -> Line<'static> {
             let all_ran = health.checks.iter().all(|check| check.status == "well");
             Span::styled(health.text.clone(), if all_ran { WELL } else { WARNING })
         }
-        (Some(Frame { health, .. }), _) => Span::styled(health.text.clone(), WRONG.bold()),
+        (Some(Frame { health, .. }), _) => {
+            let level = Level::of_problem(health.severity);
+            Span::styled(
+                format!("{}{}", level.prefix(), health.text),
+                level.style().bold(),
+            )
+        }
     });
     line
+}
+
+/// Returns the first line, wrapped, because the text of an error is at its end.
+pub fn first_lines(state: &State, width: usize) -> Vec<Line<'static>> {
+    let mut start = first_line(state);
+    let verdict = start.spans.pop().unwrap_or_default();
+    let indent = start.width();
+    let room = width.saturating_sub(indent).max(NARROWEST_VERDICT);
+    let mut lines = vec![start];
+    for (index, part) in wrap(&verdict.content, room).into_iter().enumerate() {
+        if index > 0 {
+            lines.push(" ".repeat(indent).into());
+        }
+        lines[index].push_span(Span::styled(part, verdict.style));
+    }
+    lines
 }
 
 pub fn problems(frame: &Frame) -> impl Iterator<Item = Line<'static>> {
@@ -41,22 +68,14 @@ pub fn problems(frame: &Frame) -> impl Iterator<Item = Line<'static>> {
         .iter()
         .zip(1..)
         .map(|(problem, number)| {
-            let mut line = Line::from(Span::styled(
-                format!("{number}/{}  ", frame.health.problem_count),
-                WRONG,
-            ));
+            let level = Level::of_problem(problem.severity);
+            let mut label = format!("{number}/{}  ", frame.health.problem_count);
             if problem.text != frame.health.text {
-                line.push_span(Span::styled(format!("{}  ", problem.text), WRONG));
+                label += &format!("{}{}  ", level.prefix(), problem.text);
             }
+            let mut line = Line::from(Span::styled(label, level.style()));
             line.push_span(problem.detail.clone());
-            line.push_span(
-                format!(
-                    "  for {}; rule: {}",
-                    time(frame.at - problem.since),
-                    problem.rule
-                )
-                .dim(),
-            );
+            line.push_span(circumstances(frame, problem).dim());
             line
         })
 }
@@ -75,6 +94,11 @@ pub fn figures(state: &State, frame: &Frame, width: usize) -> Vec<Line<'static>>
     let figures = [
         Some(plural(totals.actors, "actor")),
         Some(format!("{} messages/s", rate(totals.rate))),
+        totals
+            .failing
+            .failure_rate
+            .zip(totals.failing.failure_share)
+            .map(|(failed, share)| format!("{} failed/s ({})", rate(failed), percent(share))),
         Some(format!("{} waiting", count(totals.mail))),
         totals
             .handling
@@ -85,6 +109,12 @@ pub fn figures(state: &State, frame: &Frame, width: usize) -> Vec<Line<'static>>
             .map(|busy| format!("workers {:.0} % busy", busy * 100.0)),
         Some(plural(totals.restarts, "restart")),
         Some(format!("{} lost", count(totals.lost))),
+        frame.process.as_ref().map(memory),
+        frame
+            .process
+            .as_ref()
+            .and_then(|process| process.cpu)
+            .map(|cpu| format!("CPU {cpu:.2} cores")),
         (!state.has_metrics()).then(|| "metrics are off".to_owned()),
     ];
     let mut lines: Vec<Line<'_>> = Vec::new();
@@ -99,24 +129,42 @@ pub fn figures(state: &State, frame: &Frame, width: usize) -> Vec<Line<'static>>
     lines
 }
 
-/// Returns the rates of the history as bars: red with problems, yellow with crashes.
+fn memory(process: &Process) -> String {
+    let mut text = format!("memory {}", bytes(process.memory));
+    if let Some(limit) = process.memory_limit {
+        text += &format!(" of {}", bytes(limit));
+    }
+    // An allocator makes smaller changes all the time.
+    if process.memory_growth.unsigned_abs() > process.memory / 100 {
+        text += &format!(" ({} in 1 min)", signed(process.memory_growth, bytes));
+    }
+    text
+}
+
+/// Returns the rates of the history as bars: red with critical problems, yellow with warnings or
+/// crashes.
 pub fn strip(state: &State, width: usize) -> Line<'static> {
     let (Some(first), Some(last)) = (state.points.first(), state.points.last()) else {
         return Line::default();
     };
     let start = format!("{:<9}", format!("-{}", time(last.at - first.at)));
-    let end = " now";
+    let peak = |points: &[Point]| points.iter().map(|point| point.rate).fold(0.0, f64::max);
+    let highest = peak(&state.points).max(1.0);
+    let end = format!(" now  top {}/s", rate(highest));
     let columns = width
         .saturating_sub(start.len() + end.len())
         .clamp(1, state.points.len());
-    let peak = |points: &[Point]| points.iter().map(|point| point.rate).fold(0.0, f64::max);
-    let highest = peak(&state.points).max(1.0);
     let mut line = Line::from(start.dim());
     for column in 0..columns {
         let bound = |column| column * state.points.len() / columns;
         let points = &state.points[bound(column)..bound(column + 1)];
-        let style = if points.iter().any(|point| point.problems > 0) {
-            WRONG
+        let worst = points
+            .iter()
+            .filter(|point| point.problems > 0)
+            .map(|point| Level::of_problem(point.severity))
+            .max();
+        let style = if let Some(level) = worst {
+            level.style()
         } else if points.iter().any(|point| point.crashes > 0) {
             WARNING
         } else {

@@ -8,7 +8,7 @@ use crate::request::Control;
 use crate::state::{Mode, Page, State};
 
 const KEYS: &str = "\
-1-6, Tab    choose a page
+1-8, Tab    choose a page
 ↑ ↓, k j    move; also PgUp, PgDn, Home, End
 Enter       open the actor or event; follow the next such message
 Esc         end the search; go back
@@ -49,6 +49,7 @@ fn hints(state: &State) -> String {
         Page::Tree => "Enter open  Space fold  o order",
         Page::Messages => "Enter follow the next one",
         Page::Flows => "Space actors or groups",
+        Page::Kinds => "Enter show these actors",
         Page::Lists | Page::Events | Page::Checks => "Enter open",
         Page::Actor(_) if state.has_controls() => {
             "Esc back  P pause  U resume  S stop  K kill  R restart"

@@ -1,12 +1,14 @@
-//! The three rankings, and the table of all kinds of messages.
+//! The rankings, and the table of all kinds of messages.
 
-use super::sheet::{PLAIN, Sheet};
-use crate::api::{Frame, Times};
+use super::failures;
+use super::sheet::{FAINT, PLAIN, Sheet};
+use crate::api::{Frame, Message, Times};
 use crate::state::{Link, State};
 use crate::text::{count, rate, time};
 
 pub fn lists(sheet: &mut Sheet, state: &State, frame: &Frame, entries: usize) {
     let lists = &frame.lists;
+    failing_requests(sheet, frame, entries);
     sheet.heading(sheet.columns("Most mail", &["waiting", "growth"]));
     for entry in lists.mail.iter().take(entries) {
         let link = Some(Link::Actor(entry.actor.id));
@@ -58,6 +60,42 @@ pub fn lists(sheet: &mut Sheet, state: &State, frame: &Frame, entries: usize) {
     }
 }
 
+/// Ranks the kinds of messages whose requests fail now, if there are any.
+fn failing_requests(sheet: &mut Sheet, frame: &Frame, entries: usize) {
+    let mut failing = Vec::new();
+    for protocol in &frame.protocols {
+        for message in &protocol.messages {
+            if let Some(failed) = message.failing.failure_rate.filter(|failed| *failed > 0.0) {
+                failing.push((failed, protocol, message));
+            }
+        }
+    }
+    failing.sort_by(|(a, ..), (b, ..)| b.total_cmp(a));
+    if !failing.is_empty() {
+        sheet.heading(sheet.columns("Failing requests", &["share", "/s"]));
+    }
+    for (failed, protocol, message) in failing.into_iter().take(entries) {
+        let figures = [&*failures::share(&message.failing), &rate(failed)];
+        message_entry(sheet, &protocol.name, &message.name, &figures);
+        failure_notes(sheet, &protocol.name, message);
+    }
+}
+
+/// Adds the failures of a kind of message below its row.
+fn failure_notes(sheet: &mut Sheet, protocol: &str, message: &Message) {
+    if !sheet.matches(&format!("{protocol}.{}", message.name)) {
+        return;
+    }
+    let counts = failures::kinds(&message.failing, message.skipped);
+    let error = message
+        .last_error
+        .as_ref()
+        .map(|error| format!("last error: {error}"));
+    for note in counts.into_iter().chain(error) {
+        sheet.below(&note, FAINT);
+    }
+}
+
 pub fn messages(sheet: &mut Sheet, state: &State, frame: &Frame) {
     if !state.has_metrics() {
         return sheet.note(
@@ -71,7 +109,9 @@ pub fn messages(sheet: &mut Sheet, state: &State, frame: &Frame) {
     };
     sheet.set_title(sheet.columns(
         title,
-        &["/s", "p99 took", "p99 wait", "handled", "failed", "dropped"],
+        &[
+            "/s", "failing", "p99 took", "p99 wait", "handled", "errors", "dropped",
+        ],
     ));
     let p99 = |times: &Option<Times>| time(times.as_ref().map(|times| times.p99));
     for protocol in &frame.protocols {
@@ -82,6 +122,7 @@ pub fn messages(sheet: &mut Sheet, state: &State, frame: &Frame) {
                 &message.name,
                 &[
                     &rate(message.rate),
+                    &failures::share(&message.failing),
                     &p99(&message.handling),
                     &p99(&message.waiting),
                     &count(message.handled),
@@ -89,6 +130,7 @@ pub fn messages(sheet: &mut Sheet, state: &State, frame: &Frame) {
                     &count(message.dropped),
                 ],
             );
+            failure_notes(sheet, &protocol.name, message);
         }
     }
     if frame.cut {

@@ -7,11 +7,15 @@
 mod actor;
 mod checks;
 mod events;
+mod failures;
 mod flows;
 mod header;
 mod help;
+mod kinds;
 mod lists;
 mod pages;
+mod panels;
+mod severity;
 mod sheet;
 mod tree;
 mod window;

@@ -1,7 +1,7 @@
 //! The sheet of each page, and the output as plain text.
 
 use super::sheet::Sheet;
-use super::{actor, checks, events, flows, header, help, lists, tree};
+use super::{actor, checks, events, flows, header, help, kinds, lists, panels, tree};
 use crate::api::Frame;
 use crate::state::{Page, State};
 use crate::text::printable;
@@ -19,6 +19,8 @@ pub fn page(page: Page, state: &State, frame: &Frame, width: usize) -> Sheet {
         Page::Events => events::list(&mut sheet, frame, state.events_until(frame)),
         Page::Flows => flows::flows(&mut sheet, state, frame),
         Page::Checks => checks::checks(&mut sheet, frame),
+        Page::Kinds => kinds::kinds(&mut sheet, frame),
+        Page::Panels => panels::panels(&mut sheet, frame),
         Page::Actor(id) => actor::actor(&mut sheet, state, frame, id),
         Page::Event(n) => events::event(&mut sheet, state, frame, n),
         Page::Follow(id) => flows::follow(&mut sheet, state, id),
@@ -41,7 +43,7 @@ pub fn summary(
     sheet
 }
 
-/// Returns the header and the open page as text, the tree with its summary.
+/// Returns the header and the open page as text, the tree with its summary, the kinds and the panels.
 pub fn plain_text(state: &State) -> String {
     let mut lines = vec![header::first_line(state)];
     if let Some(frame) = state.frame() {
@@ -56,6 +58,10 @@ pub fn plain_text(state: &State) -> String {
                 usize::MAX,
                 PLAIN_EVENTS,
             ));
+            sheets.push(page(Page::Kinds, state, frame, PLAIN_WIDTH));
+            if !frame.panels.is_empty() {
+                sheets.push(page(Page::Panels, state, frame, PLAIN_WIDTH));
+            }
         }
         for sheet in sheets {
             lines.push("".into());

@@ -4,7 +4,7 @@ use ratatui::style::{Style, Stylize};
 use ratatui::text::Line;
 
 use crate::state::Link;
-use crate::text::{fit, wrap};
+use crate::text::{fit, printable, wrap};
 
 pub const PLAIN: Style = Style::new();
 pub const FAINT: Style = Style::new().dim();
@@ -102,6 +102,13 @@ impl Sheet {
                     self.push(part, style, link.clone());
                 }
             }
+        }
+    }
+
+    /// Adds a text that belongs to the row above it, indented and whatever the search is.
+    pub fn below(&mut self, text: &str, style: Style) {
+        for part in wrap(&printable(text), self.width.saturating_sub(2)) {
+            self.push(format!("  {part}"), style, None);
         }
     }
 

@@ -2,7 +2,8 @@
 
 use std::collections::HashMap;
 
-use super::sheet::{FAINT, PLAIN, Sheet, WARNING, WRONG, indent};
+use super::severity::Level;
+use super::sheet::{FAINT, PLAIN, Sheet, WARNING, indent};
 use crate::api::{Actor, Frame};
 use crate::state::{Link, Order, State};
 use crate::text::{count, rate, time};
@@ -26,9 +27,12 @@ pub fn tree(sheet: &mut Sheet, state: &State, frame: &Frame) {
         for actor in actors {
             if sheet.matches(&format!(
                 "{} {}#{} {}",
-                actor.name, actor.protocol, actor.id, actor.state
+                actor.name,
+                actor.protocol,
+                actor.id,
+                actor.shown_state()
             )) {
-                row(sheet, frame, actor, &actor.name);
+                row(sheet, frame, actor, &actor.name, &[]);
             }
         }
     } else {
@@ -69,26 +73,45 @@ fn branches(sheet: &mut Sheet, state: &State, frame: &Frame, actors: Vec<&Actor>
         }
     }
     while let Some((actor, depth)) = stack.pop() {
+        let mut hidden = Vec::new();
         let name = match children.remove(&actor.id) {
             None => format!("  {}", actor.name),
             Some(below) if state.folded.contains(&actor.id) => {
-                format!("▸ {} ({})", actor.name, below.len())
+                let name = format!("▸ {} ({})", actor.name, below.len());
+                hidden = troubles(frame, below, &mut children);
+                name
             }
             Some(below) => {
                 stack.extend(below.into_iter().map(|child| (child, depth + 1)));
                 format!("▾ {}", actor.name)
             }
         };
-        row(sheet, frame, actor, &(indent(depth) + &name));
+        row(sheet, frame, actor, &(indent(depth) + &name), &hidden);
     }
 }
 
-fn row(sheet: &mut Sheet, frame: &Frame, actor: &Actor, name: &str) {
-    let style = match (actor.trouble.as_deref(), actor.state.as_str()) {
-        (Some("cause"), _) => WRONG,
-        (_, "ended") => FAINT,
+/// Returns the level of each actor in trouble among `actors` and their descendants.
+fn troubles<'a>(
+    frame: &Frame,
+    mut actors: Vec<&'a Actor>,
+    children: &mut HashMap<u64, Vec<&'a Actor>>,
+) -> Vec<Level> {
+    let mut levels = Vec::new();
+    while let Some(actor) = actors.pop() {
+        levels.extend(Level::of_actor(frame, actor));
+        actors.extend(children.remove(&actor.id).unwrap_or_default());
+    }
+    levels
+}
+
+/// Adds the row of an actor. `hidden` has the troubles in its branch if that is folded.
+fn row(sheet: &mut Sheet, frame: &Frame, actor: &Actor, name: &str, hidden: &[Level]) {
+    let worst = Level::of_actor(frame, actor).max(hidden.iter().copied().max());
+    let style = match (worst, actor.state.as_str()) {
+        (None | Some(Level::Warning), "ended") => FAINT,
+        (Some(level), _) => level.style(),
         (None, "running") => PLAIN,
-        _ => WARNING,
+        (None, _) => WARNING,
     };
     let figures = sheet.columns(
         name,
@@ -99,7 +122,12 @@ fn row(sheet: &mut Sheet, frame: &Frame, actor: &Actor, name: &str) {
             &count(actor.restarts),
         ],
     );
-    let text = format!("{figures}  #{:<3} {}", actor.id, remark(frame, actor));
+    let remark = if hidden.is_empty() {
+        remark(frame, actor)
+    } else {
+        format!("! {} in trouble", count(hidden.len() as u64))
+    };
+    let text = format!("{figures}  #{:<3} {remark}", actor.id);
     sheet.push(text, style, Some(Link::Actor(actor.id)));
 }
 
@@ -113,10 +141,13 @@ fn remark(frame: &Frame, actor: &Actor) -> String {
         && frame.at - in_hand.since >= LONG_HANDLER
     {
         format!(
-            "in {} for {}",
+            "{}in {} for {}",
+            if actor.stuck { "stuck " } else { "" },
             in_hand.message,
             time(frame.at - in_hand.since)
         )
+    } else if actor.stuck {
+        "stuck".to_owned()
     } else if actor.breakers.iter().any(|breaker| breaker.state == "open") {
         "breaker open".to_owned()
     } else {

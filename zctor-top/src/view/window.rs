@@ -21,7 +21,13 @@ pub fn draw(state: &mut State, window: &mut ratatui::Frame<'_>) -> usize {
     let mut area = window.area();
     let buffer = window.buffer_mut();
     let (width, height) = (usize::from(area.width), usize::from(area.height));
-    put(buffer, &mut area, [header::first_line(state)]);
+    put(
+        buffer,
+        &mut area,
+        header::first_lines(state, width)
+            .into_iter()
+            .take((height / 6).max(1)),
+    );
     if area.height > 0 {
         area.height -= 1;
         put(
@@ -41,7 +47,9 @@ pub fn draw(state: &mut State, window: &mut ratatui::Frame<'_>) -> usize {
         put(
             buffer,
             &mut area,
-            header::figures(state, frame, width).into_iter().take(2),
+            header::figures(state, frame, width)
+                .into_iter()
+                .take(if height >= 20 { 3 } else { 2 }),
         );
         put(
             buffer,

@@ -3,5 +3,6 @@
 
 mod command_line;
 mod error_causes;
+mod fixed_answers;
 mod screen;
 mod support;

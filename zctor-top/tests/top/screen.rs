@@ -15,7 +15,7 @@ use crate::support::{Bank, PRINTED, Program, UNPRINTABLE, Vault, assert_has};
 fn healthy_system_shows_first_line_figures_and_tree() {
     let program = Program::start();
     let mut top = program.top();
-    let screen = top.wait_for("market All well: 11 checks");
+    let screen = top.wait_for("market All well: ");
     assert_has(
         &screen,
         &["3 actors", "0 lost", "▁ now", "\nbank 0", "\ntill 0"],

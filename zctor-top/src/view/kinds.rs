@@ -1,0 +1,48 @@
+//! The table of actors by kind (protocol), with their growth.
+
+use std::cmp::Reverse;
+
+use super::failures;
+use super::severity::Level;
+use super::sheet::{PLAIN, Sheet};
+use crate::api::Frame;
+use crate::state::Link;
+use crate::text::{count, rate, signed};
+
+pub fn kinds(sheet: &mut Sheet, frame: &Frame) {
+    sheet.name_width = 30;
+    sheet.set_title(sheet.columns(
+        "Kinds",
+        &[
+            "actors", "in 1 min", "waiting", "in 1 min", "failing", "/s", "restarts",
+        ],
+    ));
+    let growth =
+        |change: Option<i64>| change.map_or_else(|| "-".to_owned(), |change| signed(change, count));
+    let mut kinds: Vec<_> = frame.protocols.iter().collect();
+    kinds.sort_by_key(|kind| Reverse((Level::of_row(kind.trouble), kind.actors)));
+    for kind in kinds {
+        let level = Level::of_row(kind.trouble);
+        let name = level.map_or_else(
+            || kind.name.clone(),
+            |level| format!("{} ({})", kind.name, level.word()),
+        );
+        sheet.entry(
+            &name,
+            &[
+                &count(kind.actors),
+                &growth(kind.actor_growth),
+                &count(kind.mail),
+                &growth(kind.mail_growth),
+                &failures::share(&kind.failing),
+                &rate(kind.rate),
+                &count(kind.restarts),
+            ],
+            level.map_or(PLAIN, Level::style),
+            Some(Link::Kind(kind.name.clone())),
+        );
+    }
+    if frame.protocols.is_empty() {
+        sheet.note("no actors");
+    }
+}
