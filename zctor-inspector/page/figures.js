@@ -51,10 +51,10 @@ export function figures({ totals, protocols, process, health, at }) {
     totals.failure_rate !== undefined &&
       figure(
         "failures",
-        [opens("failures", "Failed requests"), mark(tone)],
+        opens("failures", "Failed requests"),
         h("span", { class: tone && `toned ${tone}` }, percent(totals.failure_share)),
         5,
-        !!totals.failure_rate && `${number(totals.failure_rate)} a second`,
+        h("span.marked", {}, mark(tone), !!totals.failure_rate && `${number(totals.failure_rate)} a second`),
       ),
     figure("mail", "Mail waiting", number(totals.mail), 50, growth("mail_growth")),
     figure("p99", "99 % handled in", duration(totals.handling?.p99), 1e-6, sampledTag()),

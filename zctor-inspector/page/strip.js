@@ -126,7 +126,8 @@ function ticks(span, end) {
   const labels = Array.from({ length: Math.floor(span / gap) + 1 }, (_, index) => {
     const ago = index * gap;
     const text = gap % 60 ? `−${number(ago)} s` : `−${number(ago / 60)} min`;
-    return h("span", { style: { left: `${100 - (ago / span) * 100}%` } }, ago ? text : end);
+    const left = 100 - (ago / span) * 100;
+    return h("span", { class: left < 3 && "edge-tick", style: { left: `${left}%` } }, ago ? text : end);
   });
   return h("div.ticks", { "aria-hidden": true }, labels);
 }
