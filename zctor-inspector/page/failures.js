@@ -6,10 +6,10 @@ import { number, percent } from "./format.js";
 /** The ways in which a request can fail. @type {Record<string, [string, string]>} */
 export const FAILURE_KINDS = {
   timed_out: ["timed out", "The timeout expired before the reply came."],
-  cancelled: ["cancelled", "The caller stopped waiting, for example in a timeout of its own."],
-  refused: ["refused", "The actor did not accept the request, for example because its mailbox was full."],
-  crashed: ["crashed", "The actor crashed before it replied."],
-  unreachable: ["unreachable", "The actor or its node had gone."],
+  cancelled: ["cancelled", "The caller stopped waiting, for example because its client disconnected."],
+  refused: ["refused", "The mailbox was full, a circuit breaker was open, or the actor had stopped."],
+  crashed: ["crashed", "The handler of the request crashed."],
+  unreachable: ["unreachable", "The node had left the cluster, or the replica group was unavailable."],
 };
 
 /**
