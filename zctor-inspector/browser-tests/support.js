@@ -88,24 +88,34 @@ export class Stage {
     return folder;
   }
 
-  async run(example, args, { address = "127.0.0.1:0", env } = {}) {
+  run(example, args, { address = "127.0.0.1:0", env } = {}) {
+    return this.#start(example, [...args, "--inspect", address], "stderr", env);
+  }
+
+  /** Runs the example with a switch for each trouble. `lines` collects its output, which lists them. */
+  troubles() {
+    return this.#start("troubles", ["127.0.0.1:0"], "stdout");
+  }
+
+  /** Starts an example, and waits for the address of its inspector on the stream `output`. */
+  async #start(example, args, output, env) {
     assert.ok(process.env.ZCTOR_EXAMPLES, "run scripts/check-inspector-page, which builds the examples");
-    const child = spawn(join(process.env.ZCTOR_EXAMPLES, example), [...args, "--inspect", address], {
+    const child = spawn(join(process.env.ZCTOR_EXAMPLES, example), args, {
       env: { ...process.env, RUST_BACKTRACE: "0", TMPDIR: await this.folder(), ...env },
-      stdio: ["pipe", "ignore", "pipe"],
+      stdio: ["pipe", ...["stdout", "stderr"].map((stream) => (stream === output ? "pipe" : "ignore"))],
     });
     const exited = once(child, "close");
     const kill = () => (child.kill("SIGKILL"), exited);
     this.#cleanups.push(kill);
+    const lines = [];
     const url = await new Promise((resolve, reject) => {
-      let last = "";
-      createInterface(child.stderr).on("line", (line) => {
-        last = line;
+      createInterface(child[output]).on("line", (line) => {
+        lines.push(line);
         if (line.startsWith("inspector: http")) resolve(line.split(" ")[1]);
       });
-      exited.then(() => reject(new Error(`${example} has ended: ${last}`)), reject);
+      exited.then(() => reject(new Error(`${example} has ended: ${lines.at(-1)}`)), reject);
     });
-    return { url, kill, command: (line) => child.stdin.write(`${line}\n`) };
+    return { url, kill, lines, command: (line) => child.stdin.write(`${line}\n`) };
   }
 
   /** Runs the demo with short intervals, and opens its page. */
