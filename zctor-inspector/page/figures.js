@@ -5,11 +5,12 @@ import { chart, series } from "./chart.js";
 import { h } from "./dom.js";
 import { bytes, duration, number, percent, signed } from "./format.js";
 import { mark, sampledTag } from "./parts.js";
-import { problemTone } from "./severity.js";
+import { failuresTone } from "./severity.js";
 import { state, update } from "./state.js";
 
 /** @param {Frame} frame */
-export function figures({ totals, protocols, process, health, at }) {
+export function figures(frame) {
+  const { totals, protocols, process, at } = frame;
   const points = state.points.filter((point) => point.at <= at && point.at > at - 60);
 
   /**
@@ -40,9 +41,7 @@ export function figures({ totals, protocols, process, health, at }) {
   /** @param {"workers" | "failures"} kind @param {string} label */
   const opens = (kind, label) => h("button.link", { onclick: () => update({ dialog: { kind } }) }, label);
   const blocked = !!totals.blocked_workers && h("span.bad", {}, `${totals.blocked_workers} blocked`);
-  // Some failures are ordinary, so only the check decides on a colour.
-  const check = health.checks.find((each) => each.check === "failures" && each.status === "wrong");
-  const tone = check ? problemTone(check) : null;
+  const tone = failuresTone(frame);
   return h(
     "section.figures.card",
     { "aria-label": "Figures" },

@@ -6,6 +6,7 @@ import { eventLine, eventsUntil } from "./events.js";
 import { failingMessages } from "./failures.js";
 import { duration, number, percent, plural } from "./format.js";
 import { actorLink, messageLink, meter, sampledTag } from "./parts.js";
+import { failuresTone } from "./severity.js";
 import { state, update } from "./state.js";
 
 /** @typedef {{ key: string | number, name: Content, value: number, text: Content }} Entry */
@@ -45,7 +46,8 @@ export function lists(frame) {
   return h(
     "aside.side.card",
     { id: "lists", "aria-label": "Lists" },
-    requests.length > 0 && list("Failing requests", `last ${duration(frame.window)}`, "failures", requests, ""),
+    requests.length > 0 &&
+      list("Failing requests", `last ${duration(frame.window)}`, failuresTone(frame) ?? "unknown", requests, ""),
     list("Most mail", `growth in ${duration(frame.window)}`, "mail", mail, "No mail is waiting."),
     list(
       "Slowest",
@@ -54,7 +56,7 @@ export function lists(frame) {
       slowest,
       state.info?.metrics === "off" ? "Not measured: metrics are off." : "No message was timed.",
     ),
-    list("Most failures", "last minute", "crashes", failures, "No handler has failed."),
+    list("Most failures", "last minute", "crashes", failures, "None among the running actors."),
     [requests, mail, slowest, failures].some((entries) => entries.length > AT_FIRST) &&
       h(
         "button.more",

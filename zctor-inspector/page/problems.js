@@ -10,6 +10,9 @@ import { clock, state, update } from "./state.js";
 
 const AT_FIRST = 2;
 
+/** A headline and a detail with more characters than this do not share a line. */
+const ONE_LINE = 120;
+
 /** @param {Frame} frame */
 export function problems({ health }) {
   if (health.problems.length === 0) return null;
@@ -38,7 +41,13 @@ function problem(found) {
     h(
       "div.words",
       {},
-      h("p", {}, h("strong", {}, sentence(found.text)), " ", h("span", {}, sentence(found.detail))),
+      h(
+        "p",
+        { class: found.text.length + found.detail.length > ONE_LINE && "long" },
+        h("strong", {}, sentence(found.text)),
+        " ",
+        h("span", {}, sentence(found.detail)),
+      ),
       h(
         "p.dim",
         {},
@@ -73,7 +82,7 @@ function problem(found) {
  */
 function tableButton(check, protocol) {
   const [label, tab, query] =
-    check === "failures" ? ["Messages", "Messages", `${protocol}.`] : ["Kind", "Kinds", protocol];
+    check === "failures" ? ["Messages", "Messages", `${protocol}.`] : ["Actors by kind", "Kinds", protocol];
   return h("button.button", { key: "table", onclick: () => openTab(tab, query) }, label);
 }
 

@@ -29,6 +29,15 @@ export function markTone(severity) {
 }
 
 /**
+ * Returns the tone of the failed requests, or null. Some failures are ordinary, so only their check decides.
+ * @param {Frame} frame
+ */
+export function failuresTone({ health }) {
+  const check = health.checks.find((each) => each.check === "failures" && each.status === "wrong");
+  return check ? problemTone(check) : null;
+}
+
+/**
  * Returns "cause" for the cause of a critical problem, "hurt" for any other actor in trouble, or else nothing.
  * @param {Actor} actor
  * @param {Frame} frame

@@ -70,6 +70,8 @@ export function strip(frame) {
   }
   const failed = points.map((_, index) => failureRate(points, index));
   const topRate = roundTop([...points.map((each) => each.rate), ...failed], 1);
+  // A few ordinary failures would only paint the axis red.
+  const failuresShow = failed.some((rate) => rate > topRate / 40);
   const topMail = roundTop(
     points.map((each) => each.mail),
     50,
@@ -88,7 +90,7 @@ export function strip(frame) {
         topLine(),
         series(points, "rate", (each) => each.rate, x, topRate),
         series(points, "mail", (each) => each.mail, x, topMail),
-        failed.some(Boolean) && series(points, "failures", (_, index) => failed[index], x, topRate),
+        failuresShow && series(points, "failures", (_, index) => failed[index], x, topRate),
         h("path.marks", { d: marks.join("") }),
       ),
       h("span.tops", {}, h("span.rate", {}, `${number(topRate)}/s`), h("span.mail", {}, `${number(topMail)} mail`)),
