@@ -1,5 +1,6 @@
 //! HTTP requests to one inspector.
 
+use std::io::Read;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
@@ -88,12 +89,15 @@ impl Client {
         answer: Result<Response<Body>, ureq::Error>,
     ) -> Result<T, Error> {
         let mut answer = answer.map_err(|error| self.failure(error))?;
-        let body = answer
-            .body_mut()
-            .with_config()
-            .limit(LARGEST_ANSWER)
-            .read_to_vec();
-        let body = body.map_err(|error| self.failure(error))?;
+        // The limit of ureq itself counts the bytes before they are decompressed.
+        let mut reader = answer.body_mut().as_reader().take(LARGEST_ANSWER + 1);
+        let mut body = Vec::new();
+        let length = reader
+            .read_to_end(&mut body)
+            .map_err(|error| self.failure(error.into()))?;
+        if length as u64 > LARGEST_ANSWER {
+            return Err(self.failure(ureq::Error::BodyExceedsLimit(LARGEST_ANSWER)));
+        }
         if answer.status().is_success() {
             return serde_json::from_slice(&body).map_err(|error| self.no_inspector(error));
         }

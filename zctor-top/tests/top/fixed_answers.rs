@@ -85,7 +85,10 @@ fn request_keeps_prefix_with_or_without_last_slash() {
     for path in ["/admin/actors", "/admin/actors/"] {
         let (_, head) = read_from(path, &old_news());
         assert_eq!(head[0], "GET /admin/actors/api/live HTTP/1.1");
-        assert_has(&head.join("\n"), &["x-zctor-inspector: 1"]);
+        assert_has(
+            &head.join("\n"),
+            &["x-zctor-inspector: 1", "accept-encoding: gzip"],
+        );
     }
 }
 
