@@ -1,88 +1,69 @@
 //! Messages of the compiler: correct programs compile and run, and each mistake gives the text of the
 //! `.stderr` file beside it.
 //!
-//! `cargo test` checks some common mistakes. `ZCTOR_LONG_TESTS=1 cargo test -p ui-tests` checks all
-//! programs, and `TRYBUILD=overwrite cargo test -p ui-tests` writes the `.stderr` files again. Read each
-//! change as a user would.
+//! `cargo test -p ui-tests` checks a case from each folder of `fail/`, and with `-- --ignored` all
+//! programs. `TRYBUILD=overwrite cargo test -p ui-tests -- --ignored` writes the `.stderr` files again.
+//! Read each change as a user would.
 
 mod correct;
 
+use std::fs;
 use trybuild::TestCases;
 
-/// Mistakes that most users make once. Their messages do not depend on the version of the compiler.
-const COMMON: [&str; 6] = [
+/// A case from each folder. The messages are short, so that they seldom change with the compiler.
+const SAMPLE: [&str; 15] = [
+    "arena/the_arena_kept_in_the_state",
+    "conflict/batch_with_every",
+    "duplicate/actor",
+    "generics/capacity_of_another_type",
+    "lifetimes/anonymous",
+    "malformed/batch_number",
     "misplaced/actor_on_struct",
     "missing/type_of_reply",
+    "name-collision/double_of_another_name",
+    "recovery/argument_of_handlers",
     "signature/no_self",
     "supervisor/on_a_struct",
+    "types/type_of_a_field_unknown",
     "unknown/option",
     "useless/latest_of_a_tick",
 ];
 
-/// Returns true if all programs are to be compiled.
-fn is_long() -> bool {
-    ["ZCTOR_LONG_TESTS", "TRYBUILD"]
-        .iter()
-        .any(|name| std::env::var_os(name).is_some())
+/// Returns the names of the folders in `fail/`, except `arena` if that feature is off.
+fn folders() -> impl Iterator<Item = String> {
+    fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/fail"))
+        .unwrap()
+        .map(|entry| entry.unwrap())
+        .filter(|entry| entry.path().is_dir())
+        .map(|entry| entry.file_name().into_string().unwrap())
+        .filter(|folder| cfg!(feature = "arena") || folder != "arena")
 }
 
-fn expect_errors(kinds: &[&str]) {
+#[test]
+fn one_mistake_of_each_folder_gets_the_expected_message() {
     let cases = TestCases::new();
-    for kind in kinds {
-        cases.compile_fail(format!("fail/{kind}/*.rs"));
+    for folder in folders() {
+        let prefix = format!("{folder}/");
+        let Some(case) = SAMPLE.iter().find(|case| case.starts_with(&prefix)) else {
+            panic!("add a case of fail/{folder} to SAMPLE");
+        };
+        cases.compile_fail(format!("fail/{case}.rs"));
+    }
+}
+
+/// The compiler generates the messages in `arena`, `generics` and `types` from our types. Their
+/// `.stderr` files are those of Rust 1.95, and other versions may have another text.
+#[test]
+#[ignore = "slow: compiles some 600 programs"]
+fn all_mistakes_get_the_expected_messages() {
+    let cases = TestCases::new();
+    for folder in folders() {
+        cases.compile_fail(format!("fail/{folder}/*.rs"));
     }
 }
 
 #[test]
-fn common_mistakes_get_the_expected_messages() {
-    if !is_long() {
-        let cases = TestCases::new();
-        for case in COMMON {
-            cases.compile_fail(format!("fail/{case}.rs"));
-        }
-    }
-}
-
-#[test]
+#[ignore = "slow: builds some 60 programs"]
 fn correct_programs_compile_and_run() {
-    if is_long() {
-        correct::build_and_run();
-    }
-}
-
-/// Messages of the macros, which are the same with each version of the compiler.
-#[test]
-fn mistakes_in_macros_get_the_expected_messages() {
-    if is_long() {
-        expect_errors(&[
-            "conflict",
-            "duplicate",
-            "lifetimes",
-            "malformed",
-            "misplaced",
-            "missing",
-            "name-collision",
-            "recovery",
-            "signature",
-            "supervisor",
-            "unknown",
-            "useless",
-        ]);
-    }
-}
-
-/// Messages that the compiler generates from our types. The `.stderr` files are those of Rust 1.95, the
-/// toolchain of this project. Other versions may have another text.
-#[test]
-fn mistakes_in_types_get_the_expected_messages() {
-    if is_long() {
-        expect_errors(&["generics", "types"]);
-    }
-}
-
-/// Messages about values in an arena, generated from our types.
-#[cfg(feature = "arena")]
-#[test]
-fn mistakes_with_arenas_get_the_expected_messages() {
-    expect_errors(&["arena"]);
+    correct::build_and_run();
 }

@@ -8,7 +8,7 @@
 #[path = "../../examples/ask_patterns.rs"]
 mod ask_patterns;
 #[allow(dead_code, unreachable_pub)]
-#[path = "../../examples/counter.rs"]
+#[path = "../../examples/counter/counter.rs"]
 mod counter;
 #[allow(dead_code, unreachable_pub)]
 #[path = "../../examples/dining.rs"]

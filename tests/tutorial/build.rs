@@ -112,7 +112,8 @@ impl Project {
             return steps;
         }
         let test = format!("{}_gives_what_it_shows", page.replace('-', "_"));
-        format!("#[test]\nfn {test}() {{ follow({test:?}, &[\n{steps}]) }}\n")
+        let attributes = r#"#[test] #[ignore = "needs curl"]"#;
+        format!("{attributes}\nfn {test}() {{ follow({test:?}, &[\n{steps}]) }}\n")
     }
 }
 

@@ -168,7 +168,7 @@ fn follow(test: &str, steps: &[(&str, Step, &[&str])]) {
     for (number, (place, step, shown)) in steps.iter().enumerate() {
         let shown: Vec<_> = shown.iter().map(|line| addresses.replace(line)).collect();
         let mut child = Command::new(env::current_exe().unwrap());
-        child.args([test, "--exact", "--nocapture", "--quiet"]);
+        child.args([test, "--exact", "--ignored", "--nocapture", "--quiet"]);
         child.env(STEP, number.to_string());
         child.envs(addresses.0.clone());
         match step {

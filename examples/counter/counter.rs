@@ -14,10 +14,14 @@ pub enum Counter {
 
 struct Tally(i64);
 
-#[rustfmt::skip] #[handlers]
+#[handlers]
 impl CounterActor for Tally {
-    fn add(&mut self, by: i64) { self.0 += by }
-    fn get(&self) -> i64 { self.0 }
+    fn add(&mut self, by: i64) {
+        self.0 += by
+    }
+    fn get(&self) -> i64 {
+        self.0
+    }
 }
 
 fn main() -> zctor::Result<()> {

@@ -1,0 +1,1 @@
+//! Empty: the manifest turns on the features of the other crates.
