@@ -403,6 +403,23 @@ impl Cluster {
 
 type Workers<P> = Box<dyn FnMut(usize) -> Child<P> + Send>;
 
+/// The methods for zctor-raft's health checks.
+#[doc(hidden)]
+impl Cluster {
+    /// Keeps a report until this node leaves, or until the next call with this `name`. The function
+    /// of the report must not own a `Cluster`.
+    pub fn keep_report(&self, name: &str, report: Option<zctor_health::Registration>) {
+        self.reports.keep(name, report);
+    }
+
+    /// Returns true if `node` was stopped on purpose within the last two minutes, and is not back
+    /// yet. zctor-raft then does not report its silence.
+    #[must_use]
+    pub fn may_be_restarting(&self, node: &str) -> bool {
+        self.driver.may_be_restarting(node)
+    }
+}
+
 impl fmt::Debug for Cluster {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Cluster({})", self.node())

@@ -9,14 +9,13 @@ use std::sync::{Arc, Mutex};
 use zctor::System;
 use zctor_health::Registration;
 
-use crate::cluster::Cluster;
 use crate::driver::Driver;
 use crate::guard::lock;
 
 #[cfg(feature = "inspector")]
 pub(crate) use nodes::severity_of_loss;
 
-/// The registrations of a node. Its keeper and each [`Cluster`] own them, so a node that has failed
+/// The registrations of a node. Its keeper and each `Cluster` own them, so a node that has failed
 /// is reported until the program drops it.
 pub(crate) struct Reports {
     _node: Registration,
@@ -44,30 +43,16 @@ impl Reports {
         })
     }
 
+    /// Keeps `report` under `name`, or drops the report that is kept there.
+    pub(crate) fn keep(&self, name: &str, report: Option<Registration>) {
+        let _earlier = lock(&self.kept).as_mut().and_then(|kept| match report {
+            Some(report) => kept.insert(name.to_owned(), report),
+            None => kept.remove(name),
+        });
+    }
+
     pub(crate) fn close(&self) {
         let kept = lock(&self.kept).take();
         drop(kept);
-    }
-}
-
-impl Cluster {
-    /// Keeps a report of zctor-raft until this node leaves, or until the next call with this `name`.
-    /// The function of the report must not own a `Cluster`.
-    #[doc(hidden)]
-    pub fn keep_report(&self, name: &str, report: Option<Registration>) {
-        let _earlier = lock(&self.reports.kept)
-            .as_mut()
-            .and_then(|kept| match report {
-                Some(report) => kept.insert(name.to_owned(), report),
-                None => kept.remove(name),
-            });
-    }
-
-    /// Returns true if `node` was stopped on purpose within the last two minutes, and is not back
-    /// yet. zctor-raft then does not report its silence.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn may_be_restarting(&self, node: &str) -> bool {
-        self.driver.may_be_restarting(node)
     }
 }

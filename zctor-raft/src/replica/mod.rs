@@ -5,7 +5,8 @@
 //! `heartbeats` limits those during a sync, `state` applies entries, `snapshots` takes and receives
 //! snapshots, and `membership` changes the members. Four tasks keep a sick member from stopping the
 //! others: `contact`, `handover`, `log_cuts` and `upgrades`. `rescue` backs up a log without a
-//! majority. `progress` notes who stays behind, and `health` reports to zctor-health. The other files are the public types.
+//! majority. `lag` notes in `progress` who stays behind, and `health` reports to zctor-health.
+//! The other files are the public types.
 
 mod config;
 mod contact;
@@ -16,6 +17,7 @@ mod handle;
 mod handover;
 mod health;
 mod heartbeats;
+mod lag;
 mod lifecycle;
 mod log_cuts;
 mod member;
