@@ -30,7 +30,7 @@ pub struct Registration(u64);
 /// Registers a function that reports the health of a component of `system`.
 ///
 /// It does not matter whether the inspector starts earlier, later or never. The function is called
-/// about once a second, and for each Prometheus scrape and readiness probe, possibly on several
+/// about once a second, and for Prometheus scrapes and early readiness probes, possibly on several
 /// threads at a time. It must not block, so let it read values that the component has stored, and do
 /// not let it ask an actor. If the function panics, the panic is reported as a problem.
 ///

@@ -68,5 +68,5 @@ function growing(count, growth) {
 function note(kind, { health }) {
   const problem = health.problems.find((each) => each.protocol === kind.name);
   if (problem) return h("p.quoted", {}, sentence(problem.text));
-  return !!kind.failure_rate && h("p", {}, `Failed since the start: ${failureKinds(kind)}`);
+  return !!kind.failure_rate && !!failureKinds(kind) && h("p", {}, `Failed since the start: ${failureKinds(kind)}`);
 }

@@ -18,7 +18,7 @@ use crate::health::Health;
 use crate::http::{self, Call, InspectorService, Server};
 use crate::nodes::{Membership, Nodes, READS, Read, Reader};
 use crate::settings::Settings;
-use crate::verdict::{Stale, Verdict};
+use crate::verdict::Verdict;
 
 /// The time for which clients can still learn that the system has ended.
 const LINGER: Duration = Duration::from_secs(3);
@@ -43,18 +43,6 @@ struct Entrances {
     listener: Option<TcpListener>,
     calls: UnboundedReceiver<Call>,
     reads: Receiver<Read>,
-}
-
-/// Returns the verdict of the inspector of `system`, if one is running.
-pub(crate) fn verdict_of(system: &System) -> Option<Arc<Verdict>> {
-    let all = RUNNING
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner)
-        .clone();
-    let mut all = all.iter().filter_map(Weak::upgrade);
-    let own = all.find(|running| running.system.is_same(system))?;
-    // An inspector is listed before it has taken its first frame.
-    (own.verdict.staleness() != Some(Stale::Stopped)).then(|| Arc::clone(&own.verdict))
 }
 
 /// A running inspector: see [`serve`](crate::serve) and [`Builder::start`](crate::Builder::start).
@@ -85,7 +73,7 @@ impl Inspector {
         }
         let (listener, address) = addresses.map(bind).transpose()?.unzip();
         let address = address.unwrap_or(NO_ADDRESS);
-        let verdict = Arc::new(Verdict::new(system));
+        let verdict = Verdict::new(system);
         let entry = Arc::new(Running {
             system: system.unowned(),
             address,

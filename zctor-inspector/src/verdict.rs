@@ -2,7 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
 use hyper::body::Bytes;
@@ -17,6 +17,9 @@ use crate::record::{Recorder, Startup};
 
 /// The time by which a frame may be late. After it the inspector's thread is considered hung.
 const GRACE: Duration = Duration::from_secs(30);
+
+/// The verdicts of this process, for the exporters, which are given only a system.
+static ALL: Mutex<Vec<Weak<Verdict>>> = Mutex::new(Vec::new());
 
 pub(crate) struct Verdict {
     system: System,
@@ -56,14 +59,25 @@ impl Stale {
 }
 
 impl Verdict {
-    pub(crate) fn new(system: &System) -> Verdict {
-        Verdict {
+    pub(crate) fn new(system: &System) -> Arc<Verdict> {
+        let verdict = Arc::new(Verdict {
             system: system.unowned(),
             newest: Mutex::new(None),
             was_live: AtomicBool::new(true),
             was_starting: AtomicBool::new(false),
             has_been_ready: AtomicBool::new(false),
-        }
+        });
+        let mut all = ALL.lock().unwrap_or_else(PoisonError::into_inner);
+        all.retain(|other| other.strong_count() > 0);
+        all.push(Arc::downgrade(&verdict));
+        verdict
+    }
+
+    /// Returns the verdict of the inspector of `system`, if one is running.
+    pub(crate) fn of(system: &System) -> Option<Arc<Verdict>> {
+        let all = ALL.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let mut all = all.iter().filter_map(Weak::upgrade);
+        all.find(|verdict| verdict.system.is_same(system) && verdict.lock().is_some())
     }
 
     /// Stores the health of the newest frame. The next frame is due after `pause`.
@@ -132,7 +146,10 @@ impl Verdict {
         } else {
             self.read(|| zctor_health::collect(&self.system).is_starting)
         };
-        self.has_been_ready.fetch_or(health.is_ready, Relaxed);
+        if health.is_ready && !self.has_been_ready.swap(true, Relaxed) {
+            // The newest frame may be from before the end of the start.
+            self.was_starting.store(false, Relaxed);
+        }
         health.is_ready
     }
 

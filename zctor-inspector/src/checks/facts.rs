@@ -12,6 +12,7 @@ use crate::model::trend::Trend;
 pub(crate) struct Facts<'a> {
     pub(crate) clock: Clock,
     pub(crate) has_metrics: bool,
+    pub(crate) is_starting: bool,
     /// The actors, by id.
     pub(crate) actors: &'a [Actor],
     pub(crate) kinds: &'a Kinds,

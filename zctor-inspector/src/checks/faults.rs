@@ -2,7 +2,7 @@
 
 use zctor::observe::FailureKind;
 
-use super::causes::{awaited_by, named_in};
+use super::dependencies::{awaited_by, named_in};
 use super::facts::Facts;
 use super::finding::{Finding, Key, Ties};
 use crate::model::actor::{Actor, Circuit};

@@ -6,11 +6,12 @@
 //!    and `added.rs` for other crates. `catalog.rs` lists the checks.
 //! 2. `merge.rs` makes one problem of equal findings.
 //! 3. `steady.rs` keeps problems from flapping.
-//! 4. `causes.rs` folds symptoms into their causes.
+//! 4. `causes.rs` folds symptoms into their causes, along the `dependencies.rs` of their kinds.
 
 mod added;
 mod catalog;
 mod causes;
+mod dependencies;
 mod facts;
 mod faults;
 mod finding;
@@ -113,6 +114,7 @@ fn find(facts: &Facts<'_>, waits: &Waits, memory: &Memory) -> Vec<Finding> {
         findings.extend(requests::lost(protocol, kind));
         for (message, failed) in &kind.requests {
             findings.extend(requests::failures(facts, (protocol, message), failed));
+            findings.extend(requests::cancellations(facts, (protocol, message), failed));
             findings.extend(requests::errors(facts, (protocol, message), failed));
         }
     }
@@ -151,8 +153,9 @@ fn health(
         status: worst.map_or(Status::Well, |_| Status::Wrong),
         severity: worst.map_or(Severity::Ok, |problem| problem.severity),
         text,
-        live: facts.dead_trees.is_empty() && facts.executor_stuck_since.is_none(),
-        starting: facts.report.is_starting,
+        live: facts.dead_trees.iter().all(|tree| tree.is_optional)
+            && facts.executor_stuck_since.is_none(),
+        starting: facts.is_starting,
         checked,
         problem_count,
         checks,

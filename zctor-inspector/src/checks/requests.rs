@@ -2,12 +2,12 @@
 
 use zctor::observe::FailureKind;
 
-use super::causes::{awaited_by, named_in, source_of_error};
+use super::dependencies::{awaited_by, named_in, source_of_error};
 use super::facts::Facts;
 use super::finding::{Finding, Key, Ties};
 use crate::model::health::Check;
 use crate::model::kind::{Kind, Requests};
-use crate::model::limits::CRITICAL_SHARE;
+use crate::model::limits::{CANCELLATIONS, CRITICAL_SHARE};
 use crate::model::share::Share;
 use crate::model::text::{counted, first_line, percent, quoted, span};
 
@@ -17,14 +17,31 @@ pub(super) fn failures(
     (protocol, message): (&'static str, &'static str),
     requests: &Requests,
 ) -> Option<Finding> {
-    let since = requests.failures.high_since?;
-    let kind = requests.prevailing?;
-    // Some clients always leave early, whatever the service does.
-    let critical_share = match kind {
-        FailureKind::Cancelled if requests.failures.value < CRITICAL_SHARE => return None,
-        FailureKind::Cancelled => CRITICAL_SHARE * 2.0,
-        _ => CRITICAL_SHARE,
-    };
+    let (share, kind) = (&requests.failures, requests.prevailing?);
+    let finding = failed(facts, (protocol, message), requests, share, kind)?;
+    Some(finding.critical_if(share.value >= CRITICAL_SHARE))
+}
+
+/// Finds a variant whose callers often stop waiting.
+pub(super) fn cancellations(
+    facts: &Facts<'_>,
+    variant: (&'static str, &'static str),
+    requests: &Requests,
+) -> Option<Finding> {
+    let share = &requests.cancellations;
+    let mut finding = failed(facts, variant, requests, share, FailureKind::Cancelled)?;
+    finding.key.topic = format!("cancellations of {}", variant.1);
+    Some(finding.critical_if(share.value >= CANCELLATIONS.share * 2.0))
+}
+
+fn failed(
+    facts: &Facts<'_>,
+    (protocol, message): (&'static str, &'static str),
+    requests: &Requests,
+    share: &Share,
+    kind: FailureKind,
+) -> Option<Finding> {
+    let since = share.high_since?;
     let (error, who) = requests.quote(Some(kind));
     let is_slow = matches!(kind, FailureKind::TimedOut | FailureKind::Cancelled);
     let mut depends_on = named_in(facts, protocol, error.filter(|_| !is_slow));
@@ -47,12 +64,12 @@ pub(super) fn failures(
     if let Some(error) = error.filter(|_| kind != FailureKind::Cancelled) {
         text = format!("{text}: {}", first_line(error));
     }
-    let detail = share(&requests.failures, protocol, message, verb);
+    let detail = describe(share, protocol, message, verb);
     let finding = Finding {
         who: who
             .filter(|_| depends_on.is_empty() && facts.live(protocol) <= 1)
             .cloned(),
-        last_failure: Some(requests.failures.last()),
+        last_failure: Some(share.last()),
         ties: Ties {
             depends_on,
             is_unreachable: kind == FailureKind::Unreachable,
@@ -67,7 +84,7 @@ pub(super) fn failures(
             detail,
         )
     };
-    Some(finding.critical_if(requests.failures.value >= critical_share))
+    Some(finding)
 }
 
 /// Finds a variant that is nearly always answered with its declared error. That is an outage if the
@@ -84,7 +101,7 @@ pub(super) fn errors(
     let answer = error.map_or_else(|| "errors".to_owned(), quoted);
     let key = Key::new(Check::Failures, protocol, &format!("errors of {message}"));
     let text = format!("{protocol} answers `{message}` with {answer}");
-    let detail = share(&requests.errors, protocol, message, "get an error");
+    let detail = describe(&requests.errors, protocol, message, "get an error");
     let finding = Finding {
         who: who.filter(|_| facts.live(protocol) <= 1).cloned(),
         last_failure: Some(requests.errors.last()),
@@ -102,7 +119,7 @@ pub(super) fn errors(
     Some(finding.critical_if(is_critical))
 }
 
-fn share(share: &Share, protocol: &str, message: &str, verb: &str) -> String {
+fn describe(share: &Share, protocol: &str, message: &str, verb: &str) -> String {
     format!(
         "{} of the requests {protocol}.{message} {verb} ({} in {})",
         percent(share.value),

@@ -1,6 +1,6 @@
 //! The checks of supervision: repeated restarts, incidents, and trees that are dead.
 
-use super::causes::named_in;
+use super::dependencies::named_in;
 use super::facts::Facts;
 use super::finding::{Finding, Hurts, Key};
 use crate::model::actor::{Actor, ActorRef, State, find};
@@ -135,7 +135,8 @@ pub(super) fn incident(facts: &Facts<'_>, incident: &Incident) -> Option<Finding
         finding.ties.explains.push(incident.protocol);
     }
     // One connection's supervisor among thousands, or one deadlock, is not an outage.
-    let is_only_one = check == Check::Restarts && facts.live(incident.protocol) == 1;
+    let is_alive = find(facts.actors, incident.who.id).is_some_and(|row| row.state != State::Ended);
+    let is_only_one = check == Check::Restarts && facts.live(incident.protocol) <= is_alive.into();
     let lately = incident.recent.lately(facts.clock);
     let share = facts
         .kinds
@@ -159,9 +160,14 @@ pub(super) fn dead_tree(facts: &Facts<'_>, tree: &DeadTree) -> Finding {
         }
         _ => format!("after {cause}, {name} {predicate}"),
     };
-    let detail = "the whole tree has stopped and no supervisor restarts it, so `/healthz` fails";
+    let effect = if tree.is_optional {
+        ""
+    } else {
+        ", so `/healthz` fails"
+    };
+    let detail = format!("the whole tree has stopped and no supervisor restarts it{effect}");
     let key = Key::new(Check::Restarts, tree.protocol, GAVE_UP);
-    let mut finding = Finding::new(key, tree.at, text, detail.to_owned());
+    let mut finding = Finding::new(key, tree.at, text, detail).critical_if(!tree.is_optional);
     finding.who = Some(tree.who.clone());
     finding.plural = Some(format!("{} trees have failed permanently", tree.protocol));
 

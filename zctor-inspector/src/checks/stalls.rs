@@ -242,10 +242,12 @@ fn blame(
         // A mailbox that moves and one that stands still are the same problem at different times.
         finding.key.topic.clear();
     }
-    // A slow first start fails the readiness probe instead, and a backlog that shrinks needs no help.
-    let is_draining = check == Check::OldMail && cause == index && actor.track.growth < 0;
-    let is_harmless =
-        actor.state == State::Starting || (is_draining && waits.direct_waiters(cause).is_empty());
+    let is_awaited = !waits.direct_waiters(cause).is_empty();
+    // While the system starts, the readiness probe keeps requests away.
+    let is_slow_start =
+        actor.state == State::Starting && (facts.is_starting || (actor.mail == 0 && !is_awaited));
+    let is_draining = check == Check::OldMail && actor.track.growth < 0 && !is_awaited;
+    let is_harmless = is_slow_start || is_draining;
     Some(finding.critical_if(!is_harmless))
 }
 

@@ -29,6 +29,8 @@ struct Known {
     /// The last frame in which it was found, and in which it was critical.
     found_in: u64,
     critical_in: Option<u64>,
+    /// The last frame in which other actors waited for its actor.
+    awaited_in: Option<u64>,
     /// The problem of which it was last a symptom, and the time.
     explained_by: Option<(Key, f64)>,
 }
@@ -49,14 +51,17 @@ impl Memory {
             let problem = &mut candidate.problem;
             let mut critical_in = (problem.severity == Severity::Critical).then_some(now);
             let mut explained_by = None;
+            let mut awaited_in = (!problem.chain.is_empty()).then_some(now);
             if let Some(old) = self.known.remove(&candidate.key) {
                 explained_by = old.explained_by;
                 // Callers with a timeout wait for a stuck actor in some frames, and not in others.
                 let before = &old.candidate.problem;
-                if problem.hurts.is_empty() && !before.chain.is_empty() && problem.who == before.who
+                if let Some(frame) = old.awaited_in.filter(|frame| now - frame <= HOLD)
+                    && awaited_in.is_none()
+                    && (&problem.who, problem.count) == (&before.who, before.count)
                 {
                     problem.text.clone_from(&before.text);
-                    problem.chain.clone_from(&before.chain);
+                    awaited_in = Some(frame);
                 }
                 problem.since = problem.since.min(old.candidate.problem.since);
                 critical_in = critical_in.or(old.critical_in.filter(|frame| now - frame <= HOLD));
@@ -69,6 +74,7 @@ impl Memory {
                 found_in: now,
                 critical_in,
                 explained_by,
+                awaited_in,
             };
             self.known.insert(known.candidate.key.clone(), known);
         }

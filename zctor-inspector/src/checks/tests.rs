@@ -75,6 +75,7 @@ pub(super) fn facts(actors: &[Actor]) -> Facts<'_> {
             stuck_after: 5.0,
         },
         has_metrics: true,
+        is_starting: false,
         actors,
         kinds: const { &BTreeMap::new() },
         incidents: &[],
@@ -330,6 +331,12 @@ fn first_start_and_shrinking_backlog_are_warnings() {
     let mut all = actors(&["db"]);
     (all[0].state, all[0].track.hook) = (State::Starting, Some(("on_start", 80.0)));
     assert_eq!(check(&facts(&all)).severity, Severity::Warning);
+    all[0].mail = 1;
+    assert_eq!(
+        check(&facts(&all)).severity,
+        Severity::Critical,
+        "a caller hangs"
+    );
     let mut all = actors(&["db"]);
     (all[0].mail, all[0].oldest_mail, all[0].track.growth) = (900, 8.0, -250);
     assert_eq!(check(&facts(&all)).severity, Severity::Warning);

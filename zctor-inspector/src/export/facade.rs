@@ -12,6 +12,7 @@ use std::time::Duration;
 use metrics::{counter, describe_counter, describe_gauge, gauge};
 use zctor::System;
 
+use super::all;
 use super::family::{Kind, Labels, Number};
 use super::reading::Reading;
 
@@ -85,7 +86,7 @@ type Gauges = HashMap<(String, Labels), f64>;
 fn publish(system: &System, earlier: &Gauges) -> Gauges {
     let reading = Reading::of(system);
     let mut gauges = Gauges::new();
-    for metric in reading.export(&[]) {
+    for metric in all::metrics(&reading, &[]) {
         // Described each time, since the recorder may be installed after the first copy.
         let mut described = HashSet::new();
         for sample in metric.samples {

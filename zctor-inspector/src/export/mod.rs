@@ -2,9 +2,10 @@
 //!
 //! `reading` reads a system once. `table` and `verdict` define each metric as a function of that
 //! reading, `family` turns a metric into samples, and `added` has the metrics of other crates.
-//! `text` and `facade` only write samples, so both have the same names and values.
+//! `text` and `facade` only write the list of `all`, so both have the same names and values.
 
 mod added;
+mod all;
 #[cfg(feature = "metrics")]
 mod facade;
 mod family;

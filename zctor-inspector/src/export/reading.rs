@@ -7,13 +7,9 @@ use zctor::observe::{ActorSnapshot, Snapshot, SystemMetrics};
 use zctor::{CircuitState, Metrics, System};
 use zctor_health::Report;
 
-use super::added;
-use super::family::{Family, Metric};
-use super::table::GENERAL;
-use super::verdict::VERDICT;
 use crate::health::Health;
-use crate::inspector::verdict_of;
 use crate::record::process::{self, Usage};
+use crate::verdict::Verdict;
 
 /// The input of all metrics.
 pub(super) struct Reading {
@@ -68,16 +64,9 @@ impl Reading {
             snapshot,
             metrics,
             live,
-            health: verdict_of(system).map(|verdict| verdict.health_with(report.is_starting)),
+            health: Verdict::of(system).map(|verdict| verdict.health_with(report.is_starting)),
             report,
         }
-    }
-
-    /// Returns the general metrics, those in `more`, and those of other crates.
-    pub fn export(&self, more: &'static [Family]) -> impl Iterator<Item = Metric> {
-        let own = GENERAL.iter().chain(VERDICT).chain(more);
-        own.map(|family| family.metric(self))
-            .chain(added::metrics(&self.report.samples))
     }
 
     pub fn is_sampled(&self) -> bool {

@@ -4,6 +4,7 @@ use std::fmt::{self, Write};
 
 use zctor::System;
 
+use super::all;
 use super::family::{Family, Kind, Metric, Number, Sample};
 use super::reading::Reading;
 use super::table::BY_ACTOR;
@@ -40,7 +41,7 @@ pub fn prometheus_text_by_actor(system: &System) -> String {
 
 fn text(system: &System, more: &'static [Family]) -> String {
     let mut text = String::new();
-    for metric in Reading::of(system).export(more) {
+    for metric in all::metrics(&Reading::of(system), more) {
         write_metric(&mut text, &metric).expect("a String accepts all writes");
     }
     text

@@ -51,6 +51,8 @@ pub(crate) struct DeadTree {
     pub(crate) who: ActorRef,
     pub(crate) protocol: &'static str,
     pub(crate) at: f64,
+    /// True if the program has declared that it can work without this tree.
+    pub(crate) is_optional: bool,
     pub(crate) gave_up: bool,
     /// The name and the kind of the actor whose crash began it.
     pub(crate) crashed: Option<(ActorRef, &'static str)>,

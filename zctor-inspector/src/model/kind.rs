@@ -51,7 +51,9 @@ pub(crate) struct Population {
 /// The failed requests of one variant.
 #[derive(Debug, Default)]
 pub(crate) struct Requests {
+    /// The failures of all kinds but cancellations, which have a share of their own.
     pub(crate) failures: Share,
+    pub(crate) cancellations: Share,
     /// The answers that are the handler's declared error.
     pub(crate) errors: Share,
     /// True if most answers were no errors before the share of errors became high.

@@ -8,6 +8,12 @@ pub(crate) const FAILURES: Rule = Rule {
     failures: 3,
 };
 pub(crate) const CRITICAL_SHARE: f64 = 0.25;
+/// The rule for cancelled requests, of which twice the share is critical. Some clients always leave
+/// early, whatever the service does.
+pub(crate) const CANCELLATIONS: Rule = Rule {
+    share: 0.25,
+    failures: 5,
+};
 /// The rule for answers with a declared error. It is lenient, because such errors are often ordinary
 /// answers, like "not found" or "wrong password".
 pub(crate) const ERRORS: Rule = Rule {

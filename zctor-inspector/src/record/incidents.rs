@@ -10,6 +10,7 @@ use crate::model::incident::{DeadTree, Incident, Mishap};
 use crate::model::kind::{Crash, Kinds};
 use crate::model::recurrence::Offered;
 use crate::model::text::{QUOTE_BYTES, TEXT_BYTES, bounded, quoted};
+use crate::settings::Declarations;
 
 /// The most incidents that are kept.
 const INCIDENTS: usize = 20;
@@ -167,7 +168,12 @@ pub(super) fn count_missed_crashes(kinds: &mut Kinds, missed: u64, read: u64, ti
 }
 
 /// Brings the dead trees up to date. A known one is kept, because the rows with its names are gone.
-pub(super) fn update_dead_trees(trees: &mut Vec<DeadTree>, roots: &[FailedRoot], actors: &[Actor]) {
+pub(super) fn update_dead_trees(
+    trees: &mut Vec<DeadTree>,
+    roots: &[FailedRoot],
+    actors: &[Actor],
+    declared: &Declarations,
+) {
     trees.retain(|tree| {
         roots
             .iter()
@@ -183,6 +189,7 @@ pub(super) fn update_dead_trees(trees: &mut Vec<DeadTree>, roots: &[FailedRoot],
                 who: reference(actors, &root.label),
                 protocol: root.label.protocol(),
                 at: seconds(root.at),
+                is_optional: declared.optional_roots.contains(root.label.protocol()),
                 gave_up: root.gave_up,
                 crashed: crashed.map(|label| (reference(actors, label), label.protocol())),
                 is_panic: root.is_panic,

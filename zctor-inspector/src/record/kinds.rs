@@ -8,9 +8,9 @@ use super::actors::{Tick, reference};
 use super::counts::RequestCounts;
 use crate::model::actor::{Actor, State, find};
 use crate::model::encode::seconds;
-use crate::model::frame::Frame;
+use crate::model::frame::{Frame, Point};
 use crate::model::kind::{Kind, Kinds, Population, Requests};
-use crate::model::limits::{ERRORS, FAILURES, REPEATED};
+use crate::model::limits::{CANCELLATIONS, ERRORS, FAILURES, REPEATED};
 use crate::model::recurrence::Offered;
 use crate::model::text::UNKNOWN;
 use crate::settings::Declarations;
@@ -19,6 +19,8 @@ use crate::settings::Declarations;
 /// is dropped. These are the most refusals and lost messages that are ordinary for one exit.
 const REFUSALS_OF_AN_EXIT: f64 = 3.0;
 const LOSSES_OF_AN_EXIT: f64 = 100.0;
+/// The seconds in which a program starts the actors that it always needs.
+const START: f64 = 60.0;
 /// The fewest good answers that show that a handler has worked.
 const GOOD_ANSWERS: u64 = 10;
 
@@ -35,6 +37,7 @@ pub(super) struct KindReader {
 struct Excuses {
     refusals: f64,
     losses: f64,
+    had_actors_at: f64,
     /// The counts of the frame before.
     exited: u64,
     lost: u64,
@@ -151,7 +154,7 @@ impl KindReader {
 
     /// Adds the growth and the trouble of each kind to a frame. Declared errors become a part of
     /// the rates of failures while they are a problem.
-    pub(super) fn describe(&self, frame: &mut Frame) {
+    pub(super) fn describe(&self, frame: &mut Frame, point: &mut Point, tick: Tick) {
         for protocol in &mut frame.protocols {
             if let Some(kind) = self.kinds.get(protocol.name) {
                 protocol.actor_growth = kind.actors.growth();
@@ -163,6 +166,7 @@ impl KindReader {
                         message.requests.include_errors(errors);
                         protocol.requests.include_errors(errors);
                         frame.totals.requests.include_errors(errors);
+                        point.failures += (errors * tick.step).ceil() as u64;
                     }
                 }
             }
@@ -185,15 +189,16 @@ impl KindReader {
     }
 }
 
-/// Returns true if the last actors of a kind have just crashed, and they were many or had lived for
-/// long. A short job that crashes leaves nothing missing.
+/// Returns true if the last actors of a kind have just crashed, and they were many or had lived since
+/// the start of the program. A job that crashes leaves nothing missing.
 fn is_wiped_out(kind: &Kind, tick: Tick) -> bool {
     let recent = &kind.crashes.recent;
     kind.population.is_some_and(|last| {
         // The snapshot is older than the events, so it may have the actors for one more frame.
         let has_just_gone = tick.now - last.last_seen <= tick.step * 2.5;
-        let matters =
-            last.actors >= REPEATED || last.last_seen - last.first_seen >= tick.clock.window;
+        let is_resident =
+            last.first_seen <= START && last.last_seen - last.first_seen >= tick.clock.window;
+        let matters = last.actors >= REPEATED || is_resident;
         has_just_gone
             && matters
             && recent.last() >= Some(last.last_seen)
@@ -214,6 +219,12 @@ fn note_totals(kind: &mut Kind, excuses: &mut Excuses, protocol: &ProtocolMetric
         let fading = tick.fading().cbrt();
         excuses.losses = excuses.losses * fading + exits * LOSSES_OF_AN_EXIT;
         excuses.refusals = excuses.refusals * fading + exits * REFUSALS_OF_AN_EXIT;
+        if exits > 0.0 || protocol.actors > 0 {
+            excuses.had_actors_at = tick.now;
+        } else if tick.now - excuses.had_actors_at > tick.clock.stuck_after {
+            // These actors did not come and go. They are gone.
+            excuses.refusals = 0.0;
+        }
         let new = lost.saturating_sub(excuses.lost);
         let all = new + handled.saturating_sub(kind.handled.latest());
         let unexplained = new - excuse(&mut excuses.losses, new);
@@ -231,7 +242,16 @@ fn excuse(excuses: &mut f64, count: u64) -> u64 {
     excused
 }
 
-fn note_requests(requests: &mut Requests, before: RequestCounts, new: RequestCounts, tick: Tick) {
+fn note_requests(
+    requests: &mut Requests,
+    before: RequestCounts,
+    mut new: RequestCounts,
+    tick: Tick,
+) {
+    let cancelled = std::mem::take(&mut new.failures.cancelled);
+    requests
+        .cancellations
+        .note(tick.clock, cancelled, new.requests, CANCELLATIONS);
     let (failed, all) = (new.failures.total(), new.requests);
     requests.failures.note(tick.clock, failed, all, FAILURES);
     if requests.errors.high_since.is_none() {

@@ -129,20 +129,15 @@ impl Recorder {
             .events
             .read(&mut self.actors, &mut self.kinds.kinds, tick);
         self.kinds.read_crashes(tick);
-        let mut roots = snapshot.failed_roots;
-        roots.retain(|root| {
-            !settings
-                .declared
-                .optional_roots
-                .contains(root.label.protocol())
-        });
-        incidents::update_dead_trees(&mut self.dead_trees, &roots, &self.actors);
+        let (roots, declared) = (&snapshot.failed_roots, &settings.declared);
+        incidents::update_dead_trees(&mut self.dead_trees, roots, &self.actors, declared);
         let process = usage.map(|usage| self.usage.read(usage, tick.now));
         let report = zctor_health::collect(system);
 
         let facts = Facts {
             clock: tick.clock,
             has_metrics: metrics.is_some(),
+            is_starting: is_starting || report.is_starting,
             actors: &self.actors,
             kinds: &self.kinds.kinds,
             incidents: &self.events.incidents,
@@ -159,7 +154,7 @@ impl Recorder {
         }
 
         let (mut frame, point) = self.figures.read(metrics, &self.actors, &changes, tick);
-        let point = Point {
+        let mut point = Point {
             crashes,
             problems: verdict.health.problem_count,
             severity: verdict.health.severity,
@@ -168,9 +163,8 @@ impl Recorder {
             ..point
         };
         frame.health = verdict.health;
-        frame.health.starting |= is_starting;
         (frame.process, frame.panels) = (process, reports::panels(&report));
-        self.kinds.describe(&mut frame);
+        self.kinds.describe(&mut frame, &mut point, tick);
         frame.lists = lists::lists(&self.actors, &frame.protocols);
         frame.graph.groups = graph::groups(&self.actors);
         self.senders

@@ -226,6 +226,20 @@ fn declarations_excuse_a_ramp_of_actors_and_report_fewer_errors() {
 }
 
 #[test]
+fn refusals_are_not_excused_once_all_actors_of_a_kind_are_gone() {
+    let mut shop = Watched::idle(0);
+    let spawn = |_| Conn::spawn(shop.sim.system(), shop.state.clone());
+    let all: Vec<_> = (0..500).map(spawn).collect();
+    shop.assert_well(2, "before");
+    all.iter().for_each(|conn| conn.kill());
+    let is_named = (0..15).any(|_| {
+        all[..10].iter().for_each(|conn| drop(conn.watch().wait()));
+        shop.next().text.starts_with("Conn refuses requests")
+    });
+    assert!(is_named);
+}
+
+#[test]
 fn ten_minutes_of_bursty_traffic_raise_no_alarm() {
     for seed in seeds() {
         let mut shop = Watched::start(seed);
