@@ -1,4 +1,4 @@
-//! The message loop of one incarnation: its start, its messages, and its stop. `turn.rs` selects the
+//! The message loop of one incarnation: its start, its messages, and its stop. `turn/` selects the
 //! messages.
 
 use std::future::{Future, poll_fn};

@@ -1,7 +1,7 @@
 //! Running actors: their tasks and message loops, the [`Context`](context::Context) of handlers,
 //! and spawning.
 //!
-//! Begin with `task.rs`, which polls the message loop in `message_loop.rs`; `turn.rs` selects its
+//! Begin with `task.rs`, which polls the message loop in `message_loop.rs`; `turn/` selects its
 //! next message. Events that do not come through the mailbox, such as timers, are in
 //! `local_events.rs`. The folder uses all folders below it: `cell` has the state that an actor shares
 //! with its handles, and `supervision` what the loop of a supervisor runs besides. `routing` and

@@ -1,0 +1,107 @@
+//! The turn of an actor with `#[batch]`: collects messages until a batch is full or due.
+//!
+//! `actor/batching.rs` stores the batches. This file feeds them, and closes them early when the
+//! actor cannot wait for more messages.
+
+use std::task::{Poll, ready};
+
+use super::{Turn, ask, must_end};
+use crate::actor::batching::{Collecting, Origin, Work};
+use crate::actor::behavior::Behavior;
+use crate::actor::context::Context;
+use crate::executor::message_hooks;
+use crate::protocol::{Kind, Protocol};
+use crate::supervision::engine::Engine;
+
+impl<P: Protocol> Turn<'_, P> {
+    /// Returns the next batch, or the next message that is not batched. Ready with `None` if the
+    /// actor is to stop.
+    pub(super) fn next_batched<S>(
+        &mut self,
+        batches: &mut Collecting<P>,
+        state: &mut S,
+        ctx: &mut Context<P>,
+    ) -> Poll<Option<Work<P>>>
+    where
+        S: Behavior<P>,
+    {
+        batches.time_has_passed();
+        loop {
+            // Before anything else, as in `next_message`.
+            if const { P::SUPERVISES.is_some() }
+                && Engine::run(ctx.cell(), &mut (&mut *state, ctx.cell()), &mut self.left)
+                    .is_ready()
+            {
+                return Poll::Ready(None);
+            }
+            if ctx.cell().is_interrupted() && ready!(must_end(state, ctx.cell())) {
+                // The collected messages are kept for the next state, or dropped.
+                return Poll::Ready(None);
+            }
+            let (inbox, refusals) = (&self.inbox, &mut self.refusals);
+            let is_ready = |kind| !S::HOLDS || ask(refusals, kind, &*state, ctx.cell());
+            let mut work = batches.ready(|| inbox.ahead(), is_ready);
+            // Also of a batch that is skipped, since its callers have stopped waiting.
+            if let Some(counts) = batches.handed_over() {
+                ctx.count_mail(counts.mail);
+                ctx.cell().at_batch(counts.kind, counts.all, counts.skipped);
+                if message_hooks::is_on() {
+                    let (all, skipped) = (counts.all, counts.skipped);
+                    ctx.cell().observe_batch(counts.kind, all, skipped);
+                }
+            }
+            if work.is_none() {
+                if self.left == 0 {
+                    return self.yield_now(ctx);
+                }
+                self.collecting = batches.is_open();
+                let mut message = None;
+                match self
+                    .next_message(state, ctx, &mut message)
+                    .map(|()| message)
+                {
+                    Poll::Ready(Some(envelope)) => {
+                        if self.from != Origin::Local {
+                            let kind = P::kind(&envelope);
+                            ctx.cell().measure(|meter| meter.collected(kind.index()));
+                        }
+                        let envelope = state.collects(envelope, ctx);
+                        work = batches.take_in(envelope, self.from);
+                    }
+                    // What is not ready now never will be.
+                    Poll::Ready(None) if ctx.cell().is_over() || !batches.is_open() => {
+                        return Poll::Ready(None);
+                    }
+                    Poll::Ready(None) => batches.close(),
+                    Poll::Pending if std::mem::take(&mut self.alone) => batches.close(),
+                    Poll::Pending => {
+                        let rested = std::mem::take(&mut self.rested);
+                        if rested {
+                            batches.trim();
+                        }
+                        if rested && batches.is_open() && ctx.has_notices() {
+                            batches.close();
+                        } else if !rested
+                            || batches
+                                .poll_due(&mut ctx.cell().task_context())
+                                .is_pending()
+                        {
+                            return Poll::Pending;
+                        }
+                    }
+                }
+            }
+            if work.is_some() {
+                self.handling::<S>();
+            }
+            if let Some(Work::One(_)) = &work
+                && batches.from() != Origin::Local
+            {
+                ctx.count_mail(1);
+            }
+            if work.is_some() {
+                return Poll::Ready(work);
+            }
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! Selective receive: the turn of an actor with the hook `ready`, which holds back some of its mail.
+//!
+//! The search is `offer` in `mailbox/selective_receive.rs`. This file gives it the actor's mailbox.
+
+use super::{TURN, Turn, ask};
+use crate::actor::behavior::Behavior;
+use crate::actor::context::Context;
+use crate::mailbox::Lane;
+use crate::mailbox::receiver::{Inbox, Next};
+use crate::mailbox::selective_receive::{Source, offer};
+use crate::mailbox::stash::Place as At;
+use crate::protocol::{Kind, Protocol, QueueOf};
+
+impl<P: Protocol> Turn<'_, P> {
+    /// Takes the oldest message of a lane that the state is ready for.
+    pub(super) fn ready_mail<S>(
+        &mut self,
+        lane: Lane,
+        state: &S,
+        ctx: &Context<P>,
+    ) -> Next<P::Envelope>
+    where
+        S: Behavior<P>,
+    {
+        let inbox = &mut self.inbox;
+        let left = TURN;
+        let mut mail = Mail::<P> { inbox, lane, left };
+        let refusals = &mut self.refusals;
+        let next = offer(&mut mail, |kind| ask(refusals, kind, state, ctx.cell()));
+        if let Next::Item(_) = next {
+            self.handling::<S>();
+        }
+        next
+    }
+
+    /// A message is about to be handled, which may change what is ready.
+    pub(super) fn handling<S>(&mut self)
+    where
+        S: Behavior<P>,
+    {
+        if S::HOLDS {
+            self.refusals.forget();
+        }
+    }
+}
+
+/// A lane of the mailbox, as `offer` sees it.
+struct Mail<'a, 'b, P: Protocol> {
+    inbox: &'a mut Inbox<'b, P::Envelope, QueueOf<P>>,
+    lane: Lane,
+    /// Messages to look at until other actors have a turn.
+    left: u8,
+}
+
+impl<P: Protocol> Source<P::Kind, P::Envelope> for Mail<'_, '_, P> {
+    fn held_after(&self, place: Option<At>) -> Option<(At, P::Kind)> {
+        self.inbox.held_after(self.lane, place, P::kind)
+    }
+
+    fn release(&mut self, kind: P::Kind) -> Option<P::Envelope> {
+        self.inbox.release(self.lane, kind.index())
+    }
+
+    fn fetch(&mut self) -> Next<P::Kind> {
+        if self.left == 0 {
+            return Next::Behind;
+        }
+        self.left -= 1;
+        self.inbox.fetch(self.lane).and_then(|envelope| {
+            let kind = P::kind(&envelope);
+            self.inbox.hold(self.lane, kind.index(), envelope);
+            Next::Item(kind)
+        })
+    }
+}

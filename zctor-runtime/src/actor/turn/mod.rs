@@ -1,0 +1,232 @@
+//! Selects the next message of an actor, and decides when the actor yields or goes idle.
+//!
+//! An actor's own messages, those of timers first, are handled before its mail, but never two in a
+//! row while mail waits. A *single* message finds the actor idle and has no other behind it.
+//!
+//! This file has the state of a turn, the fast path of a single message, and the decision to yield.
+//! Begin with `Turn::next`, which leaves the other cases to these files:
+//!
+//! - `select.rs` chooses between the actor's own messages and its mailbox, or goes idle.
+//! - `batches.rs` collects the chosen messages, for a protocol with `#[batch]`.
+//! - `held.rs` holds back mail for which the hook `ready` returns false.
+
+mod batches;
+mod held;
+mod select;
+
+use std::sync::Arc;
+use std::task::{Poll, ready};
+
+use crate::actor::batching::{Batched, Collecting, Collects, Origin, Work};
+use crate::actor::behavior::Behavior;
+use crate::actor::context::Context;
+use crate::cell::{Cell, Core};
+use crate::executor::message_hooks;
+use crate::mailbox::receiver::Inbox;
+use crate::mailbox::selective_receive::Refusals;
+use crate::metrics::actor::ActorMeter;
+use crate::protocol::variant::used_options;
+use crate::protocol::{Kind, Protocol, QueueOf};
+
+/// The most messages that an actor handles before it yields. A tick ends its turn earlier.
+const TURN: u8 = 128;
+
+/// Returns true if messages are collected into batches.
+const fn collects<P: Protocol, S: Behavior<P>>() -> bool {
+    !S::WHOLE && used_options(P::VARIANTS).batch
+}
+
+/// Returns true if no message overtakes or replaces another.
+const fn takes_mail_in_order<P: Protocol, S: Behavior<P>>() -> bool {
+    !S::HOLDS && !used_options(P::VARIANTS).high && !used_options(P::VARIANTS).latest
+}
+
+/// Returns true if a single message takes the fast path, past the checks of
+/// [`next_message`](Turn::next_message).
+const fn takes_singles<P: Protocol, S: Behavior<P>>() -> bool {
+    let is_unbounded = P::MAILBOX.capacity().is_none();
+    let only_handles = !collects::<P, S>() && !S::RELAYS && P::SUPERVISES.is_none();
+    is_unbounded && only_handles && takes_mail_in_order::<P, S>()
+}
+
+/// The state of the message loop between two messages.
+pub(super) struct Turn<'a, P: Protocol> {
+    inbox: Inbox<'a, P::Envelope, QueueOf<P>>,
+    /// The actor's meter. The cell's pointer shares a cache line with the senders' counter.
+    meter: Option<&'a ActorMeter>,
+    /// The batches that are being collected. Boxed twice, so that other actors pay one word.
+    batches: Option<Box<Box<dyn Collects<P>>>>,
+    /// The kinds that were not ready since the last message.
+    refusals: Refusals<P::Kind>,
+    /// Messages until other actors have a turn.
+    left: u8,
+    /// True while the actor is idle, or handles a single message.
+    rested: bool,
+    /// There is a batch that is not handed over yet.
+    collecting: bool,
+    /// The source of the message that was taken last.
+    from: Origin,
+    /// All handles are dropped; only the collected batch is left to handle.
+    alone: bool,
+}
+
+impl<'a, P: Protocol> Turn<'a, P> {
+    #[inline]
+    pub(super) fn new<S: Behavior<P>>(cell: &'a Arc<Cell<P>>) -> Turn<'a, P> {
+        Turn {
+            inbox: Inbox::new(&cell.mailbox),
+            meter: cell.meter.as_deref(),
+            refusals: Refusals::new(),
+            batches: if const { collects::<P, S>() } {
+                Some(Box::new(Box::new(Collecting::new(cell))))
+            } else {
+                None
+            },
+            left: TURN,
+            rested: false,
+            collecting: false,
+            from: Origin::Mail,
+            alone: false,
+        }
+    }
+
+    /// Puts the next message into `message`, or returns the next batch. Neither if the actor is to stop
+    /// and has handled everything. Pending when the task is to wait until it is woken.
+    #[inline]
+    pub(super) fn next<S>(
+        &mut self,
+        state: &mut S,
+        ctx: &mut Context<P>,
+        message: &mut Option<P::Envelope>,
+    ) -> Poll<Option<Batched<P>>>
+    where
+        S: Behavior<P>,
+    {
+        // Most messages between actors find their receiver idle, and leave it idle.
+        if const { takes_singles::<P, S>() } && self.rested {
+            if has_only_mail(ctx) && self.inbox.next_single(message) {
+                return Poll::Ready(None);
+            }
+            self.rested = false;
+        }
+        let cell = ctx.cell();
+        if self.left == 0 || !cell.system.ticker.poll_is_in_time() && is_overdue(cell, self.left) {
+            return self.yield_now(ctx);
+        }
+        if const { collects::<P, S>() }
+            && let Some(mut batches) = self.batches.take()
+        {
+            let next = self.next_batched(batches.all(), state, ctx);
+            self.batches = Some(batches);
+            match ready!(next) {
+                Some(Work::One(envelope)) => *message = Some(envelope),
+                Some(Work::Batch(batch)) => {
+                    if message_hooks::is_on() {
+                        self.left = 0;
+                    }
+                    return Poll::Ready(Some(batch));
+                }
+                None => {}
+            }
+            return Poll::Ready(None);
+        }
+        self.next_message(state, ctx, message).map(|()| None)
+    }
+
+    /// Goes idle after a single message. Returns false if there was none, or more is to be done.
+    #[inline]
+    pub(super) fn rest_after_single<S: Behavior<P>>(&mut self, ctx: &Context<P>) -> bool {
+        if !const { takes_singles::<P, S>() } || !self.rested {
+            return false;
+        }
+        self.rested = self.left > 0
+            && has_only_mail(ctx)
+            && self.inbox.rest_after_single()
+            && ctx.cell().is_held();
+        self.rested
+    }
+
+    /// Records that the handler of a message begins.
+    #[inline]
+    pub(super) fn begin<S: Behavior<P>>(&mut self, envelope: &P::Envelope, cell: &Cell<P>) {
+        let kind = P::kind(envelope);
+        cell.at_message(kind);
+        if let Some(meter) = self.meter {
+            let own = self.from == Origin::Local;
+            meter.begin(kind.index(), !own && !const { collects::<P, S>() });
+            if message_hooks::is_on() {
+                // Others may come between any two messages.
+                self.left = 0;
+                cell.observe_message(envelope, own);
+            }
+        }
+    }
+
+    /// Records that a handler has ended.
+    #[inline]
+    pub(super) fn end(&self) {
+        if let Some(meter) = self.meter {
+            meter.end();
+        }
+    }
+
+    /// Schedules the task behind all others.
+    #[cold]
+    fn yield_now<T>(&mut self, ctx: &Context<P>) -> Poll<T> {
+        self.left = TURN;
+        ctx.cell().wake();
+        Poll::Pending
+    }
+}
+
+/// Returns true if a tick has ended the turn of an actor that has `left` messages to go.
+#[cold]
+fn is_overdue(core: &Core, left: u8) -> bool {
+    let (ticker, handled) = (&core.system.ticker, TURN.saturating_sub(left));
+    if core.is_dedicated() {
+        // No other actor waits for its thread.
+        return false;
+    }
+    // A single message is no backlog, and not worth waking the monitor thread for.
+    if handled > 1 {
+        ticker.demand();
+    }
+    handled > 0 && ticker.poll_has_expired()
+}
+
+/// Returns true if the actor has neither events of its own, nor a flag to act on.
+#[inline]
+fn has_only_mail<P: Protocol>(ctx: &Context<P>) -> bool {
+    !ctx.has_own() && !ctx.cell().is_interrupted()
+}
+
+/// Acts on the flags of an interrupted actor. Ready with true if its incarnation is over, and with
+/// false if it takes the next message.
+#[cold]
+fn must_end<P: Protocol, S: Behavior<P>>(state: &S, cell: &Cell<P>) -> Poll<bool> {
+    if cell.is_over() {
+        // A kill has woken the task, which ends the incarnation in its next poll.
+        return match cell.is_killed() {
+            true => Poll::Pending,
+            false => Poll::Ready(true),
+        };
+    }
+    let on_hold = cell.serve_inspection(&|text| state.inspect(text));
+    match on_hold && cell.is_held() && !cell.mailbox.is_closed() {
+        true => Poll::Pending,
+        false => Poll::Ready(false),
+    }
+}
+
+/// Asks the state whether messages of this kind are ready, if it was not asked
+/// since the last message.
+fn ask<P, S>(refusals: &mut Refusals<P::Kind>, kind: P::Kind, state: &S, cell: &Cell<P>) -> bool
+where
+    P: Protocol,
+    S: Behavior<P>,
+{
+    refusals.ask(kind, || {
+        cell.at_ready(kind);
+        state.ready(kind)
+    })
+}

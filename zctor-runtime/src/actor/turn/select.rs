@@ -1,0 +1,217 @@
+//! Chooses the source of the next message: the actor's own messages, high-priority mail, or
+//! ordinary mail. Without a message the actor goes idle, or stops if its last handle is gone.
+
+use std::hint::cold_path;
+use std::sync::Arc;
+use std::task::{Poll, ready};
+
+use super::{TURN, Turn, ask, collects, must_end, takes_mail_in_order};
+use crate::actor::batching::Origin;
+use crate::actor::behavior::Behavior;
+use crate::actor::context::Context;
+use crate::mailbox::Lane;
+use crate::mailbox::queue::fill;
+use crate::mailbox::receiver::Next;
+use crate::protocol::Protocol;
+use crate::protocol::variant::used_options;
+use crate::supervision::engine::Engine;
+
+impl<P: Protocol> Turn<'_, P> {
+    /// Puts the next message into `message`: the actor's own, or from the mailbox. Ready without one
+    /// if the actor is to stop.
+    #[inline]
+    pub(super) fn next_message<S>(
+        &mut self,
+        state: &mut S,
+        ctx: &mut Context<P>,
+        message: &mut Option<P::Envelope>,
+    ) -> Poll<()>
+    where
+        S: Behavior<P>,
+    {
+        if const { P::SUPERVISES.is_some() }
+            && Engine::run(ctx.cell(), &mut (&mut *state, ctx.cell()), &mut self.left).is_ready()
+        {
+            return Poll::Ready(());
+        }
+        if ctx.cell().is_interrupted() && ready!(must_end(state, ctx.cell())) {
+            return Poll::Ready(());
+        }
+        if const { P::SUPERVISES.is_some() } && ctx.cell().starts_before_stop() {
+            // It is too early to look whether it is to stop.
+            return Poll::Pending;
+        }
+        if const { S::RELAYS } {
+            state.update_credit(ctx.cell());
+            self.refusals.forget();
+        }
+        self.left -= 1;
+        // In a burst, most messages take this short way.
+        if const { takes_mail_in_order::<P, S>() } && !ctx.has_own() && self.inbox.has_drained() {
+            self.from = Origin::Mail;
+            fill(message, self.inbox.next_drained());
+            return Poll::Ready(());
+        }
+        // After a message of the actor's own the mailbox has a turn: an actor that keeps itself
+        // busy cannot starve it.
+        if ctx.has_own() && self.from != Origin::Local && fill(message, self.own(state, ctx, false))
+        {
+            return Poll::Ready(());
+        }
+        let mut was_held = true;
+        loop {
+            match self.mail(state, ctx, message) {
+                Next::Item(()) => {
+                    // What is collected is counted when it is handed over.
+                    if !const { collects::<P, S>() } && ctx.has_own() {
+                        ctx.count_mail(1);
+                    }
+                    if const { used_options(P::VARIANTS).latest } {
+                        *message = message.take().map(|mail| ctx.cell().newest(mail));
+                    }
+                    return Poll::Ready(());
+                }
+                Next::Closed => return self.after_last_mail(state, ctx, message),
+                Next::Behind => {
+                    cold_path();
+                    if self.inbox.take_back_off() {
+                        ctx.cell().executor().back_off();
+                    }
+                    return self.yield_now(ctx);
+                }
+                Next::Nothing => {}
+            }
+            if ctx.has_own() && fill(message, self.own(state, ctx, true)) {
+                return Poll::Ready(());
+            }
+            if !ctx.cell().is_held() {
+                // The last handle may have sent a message since the look above, whose handler may
+                // make a new one.
+                if std::mem::take(&mut was_held) {
+                    continue;
+                }
+                if self.collecting {
+                    self.alone = true;
+                    return Poll::Pending;
+                }
+                // The last handle is gone, and only this task could make a
+                // new one.
+                if const { P::SUPERVISES.is_some() }
+                    && let Some(child_table) = ctx.cell().child_table()
+                {
+                    child_table.set_dropped_supervisor(&ctx.cell().label());
+                }
+                ctx.cell().mailbox.close();
+            } else if self.rest::<S>() {
+                self.left = TURN;
+                self.rested = true;
+                return Poll::Pending;
+            }
+        }
+    }
+
+    /// Like [`next_message`](Turn::next_message), once the mailbox is closed and empty.
+    #[cold]
+    fn after_last_mail<S>(
+        &mut self,
+        state: &mut S,
+        ctx: &mut Context<P>,
+        message: &mut Option<P::Envelope>,
+    ) -> Poll<()>
+    where
+        S: Behavior<P>,
+    {
+        if ctx.cell().is_killed() {
+            // The kill has closed the mailbox since the actor looked at its flags.
+            Poll::Pending
+        } else if const { S::RELAYS } && self.inbox.ahead() > 0 {
+            state.poll_stalled(ctx.cell())
+        } else {
+            fill(message, self.own(state, ctx, true));
+            Poll::Ready(())
+        }
+    }
+
+    /// Returns the next message that does not come from the mailbox. `no_mail`: the mailbox has none
+    /// that is ready.
+    #[inline]
+    fn own<S>(&mut self, state: &S, ctx: &mut Context<P>, no_mail: bool) -> Option<P::Envelope>
+    where
+        S: Behavior<P>,
+    {
+        // Most actors send nothing to themselves.
+        if ctx.has_own() {
+            // What was collected is mail that is not handled yet.
+            self.next_own(state, ctx, no_mail && !self.collecting)
+        } else {
+            None
+        }
+    }
+
+    #[inline(never)]
+    fn next_own<S>(&mut self, state: &S, ctx: &mut Context<P>, no_mail: bool) -> Option<P::Envelope>
+    where
+        S: Behavior<P>,
+    {
+        // What comes after a stop is refused, also from outside.
+        let outside = !ctx.cell().mailbox.is_closed();
+        let envelope = if S::HOLDS {
+            let cell = Arc::clone(ctx.cell());
+            let refusals = &mut self.refusals;
+            let mut ready = |kind| ask(refusals, kind, state, &cell);
+            ctx.next_own(outside, no_mail, Some(&mut ready))?
+        } else {
+            ctx.next_own(outside, no_mail, None)?
+        };
+        self.from = Origin::Local;
+        self.handling::<S>();
+        Some(envelope)
+    }
+
+    /// Takes the next message from the mailbox: of those that are ready, one of high priority
+    /// first.
+    #[inline]
+    fn mail<S>(
+        &mut self,
+        state: &S,
+        ctx: &Context<P>,
+        message: &mut Option<P::Envelope>,
+    ) -> Next<()>
+    where
+        S: Behavior<P>,
+    {
+        let keep = |mail| {
+            fill(message, Some(mail));
+            Next::Item(())
+        };
+        if const { used_options(P::VARIANTS).high } {
+            self.from = Origin::High;
+            let next = if S::HOLDS {
+                self.ready_mail(Lane::High, state, ctx)
+            } else {
+                self.inbox.next_high().map_or(Next::Nothing, Next::Item)
+            };
+            match next {
+                Next::Nothing => {}
+                next => return next.and_then(keep),
+            }
+        }
+        self.from = Origin::Mail;
+        if S::HOLDS {
+            self.ready_mail(Lane::Ordinary, state, ctx).and_then(keep)
+        } else {
+            self.inbox.next_into(message)
+        }
+    }
+
+    fn rest<S>(&mut self) -> bool
+    where
+        S: Behavior<P>,
+    {
+        if S::HOLDS {
+            self.inbox.rest_holding()
+        } else {
+            self.inbox.rest()
+        }
+    }
+}
