@@ -16,8 +16,7 @@ use crate::children::record::{ALL_KEYS, Key};
 use crate::children::turns::TURN;
 use crate::exit::ExitKind;
 use crate::resilience::backoff::Backoff;
-use crate::supervision::plan::{Action, ChildRules, Down, Event, Refused, Rules};
-use crate::supervision::planner_pieces::Part;
+use crate::supervision::plan::{Action, ChildRules, Down, Event, Part, Refused, Rules};
 use crate::util::ordered_map::OrderedMap;
 
 pub(crate) struct Planner {

@@ -4,9 +4,8 @@ use std::ops::Range;
 
 use crate::children::options::Restart;
 use crate::children::record::Key;
-use crate::supervision::plan::{Action, ChildRules, Refused};
+use crate::supervision::plan::{Action, ChildRules, Part, Refused};
 use crate::supervision::planner::{Planner, Purpose, State};
-use crate::supervision::planner_pieces::Part;
 
 impl Planner {
     pub(crate) fn command_add(&mut self, keys: Range<Key>, rules: ChildRules) {

@@ -7,40 +7,8 @@ use std::ops::Range;
 
 use crate::children::options::Restart;
 use crate::children::record::Key;
-use crate::supervision::plan::{Action, ChildRules};
+use crate::supervision::plan::{Action, Batch, Part};
 use crate::supervision::planner::{Planner, State};
-
-/// A part of a plan that is not expanded yet.
-pub(crate) enum Part {
-    Action(Action),
-    /// Adds a stopped child for each key.
-    Add(Range<Key>, ChildRules),
-    /// Starts children, the first one first.
-    Start(Range<Key>),
-    /// Stops the group of a child that has `ended`, the last one first. Temporary children are
-    /// forgotten.
-    StopGroup {
-        keys: Range<Key>,
-        ended: Key,
-        batch: Option<Batch>,
-    },
-    /// Stops children at once and for good. The list has those that were found running.
-    StopAll(Range<Key>, Vec<Key>),
-    /// Forgets children, the last one first.
-    Forget(Range<Key>),
-}
-
-/// Running children with the same rules that are stopped at once, the last one first.
-pub(crate) struct Batch {
-    rules: ChildRules,
-    children: Vec<Key>,
-}
-
-impl Batch {
-    fn takes(&self, rules: ChildRules) -> bool {
-        rules.kind.is_some() && rules.kind == self.rules.kind && rules.restart == self.rules.restart
-    }
-}
 
 impl Planner {
     /// Returns true if the plan has another piece.
