@@ -4,8 +4,7 @@ use std::io::{self, Write};
 use std::process::{Command, ExitCode, Stdio};
 
 use crate::arguments::{Measure, Plan};
-use crate::figures::Figures;
-use crate::rows::Row;
+use crate::rows::{Figures, Row};
 use crate::work::{Trial, Unit};
 use crate::{machine, table, targets, valgrind};
 

@@ -1,5 +1,6 @@
 //! The rows of the table, in groups.
 
+use crate::figures::median;
 use crate::work::Unit::{self, Allocations, Bytes, Nanoseconds, Quantile, WakesPerSecond};
 use crate::work::Work::{
     self, AllToAll, Ask, Bounded, FromTokio, Idle, LoadedAsk, Neighbour, Panic, Ring, Spawn, Tell,
@@ -342,3 +343,27 @@ const SUPERVISOR: &[Row] = &[
         1,
     ),
 ];
+
+/// The results of one row: for each library one value per round, or none.
+pub struct Figures {
+    pub row: &'static Row,
+    pub of: Vec<(&'static str, Vec<f64>)>,
+}
+
+impl Figures {
+    pub fn of(&self, library: &str) -> Option<&[f64]> {
+        let found = self.of.iter().find(|(name, _)| *name == library);
+        found.map(|(_, figures)| &**figures)
+    }
+
+    /// Returns the median over all rounds of one library's value, relative to the other library's.
+    pub fn ratio(&self, library: &str, rival: &str) -> Option<f64> {
+        let (ours, theirs) = (self.of(library)?, self.of(rival)?);
+        let ratios: Vec<_> = ours
+            .iter()
+            .zip(theirs)
+            .map(|(ours, theirs)| ours / theirs)
+            .collect();
+        median(&ratios).filter(|ratio| ratio.is_finite())
+    }
+}

@@ -1,7 +1,8 @@
 //! Prints the results as a table.
 
 use crate::arguments::{Measure, Plan};
-use crate::figures::{Figures, median};
+use crate::figures::median;
+use crate::rows::Figures;
 use crate::valgrind::Event;
 
 pub fn print(all: &[Figures], plan: &Plan, workers: usize) {

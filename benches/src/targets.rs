@@ -1,7 +1,7 @@
 //! Performance targets of zctor.
 
-use crate::figures::{Figures, median};
-use crate::rows::{CURVE, LATENCY, PROGRAMS};
+use crate::figures::median;
+use crate::rows::{CURVE, Figures, LATENCY, PROGRAMS};
 
 /// The largest allowed value, relative to another library, or absolute.
 #[derive(Clone, Copy)]
