@@ -73,6 +73,7 @@ impl<P: Protocol> Turn<'_, P> {
                         return Poll::Ready(None);
                     }
                     Poll::Ready(None) => batches.close(),
+                    // The last handle is gone, so no sender could fill the batch.
                     Poll::Pending if std::mem::take(&mut self.alone) => batches.close(),
                     Poll::Pending => {
                         let rested = std::mem::take(&mut self.rested);
@@ -80,6 +81,8 @@ impl<P: Protocol> Turn<'_, P> {
                             batches.trim();
                         }
                         if rested && batches.is_open() && ctx.has_notices() {
+                            // A notice waits for the messages that were sent before it, and some
+                            // of them may be in the batch.
                             batches.close();
                         } else if !rested
                             || batches

@@ -62,6 +62,7 @@ impl<P: Protocol> Source<P::Kind, P::Envelope> for Mail<'_, '_, P> {
     }
 
     fn fetch(&mut self) -> Next<P::Kind> {
+        // A long queue of messages that are not ready must not keep other actors waiting.
         if self.left == 0 {
             return Next::Behind;
         }

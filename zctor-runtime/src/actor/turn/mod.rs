@@ -116,6 +116,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
         if const { collects::<P, S>() }
             && let Some(mut batches) = self.batches.take()
         {
+            // The batches are taken out of `self` for this call, which borrows both mutably.
             let next = self.next_batched(batches.all(), state, ctx);
             self.batches = Some(batches);
             match ready!(next) {
@@ -139,6 +140,8 @@ impl<'a, P: Protocol> Turn<'a, P> {
         if !const { takes_singles::<P, S>() } || !self.rested {
             return false;
         }
+        // If any check fails, the loop calls `next`, whose slow path yields, acts on the flags, or
+        // stops an actor without handles.
         self.rested = self.left > 0
             && has_only_mail(ctx)
             && self.inbox.rest_after_single()
@@ -206,15 +209,18 @@ fn has_only_mail<P: Protocol>(ctx: &Context<P>) -> bool {
 fn must_end<P: Protocol, S: Behavior<P>>(state: &S, cell: &Cell<P>) -> Poll<bool> {
     if cell.is_over() {
         // A kill has woken the task, which ends the incarnation in its next poll.
-        return match cell.is_killed() {
-            true => Poll::Pending,
-            false => Poll::Ready(true),
+        return if cell.is_killed() {
+            Poll::Pending
+        } else {
+            Poll::Ready(true)
         };
     }
     let on_hold = cell.serve_inspection(&|text| state.inspect(text));
-    match on_hold && cell.is_held() && !cell.mailbox.is_closed() {
-        true => Poll::Pending,
-        false => Poll::Ready(false),
+    // A pause ends with a stop or with the last handle, or the actor could never exit.
+    if on_hold && cell.is_held() && !cell.mailbox.is_closed() {
+        Poll::Pending
+    } else {
+        Poll::Ready(false)
     }
 }
 

@@ -91,6 +91,8 @@ impl<P: Protocol> Turn<'_, P> {
                     continue;
                 }
                 if self.collecting {
+                    // The handler of the open batch may make a new handle too, so the mailbox stays
+                    // open until `next_batched` has handed the batch over.
                     self.alone = true;
                     return Poll::Pending;
                 }
@@ -107,6 +109,7 @@ impl<P: Protocol> Turn<'_, P> {
                 self.rested = true;
                 return Poll::Pending;
             }
+            // The mailbox was just closed, or a message arrived before the actor could go idle.
         }
     }
 
