@@ -34,27 +34,52 @@ use crate::{Config, Node};
 /// [`ClusterError::InvalidName`]. After this node has left, calls fail with
 /// [`ClusterError::Closed`].
 ///
+/// # Examples
+///
+/// Two nodes, which would normally be two processes. The examples of the methods use the same
+/// `Counter`, and the same nodes `a` and `b`.
+///
 /// ```
 /// use zctor::prelude::*;
 /// use zctor_cluster::link::Direct;
 /// use zctor_cluster::{Cluster, Config};
 ///
 /// #[actor(remote)]
-/// enum Oracle { #[reply(u32)] Answer }
-/// struct Deep;
+/// enum Counter {
+///     Add(u64),
+///     #[reply(u64)]
+///     Get,
+/// }
+///
+/// struct CounterState(u64);
+///
 /// #[handlers]
-/// impl OracleActor for Deep { fn answer(&self) -> u32 { 42 } }
+/// impl CounterActor for CounterState {
+///     fn add(&mut self, amount: u64) {
+///         self.0 += amount;
+///     }
 ///
-/// # fn main() -> zctor::Result<()> {
-/// let (first, second) = (System::new()?, System::new()?);
+///     fn get(&self) -> u64 {
+///         self.0
+///     }
+/// }
+///
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> zctor::Result<()> {
+/// let (system_a, system_b) = (System::new()?, System::new()?);
 /// let config = |name| Config::new(name, Direct::new("127.0.0.1:0"));
-/// let a = Cluster::join(&first, config("a")).wait()?;
-/// let b = Cluster::join(&second, config("b").seed(a.address())).wait()?;
+/// let a = Cluster::join(&system_a, config("a")).await?;
+/// let b = Cluster::join(&system_b, config("b").seed(a.address())).await?;
 ///
-/// a.register("oracle", &Oracle::spawn(&first, Deep))?;
-/// let oracle: OracleHandle = b.lookup::<Oracle>("oracle").wait()?;
-/// assert_eq!(oracle.answer().wait()?, 42);
-/// # Ok(()) }
+/// // On node a:
+/// a.register("visits", &Counter::spawn(&system_a, CounterState(0)))?;
+///
+/// // On node b, the handle has the same type as a local handle:
+/// let visits: CounterHandle = b.lookup::<Counter>("visits").await?;
+/// visits.add(1)?;
+/// assert_eq!(visits.get().await?, 1);
+/// # system_b.shutdown().await?;
+/// # system_a.shutdown().await }
 /// ```
 #[derive(Clone)]
 pub struct Cluster {
@@ -72,6 +97,35 @@ impl Cluster {
     /// # Errors
     ///
     /// Returns [`ClusterError::Join`], which holds the reason.
+    ///
+    /// # Examples
+    ///
+    /// Port 0 selects a free port. In production, give each node a known port, and
+    /// [`tls`](crate::link::Direct::tls).
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    /// use zctor_cluster::link::Direct;
+    /// use zctor_cluster::{Cluster, Config};
+    ///
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
+    /// // The first node has no seed, so it starts a new cluster.
+    /// let system_a = System::new()?;
+    /// let a = Cluster::join(&system_a, Config::new("a", Direct::new("127.0.0.1:0"))).await?;
+    ///
+    /// let system_b = System::new()?;
+    /// let config = Config::new("b", Direct::new("127.0.0.1:0"))
+    ///     .seed(a.address())
+    ///     .leave_at_shutdown();
+    /// let b = Cluster::join(&system_b, config).await?;
+    ///
+    /// let node = b.wait_for_node("a").await?;
+    /// assert_eq!(b.nodes(), [node]);
+    /// # system_b.shutdown().await?;
+    /// # system_a.shutdown().await }
+    /// ```
+    #[doc(alias = "connect")]
     pub fn join(system: &System, config: Config) -> Pending<Cluster> {
         let call = format!("joining as the node `{}`", plain(&config.name));
         let limits = Limits {
@@ -101,6 +155,25 @@ impl Cluster {
     ///
     /// With [`Config::leave_at_shutdown`], the system's shutdown calls this method for you, after
     /// the actors have stopped.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use zctor::prelude::*;
+    /// # use zctor_cluster::link::Direct;
+    /// # use zctor_cluster::{Cluster, Config};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
+    /// # let (system_a, system_b) = (System::new()?, System::new()?);
+    /// # let config = |name| Config::new(name, Direct::new("127.0.0.1:0"));
+    /// # let a = Cluster::join(&system_a, config("a")).await?;
+    /// # let b = Cluster::join(&system_b, config("b").seed(a.address())).await?;
+    /// b.leave().await?;
+    /// let result = b.wait_for_node("a").await;
+    /// assert!(matches!(result, Err(zctor_cluster::ClusterError::Closed { .. })));
+    /// # system_b.shutdown().await?;
+    /// # system_a.shutdown().await }
+    /// ```
     pub fn leave(&self) -> Pending<()> {
         self.call("leaving".to_owned(), |cluster| async move {
             cluster.driver.leave().await;
@@ -155,6 +228,8 @@ impl Cluster {
     }
 
     /// Waits until a node of this name can be reached.
+    ///
+    /// [`join`](Cluster::join) has an example.
     pub fn wait_for_node(&self, name: &str) -> Pending<Node> {
         let name = name.to_owned();
         self.call(
@@ -171,7 +246,8 @@ impl Cluster {
     /// Returns the node to which a handle sends its messages. For a local actor, that is this node.
     #[must_use]
     pub fn node_of<P: Remote>(&self, actor: &Handle<P>) -> Node {
-        RemoteActor::of(&Actor::of(actor)).map_or_else(|| self.node(), |it| it.peer.node.clone())
+        RemoteActor::of(&Actor::of(actor))
+            .map_or_else(|| self.node(), |remote| remote.peer.node.clone())
     }
 
     /// Sends all cluster events to an actor until the actor exits permanently, beginning with
@@ -179,12 +255,54 @@ impl Cluster {
     ///
     /// The subscription does not keep the actor alive. If a full mailbox refuses an event, the
     /// event is dropped and counted in the actor's `dropped()`.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use zctor::prelude::*;
+    /// # use zctor_cluster::link::Direct;
+    /// # use zctor_cluster::{Cluster, Config};
+    /// use tokio::sync::mpsc;
+    /// use zctor_cluster::ClusterEvent;
+    ///
+    /// #[actor]
+    /// enum Watcher {
+    ///     Changed(ClusterEvent),
+    /// }
+    ///
+    /// struct WatcherState(mpsc::UnboundedSender<String>);
+    ///
+    /// #[handlers]
+    /// impl WatcherActor for WatcherState {
+    ///     fn changed(&mut self, event: ClusterEvent) {
+    ///         if let ClusterEvent::Joined { node, .. } = event {
+    ///             self.0.send(node.name().to_owned()).ok();
+    ///         }
+    ///     }
+    /// }
+    ///
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
+    /// # let (system_a, system_b) = (System::new()?, System::new()?);
+    /// # let config = |name| Config::new(name, Direct::new("127.0.0.1:0"));
+    /// # let a = Cluster::join(&system_a, config("a")).await?;
+    /// # let b = Cluster::join(&system_b, config("b").seed(a.address())).await?;
+    /// let (sender, mut joined) = mpsc::unbounded_channel();
+    /// let watcher = Watcher::spawn(&system_a, WatcherState(sender));
+    /// a.subscribe(watcher.recipient(Watcher::Changed));
+    /// assert_eq!(joined.recv().await.as_deref(), Some("b"));
+    /// # system_b.shutdown().await?;
+    /// # system_a.shutdown().await }
+    /// ```
+    #[doc(alias = "membership")]
     pub fn subscribe(&self, to: Recipient<ClusterEvent>) {
         self.directory.host.events.subscribe(&to);
     }
 
     /// Publishes an actor under a name, so that all nodes can look it up. The name keeps the actor
     /// alive, and becomes free when the actor has exited permanently.
+    ///
+    /// [`lookup`](Cluster::lookup) has an example.
     ///
     /// A name is not a lock. If two nodes register a name at the same time, or during a network
     /// partition, both keep the name and get [`ClusterEvent::NameConflict`].
@@ -214,6 +332,42 @@ impl Cluster {
     /// Returns [`ClusterError::NotFound`] if no node has the name, [`ClusterError::WrongProtocol`]
     /// if the actor has another enum than `P`, and [`ClusterError::Mismatch`] if it has an
     /// incompatible version of `P`.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use zctor::prelude::*;
+    /// # use zctor_cluster::link::Direct;
+    /// # use zctor_cluster::{Cluster, Config};
+    /// use std::time::Duration;
+    /// use zctor_cluster::ClusterError;
+    ///
+    /// # #[actor(remote)] enum Counter { Add(u64), #[reply(u64)] Get }
+    /// # struct CounterState(u64);
+    /// # #[handlers] impl CounterActor for CounterState {
+    /// #     fn add(&mut self, amount: u64) { self.0 += amount }
+    /// #     fn get(&self) -> u64 { self.0 }
+    /// # }
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
+    /// # let (system_a, system_b) = (System::new()?, System::new()?);
+    /// # let config = |name| Config::new(name, Direct::new("127.0.0.1:0"));
+    /// # let a = Cluster::join(&system_a, config("a")).await?;
+    /// # let b = Cluster::join(&system_b, config("b").seed(a.address())).await?;
+    /// a.register("visits", &Counter::spawn(&system_a, CounterState(7)))?;
+    ///
+    /// let visits = b.lookup::<Counter>("visits").timeout(Duration::from_secs(30)).await?;
+    /// assert_eq!(visits.get().await?, 7);
+    /// assert_eq!(b.node_of(&visits).name(), "a");
+    ///
+    /// // To wait until a node registers the name, use `wait_for`.
+    /// let missing = b.lookup::<Counter>("orders").await;
+    /// assert!(matches!(missing, Err(ClusterError::NotFound { .. })));
+    /// # system_b.shutdown().await?;
+    /// # system_a.shutdown().await }
+    /// ```
+    #[doc(alias = "whereis")]
+    #[doc(alias = "discover")]
     pub fn lookup<P: Remote>(&self, name: &str) -> Pending<P::Handle> {
         let name = name.to_owned();
         self.call(format!("the lookup of {name:?}"), |cluster| async move {
@@ -247,6 +401,8 @@ impl Cluster {
     /// Adds a local actor to a group. The group keeps the actor alive until the actor leaves the
     /// group or exits.
     ///
+    /// [`members`](Cluster::members) has an example.
+    ///
     /// # Errors
     ///
     /// Returns [`ClusterError::NotLocal`] if the actor belongs to another node or system, and
@@ -274,6 +430,36 @@ impl Cluster {
     ///
     /// Returns [`ClusterError::WrongProtocol`] if a member has another enum than `P`, and
     /// [`ClusterError::Mismatch`] if a member has an incompatible version of `P`.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use zctor::prelude::*;
+    /// # use zctor_cluster::link::Direct;
+    /// # use zctor_cluster::{Cluster, Config};
+    /// # #[actor(remote)] enum Counter { Add(u64), #[reply(u64)] Get }
+    /// # struct CounterState(u64);
+    /// # #[handlers] impl CounterActor for CounterState {
+    /// #     fn add(&mut self, amount: u64) { self.0 += amount }
+    /// #     fn get(&self) -> u64 { self.0 }
+    /// # }
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
+    /// # let (system_a, system_b) = (System::new()?, System::new()?);
+    /// # let config = |name| Config::new(name, Direct::new("127.0.0.1:0"));
+    /// # let a = Cluster::join(&system_a, config("a")).await?;
+    /// # let b = Cluster::join(&system_b, config("b").seed(a.address())).await?;
+    /// a.join_group("counters", &Counter::spawn(&system_a, CounterState(1)))?;
+    /// b.join_group("counters", &Counter::spawn(&system_b, CounterState(2)))?;
+    ///
+    /// let mut total = 0;
+    /// for counter in b.members::<Counter>("counters").await? {
+    ///     total += counter.get().await?;
+    /// }
+    /// assert_eq!(total, 3);
+    /// # system_b.shutdown().await?;
+    /// # system_a.shutdown().await }
+    /// ```
     pub fn members<P: Remote>(&self, group: &str) -> Pending<Vec<P::Handle>> {
         let group = group.to_owned();
         self.call(
@@ -286,6 +472,8 @@ impl Cluster {
     }
 
     /// Registers a function by which any node can start actors on this node, under the name `kind`.
+    ///
+    /// [`spawn_on`](Cluster::spawn_on) has an example.
     ///
     /// `spawn` must not block, because it runs on a worker thread. If it panics, the node that
     /// asked for the actor gets an error.
@@ -312,6 +500,36 @@ impl Cluster {
     /// Returns [`ClusterError::UnknownKind`] if the node has not registered the kind, and
     /// [`ClusterError::SpawnFailed`] if the actor does not start. Also fails like
     /// [`lookup_on`](Cluster::lookup_on).
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use zctor::prelude::*;
+    /// # use zctor_cluster::link::Direct;
+    /// # use zctor_cluster::{Cluster, Config};
+    /// # #[actor(remote)] enum Counter { Add(u64), #[reply(u64)] Get }
+    /// # struct CounterState(u64);
+    /// # #[handlers] impl CounterActor for CounterState {
+    /// #     fn add(&mut self, amount: u64) { self.0 += amount }
+    /// #     fn get(&self) -> u64 { self.0 }
+    /// # }
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
+    /// # let (system_a, system_b) = (System::new()?, System::new()?);
+    /// # let config = |name| Config::new(name, Direct::new("127.0.0.1:0"));
+    /// # let a = Cluster::join(&system_a, config("a")).await?;
+    /// # let b = Cluster::join(&system_b, config("b").seed(a.address())).await?;
+    /// a.register_kind::<Counter, u64>("counter", |system, start| {
+    ///     Counter::spawn(system, CounterState(start))
+    /// })?;
+    ///
+    /// let counter = b.spawn_on::<Counter>("a", "counter", 10_u64).await?;
+    /// assert_eq!(counter.get().await?, 10);
+    /// assert_eq!(b.node_of(&counter).name(), "a");
+    /// # system_b.shutdown().await?;
+    /// # system_a.shutdown().await }
+    /// ```
+    #[doc(alias = "remote_spawn")]
     pub fn spawn_on<P: Remote>(
         &self,
         node: &str,

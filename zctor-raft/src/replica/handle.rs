@@ -22,11 +22,67 @@ use crate::typed::Replicated;
 ///
 /// Cloning is cheap. The replica runs until you call [`stop`](Replica::stop), it fails, or its node
 /// leaves, even if you drop every `Replica`. A shutdown of the system stops the replica after the
-/// actors, in the same way as `stop`. zctor's `docs/replication-operations.md` has examples.
+/// actors, in the same way as `stop`. zctor's `docs/replication-operations.md` explains how
+/// to operate a group.
 ///
 /// You can change the members and the leader from any member, and under load. A change needs a
 /// majority, and is retried until [`Config::change_timeout`] expires. After
 /// [`ReplicaError::Timeout`] the change may be partly done, so repeat the call to finish it.
+///
+/// # Examples
+///
+/// A group of one voter, with its log in memory. In production, list three voters and use
+/// [`Storage::directory`](crate::Storage::directory). The examples of the methods continue from
+/// this `replica`.
+///
+/// ```
+/// use zctor::prelude::*;
+/// use zctor_cluster::{Cluster, link::Direct};
+/// use zctor_raft::{Config, Role, Storage};
+///
+/// #[actor(replicated)]
+/// enum Counter {
+///     Add(u64),
+///     #[reply(u64)]
+///     Get,
+/// }
+///
+/// #[derive(serde::Serialize, serde::Deserialize)]
+/// struct CounterState(u64);
+///
+/// #[handlers]
+/// impl CounterActor for CounterState {
+///     fn add(&mut self, amount: u64) {
+///         self.0 += amount;
+///     }
+///
+///     fn get(&self) -> u64 {
+///         self.0
+///     }
+/// }
+///
+/// # fn main() -> zctor::Result<()> { tokio::runtime::Runtime::new()?.block_on(async {
+/// let system = System::new()?;
+/// let node = zctor_cluster::Config::new("a", Direct::new("127.0.0.1:0"));
+/// let cluster = Cluster::join(&system, node).await?;
+///
+/// let config = Config::new(["a"], Storage::memory());
+/// let replica = Counter::replicate(&cluster, "visits", config, CounterState(0)).await?;
+///
+/// // The handle calls the actor, and the replica operates the group.
+/// let visits: CounterHandle = replica.handle();
+/// visits.add(1)?;
+/// assert_eq!(visits.get().await?, 1);
+///
+/// let status = replica.status();
+/// assert_eq!(status.role, Role::Leader);
+/// assert_eq!(status.voters, ["a"]);
+///
+/// replica.stop().await?;
+/// assert_eq!(replica.status().role, Role::Stopped);
+/// # system.shutdown().await }) }
+/// ```
+#[doc(alias = "RaftNode")]
 pub struct Replica<P: Replicated> {
     handle: P::Handle,
     control: Control,
@@ -85,11 +141,51 @@ impl<P: Replicated> Replica<P> {
     ///
     /// Returns [`ReplicaError::Refused`] if the node has the data of another group, is already a
     /// member with different storage, or would be the 33rd member.
+    ///
+    /// # Examples
+    ///
+    /// Add the node `b`, and give it a vote:
+    ///
+    /// ```
+    /// # use zctor::prelude::*;
+    /// # use zctor_cluster::{Cluster, link::Direct};
+    /// # use zctor_raft::{Config, Storage};
+    /// # #[actor(replicated)] enum Counter { Add(u64), #[reply(u64)] Get }
+    /// # #[derive(serde::Serialize, serde::Deserialize)] struct CounterState(u64);
+    /// # #[handlers] impl CounterActor for CounterState {
+    /// #     fn add(&mut self, amount: u64) { self.0 += amount }
+    /// #     fn get(&self) -> u64 { self.0 }
+    /// # }
+    /// # fn main() -> zctor::Result<()> { tokio::runtime::Runtime::new()?.block_on(async {
+    /// # let system = System::new()?;
+    /// # let node = zctor_cluster::Config::new("a", Direct::new("127.0.0.1:0"));
+    /// # let cluster = Cluster::join(&system, node).await?;
+    /// # let config = Config::new(["a"], Storage::memory());
+    /// # let replica = Counter::replicate(&cluster, "visits", config, CounterState(0)).await?;
+    /// # let system_b = System::new()?;
+    /// # let node = zctor_cluster::Config::new("b", Direct::new("127.0.0.1:0"));
+    /// # let cluster_b = Cluster::join(&system_b, node.seed(cluster.address())).await?;
+    /// // On node b. The group's state replaces the state that is passed here.
+    /// let config = Config::join(Storage::memory());
+    /// Counter::replicate(&cluster_b, "visits", config, CounterState(0)).await?;
+    ///
+    /// // On any member:
+    /// replica.add_learner("b").await?;
+    /// replica.promote("b").await?;
+    /// assert_eq!(replica.status().voters, ["a", "b"]);
+    /// # replica.remove("b").await?;
+    /// # system_b.shutdown().await?;
+    /// # system.shutdown().await }) }
+    /// ```
+    #[doc(alias = "add_member")]
+    #[doc(alias = "add_node")]
     pub fn add_learner(&self, node: &str) -> Pending<()> {
         self.control.change(Change::AddLearner(node.to_owned()))
     }
 
     /// Makes a learner a voter, as soon as it has caught up.
+    ///
+    /// [`add_learner`](Replica::add_learner) has an example.
     ///
     /// # Errors
     ///
@@ -152,6 +248,39 @@ impl<P: Replicated> Replica<P> {
     /// Returns [`ReplicaError::Timeout`] if no leader confirms within [`Config::change_timeout`]
     /// that this replica is up to date. Also fails like [`snapshot`](Replica::snapshot). After an
     /// error, an earlier file at `path` is kept.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use zctor::prelude::*;
+    /// # use zctor_cluster::{Cluster, link::Direct};
+    /// # use zctor_raft::{Config, Storage};
+    /// # #[actor(replicated)] enum Counter { Add(u64), #[reply(u64)] Get }
+    /// # #[derive(serde::Serialize, serde::Deserialize)] struct CounterState(u64);
+    /// # #[handlers] impl CounterActor for CounterState {
+    /// #     fn add(&mut self, amount: u64) { self.0 += amount }
+    /// #     fn get(&self) -> u64 { self.0 }
+    /// # }
+    /// # fn main() -> zctor::Result<()> { tokio::runtime::Runtime::new()?.block_on(async {
+    /// # let system = System::new()?;
+    /// # let node = zctor_cluster::Config::new("a", Direct::new("127.0.0.1:0"));
+    /// # let cluster = Cluster::join(&system, node).await?;
+    /// # let config = Config::new(["a"], Storage::memory());
+    /// # let replica = Counter::replicate(&cluster, "visits", config, CounterState(0)).await?;
+    /// # let path = std::env::temp_dir().join(format!("visits-{}.backup", std::process::id()));
+    /// let visits = replica.handle();
+    /// visits.add(5)?;
+    /// assert_eq!(visits.get().await?, 5);
+    /// replica.backup(&path).await?;
+    /// replica.stop().await?;
+    ///
+    /// // A new group, with empty storage, starts from the backup.
+    /// let config = Config::new(["a"], Storage::memory()).restore(&path);
+    /// let restored = Counter::replicate(&cluster, "visits", config, CounterState(0)).await?;
+    /// assert_eq!(restored.handle().get().await?, 5);
+    /// # std::fs::remove_file(&path)?;
+    /// # system.shutdown().await }) }
+    /// ```
     pub fn backup(&self, path: impl Into<PathBuf>) -> Pending<u64> {
         self.control.backup(path.into())
     }
@@ -262,8 +391,12 @@ impl Control {
     fn stopped(&self) -> Pending<()> {
         let mut end = self.running.end.clone();
         Pending::new(self.cluster.system(), async move {
+            // Waits for the sender to be dropped, not for its value: the caller may reopen the
+            // storage as soon as this returns.
             while end.changed().await.is_ok() {}
-            end.borrow_watched().clone().map_or(Ok(()), |it| it.reason)
+            end.borrow_watched()
+                .clone()
+                .map_or(Ok(()), |end| end.reason)
         })
     }
 

@@ -27,25 +27,46 @@ use crate::util::lock::lock;
 /// handle is dropped, the actor handles its queued messages and stops, unless a name, a parent or
 /// [`detach`](Handle::detach) keeps it alive.
 ///
+/// # Examples
+///
+/// Give each task a clone of the handle. No `Arc` or `Mutex` is needed:
+///
 /// ```
 /// use zctor::prelude::*;
 ///
 /// #[actor]
-/// enum Lamp { Dim(u8), #[reply(u8)] Level }
-/// struct Bulb(u8);
-/// #[handlers]
-/// impl LampActor for Bulb {
-///     fn dim(&mut self, value: u8) { self.0 = value }
-///     fn level(&self) -> u8 { self.0 }
+/// enum Counter {
+///     Add(u64),
+///     #[reply(u64)]
+///     Get,
 /// }
-/// # fn main() -> zctor::Result<()> {
+///
+/// struct CounterState(u64);
+///
+/// #[handlers]
+/// impl CounterActor for CounterState {
+///     fn add(&mut self, amount: u64) {
+///         self.0 += amount;
+///     }
+///
+///     fn get(&self) -> u64 {
+///         self.0
+///     }
+/// }
+///
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let lamp = Lamp::spawn(&system, Bulb(0));
-/// let same = lamp.clone();
-/// assert_eq!(lamp, same);
-/// same.tell(Lamp::Dim(7))?;
-/// assert_eq!(lamp.level().wait()?, 7);
-/// # system.shutdown().wait() }
+/// let counter: CounterHandle = Counter::spawn(&system, CounterState(0));
+///
+/// let clone = counter.clone();
+/// assert_eq!(clone, counter);
+/// tokio::spawn(async move { clone.add(5) }).await??;
+///
+/// // `get` is generated from the enum. `is_alive` is a method of `Handle`.
+/// assert_eq!(counter.get().await?, 5);
+/// assert!(counter.is_alive());
+/// # system.shutdown().await }
 /// ```
 #[doc(alias = "ActorRef")]
 #[doc(alias = "Addr")]
@@ -86,16 +107,24 @@ impl<P: Protocol> Handle<P> {
     /// If the actor has exited or is stopping, or its mailbox is full and the overflow policy does
     /// not drop messages. The error contains the message.
     ///
+    /// # Examples
+    ///
     /// ```
     /// # use zctor::prelude::*;
-    /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
-    /// # fn main() -> zctor::Result<()> {
+    /// # #[actor] enum Counter { Add(u64), #[reply(u64)] Get }
+    /// # struct CounterState(u64);
+    /// # #[handlers] impl CounterActor for CounterState {
+    /// #     fn add(&mut self, amount: u64) { self.0 += amount }
+    /// #     fn get(&self) -> u64 { self.0 }
+    /// # }
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamp = Lamp::spawn(&system, Bulb);
-    /// lamp.tell(Lamp::On)?;
-    /// # system.shutdown().wait() }
+    /// let counter = Counter::spawn(&system, CounterState(0));
+    /// counter.tell(Counter::Add(2))?;
+    /// counter.add(3)?; // the generated method does the same
+    /// assert_eq!(counter.get().await?, 5);
+    /// # system.shutdown().await }
     /// ```
     #[doc(alias = "send")]
     #[doc(alias = "cast")]
@@ -111,6 +140,30 @@ impl<P: Protocol> Handle<P> {
     /// The call has no effect on an actor that is waiting for its supervisor to restart it. An
     /// actor that has not started yet starts, handles the messages that were queued before the
     /// call, and stops.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use zctor::prelude::*;
+    /// # #[actor] enum Counter { Add(u64), #[reply(u64)] Get }
+    /// # struct CounterState(u64);
+    /// # #[handlers] impl CounterActor for CounterState {
+    /// #     fn add(&mut self, amount: u64) { self.0 += amount }
+    /// #     fn get(&self) -> u64 { self.0 }
+    /// # }
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
+    /// # let system = System::new()?;
+    /// let counter = Counter::spawn(&system, CounterState(0));
+    /// counter.add(5)?; // queued before the stop, so it is handled
+    /// counter.stop();
+    /// assert!(counter.add(1).is_err());
+    ///
+    /// let reason = counter.stopped().await;
+    /// assert!(matches!(reason, zctor::ExitReason::Normal));
+    /// assert_eq!(counter.dropped(), 0);
+    /// # system.shutdown().await }
+    /// ```
     pub fn stop(&self) {
         if !self.cell.is_paused() && !self.cell.command_remote(Command::Stop) {
             self.cell.any().stop();
@@ -131,6 +184,44 @@ impl<P: Protocol> Handle<P> {
     /// instead.
     ///
     /// The call has no effect on an actor that is waiting for its supervisor to restart it.
+    ///
+    /// # Examples
+    ///
+    /// Kill an actor that does not stop in time:
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor]
+    /// enum Download {
+    ///     Fetch,
+    /// }
+    ///
+    /// struct DownloadState;
+    ///
+    /// #[handlers]
+    /// impl DownloadActor for DownloadState {
+    ///     async fn fetch(&mut self) {
+    ///         std::future::pending::<()>().await; // a server that never answers
+    ///     }
+    /// }
+    ///
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
+    /// # let system = System::new()?;
+    /// let download = Download::spawn(&system, DownloadState);
+    /// download.started().await?;
+    /// download.fetch()?;
+    ///
+    /// download.stop();
+    /// let timeout = Duration::from_millis(10);
+    /// if tokio::time::timeout(timeout, download.stopped()).await.is_err() {
+    ///     download.kill();
+    /// }
+    /// assert!(matches!(download.stopped().await, zctor::ExitReason::Killed));
+    /// # system.shutdown().await }
+    /// ```
     pub fn kill(&self) {
         if !self.cell.is_paused() && !self.cell.command_remote(Command::Kill) {
             self.cell.any().kill();
@@ -168,6 +259,8 @@ impl<P: Protocol> Handle<P> {
     /// The number can be too high: it may include the current message, and already handled messages
     /// that the actor fetched together with the current one (at most 128 with a `lock_free`
     /// mailbox).
+    #[doc(alias = "len")]
+    #[doc(alias = "mailbox_size")]
     #[must_use]
     pub fn queued(&self) -> usize {
         self.cell.queued()
@@ -207,11 +300,11 @@ impl<P: Protocol> Handle<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamp = Lamp::spawn(&system, Bulb);
+    /// let lamp = Lamp::spawn(&system, LampState);
     /// let same = lamp.clone();
     /// assert_eq!(lamp.holders(), 2);
     /// drop(same);
@@ -232,6 +325,8 @@ impl<P: Protocol> Handle<P> {
     }
 
     /// Waits until `on_start` has returned.
+    ///
+    /// [`kill`](Handle::kill) has an example.
     pub fn started(&self) -> Started<P> {
         Started::new(Arc::clone(&self.cell))
     }
@@ -239,6 +334,9 @@ impl<P: Protocol> Handle<P> {
     /// Waits until the actor has exited permanently, so a restart does not count. By then `on_stop`
     /// has run if the exit was orderly, the actor's name is free, and each of its messages has been
     /// handled or dropped. The future does not keep the actor alive.
+    ///
+    /// [`stop`](Handle::stop) has an example.
+    #[doc(alias = "join")]
     pub fn stopped(&self) -> Stopped<P> {
         Stopped::new(Arc::clone(&self.cell))
     }
@@ -262,13 +360,13 @@ impl<P: Protocol> Handle<P> {
     ///     #[breaker(failures = 3)]
     ///     Answer,
     /// }
-    /// struct Deep;
+    /// struct OracleState;
     /// #[handlers]
-    /// impl OracleActor for Deep { fn answer(&self) -> u32 { 42 } }
+    /// impl OracleActor for OracleState { fn answer(&self) -> u32 { 42 } }
     ///
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
-    /// let oracle = Oracle::spawn(&system, Deep);
+    /// let oracle = Oracle::spawn(&system, OracleState);
     /// let breaker = oracle.breaker(OracleKind::Answer).expect("it has one");
     /// breaker.force_open();
     /// assert!(oracle.answer().wait().unwrap_err().is_circuit_open());
@@ -290,6 +388,8 @@ impl<P: Protocol> Handle<P> {
     }
 
     /// Returns a handle that does not keep the actor alive.
+    ///
+    /// [`WeakHandle`] has an example.
     #[must_use]
     pub fn downgrade(&self) -> WeakHandle<P> {
         WeakHandle {
@@ -336,15 +436,17 @@ impl System {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamp = Lamp::builder(Bulb).name("hall").spawn(&system)?;
+    /// let lamp = Lamp::builder(LampState).name("hall").spawn(&system)?;
     /// assert_eq!(system.whereis::<Lamp>("hall"), Some(lamp));
     /// assert_eq!(system.whereis::<Lamp>("attic"), None);
     /// # system.shutdown().wait() }
     /// ```
+    #[doc(alias = "lookup")]
+    #[doc(alias = "registry")]
     #[must_use]
     pub fn whereis<P: Protocol>(&self, name: &str) -> Option<P::Handle>
     where
@@ -393,11 +495,11 @@ impl<P: Protocol> fmt::Debug for Handle<P> {
 /// ```
 /// # use zctor::prelude::*;
 /// # #[actor] enum Lamp { On }
-/// # struct Bulb;
-/// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+/// # struct LampState;
+/// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// let lamp = Lamp::spawn(&system, Bulb);
+/// let lamp = Lamp::spawn(&system, LampState);
 /// let weak = lamp.downgrade();
 /// assert_eq!(weak.upgrade().as_ref(), Some(&lamp));
 /// drop(lamp);
