@@ -20,6 +20,8 @@ use crate::session::limits::{self, FAILURE_TIMEOUTS, MAX_MESSAGE, MAX_PEERS, MAX
 ///     .seed("127.0.0.1:7400")
 ///     .failure_timeout(Duration::from_secs(2));
 /// ```
+#[doc(alias = "ClusterConfig")]
+#[doc(alias = "NodeConfig")]
 #[derive(Clone, Debug)]
 #[must_use]
 pub struct Config {
@@ -154,7 +156,11 @@ impl Config {
     pub(crate) fn check(&self) -> Result<(), String> {
         Err(if !limits::is_name(&self.name) {
             format!("a name must have 1 to {MAX_TEXT} ASCII letters, digits, `-`, `_` and `.`")
-        } else if let Some(name) = self.cluster_name.as_ref().filter(|it| !limits::is_name(it)) {
+        } else if let Some(name) = self
+            .cluster_name
+            .as_ref()
+            .filter(|name| !limits::is_name(name))
+        {
             let name = plain(name);
             format!(
                 "cluster_name `{name}` must have 1 to {MAX_TEXT} ASCII letters, digits, `-`, `_` and `.`"

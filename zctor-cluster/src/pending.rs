@@ -16,6 +16,7 @@ use crate::error::ClusterError;
 ///
 /// Dropping the future does not cancel a request that was already sent. The other node still
 /// executes the request, and any handles in its reply are dropped.
+#[doc(alias = "ClusterFuture")]
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
 pub struct Pending<T, E = ClusterError> {
     future: Pin<Box<dyn Future<Output = Result<T, E>> + Send>>,

@@ -4,8 +4,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-/// One incarnation of a node, from its join until it leaves or is declared dead. A `Node` is
-/// displayed as its name, and sorts by its name first.
+/// A member of a cluster: one incarnation of a node, from its join until it leaves or is declared
+/// dead. A `Node` is displayed as its name, and sorts by its name first.
+#[doc(alias = "Member")]
+#[doc(alias = "Peer")]
+#[doc(alias = "NodeId")]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Node {
     name: Arc<str>,

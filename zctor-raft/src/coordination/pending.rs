@@ -13,6 +13,7 @@ use super::LeaseError;
 /// # Cancel safety
 ///
 /// If it is dropped, a lease that the call has acquired is released.
+#[doc(alias = "LeaseFuture")]
 pub type Pending<T> = zctor_cluster::Pending<T, LeaseError>;
 
 impl CallError for LeaseError {

@@ -22,6 +22,8 @@ const MIN_MESSAGE_LIMIT: usize = 64 << 10;
 /// let config = Config::new(["a", "b", "c"], Storage::directory("data/ledger"))
 ///     .election_timeout(Duration::from_secs(2));
 /// ```
+#[doc(alias = "RaftConfig")]
+#[doc(alias = "ReplicaConfig")]
 #[derive(Debug, Clone)]
 #[must_use]
 pub struct Config {
@@ -44,7 +46,9 @@ impl Config {
     /// The group begins when all first voters have started with the same list. From then on the log
     /// records the members, and a majority is enough.
     pub fn new(voters: impl IntoIterator<Item = impl AsRef<str>>, storage: Storage) -> Config {
-        let voters = voters.into_iter().map(|it| it.as_ref().trim().to_owned());
+        let voters = voters
+            .into_iter()
+            .map(|voter| voter.as_ref().trim().to_owned());
         Config {
             voters: Some(voters.take(MAX_MEMBERS + 1).collect()),
             ..Config::join(storage)
@@ -183,7 +187,7 @@ fn check_voters(voters: &[String], node: &str) -> Result<(), String> {
             return Err(format!("the voter {voter:?} is listed twice"));
         }
     }
-    if !voters.iter().any(|it| it == node) {
+    if !voters.iter().any(|voter| voter == node) {
         return Err(format!(
             "this node, {node:?}, is not among the voters {voters:?}: use `Config::join` for a \
              later member, or `connect` for a client"

@@ -13,6 +13,7 @@ use super::ReplicaError;
 /// # Cancel safety
 ///
 /// If it is dropped, a start is undone. Any other call that has begun may still take effect.
+#[doc(alias = "ReplicaFuture")]
 pub type Pending<T> = zctor_cluster::Pending<T, ReplicaError>;
 
 impl CallError for ReplicaError {

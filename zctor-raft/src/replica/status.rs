@@ -9,7 +9,9 @@ use crate::types::{LogId, MemberId, StoredMembership, Types};
 
 pub(super) type Metrics = RaftMetrics<Types>;
 
-/// The role of a replica in its group.
+/// The Raft role of a replica in its group, such as leader or follower.
+#[doc(alias = "RaftState")]
+#[doc(alias = "ServerState")]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize)]
 #[non_exhaustive]
 pub enum Role {

@@ -6,8 +6,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zctor_cluster::__private::{decode_stored, encode_value};
 
-/// A state that can be saved and loaded. Every type that is `Serialize + DeserializeOwned`
-/// implements this trait.
+/// The state of a replicated actor, which can be saved as a Raft snapshot and loaded again. Every
+/// type that is `Serialize + DeserializeOwned` implements this trait.
 ///
 /// A serde state is encoded in memory while commands wait. For a large state, implement this trait
 /// instead of serde's traits, with a cheap [`fork`](Snapshot::fork). The state is then streamed to
@@ -48,6 +48,8 @@ use zctor_cluster::__private::{decode_stored, encode_value};
 /// assert_eq!(Pages::load(&mut &bytes[..])?, pages);
 /// # Ok::<(), io::Error>(())
 /// ```
+#[doc(alias = "Persist")]
+#[doc(alias = "SaveState")]
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be the state of a replicated actor",
     label = "replicas must be able to save and load this state",

@@ -265,6 +265,9 @@ impl<P: Protocol> Context<P> {
     /// a stream that was given to [`attach`](Context::attach). The future or stream is dropped soon
     /// afterwards. None of its messages is handled after this call, even if one was already
     /// pending. Returns false if it had already finished or been aborted.
+    ///
+    /// To cancel a timer, use [`cancel`](Context::cancel).
+    #[doc(alias = "cancel")]
     #[doc(alias = "AbortHandle")]
     pub fn abort(&mut self, pipe: PipeKey) -> bool {
         not_replicated!("abort", effect);

@@ -153,6 +153,8 @@ impl<P: Protocol> Context<P> {
     /// only if it is permanent. This corresponds to OTP's exit reason `{shutdown, Term}`. If you
     /// call it several times, the first reason is kept.
     ///
+    /// To shut down all actors, use [`System::shutdown`](crate::System::shutdown).
+    ///
     /// ```
     /// # use zctor::prelude::*;
     /// #[actor] enum Guest { Leave }
@@ -167,6 +169,8 @@ impl<P: Protocol> Context<P> {
     /// assert_eq!(guest.stopped().wait()?.to_string(), "was shut down: it is late");
     /// # system.shutdown().wait() }
     /// ```
+    #[doc(alias = "shutdown")]
+    #[doc(alias = "stop_with_reason")]
     pub fn shut_down(&mut self, reason: impl Into<Arc<str>>) {
         not_replicated!("shut_down", end);
         let (_, own) = self.parts();

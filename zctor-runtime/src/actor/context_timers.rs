@@ -114,6 +114,8 @@ impl<P: Protocol> Context<P> {
     /// Cancels a timer. Its message is not handled after this call, even if it was already pending.
     /// Returns false if the timer had already fired for the last time, or was already cancelled.
     ///
+    /// To cancel a future or a stream, use [`abort`](Context::abort).
+    ///
     /// ```
     /// use std::time::Duration;
     /// use zctor::prelude::*;
@@ -137,6 +139,8 @@ impl<P: Protocol> Context<P> {
     /// # assert!(egg.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }
     /// ```
+    #[doc(alias = "cancel_timer")]
+    #[doc(alias = "abort")]
     pub fn cancel(&mut self, timer: TimerKey) -> bool {
         not_replicated!("cancel", timer);
         self.parts_if_any()

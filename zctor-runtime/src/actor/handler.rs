@@ -117,6 +117,8 @@ impl<F: Future<Output: Output<()>> + Send> Running for Hook<F> {}
 
 /// The return types that a handler with a reply of type `T` may have: `T` itself, or a
 /// `Result<T, E>` whose error converts into [`Failure`] and crashes the actor.
+#[doc(alias = "HandlerResult")]
+#[doc(alias = "IntoReply")]
 #[diagnostic::on_unimplemented(
     message = "the handler returns `{Self}` where `{T}` is expected",
     label = "expected `{T}`, or a `Result` of it",

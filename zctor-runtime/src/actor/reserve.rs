@@ -79,7 +79,7 @@ pub trait Reserve: Spawn {
 
 impl<P: Spawn> Reserve for P {}
 
-/// A reserved actor that is not spawned yet: see [`Reserve::reserve`].
+/// A reservation for an actor that has a handle but is not spawned yet: see [`Reserve::reserve`].
 ///
 /// If the seat is dropped without a spawn, the actor exits: its queued messages are dropped and
 /// counted, and asks get [`AskError::Stopped`](crate::AskError::Stopped).
@@ -98,6 +98,7 @@ impl<P: Spawn> Reserve for P {}
 /// assert!(!lamp.is_alive());
 /// # system.shutdown().wait() }
 /// ```
+#[doc(alias = "Reservation")]
 #[must_use = "dropped without `.spawn(state)`, it ends its actor"]
 pub struct Seat<P: Protocol> {
     handle: Handle<P>,

@@ -21,7 +21,8 @@ struct Refused<S> {
     state: Mutex<S>,
 }
 
-/// The reason why an actor was not spawned.
+/// The kind of a [`SpawnError`]: the reason why an actor was not spawned.
+#[doc(alias = "SpawnErrorKind")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NotSpawned {

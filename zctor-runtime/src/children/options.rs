@@ -59,6 +59,8 @@ impl fmt::Display for Restart {
 }
 
 /// The shutdown timeout of a child: how long it may take to stop before it is killed.
+#[doc(alias = "ShutdownTimeout")]
+#[doc(alias = "shutdown_timeout")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Patience {
     /// The child is killed immediately.

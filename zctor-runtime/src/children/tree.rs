@@ -35,7 +35,8 @@ pub struct Tree {
     pub(crate) root: Node,
 }
 
-/// An actor in a [`Tree`].
+/// One actor in a supervision [`Tree`], printed as one row. It is unrelated to the nodes of a
+/// cluster.
 ///
 /// ```
 /// # use zctor::prelude::*;
@@ -47,6 +48,8 @@ pub struct Tree {
 /// assert_eq!(tree.root().strategy(), Some(zctor::Strategy::OneForAll));
 /// assert_eq!(tree.root().children()[0].name(), Some("hall"));
 /// ```
+#[doc(alias = "TreeNode")]
+#[doc(alias = "SupervisionTree")]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Node {
     pub(crate) name: Option<String>,
@@ -101,10 +104,12 @@ impl Tree {
         let mut root = Node::new(supervisor.core().profile.name);
         root.now = Some(Now {
             id: supervisor.id,
-            state: match supervisor.has_ended() {
-                true => ChildState::Stopped,
-                false if supervisor.is_paused() => ChildState::Restarting,
-                false => ChildState::Running,
+            state: if supervisor.has_ended() {
+                ChildState::Stopped
+            } else if supervisor.is_paused() {
+                ChildState::Restarting
+            } else {
+                ChildState::Running
             },
             incarnation: supervisor.incarnation(),
             restarts: 0,

@@ -333,6 +333,8 @@ fn simulate_until_woken(waker: &ThreadWaker, simulations: &[Rc<dyn Simulation>])
 /// # assert!(matches!(lamp.stopped().wait()?, zctor::ExitReason::Normal));
 /// # system.shutdown().wait() }
 /// ```
+#[doc(alias = "WaitError")]
+#[doc(alias = "BlockOnError")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WaitInHandler(Refusal);
 

@@ -27,7 +27,10 @@ struct Report {
     cause: Contained<Cause>,
 }
 
-/// The code that an actor was running, for example when it crashed.
+/// The location of an actor in its own code: the handler or hook that was running, for example when
+/// the actor crashed.
+#[doc(alias = "Location")]
+#[doc(alias = "CrashSite")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Place {

@@ -58,7 +58,11 @@ pub enum ExitReason {
     NodeLeft(Departure),
 }
 
-/// The loss of the connection to another node: see [`ExitReason::NodeLeft`].
+/// The name of a cluster node that has left or was declared dead, and the reason: see
+/// [`ExitReason::NodeLeft`].
+#[doc(alias = "NodeDown")]
+#[doc(alias = "Disconnect")]
+#[doc(alias = "noconnection")]
 #[derive(Clone, Debug)]
 pub struct Departure(Arc<(String, String)>);
 
@@ -174,7 +178,9 @@ pub enum ShutdownReason {
         /// The supervisor.
         supervisor: ActorLabel,
     },
-    /// The reason that the actor gave: see [`Context::shut_down`](crate::Context::shut_down).
+    /// A custom reason, which the actor passed to
+    /// [`Context::shut_down`](crate::Context::shut_down).
+    #[doc(alias = "Custom")]
     Said(Arc<str>),
 }
 

@@ -39,6 +39,8 @@ use std::time::Duration;
 /// assert_eq!(stats.to_string(), "0 queued, 2 handled, 1 returned");
 /// # system.shutdown().wait() }
 /// ```
+#[doc(alias = "ActorMetrics")]
+#[doc(alias = "ActorStats")]
 #[derive(Clone, Copy, Debug)]
 pub struct Stats {
     pub(crate) queued: u64,

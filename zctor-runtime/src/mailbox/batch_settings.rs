@@ -19,6 +19,8 @@ use std::time::{Duration, Instant};
 /// let plan = Disk::VARIANTS[0].batch().expect("it is batched");
 /// assert_eq!((plan.max(), plan.within()), (500, Duration::from_millis(20)));
 /// ```
+#[doc(alias = "BatchConfig")]
+#[doc(alias = "BatchLimits")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BatchPlan {
     max: usize,

@@ -10,6 +10,8 @@ use crate::memory::pool_store::PoolStore;
 /// An object pool: buffers and payloads return to it when they are dropped, instead of being freed
 /// and allocated again.
 ///
+/// For a pool of actors, see [`ActorPool`](crate::ActorPool).
+///
 /// [`take`](Pool::take) returns an idle object, or makes one if there is none, so it never waits.
 /// The object is in a [`Pooled`], whose drop puts it back. A clone is cheap, and shares the pool.
 /// Dropping the last clone drops the idle objects. Objects in use are then dropped when their
@@ -72,6 +74,8 @@ use crate::memory::pool_store::PoolStore;
 /// an actor, bound its mailbox: `#[actor(mailbox = 64)]`.
 ///
 /// Objects are moved in and out of the pool, so put large ones into a `Box`.
+#[doc(alias = "ObjectPool")]
+#[doc(alias = "BufferPool")]
 pub struct Pool<T>(Arc<CloseOnDrop<T>>);
 
 /// The store as the clones of a pool share it. Objects that are taken share only the store, so that

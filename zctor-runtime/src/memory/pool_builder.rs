@@ -44,7 +44,10 @@ impl<T> Pool<T> {
     }
 }
 
-/// The settings of a [`Pool`]. A setting replaces an earlier one of the same name.
+/// The builder of an object [`Pool`], which reuses buffers. A setting replaces an earlier one of
+/// the same name.
+///
+/// For a pool of actors, see [`ActorPoolBuilder`](crate::ActorPoolBuilder).
 ///
 /// ```
 /// use zctor::Pool;
@@ -60,6 +63,7 @@ impl<T> Pool<T> {
 /// assert_eq!(lines.stats().idle(), 0); // that one has grown too much
 /// # Ok(()) }
 /// ```
+#[doc(alias = "ObjectPoolBuilder")]
 #[must_use = "it does nothing until `.build()`"]
 pub struct PoolBuilder<T> {
     capacity: usize,
@@ -127,7 +131,7 @@ impl<T> fmt::Debug for PoolBuilder<T> {
     }
 }
 
-/// The error of a pool with invalid settings.
+/// The error of an object [`Pool`] with invalid settings. Pools of actors do not use this type.
 ///
 /// ```
 /// use zctor::{Pool, PoolError};
@@ -136,6 +140,7 @@ impl<T> fmt::Debug for PoolBuilder<T> {
 /// assert_eq!(error, PoolError::NoCapacity);
 /// assert_eq!(error.to_string(), "a pool needs a capacity of at least 1");
 /// ```
+#[doc(alias = "ObjectPoolError")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum PoolError {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// The counts of a pool's objects: see [`Pool::stats`](crate::Pool::stats).
+/// The metrics of an object pool, not of a pool of actors: see [`Pool::stats`](crate::Pool::stats).
 ///
 /// All counts are read at the same moment, even while other threads use the pool, so these
 /// equations always hold:
@@ -24,6 +24,7 @@ use std::fmt;
 /// assert_eq!(stats.to_string(), "1 idle, 1 held, 3 taken, 2 made");
 /// # Ok(()) }
 /// ```
+#[doc(alias = "ObjectPoolMetrics")]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PoolStats {
     pub(crate) idle: u64,

@@ -39,6 +39,8 @@ use crate::system::registry::AnyActor;
 /// assert_eq!(level, 3);
 /// # system.shutdown().wait() }
 /// ```
+#[doc(alias = "SendError")]
+#[doc(alias = "TrySendError")]
 pub struct TellError<P>(Box<Inner<P>>);
 
 struct Inner<P> {
@@ -67,7 +69,8 @@ pub(crate) struct Refusal {
     is_discarded: bool,
 }
 
-/// The reason why a tell was not delivered.
+/// The kind of a [`TellError`]: the reason why a tell was not delivered.
+#[doc(alias = "TellErrorKind")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Undelivered {

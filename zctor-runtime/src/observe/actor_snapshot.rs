@@ -60,7 +60,8 @@ pub struct ActorSnapshot {
     pub metrics: Option<ActorMetrics>,
 }
 
-/// The role of an actor in a tree.
+/// The role of an actor in a supervision tree.
+#[doc(alias = "ActorRole")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Role {

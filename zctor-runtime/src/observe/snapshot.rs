@@ -15,10 +15,12 @@ use crate::util::lock::lock;
 /// The deepest level that is indented further, so that the text is linear in the number of actors.
 const MAX_INDENT: usize = 32;
 
-/// The live actors of a system: see [`System::snapshot`].
+/// A list of the live actors of a system, for diagnosis: see [`System::snapshot`].
 ///
 /// It displays as a tree with a line for each actor. Below level 32, a line has the number of its
 /// level instead of more indentation.
+#[doc(alias = "SystemSnapshot")]
+#[doc(alias = "dump")]
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Snapshot {
@@ -168,9 +170,10 @@ impl fmt::Display for Snapshot {
                 if let Some(own) = indents.get_mut(level) {
                     *own = indent;
                 }
-                match level > MAX_INDENT {
-                    true => writeln!(f, "(level {level}) {actor}")?,
-                    false => writeln!(f, "{branch}{actor}")?,
+                if level > MAX_INDENT {
+                    writeln!(f, "(level {level}) {actor}")?;
+                } else {
+                    writeln!(f, "{branch}{actor}")?;
                 }
                 for (from_end, child) in self.children(actor.label.id()).rev().enumerate() {
                     stack.push((child, level + 1, from_end == 0));

@@ -1,6 +1,7 @@
 //! The options of `#[actor(…)]` for the mailbox and the threads of an actor.
 
-/// The capacity of a mailbox, its overflow policy, and the kind of its queue.
+/// The settings of a mailbox: its capacity, its overflow policy, and the kind of its queue. This
+/// type holds no messages.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -11,6 +12,8 @@
 /// assert_eq!(Lamp::MAILBOX.capacity(), Some(64));
 /// assert_eq!(Lamp::MAILBOX.overflow(), zctor::Overflow::Reject);
 /// ```
+#[doc(alias = "MailboxConfig")]
+#[doc(alias = "backpressure")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Mailbox {
     capacity: Option<usize>,
@@ -100,7 +103,8 @@ impl Mailbox {
     }
 }
 
-/// Threads that an actor runs on.
+/// The setting that selects where an actor runs: on the shared worker threads, or on a dedicated
+/// thread.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -110,6 +114,8 @@ impl Mailbox {
 ///
 /// assert_eq!(Disk::THREAD, zctor::Thread::Dedicated);
 /// ```
+#[doc(alias = "ThreadMode")]
+#[doc(alias = "dispatcher")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Thread {
     /// The worker threads of its system, which all such actors share.

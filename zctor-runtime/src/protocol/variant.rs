@@ -5,7 +5,7 @@ use crate::mailbox::batch_settings::BatchPlan;
 use crate::resilience::breaker_settings::BreakerSettings;
 use crate::resilience::rate::Rate;
 
-/// A row in the table of a protocol's variants.
+/// The description of one message type, which is a variant of an actor's enum.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -21,6 +21,8 @@ use crate::resilience::rate::Rate;
 /// assert_eq!(transfer.fields(), ["from", "to"]);
 /// assert!(!transfer.is_ask() && balance.is_ask());
 /// ```
+#[doc(alias = "MessageInfo")]
+#[doc(alias = "reflection")]
 #[derive(Debug, Clone, Copy)]
 pub struct Variant {
     name: &'static str,
@@ -40,7 +42,9 @@ pub struct Variant {
     error_text: Option<ErrorText>,
 }
 
-/// Syntax of a variant's fields.
+/// The syntax of the fields of a [`Variant`]: unit, tuple or struct.
+#[doc(alias = "VariantStyle")]
+#[doc(alias = "FieldsKind")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Style {
     /// No fields: `Get`.

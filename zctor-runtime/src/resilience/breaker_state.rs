@@ -40,6 +40,7 @@ pub enum GuardedError<E> {
 }
 
 /// The counts of a circuit breaker: see [`metrics`](crate::CircuitBreaker::metrics).
+#[doc(alias = "BreakerStats")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BreakerMetrics {

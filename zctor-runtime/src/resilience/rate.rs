@@ -96,6 +96,7 @@ impl fmt::Display for Rate {
 /// let none = Rate::new(0, Duration::from_secs(1));
 /// assert_eq!(none.check(), Err(InvalidRate::Nothing));
 /// ```
+#[doc(alias = "RateError")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum InvalidRate {

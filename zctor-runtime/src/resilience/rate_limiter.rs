@@ -190,6 +190,8 @@ impl fmt::Debug for Acquire {
 }
 
 /// The error of a rate limit that has no free permit.
+#[doc(alias = "RateLimitError")]
+#[doc(alias = "Throttled")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limited {
     pub(crate) retry_after: Duration,

@@ -129,15 +129,18 @@ fn cell_of<P: Protocol>(actor: Arc<dyn AnyActor>) -> Option<Arc<Cell<P>>> {
 /// Returns true if `next` had its turn already. The turns began with `first`, and the last one was
 /// that of `last`.
 fn was_tried(first: ActorId, last: ActorId, next: ActorId) -> bool {
-    match last < first {
+    if last < first {
         // The turns have continued at the lowest number after the highest.
-        true => next >= first || next <= last,
-        false => next <= last && next >= first,
+        next >= first || next <= last
+    } else {
+        next <= last && next >= first
     }
 }
 
-/// The error of a message that no actor of its protocol accepted. It contains the message. See
-/// [`System::send`](crate::System::send).
+/// The error of [`System::send`](crate::System::send): no actor of the protocol accepted the
+/// message. The error contains the message.
+///
+/// A tell through a handle fails with [`TellError`](crate::TellError) instead.
 ///
 /// It implements [`Error`](std::error::Error) for every protocol: messages need to be
 /// neither `Debug` nor `Sync`.
@@ -156,6 +159,7 @@ fn was_tried(first: ActorId, last: ActorId, next: ActorId) -> bool {
 /// assert_eq!(level, 3);
 /// # system.shutdown().wait() }
 /// ```
+#[doc(alias = "RoutingError")]
 pub struct SendError<P>(Box<Inner<P>>);
 
 struct Inner<P> {
@@ -167,7 +171,8 @@ struct Inner<P> {
     message: Mutex<P>,
 }
 
-/// The reason why no actor accepted a message.
+/// The kind of a [`SendError`]: the reason why no actor accepted a message.
+#[doc(alias = "SendErrorKind")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum NotSent {

@@ -336,6 +336,7 @@ impl<P: Spawn> fmt::Debug for ActorPool<P> {
 /// assert_eq!(tellers.next().serve(21).wait()?, 42);
 /// # system.shutdown().wait() }
 /// ```
+#[doc(alias = "WorkerPool")]
 pub struct PoolOf<P> {
     /// No value of this type exists, as there are no messages.
     pub(crate) never: Infallible,

@@ -25,6 +25,7 @@ use crate::system::registry::{AnyActor, Refusal};
 
 /// Functions that spawn pools of actors: `Counter::pool(&system, n, factory)`. This trait is
 /// implemented for every protocol.
+#[doc(alias = "WorkerPool")]
 pub trait SpawnPool: Spawn {
     /// Starts a pool with `size` workers. `factory` gets the index of a worker, from 0,
     /// and returns its state. It is called again for each restart.
@@ -380,9 +381,10 @@ where
 
 impl<P: Protocol, S, F> fmt::Debug for ActorPoolBuilder<P, S, F> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let budget = match self.pool.supervision.budget_per_worker {
-            true => "max_restarts_per_worker",
-            false => "max_restarts",
+        let budget = if self.pool.supervision.budget_per_worker {
+            "max_restarts_per_worker"
+        } else {
+            "max_restarts"
         };
         f.debug_struct("ActorPoolBuilder")
             .field("protocol", &P::NAME)

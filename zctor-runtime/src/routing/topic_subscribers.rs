@@ -115,7 +115,9 @@ pub(crate) struct Subscriber<T: 'static> {
 impl<T: 'static> Subscriber<T> {
     fn monitor_actor(self: &Arc<Self>, recipient: &Recipient<T>) {
         let actor = self.to.actor();
-        let is_remote = actor.as_ref().is_some_and(|it| it.stand_in().is_some());
+        let is_remote = actor
+            .as_ref()
+            .is_some_and(|actor| actor.stand_in().is_some());
         let at_end = Waker::from(Arc::new(UnsubscribeAtEnd {
             subscriber: Arc::downgrade(self),
             _remote: is_remote.then(|| recipient.clone()),
@@ -328,14 +330,17 @@ impl fmt::Debug for Subscription {
     }
 }
 
-/// The policy of a topic for a subscriber whose mailbox is full. A policy is needed because a topic
-/// never waits. (A mailbox whose own policy is to drop messages is never full.)
+/// A topic's policy for a slow subscriber, whose mailbox is full. A policy is needed because a
+/// topic never waits. (A mailbox whose own policy is to drop messages is never full.)
 ///
 /// ```
 /// use zctor::Slow;
 ///
 /// assert_eq!(Slow::default(), Slow::Drop);
 /// ```
+#[doc(alias = "SlowSubscriberPolicy")]
+#[doc(alias = "SlowConsumer")]
+#[doc(alias = "Lagged")]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Slow {

@@ -123,12 +123,12 @@ impl Call {
     }
 }
 
-/// A command to a supervisor: see
-/// [`terminate_child`](Handle::terminate_child).
+/// The future of a command to a supervisor, such as [`terminate_child`](Handle::terminate_child).
 ///
 /// # Cancel safety
 /// If the future is dropped before its first poll, nothing happens. If it is dropped later, the
 /// command is still carried out.
+#[doc(alias = "SupervisorCommand")]
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
 pub struct Administer(pub(crate) Call);
 

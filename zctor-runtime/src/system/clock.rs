@@ -192,6 +192,8 @@ impl<F> fmt::Debug for Timeout<F> {
 /// assert!(failure.downcast_ref::<TimedOut>().is_some());
 /// # system.shutdown().wait() }
 /// ```
+#[doc(alias = "TimeoutError")]
+#[doc(alias = "Elapsed")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TimedOut {
     limit: Duration,

@@ -34,6 +34,8 @@ use crate::testing::handler_harness::{HandlerHarness, without_waiting};
 /// let _ = Counter::handle(&mut tally, Counter::Add(5));
 /// assert_eq!(Counter::handle(&mut tally, Counter::Get).reply::<i64>(), 5);
 /// ```
+#[doc(alias = "call_handler")]
+#[doc(alias = "unit_test")]
 pub trait Direct: crate::protocol::Protocol {
     /// Calls the handler of `message`. A batch has only this message. No hook is called, not even
     /// `ready`.

@@ -284,6 +284,8 @@ impl<P: Protocol> ProbeBehavior<P> {
 /// probe.next().wait().fail("no money".to_owned());
 /// assert!(matches!(refused.wait(), Err(AskError::Failed(why)) if why == "no money"));
 /// ```
+#[doc(alias = "Received")]
+#[doc(alias = "ReceivedMessage")]
 #[must_use = "dropped, the caller of an ask gets `NoReply`"]
 pub struct Got<P: Protocol> {
     pub(crate) message: P,

@@ -24,6 +24,8 @@ use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
 /// assert!(endpoint.address().starts_with("127.0.0.1:"));
 /// # Ok::<(), zctor_cluster::link::LinkError>(())
 /// ```
+#[doc(alias = "Tcp")]
+#[doc(alias = "TcpTransport")]
 #[derive(Clone, Debug)]
 #[must_use]
 pub struct Direct {

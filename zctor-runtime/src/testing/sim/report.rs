@@ -15,9 +15,9 @@ pub(crate) const REPLAY: &str = "ZCTOR_SIM_REPLAY";
 /// The environment variable with the only seed that a test runs.
 pub(crate) const SEED: &str = "ZCTOR_SIM_SEED";
 
-/// The report of a run that fails, returned by
-/// [`Explorer::run`](crate::testing::sim::Explorer::run). Its text has everything
-/// that is known of the run.
+/// The report of a simulated run that failed, returned by
+/// [`Explorer::run`](crate::testing::sim::Explorer::run). Print it to see everything that is known
+/// about the run.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -42,6 +42,8 @@ pub(crate) const SEED: &str = "ZCTOR_SIM_SEED";
 /// assert_eq!(found.failure(), "looked too early");
 /// assert_eq!(found.replay().to_string(), format!("{}", found.seed()));
 /// ```
+#[doc(alias = "Counterexample")]
+#[doc(alias = "FailureReport")]
 #[derive(Debug, Clone)]
 pub struct Found {
     pub(crate) seed: u64,
@@ -124,9 +126,10 @@ impl fmt::Display for Found {
         }
         writeln!(f, "seed {seed} fails after {steps} steps: {failure}")?;
         // A run with fewer decisions is easier to understand, also if it takes more steps.
-        let which = match short_steps > steps {
-            true => "simplest",
-            false => "shortest",
+        let which = if short_steps > steps {
+            "simplest"
+        } else {
+            "shortest"
         };
         write!(
             f,
