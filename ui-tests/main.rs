@@ -11,8 +11,7 @@ use std::fs;
 use trybuild::TestCases;
 
 /// A case from each folder. The messages are short, so that they seldom change with the compiler.
-const SAMPLE: [&str; 15] = [
-    "arena/the_arena_kept_in_the_state",
+const SAMPLE: [&str; 14] = [
     "conflict/batch_with_every",
     "duplicate/actor",
     "generics/capacity_of_another_type",
@@ -29,14 +28,13 @@ const SAMPLE: [&str; 15] = [
     "useless/latest_of_a_tick",
 ];
 
-/// Returns the names of the folders in `fail/`, except `arena` if that feature is off.
+/// Returns the names of the folders in `fail/`.
 fn folders() -> impl Iterator<Item = String> {
     fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/fail"))
         .unwrap()
         .map(|entry| entry.unwrap())
         .filter(|entry| entry.path().is_dir())
         .map(|entry| entry.file_name().into_string().unwrap())
-        .filter(|folder| cfg!(feature = "arena") || folder != "arena")
 }
 
 #[test]
@@ -51,7 +49,7 @@ fn one_mistake_of_each_folder_gets_the_expected_message() {
     }
 }
 
-/// The compiler generates the messages in `arena`, `generics` and `types` from our types. Their
+/// The compiler generates the messages in `generics` and `types` from our types. Their
 /// `.stderr` files are those of Rust 1.95, and other versions may have another text.
 #[test]
 #[ignore = "slow: compiles some 600 programs"]
