@@ -1,0 +1,45 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 75
+    # .ci/run installs Debian's packages as root. This image also has Node.js 20, Python 3.11 and a C compiler.
+    container:
+      image: node:20-bookworm
+      options: --init --shm-size=1g
+    env:
+      ZCTOR_ADVISORIES: 1
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - name: Prepare the container
+        run: |
+          git config --global --add safe.directory "$PWD"
+          apt-get update -qq
+          apt-get install -qq -y --no-install-recommends python3-venv
+      - name: Install the minimum Rust version
+        run: |
+          version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
+          curl --proto '=https' --tlsv1.2 -fsS https://sh.rustup.rs -o /tmp/rustup.sh
+          sh /tmp/rustup.sh -y --profile minimal --default-toolchain "$version" --component clippy,rustfmt
+          echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
+      - name: Install micromamba, which installs mdBook and cargo-deny
+        run: |
+          curl -fsSL https://github.com/mamba-org/micromamba-releases/releases/latest/download/micromamba-linux-64 \
+            -o /usr/local/bin/micromamba
+          chmod +x /usr/local/bin/micromamba
+      - run: bash .ci/run
