@@ -9,6 +9,8 @@ use crate::actor::replicated::not_replicated;
 use crate::memory::arena::MessageArena;
 use crate::protocol::Protocol;
 
+// Repeats the module's condition, which the reference of `zctor` would not show.
+#[cfg(feature = "arena")]
 impl<P: Protocol> Context<P> {
     /// Returns an arena: memory for small values that live as long as the handler of this message.
     /// Each message uses the same memory again, so a handler with many small values allocates none.

@@ -340,6 +340,8 @@ impl fmt::Debug for TestClock {
     }
 }
 
+// Repeats the module's condition, which the reference of `zctor` would not show.
+#[cfg(feature = "test")]
 impl SystemBuilder {
     /// Sets the clock of the system: see [`TestClock`].
     ///

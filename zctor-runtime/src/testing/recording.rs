@@ -361,6 +361,8 @@ where
     }
 }
 
+// Repeats the module's condition, which the reference of `zctor` would not show.
+#[cfg(feature = "test")]
 impl<P, S> ActorBuilder<P, S>
 where
     P: HandledBy<S> + Spawn + Clone,
