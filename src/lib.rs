@@ -86,6 +86,7 @@
 //! | `tracing` | a [span](guide::tracing) for each handled message; counts of messages between actors |
 
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
 
 pub use zctor_macros::{actor, handlers, supervisor};
@@ -204,7 +205,7 @@ pub mod guide {
     pub mod lifecycle {}
 
     #[doc = "[inspector]: https://docs.rs/zctor-inspector"]
-    #[doc = "[Prometheus]: https://docs.rs/zctor-inspector"]
+    #[doc = "[Prometheus]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/prometheus/index.html"]
     #[doc = "[Speed]: crate::guide::speed#metrics"]
     #[doc = include_str!("../docs/metrics.md")]
     pub mod metrics {}
@@ -228,6 +229,7 @@ pub mod guide {
     #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/tokio.md"))]
     pub mod tokio {}
 
+    #[doc = include_str!("guide/links.md")]
     #[cfg_attr(any(not(doctest), feature = "test"), doc = include_str!("../docs/testing.md"))]
     pub mod testing {}
 
@@ -248,12 +250,25 @@ pub mod guide {
     #[doc = include_str!("../docs/common-mistakes.md")]
     pub mod common_mistakes {}
 
+    #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/speed.md")]
     pub mod speed {}
 
     #[doc = "[speed]: crate::guide::speed"]
     #[doc = include_str!("../docs/comparison.md")]
     pub mod comparison {}
+
+    #[doc = include_str!("guide/links.md")]
+    #[doc = include_str!("../docs/concepts.md")]
+    pub mod concepts {}
+
+    #[doc = include_str!("guide/links.md")]
+    #[doc = include_str!("../docs/coming-from.md")]
+    pub mod coming_from {}
+
+    #[doc = include_str!("guide/links.md")]
+    #[doc = include_str!("../docs/glossary.md")]
+    pub mod glossary {}
 }
 
 // So that links to `zctor::common_mistakes` work as well.
@@ -266,12 +281,12 @@ pub use guide::common_mistakes;
 #[doc = include_str!("../README.md")]
 struct Readme;
 
+/// The program on crates.io, as a doc test.
+#[cfg(doctest)]
+#[doc = include_str!("crates-io.md")]
+struct CratesIo;
+
 /// Uses of the macros in each edition of Rust.
 #[cfg(doctest)]
 #[doc = include_str!("editions.md")]
 struct Editions;
-
-/// The programs in the inspector's manual, as doc tests.
-#[cfg(doctest)]
-#[doc = include_str!("../docs/inspector.md")]
-struct Inspector;

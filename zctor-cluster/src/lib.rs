@@ -2,8 +2,12 @@
 //!
 //! Mark an enum with `#[actor(remote)]`, and make its system a node with [`Cluster::join`].
 //! [`Cluster`] has an example, [`Config`] the settings, and [`link`] the ways to connect nodes.
+//!
+//! The [`guide`] begins with [clusters](guide::cluster), and has a page on
+//! [deploying](guide::deploying) with Kubernetes or systemd.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 #![warn(missing_docs)]
 
 // Generated code names the crate, also inside it.
@@ -20,6 +24,8 @@ mod driver;
 mod error;
 mod events;
 mod guard;
+#[cfg(any(doc, doctest))]
+pub mod guide;
 mod health;
 #[cfg(feature = "inspector")]
 mod inspector;
@@ -42,8 +48,3 @@ pub use pending::Pending;
 #[doc(hidden)]
 pub use session::fuzz::fuzz_frames;
 pub use session::{JoinError, Node};
-
-/// The programs in the manual of clusters, as doc tests.
-#[cfg(doctest)]
-#[doc = include_str!("../../docs/cluster.md")]
-struct ClusterManual;

@@ -21,9 +21,11 @@
 //! | export to Prometheus | `/metrics`, or [`prometheus_text`] |
 //! | show the state of an actor through serde | [`json`] |
 //!
-//! The manual begins at `docs/inspector.md` in zctor's repository.
+//! The [`guide`] begins with [the inspector](guide::inspector), and has pages on
+//! [probes and alerts](guide::health) and on [access](guide::inspector_access).
 
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 #![warn(missing_docs, missing_debug_implementations)]
 
 mod builder;
@@ -31,6 +33,8 @@ mod checks;
 mod declare;
 mod error;
 mod export;
+#[cfg(any(doc, doctest))]
+pub mod guide;
 mod health;
 mod http;
 mod inspector;
@@ -53,10 +57,3 @@ pub use http::InspectorService;
 pub use inspector::Inspector;
 pub use serde_state::json;
 pub use zctor_health::Severity;
-
-/// The programs in the manual, as doc tests.
-#[cfg(doctest)]
-#[doc = include_str!("../../docs/health.md")]
-#[doc = include_str!("../../docs/inspector-checks.md")]
-#[doc = include_str!("../../docs/inspector-access.md")]
-struct Manual;

@@ -124,7 +124,7 @@ use proc_macro::TokenStream;
 /// All replicas must reach the same state, so the following do not compile: async handlers, hooks,
 /// `deferred`, `#[batch]`, `#[latest]`, `#[priority]`, `#[every]`, `#[internal]`,
 /// `thread = dedicated`, the policies that drop messages, and all methods of the context except
-/// `time`, `random` and `name`. The manual is `docs/replication.md`.
+/// `time`, `random` and `name`. The manual is in [zctor-raft](https://docs.rs/zctor-raft).
 ///
 /// # Circuit breakers
 ///

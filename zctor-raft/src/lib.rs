@@ -34,16 +34,17 @@
 //! }
 //! ```
 //!
-//! | task | items | manual, in zctor's `docs/` |
+//! | task | items | page of the [`guide`] |
 //! |---|---|---|
-//! | write and call an actor | [`replicate`], [`connect`], [`Snapshot`] | `replication.md` |
-//! | change members, back up | [`Config`], [`Replica`], [`Status`] | `replication-operations.md` |
-//! | choose where the data is stored | [`Storage`] | `replication-storage.md` |
-//! | leases, singletons, unique names | [`coordination`] | `coordination.md` |
+//! | write and call an actor | [`replicate`], [`connect`], [`Snapshot`] | [replicated actors](guide::replication) |
+//! | change members, back up | [`Config`], [`Replica`], [`Status`] | [operations](guide::replication_operations) |
+//! | choose where the data is stored | [`Storage`] | [storage](guide::replication_storage) |
+//! | leases, singletons, unique names | [`coordination`] | [coordination](guide::coordination) |
 //!
 //! The feature `test` adds storage on the disks of `zctor::sim`.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 #![warn(missing_docs)]
 
 // Generated code names the crate, also inside it.
@@ -51,6 +52,8 @@ extern crate self as zctor_raft;
 
 mod client;
 pub mod coordination;
+#[cfg(any(doc, doctest))]
+pub mod guide;
 mod health;
 mod machine;
 mod network;
@@ -68,8 +71,3 @@ pub use machine::{Changes, Halt, HaltKind};
 pub use typed::{Replicated, Snapshot, connect, replicate, replicate_checked};
 #[doc(hidden)]
 pub use zctor_cluster as __cluster;
-
-/// The programs in the manual for operators, as doc tests.
-#[cfg(doctest)]
-#[doc = include_str!("../../docs/replication-operations.md")]
-struct OperationsManual;

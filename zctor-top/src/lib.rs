@@ -1,5 +1,6 @@
 //! The parts of `zctor-top`, the inspector of zctor in a terminal. The program reads the
-//! inspector's JSON API, and does not depend on zctor.
+//! inspector's JSON API, and does not depend on zctor. [The manual](guide::top) has its options
+//! and keys.
 //!
 //! [`App`] does no I/O. It takes keys, names the data that it needs in a [`Request`], and takes
 //! the [`Update`] that a [`Client`] fetches. `view` turns its `state` into lines of text, for a
@@ -24,6 +25,8 @@ mod api;
 mod app;
 mod client;
 mod error;
+#[cfg(any(doc, doctest))]
+pub mod guide;
 mod request;
 mod state;
 mod terminal;

@@ -6,10 +6,6 @@
 //! Nodes compare their enums by `schema.rs`, and replicas theirs by `vocabulary.rs` and
 //! `conformance.rs`. Of the crate, the folder uses only `guard.rs`.
 
-#[cfg(doctest)]
-#[doc = include_str!("../../../docs/cluster-messages.md")]
-struct Guide;
-
 mod bounded;
 mod budget;
 mod conformance;

@@ -30,7 +30,3 @@ pub use nats::Nats;
 pub use simulated::Simulated;
 pub use tls::Tls;
 pub use traits::{Endpoint, Lane, Link, MAX_FRAME, Opening};
-
-#[cfg(all(doctest, feature = "nats"))]
-#[doc = include_str!("../../../docs/cluster-links.md")]
-struct Manual;

@@ -17,8 +17,3 @@ mod verdict;
 #[cfg(feature = "metrics")]
 pub use facade::{MetricsPublisher, publish_metrics};
 pub use text::{prometheus_text, prometheus_text_by_actor};
-
-/// The programs in docs/prometheus.md, as doc tests.
-#[cfg(all(doctest, feature = "metrics"))]
-#[doc = include_str!("../../../docs/prometheus.md")]
-struct Manual;

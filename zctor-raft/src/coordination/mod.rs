@@ -1,6 +1,6 @@
 //! Leases, singletons and unique names, on a replicated actor. Begin with [`Coordinator`].
 //!
-//! The guarantees and a whole program are in zctor's `docs/coordination.md`.
+//! The guarantees and a whole program are in [the manual](crate::guide::coordination).
 
 // `table.rs` is the replicated actor, in which nothing expires by itself. A holder counts its time
 // in `lease.rs`, and the leader a longer one in `expiry.rs`. `names.rs` and `singleton.rs` tie an
@@ -23,8 +23,3 @@ pub use lease::Lease;
 pub use pending::Pending;
 pub use singleton::Singleton;
 pub use table::Leases;
-
-/// The program in the manual, as a doc test.
-#[cfg(doctest)]
-#[doc = include_str!("../../../docs/coordination.md")]
-struct Manual;

@@ -9,8 +9,3 @@ mod start;
 
 pub use snapshot::Snapshot;
 pub use start::{Replicated, connect, replicate, replicate_checked};
-
-/// The program in the manual, as a doc test.
-#[cfg(doctest)]
-#[doc = include_str!("../../../docs/replication.md")]
-struct Manual;

@@ -1,0 +1,25 @@
+//! The manual, with one topic on each page.
+
+// The pages are symbolic links into `docs/`, and `cargo package` copies their contents. `links.md` goes
+// before each page, because the first definition of a reference wins and the page's own lead to files.
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("cluster.md")]
+pub mod cluster {}
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("cluster-messages.md")]
+pub mod cluster_messages {}
+
+#[doc = include_str!("links.md")]
+#[cfg_attr(any(not(doctest), feature = "nats"), doc = include_str!("cluster-links.md"))]
+pub mod cluster_links {}
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("cluster-protocol.md")]
+pub mod cluster_protocol {}
+
+// Its program is compiled and run by the tests of partitions.
+#[doc = include_str!("links.md")]
+#[cfg_attr(not(doctest), doc = include_str!("deploying.md"))]
+pub mod deploying {}

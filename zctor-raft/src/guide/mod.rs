@@ -1,0 +1,20 @@
+//! The manual, with one topic on each page.
+
+// The pages are symbolic links into `docs/`, and `cargo package` copies their contents. `links.md` goes
+// before each page, because the first definition of a reference wins and the page's own lead to files.
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("replication.md")]
+pub mod replication {}
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("replication-operations.md")]
+pub mod replication_operations {}
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("replication-storage.md")]
+pub mod replication_storage {}
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("coordination.md")]
+pub mod coordination {}
