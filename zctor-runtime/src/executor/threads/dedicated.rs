@@ -110,8 +110,10 @@ fn run_tasks(tasks: &Receiver<Option<Runnable>>, progress: &Progress, run_queue:
         match next {
             Some(Some(task)) => {
                 progress.count_turn();
+                // The monitor thread must find the task when the notice wakes it.
+                progress.begin(*task.metadata());
                 run_queue.ticker.notice_task();
-                run(task, progress, run_queue);
+                run(task, run_queue);
                 progress.rest();
                 if progress.take_replaced() {
                     run_queue.threads.thread_back();

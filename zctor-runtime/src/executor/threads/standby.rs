@@ -7,7 +7,6 @@ use std::sync::atomic::Ordering::Relaxed;
 use crate::executor::block_on::as_worker;
 use crate::executor::threads::blocking_pool::BlockingPool;
 use crate::executor::threads::run_queue::RunQueue;
-use crate::executor::threads::stall_detector::Progress;
 use crate::executor::threads::worker::run;
 
 /// The ticks for which a service may wait. In every second tick workers prefer actors, and the
@@ -56,9 +55,8 @@ impl Standby {
         let served = Arc::clone(queue);
         let serve = move || {
             drop(called);
-            let progress = Progress::default();
             while let Some(task) = served.services.pop() {
-                as_worker(|| run(task, &progress, &served));
+                as_worker(|| run(task, &served));
             }
         };
         self.pool.run(Box::new(serve), &queue.threads);

@@ -10,7 +10,6 @@ use crate::executor::task::Runnable;
 use crate::executor::threads::run_queue::{LocalQueue, RunQueue, SHARED_FIRST};
 use crate::executor::threads::search::wait_for_task;
 use crate::executor::threads::search_budget::SearchBudget;
-use crate::executor::threads::stall_detector::Progress;
 use crate::util::catch_panic;
 
 /// The most tasks in a row that are taken from the slot while others wait. Under load the slowest
@@ -36,10 +35,14 @@ fn work(local: &LocalQueue) {
         let Some(task) = next(local).or_else(|| wait_for_task(local, &mut budget)) else {
             break;
         };
+        // This comes before the announcement. If the thread lost its processor between the two in
+        // the other order, the monitor thread could find no task and fall asleep, and would then
+        // never replace this worker.
+        progress.begin(*task.metadata());
         if !queue.ticker.is_ticking() {
             announce_task(local);
         }
-        run(task, progress, queue);
+        run(task, queue);
         worker.rate.set_handled(handled());
         if progress.take_replaced() {
             queue.worker_back();
@@ -102,8 +105,7 @@ pub(super) fn next(local: &LocalQueue) -> Option<Runnable> {
 
 /// Runs a task on this thread, in the context that handlers have by now.
 #[inline(always)]
-pub(crate) fn run(task: Runnable, progress: &Progress, queue: &RunQueue) {
-    progress.begin(*task.metadata());
+pub(crate) fn run(task: Runnable, queue: &RunQueue) {
     let context = &queue.threads.context;
     let ran = catch_unwind(AssertUnwindSafe(|| {
         match queue.activity.is_none() && !context.is_replaced() {
