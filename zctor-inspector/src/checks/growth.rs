@@ -118,13 +118,10 @@ fn memory(facts: &Facts<'_>, before: &Memory) -> Option<(Finding, Rise)> {
     let key = Key::new(Check::Growth, None, "memory");
     let reported = before.reported(&key);
     let rise = STRIDES.into_iter().zip(BYTES).find_map(|(stride, least)| {
-        let rise = Rise::steady(
-            facts.memory,
-            stride,
-            least,
-            is_reported(before, &key, stride),
-        )?;
-        (!follows_load(facts, before, rise)).then_some(rise)
+        let is_reported = is_reported(before, &key, stride);
+        let rise = Rise::steady(facts.memory, stride, least, is_reported)?;
+        // A burst of actors does not explain a leak that was there before it.
+        (is_reported || !follows_load(facts, before, rise)).then_some(rise)
     })?;
     let now = facts.memory.latest();
     let mut detail = format!(
