@@ -50,7 +50,7 @@ fn one_mistake_of_each_folder_gets_the_expected_message() {
 }
 
 /// The compiler generates the messages in `generics` and `types` from our types. Their
-/// `.stderr` files are those of Rust 1.95, and other versions may have another text.
+/// `.stderr` files have the output of Rust 1.95, and other versions may word it differently.
 #[test]
 #[ignore = "slow: compiles some 600 programs"]
 fn all_mistakes_get_the_expected_messages() {

@@ -1,4 +1,4 @@
-// Answers that no example gives on demand: those of an older node, of a cluster, and of other crates.
+// Mocks for what no example provides on demand: an older node, a cluster, and the panels of other crates.
 
 import { once } from "node:events";
 import { createServer } from "node:http";

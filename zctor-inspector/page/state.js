@@ -83,7 +83,7 @@ export function toast(news) {
   update({ toast: news instanceof Error ? news.message : String(news) });
 }
 
-/** Returns the tabs on the page: that of the panels only while there are any, or it is open. */
+/** Returns the tabs on the page. The tab "Panels" is included only if there are panels, or if it is open. */
 export function tabNames() {
   return TABS.filter((tab) => tab !== "Panels" || tab === state.tab || state.frame?.panels?.length);
 }

@@ -6,7 +6,7 @@ use super::reading::Reading;
 use super::table::GENERAL;
 use super::verdict::VERDICT;
 
-/// Returns the general metrics, those in `more`, and those of other crates.
+/// Returns the general metrics, the families in `more`, and the metrics of other crates.
 pub(super) fn metrics(reading: &Reading, more: &'static [Family]) -> impl Iterator<Item = Metric> {
     let own = GENERAL.iter().chain(VERDICT).chain(more);
     own.map(|family| family.metric(reading))
