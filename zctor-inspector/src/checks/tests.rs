@@ -352,6 +352,28 @@ fn old_mail_of_a_child_that_cannot_restart_is_a_symptom() {
 }
 
 #[test]
+fn lasting_losses_are_critical_from_a_quarter_of_the_messages() {
+    for (lost, severity) in [
+        (4, Severity::Ok),
+        (10, Severity::Warning),
+        (25, Severity::Critical),
+    ] {
+        let (blank, mut kinds) = (facts(&[]), crate::model::kind::Kinds::new());
+        let losses = &mut kinds.entry("Log").or_default().losses;
+        for now in [NOW - 2.0, NOW - 1.0, NOW] {
+            let clock = Clock { now, ..blank.clock };
+            losses.note(clock, lost, 100, crate::model::limits::FAILURES);
+        }
+        let health = check(&Facts {
+            kinds: &kinds,
+            ..blank
+        });
+        assert_eq!(health.severity, severity, "{lost} of 100");
+        assert_eq!(health.text == "Log loses messages", severity > Severity::Ok);
+    }
+}
+
+#[test]
 fn restarts_that_have_ceased_are_silent() {
     let mut all = actors(&["shop", "packer"]);
     restarts(&mut all[1], 30);
