@@ -81,6 +81,7 @@
 //! | `tokio` | handlers can use [tokio](guide::tokio), and `System::on_tokio` runs actors on your runtime |
 //! | `anyhow`, `eyre` | `?` converts a [`Failure`] into their errors |
 //! | `arena` | [memory](guide::memory) for the duration of a message or a request |
+//! | `extend` | the module `extend`, for crates that add a [kind of actor](guide::concepts) |
 //! | `test` | [simulation, probes, test clocks](guide::testing); for dev-dependencies |
 //! | `proptest` | random messages, compared with a model; includes `test` |
 //! | `tracing` | a [span](guide::tracing) for each handled message; counts of messages between actors |
@@ -111,6 +112,8 @@ pub use zctor_runtime::{
 
 pub use zctor_runtime::EventKinds;
 pub use zctor_runtime::StartArguments;
+#[cfg(feature = "extend")]
+pub use zctor_runtime::extend;
 pub use zctor_runtime::observe;
 #[cfg(feature = "proptest")]
 pub use zctor_runtime::proptest;

@@ -43,6 +43,8 @@ mod deadlock;
 #[cfg_attr(not(feature = "test"), allow(dead_code))]
 mod executor;
 mod exit;
+#[cfg(feature = "extend")]
+pub mod extend;
 mod failure;
 mod id;
 mod lifecycle;

@@ -7,8 +7,9 @@ use std::time::{Instant, SystemTime};
 
 use crate::actor::local_events::{AnyLocalEvents, LocalEvents};
 use crate::actor::own_messages::Ready;
-use crate::actor::replicated::{EntryValues, not_replicated};
+use crate::actor::replicated::not_replicated;
 use crate::cell::Cell;
+use crate::cell::role::EntryValues;
 use crate::failure::Failure;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::stats::Stats;

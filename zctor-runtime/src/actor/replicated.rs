@@ -1,10 +1,4 @@
-//! The context of a replicated actor: its values come from the log, and most methods are refused.
-
-use std::sync::Mutex;
-use std::time::SystemTime;
-
-use crate::cell::Core;
-use crate::util::lock::lock;
+//! The context of a replicated actor: most of its methods are refused.
 
 /// Fails the build if a method of the context is called for a replicated protocol `P`.
 macro_rules! not_replicated {
@@ -33,26 +27,3 @@ macro_rules! not_replicated {
     };
 }
 pub(crate) use not_replicated;
-
-/// The time and the state of the random numbers for the message that a replica applies.
-pub(crate) struct EntryValues(pub(crate) Mutex<(SystemTime, u64)>);
-
-impl EntryValues {
-    /// Returns None for an actor that was spawned locally.
-    pub(crate) fn of(core: &Core) -> Option<&EntryValues> {
-        core.rare().latest.get()?.downcast_ref()
-    }
-
-    pub(crate) fn time(&self) -> SystemTime {
-        lock(&self.0).0
-    }
-
-    /// Returns the next number of SplitMix64. Stored logs depend on it, so it must never change.
-    pub(crate) fn random(&self) -> u64 {
-        let (_, state) = &mut *lock(&self.0);
-        *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (*state ^ (*state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
-    }
-}

@@ -11,6 +11,7 @@ use crate::cell::batches::AnyBatches;
 use crate::cell::flow_control::Flow;
 use crate::cell::inspection::Inspection;
 use crate::cell::parent_link::ParentLink;
+use crate::cell::role::Role;
 use crate::cell::watchers::Watchers;
 use crate::children::spawned::SpawnedChildren;
 use crate::children::table::ChildTable;
@@ -81,9 +82,10 @@ pub(crate) struct Rare {
     /// The rate limits and circuit breakers of messages.
     pub(crate) flow: OnceLock<Flow>,
     pub(crate) batches: OnceLock<Box<AnyBatches>>,
-    /// A [`Latest`](crate::mailbox::conflate::Latest). A stand-in queues nothing, and has its
-    /// [`StandIn`](crate::cell::route::StandIn) here, so that other actors need no room for one.
+    /// A [`Latest`](crate::mailbox::conflate::Latest), whose type depends on the protocol.
     pub(crate) latest: OnceLock<Box<dyn Any + Send + Sync>>,
+    /// Set if the cell does not belong to a plain actor.
+    pub(crate) role: OnceLock<Box<Role>>,
     /// The memory that handlers have for the time of a message.
     #[cfg(feature = "arena")]
     arena: OnceLock<Arc<crate::memory::message_arena::ArenaSlot>>,

@@ -23,6 +23,7 @@ pub(crate) mod links;
 pub(crate) mod metrics;
 pub(crate) mod parent_link;
 mod remote_report;
+pub(crate) mod role;
 mod root;
 #[doc(hidden)]
 pub(crate) mod route;

@@ -8,6 +8,7 @@ use std::task::{Poll, Waker};
 use std::time::{Duration, Instant};
 
 use crate::cell::Core;
+use crate::cell::role::Role;
 use crate::exit::Exit;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::event::{DropReason, EventKind};
@@ -118,7 +119,10 @@ impl StandIn {
 
 impl Core {
     pub(crate) fn stand_in(&self) -> Option<&StandIn> {
-        self.rare.get()?.latest.get()?.downcast_ref()
+        match self.role()? {
+            Role::Proxy(proxy) => Some(proxy),
+            _ => None,
+        }
     }
 
     /// Sends `command` if this is a stand-in. Returns false for a local actor.

@@ -5,6 +5,7 @@ use std::sync::{Arc, Weak};
 use std::task::{Wake, Waker};
 
 use crate::cell::Cell;
+use crate::cell::role::Role;
 use crate::cell::route::{Command, Route, StandIn};
 use crate::cell::watchers::{Monitor, Observer, Scope, Watcher};
 use crate::exit::Exit;
@@ -46,9 +47,9 @@ pub fn stand_in<P: Protocol>(
     let route = route(WeakActor(Arc::<Cell<P>>::downgrade(&cell)));
     cell.mailbox.close();
     cell.set_waker(Waker::from(Arc::new(Released(Arc::clone(&route)))));
-    // The cell is new, so neither is set yet.
+    // The cell is new, so it has no name yet.
     let _ = cell.rare().name.set(name.into());
-    let _ = cell.rare().latest.set(Box::new(StandIn::new(route)));
+    cell.set_role(Role::Proxy(StandIn::new(route)));
     cell.stage.set_started();
     Handle::first(cell)
 }

@@ -7,8 +7,8 @@ use std::time::SystemTime;
 
 use crate::actor::context::Context;
 use crate::actor::handler::{HandledBy, dispatch};
-use crate::actor::replicated::EntryValues;
 use crate::cell::Cell;
+use crate::cell::role::{EntryValues, Role};
 use crate::executor::message_hooks::{self, Replicated};
 use crate::failure::Failure;
 use crate::protocol::Protocol;
@@ -40,9 +40,9 @@ impl<P: Protocol> Applier<P> {
     fn on(system: Arc<SystemInner>, name: &str, is_copy: bool) -> Applier<P> {
         let cell = Cell::<P>::supervising(system, None, P::MAILBOX, None);
         let values = EntryValues(Mutex::new((SystemTime::UNIX_EPOCH, 0)));
-        // The cell is new, so neither is set yet.
+        // The cell is new, so it has no name yet.
         let _ = cell.rare().name.set(name.into());
-        let _ = cell.rare().latest.set(Box::new(values));
+        cell.set_role(Role::Applied(values));
         let context = Context::new(cell);
         Applier { context, is_copy }
     }
