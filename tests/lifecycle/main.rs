@@ -13,6 +13,7 @@ mod error_conversions;
 mod events;
 mod links;
 mod monitors;
+mod on_demand;
 mod panicking_drops;
 mod panics_in_user_code;
 mod reserved;

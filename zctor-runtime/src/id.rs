@@ -58,7 +58,7 @@ impl fmt::Debug for ActorId {
 
 /// An actor's protocol, ID and name, as errors and reports show them: `Counter#7`, or
 /// `Counter#7 "main"` if it has a name. A child of a supervisor without such a name is shown with
-/// its name among its siblings.
+/// its name among its siblings. A keyed actor is shown with its key: `Room["lobby"]`.
 ///
 /// ```
 /// # use zctor::prelude::*;
@@ -78,15 +78,17 @@ pub struct ActorLabel {
     name: Name,
 }
 
-/// The name of an actor, and in an `AskError` perhaps a note. It has the size of the name alone,
+/// The name or key of an actor, and in an `AskError` perhaps a note. It has the size of the name alone,
 /// because the result of each ask has room for a label.
 enum Name {
     Plain(Arc<str>),
     Other(Option<Box<Noted>>),
 }
 
+#[derive(Default)]
 struct Noted {
     name: Option<Arc<str>>,
+    key: Option<Arc<str>>,
     note: AskNote,
 }
 
@@ -94,6 +96,21 @@ impl ActorLabel {
     pub(crate) fn new(protocol: &'static str, id: ActorId, name: Option<Arc<str>>) -> ActorLabel {
         let name = name.map_or(Name::Other(None), Name::Plain);
         ActorLabel { protocol, id, name }
+    }
+
+    pub(crate) fn keyed(protocol: &'static str, id: ActorId, key: Arc<str>) -> ActorLabel {
+        let name = Name::Other(Some(Box::new(Noted {
+            key: Some(key),
+            ..Noted::default()
+        })));
+        ActorLabel { protocol, id, name }
+    }
+
+    fn shared_key(&self) -> Option<&Arc<str>> {
+        match &self.name {
+            Name::Plain(_) => None,
+            Name::Other(noted) => noted.as_ref()?.key.as_ref(),
+        }
     }
 
     fn shared_name(&self) -> Option<&Arc<str>> {
@@ -118,7 +135,11 @@ impl ActorLabel {
         }
         let (name, mut note) = (self.shared_name().cloned(), AskNote::default());
         edit(&mut note);
-        self.name = Name::Other(Some(Box::new(Noted { name, note })));
+        self.name = Name::Other(Some(Box::new(Noted {
+            name,
+            key: None,
+            note,
+        })));
     }
 
     /// Returns the name of the actor's enum.
@@ -145,10 +166,20 @@ impl ActorLabel {
     pub fn name(&self) -> Option<&str> {
         self.shared_name().map(|name| &**name)
     }
+
+    /// Returns the key of a keyed actor in its `Debug` format, so a string is in quotes. A long key
+    /// is cut.
+    #[must_use]
+    pub fn key(&self) -> Option<&str> {
+        self.shared_key().map(|key| &**key)
+    }
 }
 
 impl Clone for ActorLabel {
     fn clone(&self) -> ActorLabel {
+        if let Some(key) = self.shared_key() {
+            return ActorLabel::keyed(self.protocol, self.id, Arc::clone(key));
+        }
         ActorLabel::new(self.protocol, self.id, self.shared_name().cloned())
     }
 }
@@ -169,6 +200,9 @@ impl Hash for ActorLabel {
 
 impl fmt::Display for ActorLabel {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(key) = self.key() {
+            return write!(f, "{}[{key}]", self.protocol);
+        }
         write!(f, "{}{}", self.protocol, self.id)?;
         match self.name() {
             Some(name) => write!(f, " {name:?}"),

@@ -37,6 +37,18 @@ pub(crate) trait Behavior<P: Protocol>: Send + 'static {
     /// True for a relay, whose `ready` depends on credit, and so changes between messages.
     const RELAYS: bool = false;
 
+    /// True if the actor is started on demand, and may stop when it is idle.
+    const ON_DEMAND: bool = false;
+
+    /// Called before the task of an on-demand actor waits, with the number of mails since the last
+    /// call. Returns true if it has closed the mailbox.
+    fn stops_before_wait(&mut self, _messages: u8, _ctx: &mut Context<P>) -> bool {
+        false
+    }
+
+    /// Called after that wait. It may close the mailbox as well.
+    fn after_wait(&mut self, _ctx: &mut Context<P>) {}
+
     /// Lets a relay receive credit, before `ready` is asked.
     fn update_credit(&mut self, _cell: &Cell<P>) {}
 

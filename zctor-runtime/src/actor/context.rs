@@ -260,6 +260,11 @@ impl<P: Protocol> Context<P> {
     /// ```
     pub fn send(&mut self, message: P) -> Result<(), TellError<P>> {
         not_replicated!("send", effect);
+        #[cfg(feature = "extend")]
+        if let Some(effects) = self.effects() {
+            effects.send(message);
+            return Ok(());
+        }
         #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
         let mut envelope = message.seal();
         if self.cell.mailbox.is_closed() {
@@ -290,6 +295,13 @@ impl<P: Protocol> Context<P> {
     #[inline]
     pub(crate) fn has_own(&self) -> bool {
         self.own.is_some()
+    }
+
+    /// Returns whether the actor has a pipe, a stream, or a message to itself.
+    #[cfg(feature = "extend")]
+    pub(crate) fn has_own_work(&mut self) -> bool {
+        self.parts_if_any()
+            .is_some_and(|(_, own)| !own.pipes.is_empty() || !own.sent.is_empty())
     }
 
     /// Called before messages from the mailbox are handled.

@@ -52,6 +52,10 @@ impl<P: Protocol> Context<P> {
     /// mailbox's capacity, and the timer does not keep the actor alive.
     pub fn send_after(&mut self, delay: Duration, message: P) -> TimerKey {
         not_replicated!("send_after", timer);
+        #[cfg(feature = "extend")]
+        if self.effects().is_some() {
+            return self.redirect_timer(None, delay, false, message);
+        }
         let (cell, own) = self.parts();
         own.timers.after(cell, delay, message, None)
     }
@@ -97,6 +101,10 @@ impl<P: Protocol> Context<P> {
     ) -> TimerKey {
         not_replicated!("send_every", timer);
         assert!(!period.is_zero(), "the period of `send_every` is zero");
+        #[cfg(feature = "extend")]
+        if self.effects().is_some() {
+            return self.redirect_timer(None, period, true, { make }());
+        }
         let (cell, own) = self.parts();
         own.timers.every(cell, period, Box::new(make), None)
     }
@@ -143,6 +151,10 @@ impl<P: Protocol> Context<P> {
     #[doc(alias = "abort")]
     pub fn cancel(&mut self, timer: TimerKey) -> bool {
         not_replicated!("cancel", timer);
+        #[cfg(feature = "extend")]
+        if let Some(effects) = self.effects() {
+            return effects.cancel_timer(timer.number());
+        }
         self.parts_if_any()
             .is_some_and(|(cell, own)| own.timers.cancel(cell, timer))
     }
@@ -256,6 +268,12 @@ pub struct NamedTimer<'a, P: Protocol> {
 impl<P: Protocol> NamedTimer<'_, P> {
     /// Sets the timer like [`Context::send_after`], replacing any earlier timer of this name.
     pub fn after(self, delay: Duration, message: P) -> TimerKey {
+        #[cfg(feature = "extend")]
+        if self.ctx.effects().is_some() {
+            return self
+                .ctx
+                .redirect_timer(Some(self.name), delay, false, message);
+        }
         let (cell, own) = self.ctx.parts();
         own.timers.after(cell, delay, message, Some(self.name))
     }
@@ -266,6 +284,12 @@ impl<P: Protocol> NamedTimer<'_, P> {
     /// If `period` is zero.
     pub fn every(self, period: Duration, make: impl FnMut() -> P + Send + 'static) -> TimerKey {
         assert!(!period.is_zero(), "the period of `every` is zero");
+        #[cfg(feature = "extend")]
+        if self.ctx.effects().is_some() {
+            return self
+                .ctx
+                .redirect_timer(Some(self.name), period, true, { make }());
+        }
         let (cell, own) = self.ctx.parts();
         own.timers
             .every(cell, period, Box::new(make), Some(self.name))
@@ -274,6 +298,11 @@ impl<P: Protocol> NamedTimer<'_, P> {
     /// Cancels the timer, even if its message was already pending. Returns false if the timer was
     /// not set.
     pub fn cancel(self) -> bool {
+        #[cfg(feature = "extend")]
+        if let Some(effects) = self.ctx.effects() {
+            let number = effects.find_timer(&self.name.to_string());
+            return number.is_some_and(|number| effects.cancel_timer(number));
+        }
         self.ctx
             .parts_if_any()
             .is_some_and(|(cell, own)| own.timers.cancel_named(cell, self.name))
@@ -282,6 +311,10 @@ impl<P: Protocol> NamedTimer<'_, P> {
     /// Returns whether the timer is set, and has not fired for the last time.
     #[must_use]
     pub fn is_set(self) -> bool {
+        #[cfg(feature = "extend")]
+        if let Some(effects) = self.ctx.effects() {
+            return effects.find_timer(&self.name.to_string()).is_some();
+        }
         self.ctx
             .parts_if_any()
             .is_some_and(|(_, own)| own.timers.is_set(self.name))

@@ -12,7 +12,6 @@ use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::handler::Counters;
 use crate::actor::turn::Turn;
-use crate::cell::parent_link::ParentLink;
 use crate::cell::{Cell, Core, in_own_frame, is_large};
 use crate::children::queue::Stage;
 use crate::exit::{ExitKind, Place, ShutdownReason};
@@ -56,7 +55,7 @@ where
     async move {
         let end = 'life: {
             let mut ctx = Context::new(Arc::clone(&cell));
-            if let Some(previous) = cell.parent_link().and_then(ParentLink::previous) {
+            if let Some(previous) = cell.previous() {
                 cell.at_restart();
                 cell.measure(ActorMeter::restarted);
                 if let Err(failure) = state.on_restart(previous, &mut ctx).await {
@@ -116,7 +115,14 @@ where
                         continue 'messages;
                     }
                 }
+                if const { S::ON_DEMAND } && state.stops_before_wait(turn.take_mails(), &mut ctx) {
+                    // The mailbox is closed, which the next turn finds.
+                    continue 'messages;
+                }
                 woken().await;
+                if const { S::ON_DEMAND } {
+                    state.after_wait(&mut ctx);
+                }
             }
             drop(turn);
             let down = if const { P::SUPERVISES.is_some() } {

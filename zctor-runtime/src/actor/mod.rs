@@ -17,6 +17,8 @@ pub(crate) mod builder;
 pub(crate) mod child;
 pub(crate) mod context;
 pub(crate) mod context_timers;
+#[cfg(feature = "extend")]
+pub(crate) mod effects;
 pub(crate) mod handler;
 pub(crate) mod launch;
 pub(crate) mod local_events;

@@ -29,6 +29,11 @@ impl<P: Protocol> OwnMessages<P> {
         self.sent.push_back(envelope);
     }
 
+    #[cfg(feature = "extend")]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.sent.is_empty() && self.stash.len() == 0
+    }
+
     /// Adds a message to the stash.
     pub(crate) fn stash(&mut self, envelope: P::Envelope) {
         self.stash.put(P::kind(&envelope).index(), envelope);

@@ -183,6 +183,11 @@ impl<P: Protocol> Pipes<P> {
         true
     }
 
+    #[cfg(feature = "extend")]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.running.is_empty()
+    }
+
     /// Aborts all pipes.
     pub(crate) fn close(&mut self) {
         for tag in self.running.keys() {

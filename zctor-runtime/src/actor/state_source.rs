@@ -117,7 +117,7 @@ where
 
 /// Returns true if the state is not needed any more: the actor is to end, and no message waits that
 /// it has to handle before.
-fn is_cancelled<P: Protocol>(cell: &Cell<P>) -> bool {
+pub(crate) fn is_cancelled<P: Protocol>(cell: &Cell<P>) -> bool {
     if cell.is_over() {
         return true;
     }

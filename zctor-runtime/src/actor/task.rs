@@ -165,7 +165,7 @@ impl ActorTask {
                 self.end_incarnation(reason);
             }
             State::Paused(_) => {
-                let Some(next) = core.parent_link().and_then(|link| link.take_next()) else {
+                let Some(next) = core.take_next() else {
                     return Poll::Pending;
                 };
                 core.set_rests_waiting(false);

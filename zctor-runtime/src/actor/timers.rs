@@ -24,6 +24,18 @@ use crate::util::ordered_map::OrderedMap;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TimerKey(TimerId);
 
+/// The key of a timer that the hook `Effects` keeps has only a number.
+#[cfg(feature = "extend")]
+impl TimerKey {
+    pub(super) fn numbered(at: Instant, number: u64) -> TimerKey {
+        TimerKey(TimerId { at, number })
+    }
+
+    pub(super) fn number(self) -> u64 {
+        self.0.number
+    }
+}
+
 /// The name of a timer, which identifies at most one timer of an actor: a string, a number, or
 /// both, such as `("retry", order)`. See [`Context::timer`](crate::Context::timer).
 ///

@@ -153,6 +153,10 @@ impl dyn AnyActor + '_ {
         if core.parent_link().is_some_and(ParentLink::is_supervised) {
             return;
         }
+        #[cfg(feature = "extend")]
+        if let Some(demand) = core.demand() {
+            demand.shut_down(core);
+        }
         core.signal(SHUTDOWN);
         self.stop();
         if core.claim() {
@@ -178,7 +182,7 @@ impl dyn AnyActor + '_ {
     fn kill_with(&self, flags: u16) {
         let core = self.core();
         core.signal(flags);
-        if core.parent_link().is_some_and(ParentLink::is_supervised) {
+        if core.parent_link().is_some_and(ParentLink::is_supervised) || core.is_on_demand() {
             // The mail waits for the next incarnation, if there is one.
             core.wake();
         } else {

@@ -169,6 +169,10 @@ impl Core {
     }
 
     pub(crate) fn label(&self) -> ActorLabel {
+        #[cfg(feature = "extend")]
+        if let Some(key) = self.demand().and_then(|demand| demand.key()) {
+            return ActorLabel::keyed(self.profile.name, self.id, key);
+        }
         let name = self.name().or_else(|| self.parent_link()?.name());
         ActorLabel::new(self.profile.name, self.id, name.cloned())
     }
@@ -181,6 +185,10 @@ impl Core {
 
     /// Returns the number of the current incarnation, from 1.
     pub(crate) fn incarnation(&self) -> u64 {
+        #[cfg(feature = "extend")]
+        if let Some(demand) = self.demand() {
+            return demand.activations().max(1);
+        }
         self.parent_link().map_or(1, ParentLink::incarnation)
     }
 
@@ -193,6 +201,15 @@ impl Core {
         self.rare
             .get()
             .is_some_and(|it| it.is_service.load(Relaxed))
+    }
+
+    /// Returns true if the first message starts the actor: see `demand.rs`.
+    #[inline]
+    pub(crate) fn is_on_demand(&self) -> bool {
+        #[cfg(feature = "extend")]
+        return self.demand().is_some();
+        #[cfg(not(feature = "extend"))]
+        false
     }
 
     pub(crate) fn parent_link(&self) -> Option<&ParentLink> {
@@ -261,6 +278,10 @@ impl Core {
     /// Removes a holder. The last one wakes the actor, which ends.
     pub(crate) fn release(&self) {
         if self.holders.fetch_sub(1, AcqRel) == 1 {
+            #[cfg(feature = "extend")]
+            if let Some(demand) = self.demand() {
+                return demand.activator.release(self);
+            }
             self.wake();
         }
     }

@@ -54,7 +54,7 @@ pub(super) enum Counting<'a> {
 
 /// Returns the lane of the mailbox that a message takes.
 #[inline]
-fn lane_of<P: Protocol>(envelope: &P::Envelope) -> Lane {
+pub(super) fn lane_of<P: Protocol>(envelope: &P::Envelope) -> Lane {
     match const { used_options(P::VARIANTS).high } && is_high::<P>(envelope) {
         true => Lane::High,
         false => Lane::Ordinary,
@@ -109,7 +109,7 @@ impl<P: Protocol> Cell<P> {
             return self.deliver_unobserved(envelope);
         }
         // Each message to a stand-in passes here. A simulation neither loses nor delays it.
-        match self.mailbox.is_closed() {
+        match self.mailbox.is_closed() && !self.is_on_demand() {
             true => Err((Refused::Closed, envelope)),
             false => self.deliver_observed(envelope),
         }
@@ -117,7 +117,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Queues a message if there is room, and wakes the actor if it was idle.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn push(
+    pub(super) fn push(
         &self,
         envelope: P::Envelope,
         counting: Counting<'_>,
@@ -162,7 +162,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Pushes a message that was counted in. With `is_first` it may overtake those of other senders.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn push_ordinary(&self, envelope: P::Envelope, is_first: bool) {
+    pub(super) fn push_ordinary(&self, envelope: P::Envelope, is_first: bool) {
         // Not with batches: a flush counts the messages before it, which this one may overtake.
         if !const { used_options(P::VARIANTS).batch } && is_first {
             self.mailbox.queue.push_first(envelope);
@@ -183,7 +183,7 @@ impl<P: Protocol> Cell<P> {
     /// Applies the overflow policy to a message that a full mailbox has refused.
     #[cold]
     #[inline(never)]
-    fn apply_policy(
+    pub(super) fn apply_policy(
         &self,
         mut refusal: (Refused, P::Envelope),
     ) -> Result<(), (Refused, P::Envelope)> {
@@ -198,6 +198,14 @@ impl<P: Protocol> Cell<P> {
             refusal = match self.push(refusal.1, Counting::ByMeter) {
                 Ok(()) => return Ok(()),
                 Err(refusal) => refusal,
+            };
+        }
+        #[cfg(feature = "extend")]
+        if let (Refused::Closed, Some(demand)) = (&refusal.0, self.demand()) {
+            let mut slot = Some(refusal.1);
+            return match (demand.activator.deliver(self, &mut slot), slot) {
+                (Err(refused), Some(envelope)) => Err((refused, envelope)),
+                _ => Ok(()),
             };
         }
         Err(refusal)
@@ -241,6 +249,10 @@ impl<P: Protocol> Cell<P> {
                     self.count_dropped(None);
                     catch_panic::catch(|| drop(value));
                     return Ok(());
+                }
+                #[cfg(feature = "extend")]
+                (Err(Refused::Closed), _) if let Some(demand) = self.demand() => {
+                    return self.deliver_made_on_demand(demand, value, make);
                 }
                 (Err(refused), _) => return self.deliver_made_remote(refused, value, make),
             }

@@ -20,7 +20,7 @@ use crate::protocol::{Fault, Kind, Overflow, Protocol};
 use crate::util::catch_panic;
 
 impl<P: Protocol> Cell<P> {
-    fn latest(&self) -> &Latest<P::Latest, P::Envelope> {
+    pub(super) fn latest(&self) -> &Latest<P::Latest, P::Envelope> {
         let made =
             || Box::new(Latest::<P::Latest, P::Envelope>::new()) as Box<dyn Any + Send + Sync>;
         let latest = self.rare().latest.get_or_init(made);
@@ -81,7 +81,12 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Drops and counts the message that was replaced, whose place in the mailbox is free.
-    fn replaced(&self, kind: P::Kind, older: Option<P::Envelope>, observed: Option<u64>) {
+    pub(super) fn replaced(
+        &self,
+        kind: P::Kind,
+        older: Option<P::Envelope>,
+        observed: Option<u64>,
+    ) {
         if let Some(key) = observed {
             self.observe_replaced(kind, key);
         }
@@ -126,6 +131,6 @@ impl<P: Protocol> Cell<P> {
 
 /// Returns the hash of the key if a simulation sees each message.
 #[inline]
-fn observed(key: &impl Hash) -> Option<u64> {
+pub(super) fn observed(key: &impl Hash) -> Option<u64> {
     message_hooks::is_on().then(|| hash(key))
 }

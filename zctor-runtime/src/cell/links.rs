@@ -72,6 +72,12 @@ impl Core {
         self.rare.get().map(|rare| &rare.links)
     }
 
+    /// Returns true if the actor has a monitor or a link.
+    pub(crate) fn is_watched(&self) -> bool {
+        let links = self.links_if_any();
+        links.is_some_and(|links| lock(&links.watchers).len() > 0)
+    }
+
     /// Queues a signal and wakes the actor.
     pub(crate) fn arrive(&self, signal: Signal) {
         match self.links().arrivals.push(signal) {

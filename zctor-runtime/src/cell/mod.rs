@@ -14,6 +14,10 @@ pub(crate) mod core;
 pub(crate) mod current_activity;
 pub(crate) mod deliver;
 pub(crate) mod deliver_latest;
+#[cfg(feature = "extend")]
+mod deliver_parked;
+#[cfg(feature = "extend")]
+pub(crate) mod demand;
 pub(crate) mod events;
 mod failures;
 pub(crate) mod flags;

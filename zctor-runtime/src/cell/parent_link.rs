@@ -9,6 +9,8 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 use crate::cell::core::Core;
+#[cfg(feature = "extend")]
+use crate::cell::demand::Demand;
 use crate::cell::flags::{
     ENDING, FAILED, FINAL, GIVEN_UP, KILLED, KILLED_BELOW, PAUSED, SUSPENDED,
 };
@@ -88,6 +90,10 @@ impl Core {
     /// Reports that `on_start` has returned, and all children have started.
     pub(crate) fn set_started(&self) {
         self.record(EventKinds::STARTS, || EventKind::Started);
+        #[cfg(feature = "extend")]
+        if let Some(demand) = self.demand() {
+            demand.set_started();
+        }
         self.stage.set_started();
         if let Some(link) = self.parent_link() {
             link.set_started();
@@ -98,6 +104,10 @@ impl Core {
     /// of an incarnation is decided here.
     #[inline]
     pub(crate) fn may_go_on(&self, kind: ExitKind) -> bool {
+        #[cfg(feature = "extend")]
+        if self.is_on_demand() {
+            return !self.has_signal(FINAL | GIVEN_UP) && Demand::goes_on_after(self, kind);
+        }
         !self.has_signal(FINAL | GIVEN_UP)
             && self.parent_link().is_some_and(|link| {
                 link.is_supervised() && (self.is_suspended() || link.restart.is_after(kind))
@@ -113,6 +123,11 @@ impl Core {
     /// Ends an incarnation, after its state and its children are gone, and waits for the
     /// supervisor. Returns false if the actor may not have another one.
     pub(crate) fn pause(&self, reason: &ExitReason) -> bool {
+        #[cfg(feature = "extend")]
+        if let Some(demand) = self.demand().filter(|_| self.may_go_on(reason.kind())) {
+            demand.deactivate(self, reason);
+            return true;
+        }
         let Some(link) = self.parent_link().filter(|_| self.may_go_on(reason.kind())) else {
             return false;
         };
@@ -127,6 +142,25 @@ impl Core {
             report.send(&link.supervisor);
         }
         true
+    }
+
+    /// Returns the incarnation that a paused task is to run, if there is one yet.
+    pub(crate) fn take_next(&self) -> Option<MessageLoop> {
+        #[cfg(feature = "extend")]
+        if let Some(demand) = self.demand() {
+            return demand.take_next();
+        }
+        self.parent_link()?.take_next()
+    }
+
+    /// Returns the end of the last incarnation, for `on_restart`.
+    #[inline]
+    pub(crate) fn previous(&self) -> Option<Exit> {
+        #[cfg(feature = "extend")]
+        if let Some(demand) = self.demand() {
+            return demand.previous(self);
+        }
+        self.parent_link()?.previous()
     }
 
     /// Returns the wait of a child for its supervisor to give it a state, if it has none.

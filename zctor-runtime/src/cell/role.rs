@@ -12,6 +12,9 @@ pub(crate) enum Role {
     Proxy(StandIn),
     /// The cell has no task, and is the context of handlers that a replica calls.
     Applied(EntryValues),
+    /// The first message starts the actor, and the cell outlives its states.
+    #[cfg(feature = "extend")]
+    OnDemand(crate::cell::demand::Demand),
 }
 
 impl Core {

@@ -93,6 +93,8 @@ impl<P: Protocol> Cell<P> {
 
     fn deliver_later(&self, envelope: P::Envelope, by: Duration, sender: TaskTag) {
         let cell = self.system.registry.find(self.id);
+        #[cfg(feature = "extend")]
+        let cell = cell.or_else(|| Some(self.demand()?.actor()));
         let Some(Ok(cell)) = cell.map(|cell| cell.into_any().downcast::<Cell<P>>()) else {
             return self.discard_unobserved(envelope, Fault::Stopped);
         };

@@ -35,7 +35,11 @@ impl Core {
     /// Returns the reason for which the actor has ended or is about to end, as far as it is known,
     /// for the errors of senders.
     pub(crate) fn end_reason(&self) -> Option<ExitReason> {
-        let reason = self.stage.reason();
+        let mut reason = self.stage.reason();
+        if reason.is_none() && self.is_on_demand() && self.system.is_shutting_down() {
+            // An inactive actor refuses messages without having ended.
+            reason = Some(ExitReason::Shutdown);
+        }
         if let None | Some(ExitReason::Shutdown) = reason
             && self.executor().has_lost_runtime()
         {
@@ -98,12 +102,16 @@ impl Core {
         if let Some(link) = self.parent_link() {
             link.report_end(&reason, !self.is_final());
         }
+        #[cfg(feature = "extend")]
+        if let Some(demand) = self.demand() {
+            demand.end(self, &reason);
+        }
         self.stage.set_ended(reason);
         if message_hooks::is_on() {
             self.hooks().on_actor_end(self.id);
         }
         self.end_limits();
-        if self.links_if_any().is_some()
+        if self.is_watched()
             && let Some(exit) = self.exit()
         {
             self.announce(Scope::Actor, &exit);

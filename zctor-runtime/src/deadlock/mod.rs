@@ -141,11 +141,29 @@ pub(crate) struct Subtask {
 /// Set when a handler has got a deferred reply: from then on the answer may come from any actor or
 /// thread.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct HandedOver(Arc<AtomicBool>);
+pub(crate) struct HandedOver(Arc<Handover>);
+
+#[derive(Debug, Default)]
+struct Handover {
+    is_set: AtomicBool,
+    /// Dropped when the caller is done with the ask.
+    #[cfg(feature = "extend")]
+    kept: std::sync::OnceLock<Box<dyn std::any::Any + Send + Sync>>,
+}
 
 impl HandedOver {
     pub(crate) fn set(&self) {
-        self.0.store(true, Release);
+        self.0.is_set.store(true, Release);
+    }
+
+    fn is_set(&self) -> bool {
+        self.0.is_set.load(Acquire)
+    }
+
+    #[cfg(feature = "extend")]
+    pub(crate) fn keep(&self, value: Box<dyn std::any::Any + Send + Sync>) {
+        // A reply is handed over once.
+        let _ = self.0.kept.set(value);
     }
 }
 
@@ -198,7 +216,7 @@ impl Wait {
     /// out.
     pub(crate) fn is_open(&self) -> bool {
         let handed_over = self.handed_over.as_ref();
-        handed_over.is_some_and(|HandedOver(set)| set.load(Acquire))
+        handed_over.is_some_and(HandedOver::is_set)
     }
 }
 

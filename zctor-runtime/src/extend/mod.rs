@@ -1,7 +1,13 @@
 //! The interface for crates that add a kind of actor.
 
+mod activation;
+mod context;
 pub mod guard;
+mod on_demand;
 
+pub use crate::actor::effects::{Effects, Timer};
+pub use crate::extend::context::{data, effects, set_effects};
+pub use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
 pub use crate::messaging::reply_channel::TypedPort;
 use crate::protocol::Protocol;
 

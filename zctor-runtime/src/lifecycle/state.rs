@@ -56,6 +56,29 @@ impl Stage {
         self.change(|stage| stage.started |= !stage.ended);
     }
 
+    /// Called when an activation of an on-demand actor has ended.
+    #[cfg(feature = "extend")]
+    pub(crate) fn reset_started(&self) {
+        lock(&self.0).started = false;
+    }
+
+    /// Wakes the watchers after a change that [`poll_until`](Stage::poll_until) may look for.
+    #[cfg(feature = "extend")]
+    pub(crate) fn notify(&self) {
+        self.change(|_| {});
+    }
+
+    /// Ready when `look` finds something. It runs under the lock of the stage.
+    #[cfg(feature = "extend")]
+    pub(crate) fn poll_until<T>(
+        &self,
+        ticket: &mut Option<Ticket>,
+        cx: &Context<'_>,
+        look: &dyn Fn() -> Option<T>,
+    ) -> Poll<T> {
+        self.poll(ticket, cx, |_| look())
+    }
+
     /// Stores the exit reason before the end, for the errors of messages that the actor does
     /// not take any more.
     #[inline]

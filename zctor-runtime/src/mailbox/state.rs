@@ -163,6 +163,24 @@ impl MailboxState {
         }
     }
 
+    /// Counts a message into a closed mailbox that has room for it, and whose actor is at work.
+    #[cfg(feature = "extend")]
+    pub(crate) fn enter_closed(&self, lane: Lane, is_bounded: bool) {
+        if is_bounded {
+            // Else the next sender would take the actor for idle, and overtake this message.
+            self.0.fetch_or(BUSY, SeqCst);
+        }
+        let is_extra = is_bounded && lane == Lane::High;
+        self.0
+            .fetch_add(if is_extra { ONE_EXTRA } else { 1 }, SeqCst);
+    }
+
+    /// Closes the mailbox of an idle actor. Returns false if a message was counted in.
+    #[cfg(feature = "extend")]
+    pub(crate) fn close_if_empty(&self) -> bool {
+        self.0.compare_exchange(0, CLOSED, SeqCst, Relaxed).is_ok()
+    }
+
     /// Counts an ordinary message out of a bounded mailbox. Returns how many there were.
     pub(crate) fn take(&self) -> usize {
         number(self.0.fetch_sub(1, SeqCst) & ORDINARY)

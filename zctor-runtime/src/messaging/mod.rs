@@ -20,6 +20,8 @@ pub(crate) mod callers;
 pub(crate) mod error_text;
 pub(crate) mod flush;
 pub(crate) mod handle;
+#[cfg(feature = "extend")]
+pub(crate) mod open_replies;
 pub(crate) mod recipient;
 pub(crate) mod reply_channel;
 pub(crate) mod reply_future;

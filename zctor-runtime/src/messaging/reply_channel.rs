@@ -36,6 +36,9 @@ pub(crate) enum NoReply<E> {
     Remote(Box<Unanswered>),
     /// The actor has passed the ask on, and got no reply itself.
     Forwarded(Box<FailedForward>),
+    /// An on-demand actor could not start for this reason.
+    #[cfg(feature = "extend")]
+    NotStarted(Box<crate::exit::ExitReason>),
 }
 
 impl<E> NoReply<E> {
@@ -164,6 +167,8 @@ impl<T: Send + 'static, E: Send + 'static> AnyAnswer for Receiver<Outcome<T, E>>
             Some(Err(NoReply::Forwarded(failed))) => {
                 failed.fault.map_or(Received::Never, Received::Fault)
             }
+            #[cfg(feature = "extend")]
+            Some(Err(NoReply::NotStarted(_))) => Received::Fault(Fault::Stopped),
             Some(Err(NoReply::EndedWith(_) | NoReply::Remote(_))) | None => Received::Never,
         }
     }
@@ -217,6 +222,8 @@ impl<T: Send + 'static, E: Send + 'static> TypedPort for DeferredPort<T, E> {
     fn into_port(self) -> Port<T, E> {
         if let Some(handed_over) = &self.1 {
             handed_over.set();
+            #[cfg(feature = "extend")]
+            crate::messaging::open_replies::count(handed_over);
         }
         self.0
     }
@@ -266,6 +273,12 @@ impl<P: TypedPort> AnyPort for P {
 
     fn refuse(self, fault: Fault) {
         self.unclaimed().refuse(fault);
+    }
+
+    #[cfg(feature = "extend")]
+    fn fail_start(self, reason: &crate::exit::ExitReason) {
+        let why = NoReply::NotStarted(Box::new(reason.clone()));
+        self.unclaimed().settle(Err(why));
     }
 
     fn fail_forward(self: Box<Self>, failed: FailedForward) {

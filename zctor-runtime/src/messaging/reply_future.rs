@@ -309,7 +309,14 @@ impl<T, E> Answer<T, E> {
             Some(Err(NoReply::Forwarded(failed))) => {
                 AskError::of_forward(*failed, actor, self.message)
             }
-            Some(Err(NoReply::EndedWith(id))) if id == actor.label().id() => stopped(),
+            #[cfg(feature = "extend")]
+            Some(Err(NoReply::NotStarted(reason))) => AskError::Stopped {
+                actor: actor.label(),
+                message: self.message,
+                reason: Some(*reason),
+            }
+            .handled(false),
+            Some(Err(NoReply::EndedWith(id))) if id == actor.id => stopped(),
             None if actor.is_ending() => stopped(),
             Some(Err(NoReply::EndedWith(_) | NoReply::Crashed(_))) | None => AskError::NoReply {
                 actor: actor.label(),

@@ -20,6 +20,9 @@ struct Watch<P: Protocol> {
     cell: Arc<Cell<P>>,
     ticket: Option<Ticket>,
     note: Note,
+    /// The activation of an on-demand actor that is waited for.
+    #[cfg(feature = "extend")]
+    activation: Option<u64>,
 }
 
 impl<P: Protocol> Watch<P> {
@@ -28,7 +31,29 @@ impl<P: Protocol> Watch<P> {
             cell,
             ticket: None,
             note: Note::default(),
+            #[cfg(feature = "extend")]
+            activation: None,
         }
+    }
+
+    fn poll_started(&mut self, cx: &Context<'_>) -> Poll<Result<(), ExitReason>> {
+        #[cfg(feature = "extend")]
+        if let Some(demand) = self.cell.demand() {
+            let number = match self.activation {
+                Some(number) => number,
+                None => *self.activation.insert(demand.want(&*self.cell)?),
+            };
+            return demand.poll_started(&self.cell, number, &mut self.ticket, cx);
+        }
+        self.cell.stage.poll_started(&mut self.ticket, cx)
+    }
+
+    fn poll_ended(&mut self, cx: &Context<'_>) -> Poll<ExitReason> {
+        #[cfg(feature = "extend")]
+        if let (Some(demand), Some(number)) = (self.cell.demand(), self.activation) {
+            return demand.poll_ended(&self.cell, number, &mut self.ticket, cx);
+        }
+        self.cell.stage.poll_ended(&mut self.ticket, cx)
     }
 }
 
@@ -89,9 +114,10 @@ impl<P: Protocol> Future for Started<P> {
     type Output = Result<(), StartError>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let Watch { cell, ticket, note } = &mut self.0;
-        let cycle = note.verdict();
-        let Poll::Ready(started) = cell.stage.poll_started(ticket, cx) else {
+        let cycle = self.0.note.verdict();
+        let started = self.0.poll_started(cx);
+        let Watch { cell, note, .. } = &mut self.0;
+        let Poll::Ready(started) = started else {
             if let Some(cycle) = cycle {
                 note.clear();
                 let actor = cell.label();
@@ -226,7 +252,13 @@ pub struct Stopped<P: Protocol>(Watch<P>);
 
 impl<P: Protocol> Stopped<P> {
     pub(crate) fn new(cell: Arc<Cell<P>>) -> Stopped<P> {
-        Stopped(Watch::new(cell))
+        #[cfg_attr(not(feature = "extend"), expect(unused_mut))]
+        let mut watch = Watch::new(cell);
+        #[cfg(feature = "extend")]
+        {
+            watch.activation = watch.cell.demand().map(|demand| demand.activations());
+        }
+        Stopped(watch)
     }
 
     /// Blocks this thread until the actor has exited.
@@ -242,8 +274,8 @@ impl<P: Protocol> Future for Stopped<P> {
     type Output = ExitReason;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<ExitReason> {
-        let Watch { cell, ticket, note } = &mut self.0;
-        let ended = cell.stage.poll_ended(ticket, cx);
+        let ended = self.0.poll_ended(cx);
+        let Watch { cell, note, .. } = &mut self.0;
         if ended.is_ready() {
             note.clear();
         } else {

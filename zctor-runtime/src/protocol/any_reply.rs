@@ -73,6 +73,12 @@ pub trait AnyPort: Any + Send {
     where
         Self: Sized;
 
+    /// Answers that an on-demand actor could not start.
+    #[cfg(feature = "extend")]
+    fn fail_start(self, reason: &crate::exit::ExitReason)
+    where
+        Self: Sized;
+
     /// Answers that the actor to which the message was passed on has refused it.
     fn fail_forward(self: Box<Self>, failed: FailedForward);
 

@@ -297,6 +297,7 @@ pub(crate) struct UsedOptions {
     pub(crate) high: bool,
     pub(crate) latest: bool,
     pub(crate) batch: bool,
+    pub(crate) deferred: bool,
 }
 
 /// Returns the options that the variants have, for `const` blocks.
@@ -305,12 +306,14 @@ pub(crate) const fn used_options(variants: &[Variant]) -> UsedOptions {
         high: false,
         latest: false,
         batch: false,
+        deferred: false,
     };
     let mut row = 0;
     while row < variants.len() {
         used.high |= variants[row].high;
         used.latest |= variants[row].latest;
         used.batch |= variants[row].batch.is_some();
+        used.deferred |= variants[row].deferred;
         row += 1;
     }
     used

@@ -241,6 +241,10 @@ impl<T, E> PendingReply<T, E> {
                 None if actor.is_ending() => stopped(),
                 None => Unanswered::ForwardFailed(truncate(&failed.error)),
             }),
+            #[cfg(feature = "extend")]
+            Some(Err(NoReply::NotStarted(reason))) => {
+                Err(Unanswered::Stopped(Some(Report::of(&reason))))
+            }
             Some(Err(NoReply::EndedWith(id))) if id == actor.id => Err(stopped()),
             None if actor.is_ending() => Err(stopped()),
             Some(Err(NoReply::EndedWith(_))) | None => Err(Unanswered::NoReply),

@@ -14,7 +14,9 @@ use crate::system::registry::AnyActor;
 impl StallHandler for SystemInner {
     fn is_killed(&self, actor: ActorId) -> bool {
         let actor = self.registry.find(actor);
-        actor.is_some_and(|actor| actor.is_killed())
+        // The next activation of an on-demand actor must not run beside the blocked one.
+        let may_give_up = |actor: &dyn AnyActor| !actor.is_on_demand() || self.is_shutting_down();
+        actor.is_some_and(|actor| actor.is_killed() && may_give_up(&*actor))
     }
 
     fn abandon(&self, actor: ActorId) {

@@ -62,6 +62,7 @@ impl<P: Protocol> Turn<'_, P> {
                 {
                     Poll::Ready(Some(envelope)) => {
                         if self.from != Origin::Local {
+                            self.mails = self.mails.saturating_add(1);
                             let kind = P::kind(&envelope);
                             ctx.cell().measure(|meter| meter.collected(kind.index()));
                         }

@@ -68,6 +68,8 @@ pub(super) struct Turn<'a, P: Protocol> {
     from: Origin,
     /// All handles are dropped; only the collected batch is left to handle.
     alone: bool,
+    /// The mails that an on-demand actor has taken since its activator was last told.
+    mails: u8,
 }
 
 impl<'a, P: Protocol> Turn<'a, P> {
@@ -87,6 +89,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
             collecting: false,
             from: Origin::Mail,
             alone: false,
+            mails: 0,
         }
     }
 
@@ -154,6 +157,9 @@ impl<'a, P: Protocol> Turn<'a, P> {
     pub(super) fn begin<S: Behavior<P>>(&mut self, envelope: &P::Envelope, cell: &Cell<P>) {
         let kind = P::kind(envelope);
         cell.at_message(kind);
+        if const { S::ON_DEMAND && !collects::<P, S>() } && self.from != Origin::Local {
+            self.mails = self.mails.saturating_add(1);
+        }
         if let Some(meter) = self.meter {
             let own = self.from == Origin::Local;
             meter.begin(kind.index(), !own && !const { collects::<P, S>() });
@@ -163,6 +169,11 @@ impl<'a, P: Protocol> Turn<'a, P> {
                 cell.observe_message(envelope, own);
             }
         }
+    }
+
+    /// Returns the number of mails that an on-demand actor has taken since the last call.
+    pub(super) fn take_mails(&mut self) -> u8 {
+        std::mem::take(&mut self.mails)
     }
 
     /// Records that a handler has ended.

@@ -1,0 +1,222 @@
+//! Runs the activations of an on-demand actor, and calls its [`Activator`] for the runtime.
+
+use std::any::Any;
+use std::fmt;
+use std::future::poll_fn;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
+use std::task::Poll;
+
+use crate::actor::batching::Batched;
+use crate::actor::behavior::{Behavior, HookFuture, Plain};
+use crate::actor::context::Context;
+use crate::actor::handler::{Counters, HandledBy};
+use crate::actor::message_loop::boxed;
+use crate::actor::state_source::is_cancelled;
+use crate::actor::task;
+use crate::cell::demand::{ASKED, AWAKE, AnyActivator, IDLE, Parked};
+use crate::cell::{Cell, Core};
+use crate::exit::{Exit, ExitReason, Place};
+use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
+use crate::lifecycle::state::{End, MessageLoop};
+use crate::mailbox::refused::Refused;
+use crate::messaging::open_replies;
+use crate::protocol::Protocol;
+use crate::protocol::variant::used_options;
+use crate::system::registry::AnyActor;
+use crate::util::catch_panic;
+
+const ONE_PROTOCOL: &str = "an actor and its activator have one protocol";
+
+fn typed<A: Activator>(actor: Arc<dyn AnyActor>) -> OnDemand<A> {
+    OnDemand::of(actor.into_any().downcast().expect(ONE_PROTOCOL))
+}
+
+impl<A: Activator> AnyActivator for A {
+    fn key(&self) -> Option<String> {
+        Activator::key(self)
+    }
+
+    fn admit(&self) -> Result<(), String> {
+        Activator::admit(self)
+    }
+
+    fn spawn_task(&self, actor: Arc<dyn AnyActor>) {
+        let first = self.activation(Arc::clone(&actor));
+        task::start(actor, first);
+    }
+
+    fn activation(&self, actor: Arc<dyn AnyActor>) -> MessageLoop {
+        actor.at_opening();
+        Box::pin(activation(typed::<A>(actor)))
+    }
+
+    fn deliver(&self, cell: &dyn Any, slot: &mut dyn Any) -> Result<(), Refused> {
+        let cell: &Cell<A::Protocol> = cell.downcast_ref().expect(ONE_PROTOCOL);
+        let demand = cell.demand().ok_or(Refused::Closed)?;
+        cell.deliver_on_demand(demand, slot.downcast_mut().expect(ONE_PROTOCOL))
+    }
+
+    fn deactivate(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, has_started: bool) {
+        let actor = typed::<A>(actor);
+        catch_panic::catch(|| A::deactivated(&actor, reason));
+        actor.cell.leave_mail(actor.demand(), reason, has_started);
+    }
+
+    fn abandon(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, parked: Option<Parked>) {
+        let actor = typed::<A>(actor);
+        actor.cell.discard_parked(parked);
+        catch_panic::catch(|| A::deactivated(&actor, reason));
+    }
+
+    fn release(&self, core: &Core) {
+        let has_ended = false;
+        let mut unused = Unused { core, has_ended };
+        catch_panic::catch(|| Activator::release(self, &mut unused));
+        if let (true, Some(demand)) = (unused.has_ended, core.demand()) {
+            demand.finish_unused(core);
+        }
+    }
+}
+
+/// Awaits the state, and then runs its message loop.
+async fn activation<A: Activator>(actor: OnDemand<A>) -> End {
+    let cell = &actor.cell;
+    let mut messages = {
+        // In a box of its own, whose memory is free when there is a state.
+        let mut making = Box::pin(A::activate(actor.clone()));
+        let made = poll_fn(|cx| {
+            if is_cancelled(cell) {
+                return Poll::Ready(None);
+            }
+            making.as_mut().poll(cx).map(Some)
+        });
+        match made.await {
+            Some(Ok(Activation(messages))) => messages,
+            Some(Err(failure)) => return End::failed(Place::State, failure),
+            None => return End::Orderly,
+        }
+    };
+    cell.at_start();
+    poll_fn(|cx| {
+        if const { !used_options(A::Protocol::VARIANTS).deferred } {
+            return messages.as_mut().poll(cx);
+        }
+        let actor = Arc::<Cell<A::Protocol>>::downgrade(cell);
+        open_replies::count_for(actor, || messages.as_mut().poll(cx))
+    })
+    .await
+}
+
+pub(super) fn message_loop<A, S>(actor: OnDemand<A>, state: S) -> MessageLoop
+where
+    A: Activator<Protocol: HandledBy<S>>,
+    S: Send + 'static,
+{
+    let cell = Arc::clone(&actor.cell);
+    let state = Plain(state);
+    boxed(&cell, Activated { state, actor })
+}
+
+/// The state of a user, which lets its activator know when it is idle.
+struct Activated<A: Activator, S> {
+    state: Plain<S>,
+    actor: OnDemand<A>,
+}
+
+impl<A: Activator, S> Activated<A, S> {
+    /// Returns true if the activator has closed the mailbox.
+    fn call_idle(&self, messages: u8, is_asked: bool, ctx: &mut Context<A::Protocol>) -> bool {
+        let (cell, demand) = (&self.actor.cell, self.actor.demand());
+        let is_busy = cell.mailbox.load() > 0
+            || cell.collected() > 0
+            || demand.open_replies.load(Acquire) > 0
+            || ctx.has_own_work()
+            || cell.is_on_hold()
+            || cell.mailbox.is_closed();
+        if !is_busy && !is_asked {
+            // Before the call, in which the activator may look for an actor to stop.
+            demand.rest.store(IDLE, Release);
+        }
+        let mut stops = false;
+        let close = &mut || {
+            stops = cell.mailbox.state.close_if_empty();
+            stops
+        };
+        let idle = Idle {
+            messages,
+            is_asked,
+            is_busy,
+            close,
+        };
+        A::idle(&self.actor, idle);
+        if stops {
+            demand.rest.store(AWAKE, Release);
+        }
+        stops
+    }
+}
+
+impl<A, S, P> Behavior<P> for Activated<A, S>
+where
+    A: Activator<Protocol = P>,
+    P: HandledBy<S>,
+    S: Send + 'static,
+{
+    const HOLDS: bool = <Plain<S> as Behavior<P>>::HOLDS;
+    const ON_DEMAND: bool = true;
+
+    fn stops_before_wait(&mut self, messages: u8, ctx: &mut Context<P>) -> bool {
+        self.call_idle(messages, false, ctx)
+    }
+
+    #[inline]
+    fn after_wait(&mut self, ctx: &mut Context<P>) {
+        if self.actor.demand().rest.swap(AWAKE, AcqRel) == ASKED {
+            self.call_idle(0, true, ctx);
+        }
+    }
+
+    #[inline]
+    fn ready(&self, next: P::Kind) -> bool {
+        Behavior::<P>::ready(&self.state, next)
+    }
+
+    fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
+        Behavior::<P>::inspect(&self.state, text)
+    }
+
+    #[inline]
+    fn on_start<'a>(&'a mut self, ctx: &'a mut Context<P>) -> impl HookFuture + 'a {
+        self.state.on_start(ctx)
+    }
+
+    #[inline]
+    fn on_restart<'a>(&'a mut self, exit: Exit, ctx: &'a mut Context<P>) -> impl HookFuture + 'a {
+        self.state.on_restart(exit, ctx)
+    }
+
+    #[inline]
+    fn on_stop<'a>(&'a mut self, ctx: &'a mut Context<P>) -> impl HookFuture + 'a {
+        self.state.on_stop(ctx)
+    }
+
+    #[inline]
+    fn dispatch_batch<'a>(
+        &'a mut self,
+        batch: Batched<P>,
+        ctx: &'a mut Context<P>,
+    ) -> impl HookFuture + 'a {
+        self.state.dispatch_batch(batch, ctx)
+    }
+
+    #[inline]
+    fn dispatch<'a>(
+        &'a mut self,
+        envelope: P::Envelope,
+        ctx: &'a mut Context<P>,
+        counters: Counters<'a>,
+    ) -> impl HookFuture + 'a {
+        self.state.dispatch(envelope, ctx, counters)
+    }
+}

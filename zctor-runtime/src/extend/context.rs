@@ -1,0 +1,34 @@
+//! The values that a kind of actor keeps in the context of its handlers.
+
+use std::any::Any;
+
+use crate::actor::context::Context;
+use crate::actor::effects::Effects;
+use crate::cell::role::Role;
+use crate::protocol::Protocol;
+
+/// Returns the data of a handler's actor, if it has the type `T`. For an
+/// [`OnDemand`](crate::extend::OnDemand) actor, this is its activator.
+///
+/// An extension trait for [`Context`] uses it to offer methods such as `ctx.key()`.
+#[must_use]
+pub fn data<T: Any, P: Protocol>(ctx: &Context<P>) -> Option<&T> {
+    let data: &dyn Any = match ctx.cell().role()? {
+        Role::OnDemand(demand) => &*demand.activator,
+        _ => return None,
+    };
+    data.downcast_ref()
+}
+
+/// Sends the timers and self-sends of this context to `effects` from now on. Timers that are
+/// already set stay with the runtime, and cannot be cancelled any more.
+pub fn set_effects<P: Protocol>(ctx: &mut Context<P>, effects: impl Effects<P>) {
+    ctx.parts().1.effects = Some(Box::new(effects));
+}
+
+/// Returns the value that was given to [`set_effects`], if it has the type `E`.
+#[must_use]
+pub fn effects<E: Effects<P>, P: Protocol>(ctx: &mut Context<P>) -> Option<&mut E> {
+    let effects: &mut dyn Any = ctx.effects()?;
+    effects.downcast_mut()
+}

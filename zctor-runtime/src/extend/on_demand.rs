@@ -1,0 +1,305 @@
+//! Actors that their first message starts: the public interface. `activation.rs` connects it with
+//! the message loop, and `cell/demand.rs` has the protocol.
+
+use std::any::Any;
+use std::fmt;
+use std::marker::PhantomData;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::{AcqRel, Acquire};
+
+use crate::actor::handler::HandledBy;
+use crate::cell::demand::{ASKED, Demand, IDLE};
+use crate::cell::role::Role;
+use crate::cell::{Cell, Core};
+use crate::exit::ExitReason;
+use crate::extend::activation;
+use crate::failure::Failure;
+use crate::id::ActorLabel;
+use crate::lifecycle::state::MessageLoop;
+use crate::messaging::handle::Handle;
+use crate::protocol::Protocol;
+use crate::system::System;
+
+/// The policy of one [`OnDemand`] actor: how it gets its state, and when it stops.
+///
+/// The runtime calls [`activate`](Activator::activate) and then
+/// [`deactivated`](Activator::deactivated) for each activation, and never overlaps two activations.
+/// A panic in `activate` or `idle` crashes the activation. Other panics are ignored.
+pub trait Activator: Sized + Send + Sync + 'static {
+    /// The enum of the actor's messages.
+    type Protocol: Protocol;
+
+    /// Makes the state of an activation, and passes it to [`OnDemand::run`]. The future runs in the
+    /// actor's task while messages queue up. It is dropped if the actor is killed, or is stopped
+    /// while no message waits.
+    ///
+    /// # Errors
+    /// An error crashes the activation. The queued messages are dropped, and their callers get
+    /// [`AskError::Stopped`](crate::AskError::Stopped) with the error as its source.
+    fn activate(actor: OnDemand<Self>) -> impl Future<Output = Result<Activation, Failure>> + Send;
+
+    /// Returns the text that identifies the actor in errors and traces: `"lobby"` gives the label
+    /// `Room["lobby"]`. It must be short, and have no control characters.
+    fn key(&self) -> Option<String> {
+        None
+    }
+
+    /// Decides whether a message may begin an activation. It runs on the sender's thread under a
+    /// lock of the actor, so it must neither block nor send messages.
+    ///
+    /// # Errors
+    /// The reason for the sender, which gets
+    /// [`AskError::Unavailable`](crate::AskError::Unavailable) or its message back.
+    fn admit(&self) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Called in the actor's task between messages, whenever the task gives up its thread, and
+    /// after [`OnDemand::ask_to_stop`].
+    fn idle(actor: &OnDemand<Self>, idle: Idle<'_>) {
+        let _ = (actor, idle);
+    }
+
+    /// Called when an activation has ended, and its state is dropped. If messages are left, the
+    /// next activation begins immediately, so put a backoff into `activate`.
+    fn deactivated(actor: &OnDemand<Self>, reason: &ExitReason) {
+        let _ = (actor, reason);
+    }
+
+    /// Called when the last handle of an inactive actor was dropped. If a table makes handles with
+    /// [`OnDemand::handle`], call [`Unused::end`] and remove the entry under the table's lock.
+    fn release(&self, unused: &mut Unused<'_>) {
+        unused.end();
+    }
+}
+
+/// An actor that its first message starts, and whose handles outlive its state.
+///
+/// The actor has one mailbox and one ID for all of its *activations*, each of which has a new
+/// state. When an activation stops, crashes or is killed, the remaining and all later messages go
+/// to the next one, in order. Messages to an active actor cost the same as those to a spawned one.
+///
+/// An inactive actor has no state and is not in the system's list of actors. This value does not
+/// count as a handle.
+///
+/// For such an actor, [`Handle::stop`], [`Handle::kill`] and [`Handle::stopped`] refer to the
+/// current activation, and [`Handle::started`] begins one.
+///
+/// # Examples
+///
+/// A counter that starts again at zero after a stop:
+///
+/// ```
+/// use zctor::extend::{Activation, Activator, OnDemand};
+/// use zctor::prelude::*;
+///
+/// #[actor]
+/// enum Counter {
+///     #[reply(u32)]
+///     Next,
+/// }
+/// struct Count(u32);
+/// #[handlers]
+/// impl CounterActor for Count {
+///     fn next(&mut self) -> u32 { self.0 += 1; self.0 }
+/// }
+///
+/// struct FromZero;
+///
+/// impl Activator for FromZero {
+///     type Protocol = Counter;
+///
+///     async fn activate(actor: OnDemand<Self>) -> Result<Activation, Failure> {
+///         Ok(actor.run(Count(0)))
+///     }
+/// }
+///
+/// # fn main() -> zctor::Result<()> {
+/// let system = System::new()?;
+/// let (_, handle) = OnDemand::new(&system, FromZero);
+/// let counter = CounterHandle::from(handle);
+/// assert_eq!(system.actor_count(), 0);
+/// assert_eq!(counter.next().wait()?, 1);
+/// assert_eq!(counter.next().wait()?, 2);
+/// counter.stop();
+/// assert_eq!(counter.next().wait()?, 1);
+/// # system.shutdown().wait() }
+/// ```
+#[doc(alias = "virtual actor")]
+#[doc(alias = "passivation")]
+pub struct OnDemand<A: Activator> {
+    pub(super) cell: Arc<Cell<A::Protocol>>,
+    activator: PhantomData<fn() -> A>,
+}
+
+impl<A: Activator> OnDemand<A> {
+    /// Returns an inactive actor and its first handle.
+    pub fn new(system: &System, activator: A) -> (OnDemand<A>, Handle<A::Protocol>) {
+        const {
+            assert!(
+                A::Protocol::SUPERVISES.is_none(),
+                "a supervisor cannot be started on demand"
+            );
+        }
+        let cell = Cell::new(Arc::clone(system.inner()), None, A::Protocol::MAILBOX);
+        cell.mailbox.close();
+        let actor = Arc::<Cell<A::Protocol>>::downgrade(&cell);
+        cell.set_role(Role::OnDemand(Demand::new(actor, Box::new(activator))));
+        (OnDemand::of(Arc::clone(&cell)), Handle::first(cell))
+    }
+
+    pub(super) fn of(cell: Arc<Cell<A::Protocol>>) -> OnDemand<A> {
+        let activator = PhantomData;
+        OnDemand { cell, activator }
+    }
+
+    #[inline]
+    pub(super) fn demand(&self) -> &Demand {
+        self.cell.demand().expect("`new` has set the role")
+    }
+
+    /// Returns the activator that [`new`](OnDemand::new) was given.
+    #[must_use]
+    #[inline]
+    pub fn activator(&self) -> &A {
+        let activator: &dyn Any = &*self.demand().activator;
+        activator.downcast_ref().expect("`new` was given this type")
+    }
+
+    /// Returns another handle. After [`Unused::end`] has returned true, it refuses all messages.
+    #[must_use]
+    #[inline]
+    pub fn handle(&self) -> Handle<A::Protocol> {
+        Handle::new(&self.cell)
+    }
+
+    /// Returns the actor's label, as errors show it.
+    #[must_use]
+    pub fn label(&self) -> ActorLabel {
+        self.cell.label()
+    }
+
+    /// Returns the activation that runs the handlers and hooks of `state`, as the result of
+    /// [`Activator::activate`] for this actor.
+    pub fn run<S>(&self, state: S) -> Activation
+    where
+        A::Protocol: HandledBy<S>,
+        S: Send + 'static,
+    {
+        Activation(activation::message_loop(self.clone(), state))
+    }
+
+    /// Returns true from the first message of an activation until the actor has no state and no
+    /// message any more.
+    #[must_use]
+    pub fn is_active(&self) -> bool {
+        self.demand().is_active()
+    }
+
+    /// Asks an idle actor to stop, and returns true. The actor then calls [`Activator::idle`] with
+    /// [`Idle::is_asked`] before it handles another message, unless its activation ends
+    /// first.
+    ///
+    /// Returns false if the actor is inactive, in a handler, [busy](Idle::is_busy), or was already
+    /// asked.
+    pub fn ask_to_stop(&self) -> bool {
+        let rest = &self.demand().rest;
+        let is_asked = self.cell.mailbox.load() == 0
+            && rest.compare_exchange(IDLE, ASKED, AcqRel, Acquire).is_ok();
+        if is_asked {
+            self.cell.wake();
+        }
+        is_asked
+    }
+}
+
+impl<A: Activator> Clone for OnDemand<A> {
+    fn clone(&self) -> Self {
+        OnDemand::of(Arc::clone(&self.cell))
+    }
+}
+
+impl<A: Activator> fmt::Debug for OnDemand<A> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "OnDemand({})", self.label())
+    }
+}
+
+/// A state that is ready to handle messages: see [`OnDemand::run`].
+#[must_use = "it does nothing unless `Activator::activate` returns it"]
+pub struct Activation(pub(super) MessageLoop);
+
+impl fmt::Debug for Activation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Activation")
+    }
+}
+
+/// An activation between two messages: see [`Activator::idle`].
+pub struct Idle<'a> {
+    pub(super) messages: u8,
+    pub(super) is_asked: bool,
+    pub(super) is_busy: bool,
+    pub(super) close: &'a mut dyn FnMut() -> bool,
+}
+
+impl Idle<'_> {
+    /// Returns how many messages the actor has taken from its mailbox since the last call. Its own
+    /// messages, such as those of timers, do not count.
+    #[must_use]
+    pub fn messages(&self) -> u32 {
+        self.messages.into()
+    }
+
+    /// Returns true if this call is the answer to [`OnDemand::ask_to_stop`].
+    #[must_use]
+    pub fn is_asked(&self) -> bool {
+        self.is_asked
+    }
+
+    /// Returns true if a stop would interrupt work: the actor has queued messages, a running pipe
+    /// or stream, or a deferred reply whose caller still waits. Timers do not count.
+    #[must_use]
+    pub fn is_busy(&self) -> bool {
+        self.is_busy
+    }
+
+    /// Stops the activation, unless it is busy or a message has just arrived. Returns true if it
+    /// stops: `on_stop` runs, and later messages go to the next activation.
+    pub fn stop(self) -> bool {
+        !self.is_busy && (self.close)()
+    }
+}
+
+impl fmt::Debug for Idle<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Idle")
+            .field("messages", &self.messages)
+            .field("is_asked", &self.is_asked)
+            .field("is_busy", &self.is_busy)
+            .finish()
+    }
+}
+
+/// An inactive actor whose last handle was dropped: see [`Activator::release`].
+pub struct Unused<'a> {
+    pub(super) core: &'a Core,
+    pub(super) has_ended: bool,
+}
+
+impl Unused<'_> {
+    /// Ends the actor permanently and returns true, unless it has a new handle by now. It returns
+    /// true only once for each actor.
+    pub fn end(&mut self) -> bool {
+        let demand = self.core.demand();
+        let ends = demand.is_some_and(|demand| demand.end_unused(self.core));
+        self.has_ended |= ends;
+        ends
+    }
+}
+
+impl fmt::Debug for Unused<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Unused({})", self.core.label())
+    }
+}
