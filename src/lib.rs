@@ -53,24 +53,28 @@
 //!
 //! # Where to look
 //!
-//! The [`guide`] has a page for each topic, with tables and examples. The attributes and types have
-//! the details:
+//! The crate root has the items that most programs use, and the modules have the others, by topic.
+//! The [`guide`] has a page for each topic, with tables and examples.
 //!
-//! | to | read |
-//! |---|---|
-//! | declare messages and their options | [`#[actor]`](macro@actor), [`#[handlers]`](macro@handlers), [messages and mailboxes](guide::messages) |
-//! | send messages | [`Handle`], [`Ask`], [`Tell`], [`Recipient`] |
-//! | work in a handler: timers, background work, children | [`Context`] |
-//! | start and stop actors | [`Spawn`], [`System`], [`SystemBuilder`], [lifecycle](guide::lifecycle) |
-//! | restart actors that crash | [`#[supervisor]`](macro@supervisor), [`Supervisor`], [`Child`], [supervision](guide::supervision) |
-//! | share a load among actors, or publish to subscribers | [`ActorPool`], [`Topic`], [routing](guide::routing) |
-//! | protect a busy or failing actor | [`CircuitBreaker`], [`RateLimiter`], [`Retry`], [`Batch`], [flow control](guide::flow_control) |
-//! | see a running system | [`observe`], [metrics](guide::metrics), [snapshots](guide::snapshots); the crate `zctor-inspector` |
-//! | use tokio | [tokio](guide::tokio) |
-//! | reuse memory | [`Pool`], [memory](guide::memory) |
-//! | handle errors | [`AskError`], [`TellError`], [`Failure`], [errors](guide::errors) |
-//! | understand a compile error | [common mistakes](guide::common_mistakes) |
-//! | test | [testing and simulation](guide::testing) |
+//! | to | items | page of the guide |
+//! |---|---|---|
+//! | declare messages and their options | [`#[actor]`](macro@actor), [`#[handlers]`](macro@handlers) | [messages and mailboxes](guide::messages) |
+//! | send messages | [`Handle`], [`Recipient`], [`sending`] | [tells and asks](guide::messages#tells-and-asks) |
+//! | work in a handler: timers, background work, children | [`Context`], [`timers_and_tasks`] | [timers and background work](guide::messages#timers-and-background-work) |
+//! | start and stop actors | [`Spawn`], [`System`], [`SystemBuilder`], [`spawning`], [`stopping`] | [lifecycle](guide::lifecycle) |
+//! | restart actors that crash | [`#[supervisor]`](macro@supervisor), [`Supervisor`], [`Child`], [`supervising`] | [supervision](guide::supervision) |
+//! | share a load among actors, or publish to subscribers | [`ActorPool`] and [`Topic`] in [`pools_and_topics`] | [routing](guide::routing) |
+//! | protect a busy or failing actor | [`CircuitBreaker`], [`RateLimiter`], [`Retry`] and [`Batch`] in [`flow_control`] | [flow control](guide::flow_control) |
+//! | see a running system | [`events_and_stats`], [`observe`]; the crate `zctor-inspector` | [metrics](guide::metrics), [snapshots](guide::snapshots) |
+//! | use tokio | `System::on_tokio` | [tokio](guide::tokio) |
+//! | reuse memory | [`object_pooling`] | [memory](guide::memory) |
+//! | handle errors | [`AskError`], [`TellError`], [`Failure`] | [errors](guide::errors) |
+//! | write code that is generic over actors | [`Protocol`] in [`protocol_info`] | |
+//! | understand a compile error | | [common mistakes](guide::common_mistakes) |
+//! | test | [`doubles`]; `sim` and `test` with the feature `test` | [testing and simulation](guide::testing) |
+//!
+//! Examples often use a short path, such as `zctor::Backoff` for [`zctor::supervising::Backoff`](Backoff).
+//! Both paths name the same item, and you can use either.
 //!
 //! # Features
 //!
@@ -91,35 +95,54 @@
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
 
 pub use zctor_macros::{actor, handlers, supervisor};
+
+// A new module must not have the name of a crate, or of a module that programs import with a glob.
+// After `use zctor::*`, a module `time` would hide the crate `time`, and `routing` would collide
+// with `use axum::*`.
+pub mod doubles;
+pub mod events_and_stats;
+pub mod flow_control;
+pub mod object_pooling;
+pub mod pools_and_topics;
+pub mod protocol_info;
+pub mod sending;
+pub mod spawning;
+pub mod stopping;
+pub mod supervising;
+pub mod timers_and_tasks;
+
 pub use zctor_runtime::{
-    Acquire, ActorBuilder, ActorId, ActorInfo, ActorLabel, ActorPool, ActorPoolBuilder, Actors,
-    Administer, Ask, AskError, AutoShutdown, Backoff, Batch, BatchPlan, Blocking, BlockingError,
-    BreakerMetrics, BreakerSettings, Broadcast, Child, ChildCounts, ChildError, ChildInfo,
-    ChildName, ChildState, CircuitBreaker, CircuitChange, CircuitOpen, CircuitState, Context,
-    Crash, Departure, DropReason, Event, EventKind, Events, Exit, ExitKind, ExitReason, Failure,
-    FlushError, GuardedCall, GuardedError, Handle, HandleOf, HandledBy, HandlerError,
-    IdempotentAsk, InvalidBatch, InvalidBreaker, InvalidRate, Kind, Limited, Mailbox, Metrics,
-    MonitorKey, NamedTimer, NextEvent, Node, NotSent, NotSpawned, OrDrop, Output, Overflow,
-    Patience, PipeKey, Place, Pool, PoolBuilder, PoolError, PoolOf, PoolStats, Pooled, Protocol,
-    Published, Rate, RateLimiter, Recipient, RecipientError, Reply, Reserve, Resize, ResizeError,
-    Restart, Result, Retry, Retrying, Seat, SendError, Sent, Shutdown, ShutdownError,
-    ShutdownReason, Sleep, Slow, Spawn, SpawnError, SpawnPool, StartChild, StartError, Started,
-    Starting, StateSource, Stats, Stopped, Strategy, Stream, Style, Subscription, Supervisor,
-    System, SystemBuilder, Tell, TellError, Thread, TimerKey, TimerName, Topic, TopicError, Tree,
-    Undelivered, Variant, WaitCycle, WaitInHandler, WeakHandle, WeakRecipient, doubles, queue,
-    wait,
+    AskError, Child, Context, Exit, Failure, Handle, Recipient, Reply, Result, Spawn, Supervisor,
+    System, SystemBuilder, TellError,
 };
 
-pub use zctor_runtime::EventKinds;
-pub use zctor_runtime::StartArguments;
+// The short paths of the items in the modules above. Add no name here: a new item goes into a module.
+// They are hidden only from rustdoc, because the compiler avoids hidden paths in its messages.
+#[cfg_attr(doc, doc(hidden))]
+pub use zctor_runtime::{
+    Acquire, ActorBuilder, ActorId, ActorInfo, ActorLabel, ActorPool, ActorPoolBuilder, Actors,
+    Administer, Ask, AutoShutdown, Backoff, Batch, BatchPlan, Blocking, BlockingError,
+    BreakerMetrics, BreakerSettings, Broadcast, ChildCounts, ChildError, ChildInfo, ChildName,
+    ChildState, CircuitBreaker, CircuitChange, CircuitOpen, CircuitState, Crash, Departure,
+    DropReason, Event, EventKind, EventKinds, Events, ExitKind, ExitReason, FlushError,
+    GuardedCall, GuardedError, HandleOf, HandledBy, HandlerError, IdempotentAsk, InvalidBatch,
+    InvalidBreaker, InvalidRate, Kind, Limited, Mailbox, Metrics, MonitorKey, NamedTimer,
+    NextEvent, Node, NotSent, NotSpawned, OrDrop, Output, Overflow, Patience, PipeKey, Place, Pool,
+    PoolBuilder, PoolError, PoolOf, PoolStats, Pooled, Protocol, Published, Rate, RateLimiter,
+    RecipientError, Reserve, Resize, ResizeError, Restart, Retry, Retrying, Seat, SendError, Sent,
+    Shutdown, ShutdownError, ShutdownReason, Sleep, Slow, SpawnError, SpawnPool, StartArguments,
+    StartChild, StartError, Started, Starting, StateSource, Stats, Stopped, Strategy, Stream,
+    Style, Subscription, Tell, Thread, TimedOut, Timeout, TimerKey, TimerName, Topic, TopicError,
+    Tree, Undelivered, Variant, WaitCycle, WaitInHandler, WeakHandle, WeakRecipient, wait,
+};
+
 #[cfg(feature = "extend")]
 pub use zctor_runtime::extend;
-pub use zctor_runtime::observe;
 #[cfg(feature = "proptest")]
 pub use zctor_runtime::proptest;
-pub use zctor_runtime::{TimedOut, Timeout};
 #[cfg(feature = "arena")]
 pub use zctor_runtime::{arena, bumpalo};
+pub use zctor_runtime::{observe, queue};
 #[cfg(feature = "test")]
 pub use zctor_runtime::{sim, test_kit as test};
 
@@ -138,11 +161,12 @@ pub mod __private {
 /// use zctor::prelude::*;
 /// ```
 pub mod prelude {
-    pub use zctor_macros::{actor, handlers, supervisor};
-    pub use zctor_runtime::{
-        AskError, Batch, Child, Context, Exit, Failure, Handle, Kind as _, OrDrop as _, Protocol,
-        Recipient, Reply, Reserve as _, Spawn as _, SpawnPool as _, Supervisor as _, System,
-        TellError,
+    #[doc(no_inline)]
+    pub use crate::{
+        AskError, Child, Context, Exit, Failure, Handle, Recipient, Reply, Spawn as _,
+        Supervisor as _, System, TellError, actor, flow_control::Batch, handlers,
+        pools_and_topics::SpawnPool as _, protocol_info::Kind as _, protocol_info::Protocol,
+        sending::OrDrop as _, spawning::Reserve as _, supervisor,
     };
 }
 
@@ -276,7 +300,7 @@ pub mod guide {
 
 // So that links to `zctor::common_mistakes` work as well.
 #[cfg(any(doc, doctest))]
-#[doc(inline)]
+#[doc(hidden)]
 pub use guide::common_mistakes;
 
 /// The programs in README.md, as doc tests. One of them needs the feature `tokio`.

@@ -1,0 +1,13 @@
+//! Circuit breakers, rate limits, retries and batches.
+//!
+//! A [`CircuitBreaker`] refuses calls to a service that keeps failing, and a [`RateLimiter`] limits
+//! the calls in a period. [`Retry`] repeats an ask that is safe to repeat. A [`Batch`] gives a
+//! handler many messages in one call. Begin with the guide to [flow
+//! control](crate::guide::flow_control), because you can declare most of these with an attribute on
+//! a message.
+
+pub use zctor_runtime::{
+    Acquire, Batch, BatchPlan, BreakerMetrics, BreakerSettings, CircuitBreaker, CircuitChange,
+    CircuitOpen, CircuitState, FlushError, GuardedCall, GuardedError, InvalidBatch, InvalidBreaker,
+    InvalidRate, Limited, Rate, RateLimiter, Retry, Retrying,
+};
