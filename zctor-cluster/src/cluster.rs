@@ -27,8 +27,8 @@ use crate::{Config, Node};
 /// those nodes.
 ///
 /// Cloning is cheap. The node stays in the cluster until you call [`leave`](Cluster::leave) or its
-/// system shuts down, even if you drop every `Cluster`. The delivery guarantees are in zctor's
-/// `docs/cluster.md`.
+/// system shuts down, even if you drop every `Cluster`. The delivery guarantees are in the
+/// [guide](crate::guide::cluster#guarantees).
 ///
 /// The name of an actor, group or kind must have 1 to 255 bytes, or the call fails with
 /// [`ClusterError::InvalidName`]. After this node has left, calls fail with

@@ -22,8 +22,8 @@ use crate::typed::Replicated;
 ///
 /// Cloning is cheap. The replica runs until you call [`stop`](Replica::stop), it fails, or its node
 /// leaves, even if you drop every `Replica`. A shutdown of the system stops the replica after the
-/// actors, in the same way as `stop`. zctor's `docs/replication-operations.md` explains how
-/// to operate a group.
+/// actors, in the same way as `stop`. The [guide](crate::guide::replication_operations) explains
+/// how to operate a group.
 ///
 /// You can change the members and the leader from any member, and under load. A change needs a
 /// majority, and is retried until [`Config::change_timeout`] expires. After

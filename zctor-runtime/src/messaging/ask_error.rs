@@ -244,8 +244,8 @@ impl<E> AskError<E> {
     ///
     /// The result depends on more than the variant. `Stopped` is false if the actor had exited
     /// before the ask, and true if it was killed in the handler. The error of a
-    /// [retried](crate::IdempotentAsk::retry) ask covers all attempts. `docs/errors.md` has a
-    /// table.
+    /// [retried](crate::IdempotentAsk::retry) ask covers all attempts. The guide has a
+    /// [table](https://docs.rs/zctor/latest/zctor/guide/errors/index.html#is-it-safe-to-retry-a-message).
     ///
     /// ```
     /// # use zctor::prelude::*;
