@@ -7,10 +7,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zctor::__private::remote::{self, Actor, Predecessors};
 use zctor::{ActorPoolBuilder, Child, Handle, Recipient, System};
+use zctor_codec::Remote;
 
 use crate::actors::route::RemoteActor;
 use crate::actors::tables::Limits;
-use crate::codec::Remote;
 use crate::driver::Driver;
 use crate::error::ClusterError;
 use crate::events::ClusterEvent;

@@ -18,7 +18,6 @@ extern crate self as zctor_cluster;
 pub mod __private;
 mod actors;
 mod cluster;
-mod codec;
 mod config;
 mod driver;
 mod error;
@@ -36,7 +35,6 @@ mod pending;
 mod session;
 
 pub use cluster::Cluster;
-pub use codec::Remote;
 pub use config::Config;
 pub use error::ClusterError;
 pub use events::ClusterEvent;
@@ -48,3 +46,4 @@ pub use pending::Pending;
 #[doc(hidden)]
 pub use session::fuzz::fuzz_frames;
 pub use session::{JoinError, Node};
+pub use zctor_codec::Remote;

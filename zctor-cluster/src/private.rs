@@ -5,11 +5,11 @@ pub use core::primitive::u8;
 
 pub use serde::de::DeserializeOwned;
 pub use serde::{Deserialize, Deserializer, Serialize, Serializer};
+pub use zctor_codec::__private::{
+    Compact, Evolvable, Logged, Reader, Tags, Writer, fallible_reply, field, reply,
+};
+pub use zctor_codec::{CodecError, PortSink, PortSource, Remote, ReplyCodec, Schema};
 
 pub use crate::actors::handles::{deserialize_handle, serialize_handle};
-pub use crate::codec::{
-    CodecError, Compact, Evolvable, Logged, PortSink, PortSource, Reader, Remote, ReplyCodec,
-    Schema, Tags, Vocabulary, Writer, decode_stored, encode_value, fallible_reply, field, reply,
-};
 pub use crate::guard::{catch, dispose, lock, plain};
 pub use crate::pending::CallError;

@@ -12,12 +12,12 @@ use std::sync::{Arc, OnceLock, Weak};
 
 use zctor::__private::remote::{Actor, Ending, Inlet, Observer};
 use zctor::{Exit, Handle};
+use zctor_codec::Remote;
 
 use crate::actors::outbox::Outbox;
 use crate::actors::record::{Exited, Key, Record};
 use crate::actors::route::RemoteActor;
 use crate::actors::tables::{Export, Exports, Host, Lease, Lent, Peer, Tables};
-use crate::codec::Remote;
 use crate::guard::{lock, plain};
 
 /// The number of ends that are remembered, for claims that cross them.

@@ -14,11 +14,11 @@ use std::sync::{Arc, Mutex};
 
 use zctor::__private::remote::{Actor, stand_in};
 use zctor::Handle;
+use zctor_codec::{Remote, Schema, tags};
 
 use crate::actors::record::{Exited, Key, MAX_ENTRIES, Order, Origin, Record};
 use crate::actors::route::RemoteActor;
 use crate::actors::tables::{Answer, Import, Loan, Offer, Peer, Tables, TheirSchema};
-use crate::codec::{Remote, Schema};
 use crate::guard::{lock, plain};
 
 /// The fewest new imports between two sweeps.
@@ -58,7 +58,7 @@ impl TheirSchema {
             return Err(Unfit::Protocol(plain(self.schema.name())));
         }
         let checked = ours.check(&self.schema);
-        checked.map_err(|mismatch| Unfit::Mismatch(plain(&mismatch.to_string())))?;
+        checked.map_err(|mismatch| Unfit::Mismatch(mismatch.to_string()))?;
         lock(&self.fitting).push(TypeId::of::<P>());
         Ok(())
     }
@@ -196,7 +196,7 @@ impl Tables {
             actor: Actor::of(&handle),
             incarnation: 1,
             protocol,
-            tags: P::ZCTOR_TAGS,
+            tags: tags::<P>(),
             key,
             count: 1,
         });

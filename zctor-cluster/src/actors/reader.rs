@@ -9,13 +9,13 @@ use std::time::{Duration, Instant};
 use zctor::__private::remote::{Serial, Unanswered, trace_arrival};
 use zctor::Sleep;
 use zctor::observe::FailureKind;
+use zctor_codec::Schema;
 
 use crate::actors::clock::ClockOffset;
 use crate::actors::no_reply;
 use crate::actors::peer::Backlog;
 use crate::actors::record::{MAX_ENTRIES, MAX_HANDLES, Order, Record};
 use crate::actors::tables::{Answer, Arrival, Export, Loan, Offer, Peer, TheirSchema};
-use crate::codec::Schema;
 use crate::guard::plain;
 
 /// The time for which a confirmation of tells waits for other records to go with, and between two

@@ -12,6 +12,7 @@ use zctor::__private::TypedPort;
 use zctor::__private::remote::{
     Inlet, Outcome, PendingReply, Problem, Report, Unanswered, no_caller,
 };
+use zctor_codec::{PortSource, Remote, ReplyCodec, tags};
 
 use crate::actors::handles::{decode, encode};
 use crate::actors::losses::set_source;
@@ -19,7 +20,6 @@ use crate::actors::no_reply;
 use crate::actors::peer::Backlog;
 use crate::actors::record::{MAX_ENTRIES, Record};
 use crate::actors::tables::{Arrival, Offer, OpenAsk, Peer, Target};
-use crate::codec::{PortSource, Remote, ReplyCodec};
 use crate::guard::{catch, dispose, lock};
 
 impl<P: Remote> Target for Inlet<P> {
@@ -63,7 +63,7 @@ impl<P: Remote> Target for Inlet<P> {
     }
 
     fn batch(&self, tag: &str, plan: Option<(usize, Duration)>) {
-        if let Some((message, _)) = P::ZCTOR_TAGS.iter().find(|(_, it)| *it == tag) {
+        if let Some((message, _)) = tags::<P>().iter().find(|(_, it)| *it == tag) {
             Inlet::batch(self, message, plan);
         }
     }

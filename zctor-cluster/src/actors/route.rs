@@ -12,12 +12,12 @@ use zctor::__private::remote::{
 };
 use zctor::Kind;
 use zctor::observe::FailureKind;
+use zctor_codec::{PortSink, Remote, ReplyCodec, tags};
 
 use crate::actors::handles::{Encoded, decode, encode};
 use crate::actors::losses::take_source;
 use crate::actors::record::{Key, Order, Origin, Record};
-use crate::actors::tables::{Address, Answer, Peer, Waiting};
-use crate::codec::{PortSink, Remote, ReplyCodec, Tags};
+use crate::actors::tables::{Address, Answer, Peer, Tags, Waiting};
 use crate::guard::{catch, plain};
 
 type Sent = Result<Option<u64>, Problem>;
@@ -48,7 +48,7 @@ impl RemoteActor {
             }),
             actor: key.actor,
             stand_in,
-            tags: P::ZCTOR_TAGS,
+            tags: tags::<P>(),
             send: RemoteActor::send_as::<P>,
         })
     }

@@ -13,13 +13,16 @@ use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use zctor::__private::remote::{Actor, Hold, Unanswered};
 use zctor::System;
+use zctor_codec::Schema;
 
 use crate::Node;
 use crate::actors::ledger::Ledger;
 use crate::actors::outbox::Outbox;
 use crate::actors::record::{Exited, Key, Origin};
-use crate::codec::{Schema, Tags};
 use crate::events::Subscribers;
+
+/// The name and the tag of each remote variant.
+pub(super) type Tags = &'static [(&'static str, &'static str)];
 
 /// Sizes in bytes.
 #[derive(Clone, Copy)]

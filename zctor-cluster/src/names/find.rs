@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use zctor::__private::remote::{Problem, Unanswered};
 use zctor::Handle;
+use zctor_codec::Remote;
 
 use crate::actors::imports::{Unfit, typed};
 use crate::actors::record::Record;
 use crate::actors::tables::{Answer, Lent, Peer};
-use crate::codec::Remote;
 use crate::error::ClusterError;
 use crate::guard::{catch, lock};
 use crate::names::directory::{Directory, Title, check_name};

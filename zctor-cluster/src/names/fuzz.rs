@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use zctor::sim::Sim;
 use zctor::{Protocol, Spawn, actor, handlers};
+use zctor_codec::Remote;
 
 use crate::Node;
 use crate::actors::handles::encode;
 use crate::actors::record::{Key, Record};
 use crate::actors::tables::Limits;
-use crate::codec::Remote;
 use crate::driver::{Conversation, Upper};
 use crate::names::directory::{Directory, Title};
 use crate::names::kinds::factory;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zctor::{ExitReason, Handle, StartError, System};
+use zctor_codec::{Remote, decode_value, encode_value};
 
 use crate::actors::handles::{decode, encode};
 use crate::actors::host::MAX_STARTS;
@@ -12,7 +13,6 @@ use crate::actors::imports::typed;
 use crate::actors::reader::{Names, SpawnRequest};
 use crate::actors::record::Record;
 use crate::actors::tables::{Answer, Lent, Offer, Peer};
-use crate::codec::{Remote, decode_value, encode_value};
 use crate::error::ClusterError;
 use crate::guard::{catch, lock, plain};
 use crate::names::directory::{Directory, Factory, Start, check_name};

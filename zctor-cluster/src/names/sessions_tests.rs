@@ -6,11 +6,11 @@ use std::task::{Context as TaskContext, Waker};
 use zctor::__private::remote::{Ending, Unanswered};
 use zctor::prelude::*;
 use zctor::sim::Sim;
+use zctor_codec::{Remote, encode_value};
 
 use crate::Node;
 use crate::actors::host::MAX_STARTS;
 use crate::actors::record::{Exited, Key, MAX_HANDLES, Order, Record};
-use crate::codec::{Remote, encode_value};
 use crate::driver::Upper;
 use crate::names::directory::Factory;
 use crate::names::fuzz::{Counter, FIND, HANDLE, drain, fuzz_records, node};

@@ -10,8 +10,9 @@ use zctor::__private::remote::{
     Actor, Caller, Command, Problem, Route, Unanswered, WeakActor, is_awaited, settle, stand_in,
 };
 use zctor::{Kind, Variant};
-use zctor_cluster::__private::{PortSink, ReplyCodec, catch};
+use zctor_cluster::__private::catch;
 use zctor_cluster::{Cluster, Remote};
+use zctor_codec::{PortSink, ReplyCodec};
 
 use super::lane::Access;
 use super::queue::{Answer, Phase, Queue, Queued};

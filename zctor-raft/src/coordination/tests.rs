@@ -5,8 +5,8 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use zctor::__private::TypedPort;
 use zctor::__private::remote::{Applier, no_caller};
 use zctor::sim::Sim;
-use zctor_cluster::__private::{PortSource, ReplyCodec};
 use zctor_cluster::Remote;
+use zctor_codec::{PortSource, ReplyCodec};
 
 use super::expiry::Sightings;
 use super::table::{Grant, Leases, Record, Table};

@@ -3,7 +3,7 @@
 use std::io::{self, Read, Write};
 use std::time::SystemTime;
 
-use zctor_cluster::__private::Vocabulary;
+use zctor_codec::Vocabulary;
 
 use super::format::Outcome;
 use super::halt::HaltKind;

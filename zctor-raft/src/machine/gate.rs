@@ -4,7 +4,8 @@ use std::io::{self, Read};
 use std::time::SystemTime;
 
 use serde::de::DeserializeOwned;
-use zctor_cluster::__private::{Vocabulary, plain};
+use zctor_cluster::__private::plain;
+use zctor_codec::Vocabulary;
 
 use super::application::Decoders;
 use super::format::{

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use zctor_cluster::__private::{Vocabulary, plain};
+use zctor_cluster::__private::plain;
+use zctor_codec::Vocabulary;
 
 use super::status::{is_majority, names};
 use crate::network::wire::encode;

@@ -6,8 +6,9 @@ use std::task::{Context, Poll, Waker};
 use zctor::__private::TypedPort;
 use zctor::__private::remote::{Actor, Applier, PendingReply, no_caller};
 use zctor::{HandledBy, Kind, System};
-use zctor_cluster::__private::{PortSource, ReplyCodec, catch, dispose, plain};
+use zctor_cluster::__private::{catch, dispose, plain};
 use zctor_cluster::Remote;
+use zctor_codec::{PortSource, ReplyCodec};
 
 use super::snapshot::Snapshot;
 use crate::machine::application::{Application, Decoders, Loader, Saver, Stamp};

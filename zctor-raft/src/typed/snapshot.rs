@@ -4,7 +4,7 @@ use std::io::{self, Read, Write};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use zctor_cluster::__private::{decode_stored, encode_value};
+use zctor_codec::{decode_stored, encode_value};
 
 /// The state of a replicated actor, which can be saved as a Raft snapshot and loaded again. Every
 /// type that is `Serialize + DeserializeOwned` implements this trait.

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use zctor_cluster::__private::Schema;
 use zctor_cluster::Remote;
+use zctor_codec::Schema;
 
 use super::support::{Named, Short, assert_fails, decode, encode, send};
 

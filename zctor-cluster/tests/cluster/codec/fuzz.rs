@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 use serde::{Deserialize, Serialize};
-use zctor_cluster::__private::Schema;
 use zctor_cluster::Remote;
+use zctor_codec::Schema;
 
 use super::support::{Named, Short, decode, encode};
 

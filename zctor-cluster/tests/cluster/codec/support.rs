@@ -3,8 +3,8 @@
 use std::any::Any;
 
 use zctor::__private::{TypedPort, open};
-use zctor_cluster::__private::{PortSink, PortSource, ReplyCodec, Schema};
 use zctor_cluster::Remote;
+use zctor_codec::{PortSink, PortSource, ReplyCodec, Schema};
 
 /// Keeps the codec of the last ask.
 #[derive(Default)]

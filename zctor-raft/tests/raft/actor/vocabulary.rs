@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use zctor_cluster::__private::{Logged, Remote, Writer, field};
+use zctor_codec::{Remote, decode_stored, encode_value};
 
 use super::*;
 
@@ -51,14 +51,14 @@ fn verdict(change: impl FnOnce(&mut new::Order)) -> Result<(), String> {
         parts: vec![new::Order::default(), part],
         ..Default::default()
     };
-    let mut message = Vec::new();
-    let mut writer = Writer::<Logged>::begin("Order", &mut message).unwrap();
-    writer.field("0", field::<_, Logged>(), &order).unwrap();
+    let mut value = Vec::new();
+    encode_value(&order, &mut value).unwrap();
+    // The tags of the variant and of its field, and the value, each after its length.
+    let length = u32::try_from(value.len()).unwrap().to_le_bytes();
+    let message = [b"\x05Order\x010", &length[..], &value].concat();
     new::Shop::schema().vocabulary().check(&message).unwrap();
     let verdict = old::Shop::schema().vocabulary().check(&message);
-    let mut value = Vec::new();
-    zctor_cluster::__private::encode_value(&order, &mut value).unwrap();
-    let decoded = zctor_cluster::__private::decode_stored::<old::Order>(&value);
+    let decoded = decode_stored::<old::Order>(&value);
     assert_eq!(verdict.is_ok(), decoded.is_ok(), "{verdict:?}");
     verdict.map_err(|error| error.to_string())
 }

@@ -12,7 +12,7 @@ use serde::de::{
 
 /// Like `deserialize_enum`, for a format in which a tuple has no bytes of its own.
 #[inline]
-pub(super) fn read_by_name<'de, D: Deserializer<'de>, V: Visitor<'de>>(
+pub(crate) fn read_by_name<'de, D: Deserializer<'de>, V: Visitor<'de>>(
     format: D,
     visitor: V,
 ) -> Result<V::Value, D::Error> {

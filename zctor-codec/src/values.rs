@@ -8,18 +8,18 @@ use std::convert::Infallible;
 use serde::Serialize;
 use serde::de::{DeserializeOwned, Deserializer, Visitor};
 
-use super::error::CodecError;
-use super::format::{Format, Read, read_all};
-use super::vocabulary::ShapeAt;
+use crate::error::CodecError;
+use crate::format::{Format, Read, read_all};
+use crate::vocabulary::ShapeAt;
 
 /// The operations on the values of one type, in one format.
 pub struct Codec<T> {
-    pub(super) write: fn(&T, &mut Vec<u8>) -> Result<(), CodecError>,
-    pub(super) read: Read<T>,
+    pub(crate) write: fn(&T, &mut Vec<u8>) -> Result<(), CodecError>,
+    pub(crate) read: Read<T>,
     /// Returns the value of a field that was not sent, if the type is an `Option`.
-    pub(super) absent: fn() -> Option<T>,
-    pub(super) fingerprint: fn() -> u64,
-    pub(super) shape_at: ShapeAt,
+    pub(crate) absent: fn() -> Option<T>,
+    pub(crate) fingerprint: fn() -> u64,
+    pub(crate) shape_at: ShapeAt,
 }
 
 /// Type that can be a field of a message to another node.
@@ -76,14 +76,17 @@ pub fn field<T: RemoteField, F: Format>() -> Codec<T> {
 type WriteReply<T, E> = fn(Result<&T, &E>, &mut Vec<u8>) -> Result<(), CodecError>;
 type ReadReply<T, E> = fn(&[u8]) -> Result<Result<T, E>, CodecError>;
 
-/// The codec of the reply to an ask: one byte that tells an answer from an error, and the value.
+/// The functions that encode and decode the reply to an ask: its answer `T`, or its error `E`.
+///
+/// A [`PortSink`](crate::PortSink) and a [`PortSource`](crate::PortSource) get it with each ask. A
+/// reply is one byte that tells an answer from an error, and then the value.
 pub struct ReplyCodec<T, E> {
     /// Appends a reply.
     pub encode: WriteReply<T, E>,
     /// Decodes a reply that fills its input.
     pub decode: ReadReply<T, E>,
     /// Returns the fingerprints of the answer and of the declared error.
-    pub(super) fingerprints: fn() -> (u64, Option<u64>),
+    pub(crate) fingerprints: fn() -> (u64, Option<u64>),
 }
 
 const ANSWER: u8 = 0;

@@ -2,20 +2,23 @@
 
 use std::fmt::{self, Display};
 
-use crate::guard::plain;
+use zctor::extend::guard::plain;
 
 /// The reason for which a value cannot be encoded or decoded.
+///
+/// Its text is cut at about 1,000 bytes and has no control characters, so you can log it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CodecError(Box<str>);
 
 impl CodecError {
     #[cold]
-    pub(super) fn new(text: impl Display) -> Self {
+    pub(crate) fn new(text: impl Display) -> Self {
         // Serde quotes its input, which a peer supplies.
         CodecError(plain(&text).into())
     }
 
     /// Returns the error for sending a variant with `#[internal]`.
+    #[doc(hidden)]
     #[must_use]
     pub fn internal(variant: &str) -> Self {
         Self::new(format_args!(
@@ -23,13 +26,13 @@ impl CodecError {
         ))
     }
 
-    pub(super) fn truncated() -> Self {
+    pub(crate) fn truncated() -> Self {
         Self::new("the data ends too early")
     }
 
     /// Checks that a decoder has used all of its input.
     #[inline]
-    pub(super) fn unless_empty(rest: &[u8]) -> Result<(), Self> {
+    pub(crate) fn unless_empty(rest: &[u8]) -> Result<(), Self> {
         match rest.len() {
             0 => Ok(()),
             count => Err(Self::new(format_args!("{count} bytes are left over"))),

@@ -15,9 +15,9 @@ use serde::de::{
     VariantAccess, Visitor,
 };
 
-use super::bounded::{self, Dialect};
-use super::budget::Budget;
-use super::error::CodecError;
+use crate::bounded::{self, Dialect};
+use crate::budget::Budget;
+use crate::error::CodecError;
 
 /// Inputs for postcard: for most types, for those that refuse zero or nothing, and for UUIDs.
 static FILLERS: [[u8; 1024]; 3] = [[0; 1024], [1; 1024], [16; 1024]];
@@ -27,13 +27,13 @@ type Names = &'static [&'static str];
 /// One level of a type.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Shape {
-    pub(super) kind: &'static str,
+    pub(crate) kind: &'static str,
     /// The number of inner types.
-    pub(super) parts: usize,
+    pub(crate) parts: usize,
     /// The names of fields or variants.
-    pub(super) names: Names,
+    pub(crate) names: Names,
     /// The names of the visitor and its value, which identify a type within this process.
-    pub(super) visitor: Option<[&'static str; 2]>,
+    pub(crate) visitor: Option<[&'static str; 2]>,
 }
 
 impl Shape {
@@ -58,7 +58,7 @@ impl Shape {
 }
 
 /// Returns the shape at `path` in `T`, or `None` if `T` does not let a probe get there.
-pub(super) fn shape_at<T: DeserializeOwned>(path: &[usize], dialect: Dialect) -> Option<Shape> {
+pub(crate) fn shape_at<T: DeserializeOwned>(path: &[usize], dialect: Dialect) -> Option<Shape> {
     FILLERS.iter().find_map(|filler| {
         let found = &Cell::new(None);
         let probe = Probe {

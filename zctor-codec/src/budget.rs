@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use serde::de;
 
-use super::error::CodecError;
+use crate::error::CodecError;
 
 /// The memory that any decoded message may take, in bytes.
 const BASE: usize = 1 << 20;
@@ -18,12 +18,12 @@ pub struct Budget {
     /// Our error, while a placeholder passes through the format. Errors of postcard have no text.
     error: Cell<Option<CodecError>>,
     /// True if an unknown field is an error, unless it is `None`.
-    pub(super) is_strict: bool,
+    pub(crate) is_strict: bool,
 }
 
 impl Budget {
     #[inline]
-    pub(super) fn of(encoded: &[u8]) -> Self {
+    pub(crate) fn of(encoded: &[u8]) -> Self {
         Budget {
             left: Cell::new(encoded.len().saturating_mul(FACTOR).saturating_add(BASE)),
             error: Cell::new(None),
@@ -31,7 +31,7 @@ impl Budget {
         }
     }
 
-    pub(super) fn unlimited() -> Self {
+    pub(crate) fn unlimited() -> Self {
         Budget {
             left: Cell::new(usize::MAX),
             ..Budget::of(&[])
@@ -39,12 +39,12 @@ impl Budget {
     }
 
     #[inline]
-    pub(super) fn strict(self, is_strict: bool) -> Self {
+    pub(crate) fn strict(self, is_strict: bool) -> Self {
         Budget { is_strict, ..self }
     }
 
     #[inline]
-    pub(super) fn spend(&self, bytes: usize) -> Result<(), CodecError> {
+    pub(crate) fn spend(&self, bytes: usize) -> Result<(), CodecError> {
         let left = self.left.get().checked_sub(bytes);
         self.left.set(left.ok_or_else(exhausted)?);
         Ok(())
@@ -52,14 +52,14 @@ impl Budget {
 
     /// Stores `error`, and returns a placeholder of the format's type.
     #[cold]
-    pub(super) fn store<E: de::Error>(&self, error: CodecError) -> E {
+    pub(crate) fn store<E: de::Error>(&self, error: CodecError) -> E {
         self.error.set(Some(error));
         E::custom("invalid value")
     }
 
     /// Returns the stored error, or else the format's own.
     #[cold]
-    pub(super) fn restore(&self, error: impl de::Error) -> CodecError {
+    pub(crate) fn restore(&self, error: impl de::Error) -> CodecError {
         self.error.take().unwrap_or_else(|| CodecError::new(error))
     }
 }

@@ -9,12 +9,12 @@ use serde::de::{
     self, DeserializeSeed, Deserializer, EnumAccess, MapAccess, SeqAccess, VariantAccess, Visitor,
 };
 
-use super::budget::Budget;
-use super::error::CodecError;
-use super::variant::read_by_name;
+use crate::budget::Budget;
+use crate::error::CodecError;
+use crate::variant::read_by_name;
 
 /// The number of values that can be nested in one another.
-pub(super) const MAX_DEPTH: u32 = 128;
+pub(crate) const MAX_DEPTH: u32 = 128;
 
 /// The most elements for which a collection reserves memory before they are read.
 const MAX_RESERVED: usize = 1024;
@@ -24,7 +24,7 @@ const LEAST_ELEMENT: usize = 32;
 
 /// The kind of input, as far as the adapter must know it.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Dialect {
+pub(crate) enum Dialect {
     /// postcard with the names of variants.
     Compact,
     /// MessagePack with the human-readable forms of types.
@@ -35,7 +35,7 @@ pub(super) enum Dialect {
 
 /// Decodes a value within the limits.
 #[inline]
-pub(super) fn decode<'de, S: DeserializeSeed<'de>>(
+pub(crate) fn decode<'de, S: DeserializeSeed<'de>>(
     seed: S,
     format: impl Deserializer<'de>,
     dialect: Dialect,

@@ -7,12 +7,12 @@ use postcard::ser_flavors::Flavor;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::bounded::{self, Dialect};
-use super::budget::Budget;
-use super::error::CodecError;
-use super::fingerprint::fingerprint;
-use super::lossless::{Lossless, Refusal};
-use super::probe::{Shape, shape_at};
+use crate::bounded::{self, Dialect};
+use crate::budget::Budget;
+use crate::error::CodecError;
+use crate::fingerprint::fingerprint;
+use crate::lossless::{Lossless, Refusal};
+use crate::probe::{Shape, shape_at};
 
 /// An encoding of serde's values.
 pub trait Format {
@@ -157,27 +157,36 @@ impl Format for Logged {
     }
 }
 
-/// Decodes the output of [`encode_value`] strictly. It was in a replica's memory, so any size fits.
+/// Decodes the output of [`encode_value`] from your own storage.
+///
+/// A field that `T` does not have is an error unless it is `None`, because its data would be lost.
+/// Memory is not limited, so use [`decode_value`] for bytes that you do not trust.
 pub fn decode_stored<T: DeserializeOwned>(mut bytes: &[u8]) -> Result<T, CodecError> {
     Evolvable::read(&mut bytes, &Budget::unlimited().strict(true))
 }
 
-/// Appends a value that no schema covers. It describes itself, so that a wrong type is an error.
+/// Appends a value to `out`, as MessagePack with the names of fields.
+///
+/// Fails for `Some(None)` and `Some(())`, because they would be decoded as `None`. After an error,
+/// `out` may have a part of the value.
 pub fn encode_value<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError> {
     Evolvable::write(value, out)
 }
 
-/// Decodes the output of [`encode_value`].
-pub(crate) fn decode_value<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
+/// Decodes the output of [`encode_value`] from another process.
+///
+/// Fields that `T` does not have are skipped. Depth and memory are limited as in
+/// [`Remote::decode`](crate::Remote::decode).
+pub fn decode_value<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     read_all(bytes, Evolvable::read)
 }
 
 /// A function that takes a value from the front of its input.
-pub(super) type Read<T> = fn(&mut &[u8], &Budget) -> Result<T, CodecError>;
+pub(crate) type Read<T> = fn(&mut &[u8], &Budget) -> Result<T, CodecError>;
 
 /// Decodes a value that fills `bytes`.
 #[inline]
-pub(super) fn read_all<T>(mut bytes: &[u8], read: Read<T>) -> Result<T, CodecError> {
+pub(crate) fn read_all<T>(mut bytes: &[u8], read: Read<T>) -> Result<T, CodecError> {
     let budget = Budget::of(bytes);
     let value = read(&mut bytes, &budget)?;
     CodecError::unless_empty(bytes)?;

@@ -1,21 +1,23 @@
 //! The description of an enum that nodes exchange, and the comparison of two versions.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use zctor::extend::guard::plain;
 
-use super::error::CodecError;
-use super::fingerprint::Hash;
-use super::format::{Compact, Format, read_all};
-use super::values::{Codec, ReplyCodec};
-use super::vocabulary::{ShapeAt, Vocabulary};
-use crate::guard::plain;
+use crate::error::CodecError;
+use crate::fingerprint::Hash;
+use crate::format::{Compact, Format, read_all};
+use crate::values::{Codec, ReplyCodec};
+use crate::vocabulary::{ShapeAt, Vocabulary};
 
 /// The number of differences that a mismatch lists.
 const MAX_LISTED: usize = 12;
 
-/// The remote variants of an enum, by their tags.
+/// The description of an enum, by which two programs find out if they can exchange its messages.
+///
+/// [`Remote::schema`](crate::Remote::schema) returns it. It has the tag of each variant that is not
+/// `#[internal]`, and hashes of the variant's fields and reply.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Schema {
     name: String,
@@ -75,6 +77,7 @@ impl Variant {
 
 impl Schema {
     /// Returns a schema without variants.
+    #[doc(hidden)]
     #[must_use]
     pub fn new<F: Format>(name: &str) -> Self {
         Schema {
@@ -85,6 +88,7 @@ impl Schema {
     }
 
     /// Adds a tell without fields, and returns it.
+    #[doc(hidden)]
     pub fn variant(&mut self, tag: &str) -> &mut Variant {
         self.variants.entry(tag.to_owned()).or_default()
     }
@@ -96,6 +100,9 @@ impl Schema {
     }
 
     /// Describes the messages of a replicated actor. This calls `Deserialize` of their types.
+    ///
+    /// Call it on the result of [`Remote::schema`](crate::Remote::schema), because a decoded schema
+    /// does not know the fields.
     #[must_use]
     pub fn vocabulary(&self) -> Vocabulary {
         let variants = self.variants.iter();
@@ -108,17 +115,19 @@ impl Schema {
         postcard::to_stdvec(self).expect("postcard encodes all strings, numbers and maps")
     }
 
-    /// Decodes the schema of a peer.
+    /// Decodes the output of [`to_bytes`](Self::to_bytes), which may come from another process.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, CodecError> {
         read_all(bytes, Compact::read)
     }
 
-    /// Checks that this node can send to an actor with the schema `theirs`. The caller compares the
-    /// names.
-    pub fn check(&self, theirs: &Schema) -> Result<(), Mismatch> {
+    /// Checks that this node can send to an actor with the schema `theirs`. The error lists the
+    /// differences. Compare the [names](Self::name) yourself.
+    pub fn check(&self, theirs: &Schema) -> Result<(), CodecError> {
         if self.evolvable != theirs.evolvable {
             let side = if self.evolvable { "here" } else { "there" };
-            return Err(Mismatch(format!("the enum is `evolvable` only {side}")));
+            return Err(CodecError::new(format!(
+                "the enum is `evolvable` only {side}"
+            )));
         }
         let changed = self.variants.iter().filter_map(|(tag, ours)| {
             Some((
@@ -142,16 +151,6 @@ impl Schema {
             0 => {}
             more => listed.push(format!("and {more} more")),
         }
-        Err(Mismatch(listed.join(", ")))
-    }
-}
-
-/// The differences between two versions of an enum.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Mismatch(String);
-
-impl fmt::Display for Mismatch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        Err(CodecError::new(listed.join(", ")))
     }
 }

@@ -7,25 +7,28 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::bounded::MAX_DEPTH;
-use super::probe::Shape;
+use crate::bounded::MAX_DEPTH;
+use crate::probe::Shape;
 
 /// A place in [`Vocabulary::types`].
-pub(super) type TypeId = usize;
-pub(super) type Named = BTreeMap<String, TypeId>;
+pub(crate) type TypeId = usize;
+pub(crate) type Named = BTreeMap<String, TypeId>;
 /// Returns the shape at a path in one type.
-pub(super) type ShapeAt = fn(&[usize]) -> Option<Shape>;
+pub(crate) type ShapeAt = fn(&[usize]) -> Option<Shape>;
 
-/// The messages of an enum, as a graph of types.
+/// The variants and fields that one version of a replicated actor can decode, at any depth.
+///
+/// [`Schema::vocabulary`](crate::Schema::vocabulary) returns it. Send it to other replicas with
+/// serde, so that they can [`check`](Self::check) a message before they commit it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Vocabulary {
     /// The fields of each variant.
-    pub(super) variants: BTreeMap<String, Named>,
+    pub(crate) variants: BTreeMap<String, Named>,
     types: Vec<Type>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) enum Type {
+pub(crate) enum Type {
     /// Nothing is known about it, so each value may fit.
     Any,
     Text,
@@ -43,7 +46,7 @@ pub(super) enum Type {
 
 impl Vocabulary {
     /// Describes the variants of an enum, each with its fields.
-    pub(super) fn of<'a>(
+    pub(crate) fn of<'a>(
         variants: impl Iterator<Item = (&'a String, &'a [(String, ShapeAt)])>,
     ) -> Vocabulary {
         let mut walk = Walk::default();
@@ -58,7 +61,7 @@ impl Vocabulary {
     }
 
     /// Returns a type. The description of a peer may point anywhere.
-    pub(super) fn get(&self, id: TypeId) -> &Type {
+    pub(crate) fn get(&self, id: TypeId) -> &Type {
         self.types.get(id).unwrap_or(&Type::Any)
     }
 

@@ -7,13 +7,15 @@ use std::fmt;
 
 use serde::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 
-use super::error::CodecError;
-use super::message::{NONE, in_field, split_named, split_tag};
-use super::vocabulary::{Named, Type, TypeId, Vocabulary};
+use crate::error::CodecError;
+use crate::message::{NONE, in_field, split_named, split_tag};
+use crate::vocabulary::{Named, Type, TypeId, Vocabulary};
 
 impl Vocabulary {
-    /// Returns the first part of a message that this version does not know. The caller has decoded
-    /// the message, which limits its depth.
+    /// Checks that this version knows all variants and fields of an encoded message. The error names
+    /// the first unknown part. A field that this version requires may still be missing.
+    ///
+    /// [Decode](crate::Remote::decode) the message first, because decoding limits its depth.
     pub fn check(&self, message: &[u8]) -> Result<(), CodecError> {
         let (tag, mut rest) = split_tag(message).ok_or_else(CodecError::truncated)?;
         let variant = String::from_utf8_lossy(tag);

@@ -14,10 +14,10 @@ const NESTED_NIL: &str =
     "`Some(None)` and `Some(())` would arrive as `None`; use an enum or a `bool`";
 
 /// The reason of a refusal. Errors of postcard have no text.
-pub(super) type Refusal = Cell<Option<&'static str>>;
+pub(crate) type Refusal = Cell<Option<&'static str>>;
 
 /// A value or a serializer, which wraps in turn all that it hands on.
-pub(super) struct Lossless<'a, T, const EVOLVABLE: bool> {
+pub(crate) struct Lossless<'a, T, const EVOLVABLE: bool> {
     inner: T,
     refusal: &'a Refusal,
     /// True directly inside a `Some`.
@@ -26,7 +26,7 @@ pub(super) struct Lossless<'a, T, const EVOLVABLE: bool> {
 
 impl<'a, T, const EVOLVABLE: bool> Lossless<'a, T, EVOLVABLE> {
     #[inline]
-    pub(super) fn new(inner: T, refusal: &'a Refusal) -> Self {
+    pub(crate) fn new(inner: T, refusal: &'a Refusal) -> Self {
         Lossless {
             inner,
             refusal,

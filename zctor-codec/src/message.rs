@@ -6,10 +6,10 @@
 
 use std::marker::PhantomData;
 
-use super::budget::Budget;
-use super::error::CodecError;
-use super::format::Format;
-use super::values::Codec;
+use crate::budget::Budget;
+use crate::error::CodecError;
+use crate::format::Format;
+use crate::values::Codec;
 
 /// The encoder of one message.
 pub struct Writer<'a, F> {
@@ -150,7 +150,7 @@ impl<'a, F: Format> Reader<'a, F> {
 }
 
 /// `None` in MessagePack.
-pub(super) const NONE: &[u8] = &[0xc0];
+pub(crate) const NONE: &[u8] = &[0xc0];
 
 const NOT_SENT: &str =
     "the sender's version does not have it; make it an `Option`, or mark it `#[default]`";
@@ -173,13 +173,13 @@ fn find<'a>(fields: &mut &'a [u8], name: &str) -> Result<Option<&'a [u8]>, Codec
 }
 
 #[inline]
-pub(super) fn split_tag(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+pub(crate) fn split_tag(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (length, rest) = bytes.split_first()?;
     rest.split_at_checked(usize::from(*length))
 }
 
 /// Returns the tag and the value of the first field, and the other fields.
-pub(super) fn split_named(bytes: &[u8]) -> Option<(&[u8], &[u8], &[u8])> {
+pub(crate) fn split_named(bytes: &[u8]) -> Option<(&[u8], &[u8], &[u8])> {
     let (tag, rest) = split_tag(bytes)?;
     let (length, rest) = rest.split_first_chunk()?;
     let (value, rest) = rest.split_at_checked(u32::from_le_bytes(*length).try_into().ok()?)?;
@@ -187,7 +187,7 @@ pub(super) fn split_named(bytes: &[u8]) -> Option<(&[u8], &[u8], &[u8])> {
 }
 
 #[cold]
-pub(super) fn in_field(variant: &[u8], field: &str, error: &CodecError) -> CodecError {
+pub(crate) fn in_field(variant: &[u8], field: &str, error: &CodecError) -> CodecError {
     let variant = String::from_utf8_lossy(variant);
     CodecError::new(format_args!("field `{field}` of `{variant}`: {error}"))
 }

@@ -8,21 +8,21 @@ use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
 
-use super::bounded::{Dialect, MAX_DEPTH};
-use super::probe::{Shape, shape_at};
+use crate::bounded::{Dialect, MAX_DEPTH};
+use crate::probe::{Shape, shape_at};
 
 /// FNV-1a with 64 bits. Unlike the hashers of std, it is the same in each build.
 #[derive(Clone, Copy)]
-pub(super) struct Hash(pub(super) u64);
+pub(crate) struct Hash(pub(super) u64);
 
 impl Hash {
-    pub(super) const NEW: Hash = Hash(0xcbf2_9ce4_8422_2325);
+    pub(crate) const NEW: Hash = Hash(0xcbf2_9ce4_8422_2325);
 
-    pub(super) fn number(self, number: u64) -> Hash {
+    pub(crate) fn number(self, number: u64) -> Hash {
         self.bytes(&number.to_le_bytes())
     }
 
-    pub(super) fn text(self, text: &str) -> Hash {
+    pub(crate) fn text(self, text: &str) -> Hash {
         self.number(text.len() as u64).bytes(text.as_bytes())
     }
 
@@ -33,7 +33,7 @@ impl Hash {
 }
 
 /// Returns the fingerprint of `T`.
-pub(super) fn fingerprint<T: DeserializeOwned>() -> u64 {
+pub(crate) fn fingerprint<T: DeserializeOwned>() -> u64 {
     let mut walk = Walk {
         shape_at: |path| shape_at::<T>(path, Dialect::Compact),
         path: Vec::new(),
