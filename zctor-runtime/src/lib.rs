@@ -57,9 +57,6 @@ pub mod observe;
 pub mod private;
 mod protocol;
 pub mod queue;
-#[doc(hidden)]
-#[expect(missing_debug_implementations, reason = "for zctor-cluster alone")]
-pub mod remote;
 mod resilience;
 mod routing;
 mod supervision;

@@ -65,7 +65,6 @@ pub use crate::protocol::{
     Every, Fault, HandleOf, Kind, LockFree, Locked, Mailbox, Overflow, Protocol, Style, Thread,
     Variant,
 };
-pub use crate::remote;
 pub use crate::resilience::breaker_settings::BreakerSettings;
 pub use crate::resilience::rate::Rate;
 pub use crate::resilience::rate_limiter::RateLimiter;
@@ -73,11 +72,16 @@ pub use crate::supervision::generated::{child, children, start_child, start_chil
 pub use crate::supervision::handle_calls::StartChild;
 pub use crate::supervision::supervisor::Supervisor;
 pub use crate::system::System;
-pub use crate::system::log_entry::LogEntry;
-pub use crate::system::phases::{Phase, ShutdownHook};
 pub use crate::testing::doubles::{Double, Script, Verify};
 pub use crate::trace::Trace;
 pub use crate::util::ready::{Holds, Inspect, Ready, inspect_by_debug, ready, ready_with};
+
+/// The paths that the unit tests of the first release name.
+#[cfg(feature = "extend")]
+pub mod remote {
+    pub use crate::extend::remote::ExitOrigin as Ending;
+    pub use crate::extend::{Applier, RouteError as Problem, Unanswered, no_caller};
+}
 
 /// Returns the option `thread = dedicated`.
 #[must_use]

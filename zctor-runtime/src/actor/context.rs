@@ -9,6 +9,7 @@ use crate::actor::local_events::{AnyLocalEvents, LocalEvents};
 use crate::actor::own_messages::Ready;
 use crate::actor::replicated::not_replicated;
 use crate::cell::Cell;
+#[cfg(feature = "extend")]
 use crate::cell::role::EntryValues;
 use crate::failure::Failure;
 use crate::id::{ActorId, ActorLabel};
@@ -122,6 +123,7 @@ impl<P: Protocol> Context<P> {
     /// the leader's time from the log entry, which never goes back.
     #[must_use]
     pub fn time(&self) -> SystemTime {
+        #[cfg(feature = "extend")]
         if const { P::ZCTOR_REPLICATED }
             && let Some(entry) = EntryValues::of(&self.cell)
         {
@@ -134,6 +136,7 @@ impl<P: Protocol> Context<P> {
     /// derives from the log entry, so all replicas draw the same numbers.
     #[must_use]
     pub fn random(&self) -> u64 {
+        #[cfg(feature = "extend")]
         if const { P::ZCTOR_REPLICATED }
             && let Some(entry) = EntryValues::of(&self.cell)
         {

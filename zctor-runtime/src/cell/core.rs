@@ -11,6 +11,7 @@ use crate::cell::batches::AnyBatches;
 use crate::cell::flow_control::Flow;
 use crate::cell::inspection::Inspection;
 use crate::cell::parent_link::ParentLink;
+#[cfg(feature = "extend")]
 use crate::cell::role::Role;
 use crate::cell::watchers::Watchers;
 use crate::children::spawned::SpawnedChildren;
@@ -85,6 +86,7 @@ pub(crate) struct Rare {
     /// A [`Latest`](crate::mailbox::conflate::Latest), whose type depends on the protocol.
     pub(crate) latest: OnceLock<Box<dyn Any + Send + Sync>>,
     /// Set if the cell does not belong to a plain actor.
+    #[cfg(feature = "extend")]
     pub(crate) role: OnceLock<Box<Role>>,
     /// The memory that handlers have for the time of a message.
     #[cfg(feature = "arena")]
@@ -193,6 +195,7 @@ impl Core {
     }
 
     /// Makes this the actor of a service. Called before it is registered.
+    #[cfg(feature = "extend")]
     pub(crate) fn set_service(&self) {
         self.rare().is_service.store(true, Relaxed);
     }

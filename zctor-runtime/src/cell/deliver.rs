@@ -108,7 +108,7 @@ impl<P: Protocol> Cell<P> {
         if !message_hooks::is_on() {
             return self.deliver_unobserved(envelope);
         }
-        // Each message to a stand-in passes here. A simulation neither loses nor delays it.
+        // Each message to a proxy passes here. A simulation neither loses nor delays it.
         match self.mailbox.is_closed() && !self.is_on_demand() {
             true => Err((Refused::Closed, envelope)),
             false => self.deliver_observed(envelope),
@@ -287,7 +287,7 @@ impl<P: Protocol> Cell<P> {
         }
     }
 
-    /// Sends the message to another node if this is a stand-in, and else returns the refusal.
+    /// Sends the message to another node if this is a proxy, and else returns the refusal.
     #[cold]
     fn deliver_made_remote<T>(
         &self,
@@ -295,12 +295,12 @@ impl<P: Protocol> Cell<P> {
         value: T,
         make: impl FnOnce(T) -> P::Envelope,
     ) -> Result<(), (Refused, T)> {
-        let stand_in = match self.admit_remote(refused) {
-            Ok(stand_in) => stand_in,
+        let proxy = match self.admit_remote(refused) {
+            Ok(proxy) => proxy,
             Err(refused) => return Err((refused, value)),
         };
         let envelope = make(value);
-        self.send_admitted(stand_in, P::kind(&envelope).name(), &mut Some(envelope));
+        self.send_admitted(proxy, P::kind(&envelope).name(), &mut Some(envelope));
         Ok(())
     }
 

@@ -33,7 +33,8 @@ use crate::exit::{Exit, ExitKind, ExitReason, ShutdownReason};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::MessageLoop;
-use crate::mailbox::refused::{Problem, Refused};
+use crate::mailbox::refused::Refused;
+use crate::mailbox::route_error::RouteError;
 use crate::metrics::actor::ActorMeter;
 use crate::system::registry::{AnyActor, Refusal};
 use crate::util::catch_panic;
@@ -180,7 +181,7 @@ impl Demand {
             Phase::Inactive => {
                 let admitted = catch_panic::catch(|| self.activator.admit());
                 let admitted = admitted.unwrap_or_else(|| Err("`admit` panicked".to_owned()));
-                admitted.map_err(Problem::Unavailable)?;
+                admitted.map_err(RouteError::Unavailable)?;
                 let (actor, has_task) = (self.actor(), state.has_task);
                 register(&actor, has_task)?;
                 actor.hold();
@@ -386,7 +387,7 @@ fn register(actor: &Arc<dyn AnyActor>, has_task: bool) -> Result<(), Refused> {
     };
     registered.map_err(|refusal| match refusal {
         Refusal::NoThread(error) => {
-            Problem::Unavailable(format!("its thread cannot be started: {error}")).into()
+            RouteError::Unavailable(format!("its thread cannot be started: {error}")).into()
         }
         _ => Refused::Closed,
     })

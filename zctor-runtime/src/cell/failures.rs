@@ -8,7 +8,7 @@ use crate::cell::core::Core;
 use crate::exit::crash::truncate;
 use crate::exit::poll_errors::AnyError;
 use crate::exit::{Crash, ExitReason};
-use crate::mailbox::refused::{Problem, Refused};
+use crate::mailbox::refused::Refused;
 use crate::metrics::failures::{FailureKind, LastError, Outcomes};
 use crate::protocol::Variant;
 use crate::util::catch_panic;
@@ -78,7 +78,7 @@ impl Core {
         }
     }
 
-    /// Counts a message that a stand-in has passed to its route.
+    /// Counts a message that a proxy has passed to its route.
     pub(crate) fn count_forwarded(&self, message: &str) {
         if let Some(outcomes) = self.outcomes(Some(message)) {
             outcomes.forwarded.fetch_add(1, Relaxed);
@@ -118,24 +118,9 @@ impl FailureKind {
     /// Returns the kind for a refusal by an actor that has `ended`, or has not.
     pub(crate) fn of_refusal(refused: &Refused, ended: Option<&ExitReason>) -> FailureKind {
         match refused {
+            #[cfg(feature = "extend")]
             Refused::Remote(problem) => problem.failure_kind(),
             _ => FailureKind::of_exit(ended),
-        }
-    }
-}
-
-impl Problem {
-    /// Returns the kind under which the metrics count a request with this problem.
-    pub fn failure_kind(&self) -> FailureKind {
-        match self {
-            Problem::Unreachable(_)
-            | Problem::NodeLeft(_)
-            | Problem::Unavailable(_)
-            | Problem::OutcomeUnknown(_) => FailureKind::Unreachable,
-            Problem::Encoding(_)
-            | Problem::MessageEncoding(_)
-            | Problem::Lost { .. }
-            | Problem::Rejected(_) => FailureKind::Refused,
         }
     }
 }

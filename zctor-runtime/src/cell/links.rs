@@ -58,7 +58,7 @@ impl Core {
                 actor.exit_signal(exit);
             }
         }
-        // After the links, so that another node applies those while it has the stand-in.
+        // After the links, so that another node applies those while it has the proxy.
         for observer in observers {
             observer.exited(exit, scope == Scope::Actor);
         }
@@ -158,8 +158,8 @@ pub(crate) fn link(me: &Arc<dyn AnyActor>, other: &Arc<dyn AnyActor>) {
     });
     if let Some(exit) = ended {
         me.exit_signal(&exit);
-    } else if let Some(stand_in) = other.stand_in() {
-        stand_in.route.command(Command::Link(&me.core().label()));
+    } else if other.is_proxy() {
+        other.command_remote(Command::Link(&me.core().label()));
     }
 }
 

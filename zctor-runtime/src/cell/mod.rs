@@ -19,6 +19,8 @@ mod deliver_parked;
 #[cfg(feature = "extend")]
 pub(crate) mod demand;
 pub(crate) mod events;
+#[cfg(feature = "extend")]
+mod exit_report;
 mod failures;
 pub(crate) mod flags;
 pub(crate) mod flow_control;
@@ -26,11 +28,13 @@ pub(crate) mod inspection;
 pub(crate) mod links;
 pub(crate) mod metrics;
 pub(crate) mod parent_link;
-mod remote_report;
+#[cfg(feature = "extend")]
 pub(crate) mod role;
 mod root;
-#[doc(hidden)]
+#[cfg_attr(not(feature = "extend"), path = "route_off.rs")]
 pub(crate) mod route;
+#[cfg_attr(not(feature = "extend"), allow(dead_code, unreachable_pub))]
+pub(crate) mod route_calls;
 pub(crate) mod sim_hooks;
 pub(crate) mod terminate;
 #[cfg(feature = "tracing")]

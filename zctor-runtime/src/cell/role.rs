@@ -4,12 +4,12 @@ use std::sync::Mutex;
 use std::time::SystemTime;
 
 use crate::cell::Core;
-use crate::cell::route::StandIn;
+use crate::cell::route::Proxy;
 use crate::util::lock::lock;
 
 pub(crate) enum Role {
     /// The cell has no task, and passes its messages to a route.
-    Proxy(StandIn),
+    Proxy(Proxy),
     /// The cell has no task, and is the context of handlers that a replica calls.
     Applied(EntryValues),
     /// The first message starts the actor, and the cell outlives its states.

@@ -1,88 +1,50 @@
-//! [`Route`]: the way from a stand-in to its actor, and the functions by which senders take it.
+//! The functions by which a sender that a closed mailbox has refused takes the route of a proxy.
+//! `route_off.rs` replaces this file without the feature `extend`.
 
 use std::any::Any;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::{Acquire, Release};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Poll, Waker};
-use std::time::{Duration, Instant};
 
 use crate::cell::Core;
 use crate::cell::role::Role;
-use crate::exit::Exit;
-use crate::id::{ActorId, ActorLabel};
+pub(crate) use crate::cell::route_calls::{Caller, Command};
 use crate::lifecycle::event::{DropReason, EventKind};
 use crate::lifecycle::event_kinds::EventKinds;
-use crate::mailbox::refused::{Problem, Refused};
+use crate::mailbox::refused::Refused;
+use crate::mailbox::route_error::RouteError;
 use crate::metrics::failures::FailureKind;
 use crate::protocol::Overflow;
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
 
-/// The way to an actor on another node. No method waits.
-pub trait Route: Any + Send + Sync {
-    /// Returns false if the queue to the node is full; `waker` is then woken when it has room.
-    ///
-    /// # Errors
-    /// If the node has left.
-    fn has_room(&self, waker: Option<&Waker>) -> Result<bool, Problem>;
+/// A [`Route`](crate::extend::Route) of any protocol, since the code of senders is not generic.
+pub(crate) trait AnyRoute: Send + Sync {
+    fn has_room(&self, waker: Option<&Waker>) -> Result<bool, RouteError>;
 
-    /// Takes the message out of `slot`, an `Option` of the envelope, and sends it. Returns the
-    /// number of an ask.
-    ///
-    /// # Errors
-    /// If the message cannot be encoded. It stays in `slot`.
-    fn send(&self, slot: &mut dyn Any, caller: Caller) -> Result<Option<u64>, Problem>;
+    /// Takes the message out of `slot`, an `Option` of the envelope, and sends it. After an error
+    /// the message is still in `slot`.
+    fn send(&self, slot: &mut dyn Any, caller: Caller) -> Result<Option<u64>, RouteError>;
 
     fn command(&self, command: Command<'_>);
+
+    /// Returns the typed route.
+    fn as_any(&self) -> &dyn Any;
 }
 
-/// The sender of a message.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Caller {
-    /// A tell, which learns of earlier tells that were lost.
-    Tells,
-    /// An ask with its deadline, which reports its own cancellation.
-    Asks(Option<Instant>),
-    /// Code that passes the messages of others on, with the deadline of an ask if that is known.
-    /// Only the reply port shows a cancellation.
-    Relays(Option<Instant>),
-}
-
-/// A call on a stand-in that means its actor.
-#[derive(Debug)]
-pub enum Command<'a> {
-    Stop,
-    Kill,
-    /// The caller of this ask waits no more.
-    Cancel(u64),
-    /// The last handle may be gone.
-    Release,
-    Link(&'a ActorLabel),
-    Unlink(ActorId),
-    LinkEnded(&'a Exit),
-    /// A tell was neither sent nor given back, for this reason.
-    Lost(&'static str, FailureKind, &'a str),
-    Flush(&'static str),
-    Configure(&'static str, usize, Duration),
-    /// A relay asks for [`Inlet::credit`](crate::remote::Inlet::credit). No answer means no limit.
-    Credit(oneshot::Sender<usize>),
-    /// A relay asks for [`Inlet::status`](crate::remote::Inlet::status).
-    Status(oneshot::Sender<usize>),
-}
-
-/// The state that makes a cell a stand-in.
-pub(crate) struct StandIn {
-    pub(crate) route: Arc<dyn Route>,
+/// The state that makes a cell a proxy.
+pub(crate) struct Proxy {
+    pub(crate) route: Arc<dyn AnyRoute>,
     /// The number of lost tells that no sender was told of, and the last reason.
     lost: Mutex<(u64, String)>,
     has_lost: AtomicBool,
-    /// The supervised child that passes its mail to this stand-in, and counts its losses.
+    /// The supervised child that passes its mail to this proxy, and counts its losses.
     pub(crate) relay: OnceLock<Weak<dyn AnyActor>>,
 }
 
-/// An ask that was sent to another node. Its drop cancels the ask, unless that is answered.
-pub(crate) struct Outstanding(Arc<dyn Route>, u64);
+/// An ask that a route has taken. Its drop cancels the ask, unless that is answered.
+pub(crate) struct Outstanding(Arc<dyn AnyRoute>, u64);
 
 impl Drop for Outstanding {
     fn drop(&mut self) {
@@ -90,9 +52,9 @@ impl Drop for Outstanding {
     }
 }
 
-impl StandIn {
-    pub(crate) fn new(route: Arc<dyn Route>) -> StandIn {
-        StandIn {
+impl Proxy {
+    pub(crate) fn new(route: Arc<dyn AnyRoute>) -> Proxy {
+        Proxy {
             route,
             lost: Mutex::default(),
             has_lost: AtomicBool::new(false),
@@ -110,7 +72,7 @@ impl StandIn {
             let mut lost = lock(&self.lost);
             self.has_lost.store(false, Release);
             if let (count @ 1.., reason) = std::mem::take(&mut *lost) {
-                return Err(Problem::Lost { count, reason }.into());
+                return Err(RouteError::Lost { count, reason }.into());
             }
         }
         room.then_some(()).ok_or(Refused::Full)
@@ -118,20 +80,24 @@ impl StandIn {
 }
 
 impl Core {
-    pub(crate) fn stand_in(&self) -> Option<&StandIn> {
+    pub(crate) fn proxy(&self) -> Option<&Proxy> {
         match self.role()? {
             Role::Proxy(proxy) => Some(proxy),
             _ => None,
         }
     }
 
-    /// Sends `command` if this is a stand-in. Returns false for a local actor.
-    pub(crate) fn command_remote(&self, command: Command<'_>) -> bool {
-        let stand_in = self.stand_in();
-        stand_in.map(|it| it.route.command(command)).is_some()
+    pub(crate) fn is_proxy(&self) -> bool {
+        self.proxy().is_some()
     }
 
-    /// Sends a message that the mailbox has `refused` if this is a stand-in, and else returns the
+    /// Sends `command` if this is a proxy. Returns false for a local actor.
+    pub(crate) fn command_remote(&self, command: Command<'_>) -> bool {
+        let proxy = self.proxy();
+        proxy.map(|it| it.route.command(command)).is_some()
+    }
+
+    /// Sends a message that the mailbox has `refused` if this is a proxy, and else returns the
     /// refusal. Pending only with a `waker`, for a sender that may wait for room.
     pub(crate) fn send_remote(
         &self,
@@ -140,18 +106,18 @@ impl Core {
         caller: Caller,
         waker: Option<&Waker>,
     ) -> Poll<Result<Option<Outstanding>, Refused>> {
-        let (Refused::Closed, Some(stand_in)) = (&refused, self.stand_in()) else {
+        let (Refused::Closed, Some(proxy)) = (&refused, self.proxy()) else {
             return Poll::Ready(Err(refused));
         };
         let may_wait = self.overflow == Overflow::Wait || matches!(caller, Caller::Relays(_));
         let waker = waker.filter(|_| may_wait);
-        match stand_in.admit(self, caller, waker) {
+        match proxy.admit(self, caller, waker) {
             Err(Refused::Full) if waker.is_some() => return Poll::Pending,
             admitted => admitted?,
         }
-        let ask = stand_in.route.send(slot, caller)?;
+        let ask = proxy.route.send(slot, caller)?;
         let ask = ask.filter(|_| matches!(caller, Caller::Asks(_)));
-        let outstanding = |ask| Outstanding(Arc::clone(&stand_in.route), ask);
+        let outstanding = |ask| Outstanding(Arc::clone(&proxy.route), ask);
         Poll::Ready(Ok(ask.map(outstanding)))
     }
 
@@ -169,14 +135,14 @@ impl Core {
     }
 
     /// Checks that a tell that is not made yet can be sent, although the mailbox has `refused` it.
-    pub(crate) fn admit_remote(&self, refused: Refused) -> Result<&StandIn, Refused> {
-        let stand_in = self.stand_in().ok_or(refused)?;
-        stand_in.admit(self, Caller::Tells, None)?;
-        Ok(stand_in)
+    pub(crate) fn admit_remote(&self, refused: Refused) -> Result<&Proxy, Refused> {
+        let proxy = self.proxy().ok_or(refused)?;
+        proxy.admit(self, Caller::Tells, None)?;
+        Ok(proxy)
     }
 
     /// Sends an admitted tell. It cannot be given back, so it is lost if it cannot be encoded.
-    pub(crate) fn send_admitted(&self, to: &StandIn, message: &'static str, slot: &mut dyn Any) {
+    pub(crate) fn send_admitted(&self, to: &Proxy, message: &'static str, slot: &mut dyn Any) {
         self.count_forwarded(message);
         if let Err(problem) = to.route.send(slot, Caller::Tells) {
             let kind = problem.failure_kind();
@@ -194,14 +160,14 @@ impl Core {
         kind: FailureKind,
         reason: Option<&str>,
     ) {
-        if let Some(stand_in) = self.stand_in() {
-            if let Some(relay) = stand_in.relay.get().and_then(Weak::upgrade) {
+        if let Some(proxy) = self.proxy() {
+            if let Some(relay) = proxy.relay.get().and_then(Weak::upgrade) {
                 return relay.record_lost(message, count, kind, reason);
             }
             if let Some(reason) = reason {
-                let mut lost = lock(&stand_in.lost);
+                let mut lost = lock(&proxy.lost);
                 *lost = (lost.0 + count, reason.to_owned());
-                stand_in.has_lost.store(true, Release);
+                proxy.has_lost.store(true, Release);
             }
         }
         if let Some(reason) = reason {

@@ -43,13 +43,17 @@ pub(crate) enum Watcher {
     Actor(Weak<dyn AnyActor>, Tag),
     /// The subscription of the monitored actor to a topic.
     Topic(Waker),
-    /// A cluster, which stays until the end for good.
+    /// A transport, which stays until the end for good.
+    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
     Observer(Arc<dyn Observer>),
 }
 
-/// Learns of the ends of an actor on the actor's thread, so after all that the actor has sent.
-#[doc(hidden)]
+/// Is told of the exits of an actor. The call is made on the actor's thread, so it comes after all
+/// messages that the actor has sent.
+#[cfg_attr(not(feature = "extend"), allow(unreachable_pub))]
 pub trait Observer: Send + Sync {
+    /// Reports the exit of an incarnation. `for_good` is false if a supervisor may restart the
+    /// actor. This must neither block nor panic.
     fn exited(&self, exit: &Exit, for_good: bool);
 }
 

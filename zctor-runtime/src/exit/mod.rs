@@ -67,6 +67,7 @@ pub enum ExitReason {
 pub struct Departure(Arc<(String, String)>);
 
 impl Departure {
+    #[cfg(feature = "extend")]
     pub(crate) fn new(node: String, reason: String) -> Departure {
         Departure(Arc::new((node, reason)))
     }

@@ -7,12 +7,16 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// The length at which a text is cut, in bytes.
 const MAX_TEXT: usize = 1_000;
 
-/// Locks a mutex, also a poisoned one.
+/// Locks a mutex, even if it is poisoned. Use it for data that stays valid after a panic.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Calls users' code, and returns its panic as a text.
+/// Calls code of users, such as a handler or a `Serialize` impl, and catches its panic.
+///
+/// # Errors
+///
+/// Returns "panicked: " and the message of the panic, as [`plain`] shows it.
 pub fn catch<T>(call: impl FnOnce() -> T) -> Result<T, String> {
     catch_unwind(AssertUnwindSafe(call)).map_err(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str);
@@ -24,12 +28,13 @@ pub fn catch<T>(call: impl FnOnce() -> T) -> Result<T, String> {
     })
 }
 
-/// Drops a value of users. A panic has no consequence.
+/// Drops a value of users, and ignores a panic in its `Drop`.
 pub fn dispose<T>(value: T) {
     let _ = catch(|| drop(value));
 }
 
-/// Returns the beginning of `text` with control characters escaped, for a log or a terminal.
+/// Returns about the first 1,000 bytes of `text` with control characters escaped, so that a string
+/// from outside the process is safe in a log or a terminal.
 pub fn plain(text: &(impl Display + ?Sized)) -> String {
     let mut line = Line(String::new());
     if write!(line, "{text}").is_err() {

@@ -1,15 +1,124 @@
-//! The interface for crates that add a kind of actor.
+//! The interface for crates that add a kind of actor, such as remote or replicated actors.
+//!
+//! A program that only uses actors needs nothing from this module. A new kind of actor keeps the
+//! user's enum, handle and handlers, and replaces the mailbox and the task between them.
+//!
+//! # Proxies and appliers
+//!
+//! A [`proxy()`] is an ordinary handle that passes each message to your [`Route`], as an
+//! [`Envelope`]. An [`Applier`] calls the handler of an envelope on a state that you own. This
+//! example connects the two by a channel, and runs the handlers on a plain thread:
+//!
+//! ```
+//! use std::sync::mpsc::{self, SendError};
+//! use std::time::SystemTime;
+//!
+//! use zctor::extend::{self, Applier, Caller, Envelope, Route, RouteError, Routed};
+//! use zctor::prelude::*;
+//!
+//! #[actor]
+//! enum Counter {
+//!     Add(u64),
+//!     #[reply(u64)]
+//!     Total,
+//! }
+//!
+//! struct CounterState(u64);
+//!
+//! #[handlers]
+//! impl CounterActor for CounterState {
+//!     fn add(&mut self, amount: u64) {
+//!         self.0 += amount;
+//!     }
+//!
+//!     fn total(&self) -> u64 {
+//!         self.0
+//!     }
+//! }
+//!
+//! struct ToThread<P: Protocol>(mpsc::Sender<Envelope<P>>);
+//!
+//! impl<P: Protocol> Route<P> for ToThread<P> {
+//!     fn send(&self, envelope: Envelope<P>, _: Caller) -> Routed<P> {
+//!         let Err(SendError(envelope)) = self.0.send(envelope) else {
+//!             return Ok(None);
+//!         };
+//!         Err((RouteError::Unavailable("its thread has exited".into()), envelope))
+//!     }
+//! }
+//!
+//! # fn main() -> zctor::Result {
+//! let system = System::new();
+//! let (sender, receiver) = mpsc::channel();
+//! let proxy = extend::proxy(&system, "counter", |_| ToThread::<Counter>(sender));
+//! let counter = CounterHandle::from(proxy);
+//!
+//! let mut applier = Applier::<Counter>::new(&system, "counter");
+//! std::thread::spawn(move || {
+//!     let mut state = CounterState(0);
+//!     for envelope in receiver {
+//!         let name = extend::variant::<Counter>(&envelope).name();
+//!         let handled = applier.call(&mut state, envelope, SystemTime::now(), 0);
+//!         assert!(handled.is_ready(), "the handler of `{name}` awaits");
+//!     }
+//! });
+//!
+//! counter.add(5)?;
+//! assert_eq!(counter.total().wait()?, 5);
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! # Holding a reply back
+//!
+//! The envelope of an ask has the caller's reply port, so the handler above answers the caller
+//! directly. If the reply must wait for a commit or cross a network, keep the caller's port, and
+//! give the handler the port of a [`PendingReply`]. Later, answer the caller with [`settle`]. The
+//! crate `zctor-codec` gives you the port when it encodes a message, and asks you for one when it
+//! decodes a message.
+//!
+//! # Services
+//!
+//! A *service* is the machinery that your actors need, such as a connection or a database.
+//!
+//! - Spawn its tasks with [`System::for_services`](crate::System::for_services), so that they never
+//!   wait behind busy actors.
+//! - Keep a [`ShutdownHook`], so that the shutdown lets it finish after the actors have stopped.
+//! - Return a [`Pending`] from its calls, so that users can await them, block on them, and set a
+//!   timeout, as with an ask.
+//! - Write its warnings with [`System::report`](crate::System::report).
+//! - Call users' code through [`guard`], so that a panic does not end the service.
+//!
+//! The module [`remote`] has the parts that only a transport between nodes needs.
+
+// Begin with `proxy.rs`, and `cell/route.rs` for the senders' side. The folder uses all up to
+// `routing`.
 
 mod activation;
+mod applier;
 mod context;
-pub mod guard;
 mod on_demand;
+mod envelope;
+pub mod guard;
+mod pending;
+mod proxy;
+pub mod remote;
+mod replies;
+mod service;
 
 pub use crate::actor::effects::{Effects, Timer};
 pub use crate::extend::context::{data, effects, set_effects};
 pub use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
-pub use crate::messaging::reply_channel::TypedPort;
-use crate::protocol::Protocol;
-
-/// A message of the protocol `P` as it is queued: its fields, and the reply port of an ask.
-pub type Envelope<P> = <P as Protocol>::Envelope;
+pub use crate::cell::route_calls::{Caller, Command};
+pub use crate::extend::applier::Applier;
+pub use crate::extend::envelope::{Envelope, variant};
+pub use crate::extend::pending::{CallError, Pending};
+pub use crate::extend::proxy::{Route, Routed, proxy};
+pub use crate::extend::replies::{Outcome, PendingReply, is_awaited, no_caller, settle};
+pub use crate::extend::service::spawn_service;
+pub use crate::mailbox::route_error::RouteError;
+pub use crate::messaging::reply_channel::{Port, TypedPort};
+pub use crate::protocol::exit_report::Unanswered;
+pub use crate::system::log_entry::LogEntry;
+pub use crate::system::phases::{ShutdownHook, ShutdownPhase};
+pub use crate::system::services::ReservedName;

@@ -21,6 +21,7 @@ pub(crate) enum End {
     Shutdown(Box<ShutdownReason>),
     Failed(Box<(Place, Failure)>),
     /// The actor of another node that this one relays to has ended.
+    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
     Remote(Box<ExitReason>),
 }
 

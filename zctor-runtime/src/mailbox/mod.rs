@@ -13,6 +13,8 @@ pub(crate) mod conflate;
 pub(crate) mod queue;
 pub(crate) mod receiver;
 pub(crate) mod refused;
+#[cfg(feature = "extend")]
+pub(crate) mod route_error;
 pub(crate) mod selective_receive;
 pub(crate) mod send_waiters;
 pub(crate) mod stash;

@@ -236,6 +236,7 @@ impl MailboxState {
     }
 
     /// Returns true if a bounded mailbox is full and its actor idle, so all messages are held.
+    #[cfg(feature = "extend")]
     pub(crate) fn is_stalled(&self, capacity: usize) -> bool {
         let word = self.0.load(SeqCst);
         word & BUSY == 0 && number(word & ORDINARY) >= capacity
@@ -276,6 +277,7 @@ impl MailboxState {
     }
 
     /// Returns the number of occupied places of a bounded mailbox.
+    #[cfg(feature = "extend")]
     pub(crate) fn ordinary(&self) -> usize {
         number(self.0.load(SeqCst) & ORDINARY)
     }

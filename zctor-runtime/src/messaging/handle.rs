@@ -410,7 +410,7 @@ pub fn tell<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Result<()
         .or_else(|(refused, envelope)| tell_refused(cell, refused, &mut Some(envelope)))
 }
 
-/// Sends a refused tell to another node if the cell is a stand-in, and else gives it back.
+/// Sends a refused tell to another node if the cell is a proxy, and else gives it back.
 #[cold]
 #[inline(never)]
 pub(crate) fn tell_refused<P: Protocol>(

@@ -16,7 +16,8 @@ use crate::messaging::reply_slot::{self, Receiver, Sender};
 use crate::protocol::any_reply::{
     AnyAnswer, AnyPort, FailedForward, Fault, Received, WithoutCaller,
 };
-use crate::protocol::remote_report::Unanswered;
+#[cfg(feature = "extend")]
+use crate::protocol::exit_report::Unanswered;
 use crate::util::catch_panic;
 
 /// The content of a reply channel.
@@ -32,7 +33,8 @@ pub(crate) enum NoReply<E> {
     Crashed(Box<CrashReceiver>),
     /// The reply was in the state of this actor when that was dropped.
     EndedWith(ActorId),
-    /// The actor is on another node.
+    /// The route of a proxy has no reply.
+    #[cfg(feature = "extend")]
     Remote(Box<Unanswered>),
     /// The actor has passed the ask on, and got no reply itself.
     Forwarded(Box<FailedForward>),
@@ -52,12 +54,14 @@ impl<E> NoReply<E> {
     }
 }
 
-/// The sending end of a reply channel. None if nothing waits for the reply.
-#[doc(hidden)]
+/// The sending end of the reply channel of an ask, for a reply `T` or a declared error `E`. If the
+/// port is dropped, the caller gets an error. The port of a message without a caller is empty.
+#[cfg_attr(not(feature = "extend"), doc(hidden))]
 pub struct Port<T, E = Infallible>(Option<Sender<Outcome<T, E>>>);
 
 impl<T, E> Port<T, E> {
     /// Answers in place of the handler.
+    #[doc(hidden)]
     pub fn refuse(self, fault: Fault) {
         self.settle(Err(NoReply::Fault(fault)));
     }
@@ -169,20 +173,29 @@ impl<T: Send + 'static, E: Send + 'static> AnyAnswer for Receiver<Outcome<T, E>>
             }
             #[cfg(feature = "extend")]
             Some(Err(NoReply::NotStarted(_))) => Received::Fault(Fault::Stopped),
-            Some(Err(NoReply::EndedWith(_) | NoReply::Remote(_))) | None => Received::Never,
+#[cfg(feature = "extend")]
+            Some(Err(NoReply::Remote(_))) => Received::Never,
+            Some(Err(NoReply::EndedWith(_))) | None => Received::Never,
         }
     }
 }
 
-/// The two kinds of port, as far as [`AnyPort`] needs them.
-#[doc(hidden)]
+/// The reply port in the envelope of an ask, whose type depends on whether the handler defers its
+/// reply. Do not implement this trait.
+#[cfg_attr(not(feature = "extend"), doc(hidden))]
 pub trait TypedPort: Send + 'static {
+    /// The type of the reply.
     type Reply: Send + 'static;
+    /// The error that the message declares, or else `Infallible`.
     type Error: Send + 'static;
+    /// Converts the sending end of a reply channel into the port of an envelope.
     fn new(port: Port<Self::Reply, Self::Error>) -> Self;
+    #[doc(hidden)]
     fn port(&self) -> &Port<Self::Reply, Self::Error>;
+    #[doc(hidden)]
     fn into_port(self) -> Port<Self::Reply, Self::Error>;
     /// Returns the port of a message that no handler gets.
+    #[doc(hidden)]
     fn unclaimed(self) -> Port<Self::Reply, Self::Error>;
 }
 
@@ -286,6 +299,7 @@ impl<P: TypedPort> AnyPort for P {
             .settle(Err(NoReply::Forwarded(Box::new(failed))));
     }
 
+    #[cfg(feature = "extend")]
     fn refuse_remote(self, why: Unanswered) {
         self.into_port().settle(Err(NoReply::Remote(Box::new(why))));
     }

@@ -126,7 +126,7 @@ impl<T, E> Answer<T, E> {
         }
     }
 
-    /// Sends a refused message to another node if the actor is a stand-in, and else returns the
+    /// Sends a refused message to another node if the actor is a proxy, and else returns the
     /// error. Pending only with a `waker`, while the queue to that node is full.
     #[cold]
     pub(crate) fn reroute(
@@ -305,6 +305,7 @@ impl<T, E> Answer<T, E> {
                 return Poll::Ready(Err(AskError::Failed(error)));
             }
             Some(Err(NoReply::Fault(fault))) => AskError::of_fault(fault, actor, self.message),
+            #[cfg(feature = "extend")]
             Some(Err(NoReply::Remote(why))) => AskError::of_remote(*why, actor, self.message),
             Some(Err(NoReply::Forwarded(failed))) => {
                 AskError::of_forward(*failed, actor, self.message)

@@ -13,7 +13,9 @@ use crate::cell::Cell;
 use crate::deadlock::cycle::WaitCycle;
 use crate::exit::{ExitReason, Fate};
 use crate::id::ActorLabel;
-use crate::mailbox::refused::{Problem, Refused};
+use crate::mailbox::refused::Refused;
+#[cfg(feature = "extend")]
+use crate::mailbox::route_error::RouteError;
 use crate::metrics::failures::FailureKind;
 use crate::protocol::{Kind, Protocol};
 use crate::system::registry::AnyActor;
@@ -226,7 +228,9 @@ impl Refusal {
             Refused::Limited(limited) => Some(limited),
             Refused::CircuitOpen(open) => Some(open),
             Refused::WaitInHandler(refused) => Some(refused),
-            Refused::Full | Refused::Deadlock(_) | Refused::Remote(_) => None,
+            Refused::Full | Refused::Deadlock(_) => None,
+            #[cfg(feature = "extend")]
+            Refused::Remote(_) => None,
         }
     }
 }
@@ -256,13 +260,14 @@ impl From<&Refused> for Undelivered {
                 Undelivered::WaitInRuntime
             }
             Refused::WaitInHandler(_) => Undelivered::WaitInHandler,
+            #[cfg(feature = "extend")]
             Refused::Remote(problem) => match **problem {
-                Problem::Unreachable(_)
-                | Problem::NodeLeft(_)
-                | Problem::Unavailable(_)
-                | Problem::OutcomeUnknown(_) => Undelivered::Unreachable,
-                Problem::Lost { .. } | Problem::Rejected(_) => Undelivered::Lost,
-                Problem::Encoding(_) | Problem::MessageEncoding(_) => Undelivered::Encoding,
+                RouteError::Unreachable(_)
+                | RouteError::NodeLeft(_)
+                | RouteError::Unavailable(_)
+                | RouteError::OutcomeUnknown(_) => Undelivered::Unreachable,
+                RouteError::Lost { .. } | RouteError::Rejected(_) => Undelivered::Lost,
+                RouteError::Encoding(_) | RouteError::MessageEncoding(_) => Undelivered::Encoding,
             },
         }
     }
@@ -278,6 +283,7 @@ impl fmt::Display for Refusal {
             Refused::Limited(limited) => limited.fmt(f),
             Refused::CircuitOpen(open) => open.fmt(f),
             Refused::WaitInHandler(refused) => refused.fmt(f),
+            #[cfg(feature = "extend")]
             Refused::Remote(problem) => write!(f, "{actor}: {problem}"),
         }
     }

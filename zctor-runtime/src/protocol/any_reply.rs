@@ -9,7 +9,8 @@ use std::any::Any;
 use std::marker::PhantomData;
 
 use crate::failure::Failure;
-use crate::protocol::remote_report::Unanswered;
+#[cfg(feature = "extend")]
+use crate::protocol::exit_report::Unanswered;
 
 /// Reason why the runtime answers an ask in place of the actor.
 #[doc(hidden)]
@@ -83,6 +84,7 @@ pub trait AnyPort: Any + Send {
     fn fail_forward(self: Box<Self>, failed: FailedForward);
 
     /// Answers in place of an actor on another node.
+    #[cfg(feature = "extend")]
     fn refuse_remote(self, why: Unanswered)
     where
         Self: Sized;

@@ -2,16 +2,16 @@
 //!
 //! Begin here, then read `variant.rs` (the rows of the table of messages) and `actor_options.rs`.
 //! `any_reply.rs` is for code that answers messages of any protocol, such as probes,
-//! `remote_report.rs` for answers of other nodes, and `content.rs` for traces. `type_checks.rs` and
+//! `exit_report.rs` for answers of other nodes, and `content.rs` for traces. `type_checks.rs` and
 //! `parameter_names.rs` exist for the compiler's messages. The runtime is generic over `Protocol`,
 //! so this folder uses only settings and values of the folders below it.
 
 pub(crate) mod actor_options;
 pub(crate) mod any_reply;
 pub(crate) mod content;
+#[cfg(feature = "extend")]
+pub(crate) mod exit_report;
 pub(crate) mod parameter_names;
-#[doc(hidden)]
-pub(crate) mod remote_report;
 pub(crate) mod type_checks;
 pub(crate) mod variant;
 

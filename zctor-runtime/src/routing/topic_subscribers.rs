@@ -115,9 +115,7 @@ pub(crate) struct Subscriber<T: 'static> {
 impl<T: 'static> Subscriber<T> {
     fn monitor_actor(self: &Arc<Self>, recipient: &Recipient<T>) {
         let actor = self.to.actor();
-        let is_remote = actor
-            .as_ref()
-            .is_some_and(|actor| actor.stand_in().is_some());
+        let is_remote = actor.as_ref().is_some_and(|actor| actor.is_proxy());
         let at_end = Waker::from(Arc::new(UnsubscribeAtEnd {
             subscriber: Arc::downgrade(self),
             _remote: is_remote.then(|| recipient.clone()),

@@ -1,9 +1,12 @@
 //! The state that all actors and handles of a system share.
 
+#[cfg(feature = "extend")]
 use std::collections::BTreeSet;
+use std::sync::Arc;
+#[cfg(feature = "extend")]
+use std::sync::Mutex;
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use std::sync::atomic::{AtomicBool, AtomicU64};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crossbeam_utils::CachePadded;
@@ -18,6 +21,7 @@ use crate::metrics::clock::MeterClock;
 use crate::metrics::system::SystemMeter;
 use crate::system::forward_order::ForwardQueues;
 use crate::system::log::Log;
+#[cfg(feature = "extend")]
 use crate::system::phases::Phases;
 use crate::system::registry::Registry;
 use crate::system::roots::Roots;
@@ -42,6 +46,7 @@ pub(crate) struct SystemInner {
     pub(super) is_shutting_down: AtomicBool,
     pub(crate) shutdown: ShutdownState,
     pub(crate) roots: Roots,
+    #[cfg(feature = "extend")]
     pub(crate) phases: Arc<Phases>,
     pub(crate) events: Arc<EventLog>,
     pub(crate) meter: Option<SystemMeter>,
@@ -49,7 +54,8 @@ pub(crate) struct SystemInner {
     pub(crate) tasks: Arc<Tasks>,
     pub(crate) callers: Arc<Callers>,
     /// The names under which this system is a node of a cluster.
-    pub(crate) node_names: Mutex<BTreeSet<String>>,
+    #[cfg(feature = "extend")]
+    pub(crate) service_names: Mutex<BTreeSet<String>>,
     /// Forwarded asks that wait.
     pub(crate) forwarded: Arc<ForwardQueues>,
     #[cfg(feature = "tracing")]
@@ -81,13 +87,15 @@ impl SystemInner {
             is_shutting_down: AtomicBool::new(false),
             shutdown: ShutdownState::default(),
             roots: Roots::default(),
+            #[cfg(feature = "extend")]
             phases: Arc::default(),
             registry: CachePadded::default(),
             meter: None,
             topics: Arc::default(),
             tasks: Arc::default(),
             callers: Arc::default(),
-            node_names: Mutex::default(),
+            #[cfg(feature = "extend")]
+            service_names: Mutex::default(),
             forwarded: Arc::default(),
             #[cfg(feature = "tracing")]
             flows: Default::default(),

@@ -15,7 +15,10 @@ pub(crate) enum Level {
     Info,
 }
 
-/// The level and the fields of a report.
+/// The level and the fields of a report, for `System::report`.
+///
+/// Each constructor takes the report's `kind`: a fixed word such as `"lease"`, by which programs
+/// filter reports and by which the rate of reports is limited.
 #[derive(Debug, Clone, Copy)]
 #[must_use]
 #[cfg_attr(not(feature = "tracing"), allow(dead_code))]

@@ -13,14 +13,17 @@ pub(crate) mod id_map;
 pub(crate) mod implicit_shutdown;
 pub(crate) mod inner;
 pub(crate) mod log;
+#[cfg_attr(not(feature = "extend"), allow(dead_code, unreachable_pub))]
 pub(crate) mod log_entry;
 #[cfg(feature = "tokio")]
 mod on_tokio;
+#[cfg(feature = "extend")]
 pub(crate) mod phases;
 pub(crate) mod registry;
 mod reports;
 pub(crate) mod roots;
-mod services;
+#[cfg(feature = "extend")]
+pub(crate) mod services;
 pub(crate) mod shutdown;
 pub(crate) mod shutdown_result;
 pub(crate) mod stacks;

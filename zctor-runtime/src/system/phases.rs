@@ -15,28 +15,30 @@ use crate::util::catch_panic;
 use crate::util::lock::lock;
 use crate::util::wait_queue::{Ticket, WaitQueue};
 
-/// A phase of a shutdown. Each one may use the services of those that follow it.
+/// A phase of a system's shutdown. The phases run in this order, so a service may still use the
+/// services of later phases.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Phase {
+#[non_exhaustive]
+pub enum ShutdownPhase {
     /// The users' actors handle their queued messages, and run `on_stop`. No hook is waited for.
     Actors,
-    /// The leases of those actors are released.
+    /// The resources that those actors held, such as leases, are released.
     Leases,
-    /// Clients deliver the commands that they have queued.
+    /// Proxies deliver the messages that they have queued.
     Clients,
-    /// Replicas hand over, and close their files.
+    /// Services that store state, such as replicas, hand over and close their files.
     Replicas,
-    /// The node sends what it has queued, and says goodbye if it is set to.
+    /// Transports send the data that they have queued, and disconnect.
     Cluster,
 }
 
-impl Phase {
+impl ShutdownPhase {
     /// The phases whose hooks are waited for, in their order.
-    pub(crate) const OF_SERVICES: [Phase; 4] = [
-        Phase::Leases,
-        Phase::Clients,
-        Phase::Replicas,
-        Phase::Cluster,
+    pub(crate) const OF_SERVICES: [ShutdownPhase; 4] = [
+        ShutdownPhase::Leases,
+        ShutdownPhase::Clients,
+        ShutdownPhase::Replicas,
+        ShutdownPhase::Cluster,
     ];
 }
 
@@ -50,8 +52,8 @@ pub(crate) struct Phases {
 #[derive(Default)]
 struct State {
     /// None before the shutdown.
-    current: Option<Phase>,
-    hooks: BTreeMap<(Phase, u64), Entry>,
+    current: Option<ShutdownPhase>,
+    hooks: BTreeMap<(ShutdownPhase, u64), Entry>,
     made: u64,
     /// The callers of the shutdown, which wait for the drop of hooks.
     waiters: WaitQueue,
@@ -63,14 +65,14 @@ struct Entry {
 }
 
 impl State {
-    fn hooks_of(&mut self, phase: Phase) -> impl Iterator<Item = &mut Entry> {
+    fn hooks_of(&mut self, phase: ShutdownPhase) -> impl Iterator<Item = &mut Entry> {
         let hooks = self.hooks.range_mut((phase, 0)..=(phase, u64::MAX));
         hooks.map(|(_, entry)| entry)
     }
 }
 
 impl Phases {
-    pub(crate) fn hook(self: &Arc<Phases>, phase: Phase, work: String) -> ShutdownHook {
+    pub(crate) fn hook(self: &Arc<Phases>, phase: ShutdownPhase, work: String) -> ShutdownHook {
         let mut state = lock(&self.state);
         state.made += 1;
         let key = (phase, state.made);
@@ -82,7 +84,7 @@ impl Phases {
         }
     }
 
-    pub(crate) fn has_hooks_after(&self, phase: Phase) -> bool {
+    pub(crate) fn has_hooks_after(&self, phase: ShutdownPhase) -> bool {
         let state = lock(&self.state);
         state
             .hooks
@@ -92,7 +94,7 @@ impl Phases {
     }
 
     /// Makes the hooks of a phase due, unless another caller of the shutdown has done so.
-    pub(crate) fn begin(&self, phase: Phase) {
+    pub(crate) fn begin(&self, phase: ShutdownPhase) {
         self.has_begun.store(true, SeqCst);
         let mut state = lock(&self.state);
         state.current = state.current.max(Some(phase));
@@ -107,7 +109,7 @@ impl Phases {
     /// Ready when all hooks of a phase are dropped or given up.
     pub(crate) fn poll_done(
         &self,
-        phase: Phase,
+        phase: ShutdownPhase,
         ticket: &mut Option<Ticket>,
         cx: &Context<'_>,
     ) -> Poll<()> {
@@ -123,7 +125,7 @@ impl Phases {
     }
 
     /// Waits no longer for the hooks of a phase. Returns the work that they have not finished.
-    pub(crate) fn give_up(&self, phase: Phase) -> Vec<String> {
+    pub(crate) fn give_up(&self, phase: ShutdownPhase) -> Vec<String> {
         let mut state = lock(&self.state);
         let late = state.hooks.extract_if(.., |key, _| key.0 == phase);
         let late: Vec<_> = late.collect();
@@ -134,12 +136,15 @@ impl Phases {
     }
 }
 
-/// The part of a service in the shutdown of its system. The next phase begins when all hooks of this
-/// one are dropped, or their time is over.
+/// The part of a service in the shutdown of its system, from
+/// [`System::shutdown_hook`](crate::System::shutdown_hook).
+///
+/// Wait until the hook is [`due`](ShutdownHook::due), finish the service's work, and drop the hook.
+/// The next phase begins when all hooks of this phase are dropped, or when the phase times out.
 #[must_use = "the shutdown waits only for a hook that is kept"]
 pub struct ShutdownHook {
     phases: Arc<Phases>,
-    key: (Phase, u64),
+    key: (ShutdownPhase, u64),
     /// The waker that its entry has.
     waker: Option<Waker>,
 }
@@ -150,12 +155,12 @@ impl ShutdownHook {
         poll_fn(|cx| self.poll_due(cx)).await;
     }
 
-    /// Returns true if the shutdown waits for this hook no more, since its time is over.
+    /// Returns true if the phase has timed out, so the shutdown no longer waits for this hook.
     pub fn is_given_up(&self) -> bool {
         !lock(&self.phases.state).hooks.contains_key(&self.key)
     }
 
-    /// Ready when the phase of this hook has begun.
+    /// Polls whether the phase of this hook has begun.
     pub fn poll_due(&mut self, cx: &Context<'_>) -> Poll<()> {
         let is_registered = self
             .waker

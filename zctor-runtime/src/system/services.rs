@@ -1,18 +1,21 @@
-//! The methods of [`System`] for zctor-cluster and zctor-raft, whose services keep a system alive.
+//! The methods of [`System`] for the services that other kinds of actors need.
 
 use std::fmt;
 use std::sync::Arc;
 
 use crate::system::System;
+use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
-use crate::system::phases::{Phase, ShutdownHook};
+use crate::system::phases::{ShutdownHook, ShutdownPhase};
 use crate::util::lock::lock;
 
 impl System {
-    /// Returns this system for a service: the tasks and the blocking work that it spawns never wait
-    /// behind those of users, and its clock is not tokio's. It does not keep the system running.
-    /// Never give it to a user's code.
-    #[doc(hidden)]
+    /// Returns this system for a [service](crate::extend#services). The tasks and the blocking work
+    /// that the result spawns never wait behind actors, and its clock runs even if a test has
+    /// paused tokio's.
+    ///
+    /// The result does not keep the system running. Never give it to users' code, which could then
+    /// delay all services.
     #[must_use]
     pub fn for_services(&self) -> System {
         System {
@@ -21,27 +24,45 @@ impl System {
         }
     }
 
-    /// Makes a phase of the shutdown wait until the result is dropped. `work` completes the report
-    /// "the shutdown waits no longer for …".
-    #[doc(hidden)]
-    pub fn shutdown_hook(&self, phase: Phase, work: String) -> ShutdownHook {
+    /// Makes a phase of the shutdown wait until the result is dropped, or until the phase times
+    /// out. `work` completes the warning "the shutdown waits no longer for …".
+    pub fn shutdown_hook(&self, phase: ShutdownPhase, work: String) -> ShutdownHook {
         self.inner.phases.hook(phase, work)
     }
 
-    /// Writes a report to stderr, unless the system is quiet, and to `tracing`.
-    #[doc(hidden)]
+    /// Writes a report to stderr, unless the system is quiet, and to `tracing` if that feature is
+    /// on. The text is cut at 64 KiB, and its control characters are escaped.
     pub fn report(&self, entry: LogEntry<'_>, text: fmt::Arguments<'_>) {
         self.inner.report(entry, text);
     }
 
-    /// Reserves `name` for a node of zctor-cluster until the result is dropped. None if this system
-    /// has such a node already.
-    #[doc(hidden)]
+    /// Reserves `name` for a service until the result is dropped, for example so that a system has
+    /// only one node of that name. Returns `None` if the name is reserved already. These names are
+    /// separate from the names of actors.
     #[must_use]
-    pub fn reserve_node_name(&self, name: &str) -> Option<Box<dyn Send>> {
-        let (inner, name) = (Arc::clone(&self.inner), name.to_owned());
-        let is_free = lock(&inner.node_names).insert(name.clone());
-        let release = move |()| _ = lock(&inner.node_names).remove(&name);
-        is_free.then(|| Box::new(scopeguard::guard((), release)) as _)
+    pub fn reserve_service_name(&self, name: &str) -> Option<ReservedName> {
+        let is_free = lock(&self.inner.service_names).insert(name.to_owned());
+        is_free.then(|| ReservedName {
+            system: Arc::clone(&self.inner),
+            name: name.to_owned(),
+        })
+    }
+}
+
+/// A name from [`System::reserve_service_name`]. Dropping it frees the name.
+pub struct ReservedName {
+    system: Arc<SystemInner>,
+    name: String,
+}
+
+impl Drop for ReservedName {
+    fn drop(&mut self) {
+        lock(&self.system.service_names).remove(&self.name);
+    }
+}
+
+impl fmt::Debug for ReservedName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("ReservedName").field(&self.name).finish()
     }
 }

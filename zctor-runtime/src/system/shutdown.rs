@@ -10,6 +10,7 @@ use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
+#[cfg(feature = "extend")]
 use std::time::Instant;
 
 use crate::deadlock::Waits;
@@ -23,8 +24,10 @@ use crate::failure::Failure;
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::system::inner::SystemInner;
+#[cfg(feature = "extend")]
 use crate::system::log_entry::LogEntry;
-use crate::system::phases::Phase;
+#[cfg(feature = "extend")]
+use crate::system::phases::ShutdownPhase;
 use crate::system::registry::AnyActor;
 use crate::system::shutdown_result::ShutdownError;
 
@@ -129,6 +132,7 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
     }
     system.set_shutting_down();
     let real = in_real_time(&system.executor);
+    #[cfg_attr(not(feature = "extend"), allow(unused_assignments))]
     let mut end = real.now().checked_add(system.shutdown_limit);
     let mut in_time = stop_actors(&system).await;
     let was_orderly = in_time;
@@ -143,17 +147,8 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
         system.executor.leave_runtime();
         in_time = actors_end_before(&system, vec![Deadline::new(Arc::clone(&real), end)]).await;
     }
-    // Services get a moment even after actors that were just in time. On a test's clock they get no
-    // more than that, since their timers stand still.
-    let moment = real.now().checked_add(system.grace);
-    let end = match system.services.real_time() {
-        Some(_) => moment,
-        None if was_orderly => end.zip(moment).map(|(end, moment)| end.max(moment)),
-        None => end,
-    };
-    for phase in Phase::OF_SERVICES {
-        finish_phase(&system, phase, &real, end).await;
-    }
+    #[cfg(feature = "extend")]
+    finish_services(&system, &real, end, was_orderly).await;
     // These are left if their service has run out of time.
     let actors = system.registry.all().into_iter();
     actors.filter(|it| it.is_service()).for_each(|it| it.kill());
@@ -178,8 +173,12 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
 /// Stops the users' actors. Returns false if some have not ended within the limit.
 async fn stop_actors(system: &Arc<SystemInner>) -> bool {
     system.registry.close();
-    system.phases.begin(Phase::Actors);
-    let mut has_own_threads = system.phases.has_hooks_after(Phase::Actors);
+    let mut has_own_threads = false;
+    #[cfg(feature = "extend")]
+    {
+        system.phases.begin(ShutdownPhase::Actors);
+        has_own_threads |= system.phases.has_hooks_after(ShutdownPhase::Actors);
+    }
     for actor in users_actors(system) {
         has_own_threads |= actor.is_dedicated();
         actor.shut_down();
@@ -200,10 +199,32 @@ fn users_actors(system: &SystemInner) -> Vec<Arc<dyn AnyActor>> {
     actors
 }
 
+/// Lets the services finish, phase by phase. `end` is the deadline that the actors had.
+#[cfg(feature = "extend")]
+async fn finish_services(
+    system: &SystemInner,
+    real: &Arc<dyn Executor>,
+    end: Option<Instant>,
+    was_orderly: bool,
+) {
+    // Services get a moment even after actors that were just in time. On a test's clock they get no
+    // more than that, since their timers stand still.
+    let moment = real.now().checked_add(system.grace);
+    let end = match system.services.real_time() {
+        Some(_) => moment,
+        None if was_orderly => end.zip(moment).map(|(end, moment)| end.max(moment)),
+        None => end,
+    };
+    for phase in ShutdownPhase::OF_SERVICES {
+        finish_phase(system, phase, real, end).await;
+    }
+}
+
 /// Lets the services of a phase finish their work, by `end` at the latest.
+#[cfg(feature = "extend")]
 async fn finish_phase(
     system: &SystemInner,
-    phase: Phase,
+    phase: ShutdownPhase,
     clock: &Arc<dyn Executor>,
     mut end: Option<Instant>,
 ) {

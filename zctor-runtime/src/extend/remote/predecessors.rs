@@ -14,15 +14,19 @@ use crate::cell::Core;
 use crate::cell::watchers::Observer;
 use crate::executor::deadline::Deadline;
 use crate::exit::Exit;
+use crate::extend::remote::actor::Actor;
 use crate::id::ActorId;
-use crate::remote::actor::Actor;
 use crate::util::lock::lock;
 
 /// Time limit of the wait.
 const LIMIT: Duration = Duration::from_secs(10);
 
-/// For each relay, a channel that is closed at the end of its killed actor.
-#[derive(Clone, Default)]
+/// The remote actors that relays have killed and that have not exited yet. Give clones of one value
+/// to all [relays](super::child) of a transport.
+///
+/// A restarted relay waits up to 10 seconds for its old actor, because that actor may hold a name
+/// or a file that the new one needs.
+#[derive(Debug, Clone, Default)]
 pub struct Predecessors(Arc<Mutex<BTreeMap<ActorId, oneshot::AsyncReceiver<()>>>>);
 
 struct AtEnd {

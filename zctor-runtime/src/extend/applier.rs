@@ -1,5 +1,6 @@
-//! Calls the handlers of a replica, which has neither a mailbox nor a task.
+//! Calls the handlers of a state that has neither a mailbox nor a task.
 
+use std::fmt;
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::task::{self, Poll, Waker};
@@ -10,15 +11,20 @@ use crate::actor::handler::{HandledBy, dispatch};
 use crate::cell::Cell;
 use crate::cell::role::{EntryValues, Role};
 use crate::executor::message_hooks::{self, Replicated};
+use crate::extend::envelope::Envelope;
+use crate::extend::remote::actor::Actor;
+use crate::extend::remote::sim_trace::trace_replicated;
 use crate::failure::Failure;
 use crate::protocol::Protocol;
-use crate::remote::actor::Actor;
-use crate::remote::sim_trace::trace_replicated;
 use crate::system::System;
 use crate::system::inner::SystemInner;
 use crate::util::lock::lock;
 
-/// The context of a replica's handlers. Its cell is outside the registry.
+/// Calls the handlers of a state that you own, with no mailbox and no task.
+///
+/// You decide when each message is handled, for example after its log entry is committed. Hooks
+/// such as `on_start` are not called, and nothing runs the timers or pipes that a handler starts.
+/// The [module](super) has an example.
 pub struct Applier<P: Protocol> {
     context: Context<P>,
     /// The state is a copy, whose messages no trace shows.
@@ -26,11 +32,13 @@ pub struct Applier<P: Protocol> {
 }
 
 impl<P: Protocol> Applier<P> {
+    /// Returns an applier whose handlers see `name` as `ctx.name()`. The name is not registered.
     pub fn new(system: &System, name: &str) -> Applier<P> {
         Applier::on(Arc::clone(system.inner()), name, false)
     }
 
-    /// Returns an applier for a copy of the state.
+    /// Returns an applier with the same name for a copy of the state. Traces do not show its
+    /// messages.
     pub fn for_copy(&self) -> Applier<P> {
         let cell = self.context.cell();
         let name = cell.name().map_or("", |it| it);
@@ -47,23 +55,34 @@ impl<P: Protocol> Applier<P> {
         Applier { context, is_copy }
     }
 
+    /// Returns the actor that handlers see in their context, for
+    /// [`PendingReply::open`](super::PendingReply::open).
     pub fn actor(&self) -> Actor {
         Actor(Arc::clone(self.context.cell()) as _)
     }
 
-    /// Shows a message in the trace of a simulation: the command of a log entry, or else a query.
-    pub fn trace(&self, envelope: &P::Envelope, entry: Option<u64>) {
+    /// Shows a message in the trace of a simulation: as the command of the log entry `entry`, or
+    /// else as a query.
+    pub fn trace(&self, envelope: &Envelope<P>, entry: Option<u64>) {
         if message_hooks::is_on() && !self.is_copy {
             let at = entry.map_or(Replicated::Queried, Replicated::Applied);
             trace_replicated::<P>(self.context.cell(), envelope, at);
         }
     }
 
-    /// Polls the handler once. Its panic is not caught.
+    /// Calls the handler of a message, which sends its reply to the port in the envelope. For a
+    /// replicated protocol, `ctx.time()` returns `time`, and `ctx.random()` derives from `seed`.
+    ///
+    /// The handler is polled once. If it awaits a future that is not ready, it is dropped and the
+    /// result is `Pending`. An error that the message does not declare is returned.
+    ///
+    /// # Panics
+    ///
+    /// A panic of the handler is not caught: see [`guard::catch`](super::guard::catch).
     pub fn call<S>(
         &mut self,
         state: &mut S,
-        envelope: P::Envelope,
+        envelope: Envelope<P>,
         time: SystemTime,
         seed: u64,
     ) -> Poll<Result<(), Failure>>
@@ -78,5 +97,11 @@ impl<P: Protocol> Applier<P> {
         self.context.cell().at_message(P::kind(&envelope));
         pin!(dispatch(state, envelope, &mut self.context))
             .poll(&mut task::Context::from_waker(Waker::noop()))
+    }
+}
+
+impl<P: Protocol> fmt::Debug for Applier<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Applier({})", self.context.cell().label())
     }
 }

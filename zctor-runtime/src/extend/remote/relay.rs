@@ -21,22 +21,26 @@ use crate::actor::spawn::Spawn;
 use crate::cell::Cell;
 use crate::cell::route::{Caller, Command};
 use crate::exit::{ExitReason, Place};
+use crate::extend::remote::actor::Actor;
+use crate::extend::remote::credit::Credit;
+use crate::extend::remote::inlet::refuse;
+use crate::extend::remote::predecessors::Predecessors;
 use crate::failure::Failure;
 use crate::id::ActorId;
 use crate::lifecycle::state::{End, MessageLoop};
-use crate::mailbox::refused::Problem;
+use crate::mailbox::route_error::RouteError;
 use crate::messaging::handle::Handle;
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::metrics::failures::FailureKind;
-use crate::protocol::remote_report::Unanswered;
+use crate::protocol::exit_report::Unanswered;
 use crate::protocol::{Kind, Protocol, is_high};
-use crate::remote::actor::Actor;
-use crate::remote::credit::Credit;
-use crate::remote::inbound::refuse;
-use crate::remote::predecessors::Predecessors;
 use crate::routing::pool_builder::ActorPoolBuilder;
 
-/// Returns a child that awaits a future of `start` at each start, and relays to its actor.
+/// Returns a child of a supervisor whose state is on another node.
+///
+/// The child is a local *relay*, so its handle and its mailbox outlive a restart. At each start the
+/// relay awaits a future of `start`, passes its messages to the resulting actor, and exits when
+/// that actor does.
 pub fn child<P, F>(killed: Predecessors, mut start: impl FnMut() -> F + Send + 'static) -> Child<P>
 where
     P: Protocol,
@@ -45,7 +49,8 @@ where
     Child::again(move || (killed.clone(), start()), incarnation::<P, F>)
 }
 
-/// Returns the builder of a pool whose workers are the children that `worker` returns.
+/// Returns the builder of a pool whose workers are relays. `worker` gets the index of a worker, and
+/// returns its [`child`].
 pub fn pool<P, F>(worker: F) -> ActorPoolBuilder<P, (), F>
 where
     P: Spawn,
@@ -67,9 +72,9 @@ where
             Ok(target) => target,
             Err(failure) => return End::failed(Place::State, failure),
         };
-        if let Some(stand_in) = target.cell().stand_in() {
+        if let Some(proxy) = target.cell().proxy() {
             // The first relay counts the losses, should two have one actor.
-            let _ = stand_in.relay.set(Arc::<Cell<P>>::downgrade(&cell));
+            let _ = proxy.relay.set(Arc::<Cell<P>>::downgrade(&cell));
         }
         let mut relay = Relay {
             target: target.clone(),
@@ -149,7 +154,7 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
             let is_lost = delivery.is_pending() && !refuse::<P>(delivery.take(), &why);
             if is_lost {
                 let kind = match &why {
-                    Unanswered::Problem(problem) => problem.failure_kind(),
+                    Unanswered::Route(problem) => problem.failure_kind(),
                     _ => FailureKind::of_exit(target.end_reason().as_ref()),
                 };
                 let reason = why.to_string();
@@ -173,7 +178,7 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
                 *why = Unanswered::refused(refused, target);
                 is_ending = matches!(
                     why,
-                    Unanswered::Stopped(_) | Unanswered::Problem(Problem::Unreachable(_))
+                    Unanswered::Stopped(_) | Unanswered::Route(RouteError::Unreachable(_))
                 );
             }
             drop(state);

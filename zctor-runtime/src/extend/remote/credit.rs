@@ -5,11 +5,11 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use crate::cell::route::Command;
+use crate::cell::route_calls::{Command, RelayReply};
 use crate::executor::deadline::Deadline;
+use crate::extend::remote::inlet::{CLOSED, Inlet, STALLED};
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
-use crate::remote::inbound::{CLOSED, Inlet, STALLED};
 
 /// The time between two requests for a status. A mailbox reports no changes of it, since local
 /// actors would pay for that.
@@ -49,8 +49,8 @@ impl Credit {
 
     /// Returns the credit after a message was refused as stopped or unreachable.
     pub(super) fn refused<P: Protocol>(target: &Handle<P>) -> Credit {
-        match target.cell().stand_in() {
-            // The refusal of a stand-in is final.
+        match target.cell().proxy() {
+            // The refusal of a proxy is final.
             Some(_) => Credit::Closed(Box::pin(pending())),
             None => Credit::new(0, target),
         }
@@ -104,7 +104,10 @@ impl Credit {
 /// Waits for room in the mailbox of `target`. Returns 0 if that is closed.
 async fn credit_of<P: Protocol>(target: Handle<P>) -> usize {
     let (answer, credit) = oneshot::async_channel();
-    match target.cell().command_remote(Command::Credit(answer)) {
+    match target
+        .cell()
+        .command_remote(Command::Credit(RelayReply(answer)))
+    {
         true => credit.await.unwrap_or(usize::MAX),
         false => Inlet::of(&target).credit().await,
     }
@@ -119,7 +122,10 @@ fn until<P: Protocol>(target: Handle<P>, is_awaited: fn(usize) -> bool) -> Wait<
             Deadline::after(executor, INTERVAL).await;
             let (answer, status) = oneshot::async_channel();
             if is_awaited(
-                match target.cell().command_remote(Command::Status(answer)) {
+                match target
+                    .cell()
+                    .command_remote(Command::Status(RelayReply(answer)))
+                {
                     true => status.await.unwrap_or(CLOSED),
                     false => Inlet::of(&target).status(),
                 },

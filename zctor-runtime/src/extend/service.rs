@@ -9,8 +9,9 @@ use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::system::System;
 
-/// Spawns an actor that runs with the tasks of services. A shutdown does not stop it with the users'
-/// actors, so its service has to, in its own phase.
+/// Spawns an actor that runs with the tasks of [services](System::for_services). A shutdown does
+/// not stop it with the users' actors, so stop it when your [`ShutdownHook`](super::ShutdownHook)
+/// is due. Otherwise it is killed after the last phase.
 pub fn spawn_service<P, S>(system: &System, state: S) -> Handle<P>
 where
     P: Protocol + HandledBy<S>,

@@ -1,10 +1,13 @@
 //! Calls by which the trace of a simulation follows a message to another node. Outside of a
 //! simulation each one only reads a thread-local flag.
 
+use std::fmt;
+
 use crate::cell::Core;
 use crate::executor::message_hooks::{self, MessageHooks, Parcel, Replicated, Shown};
+use crate::extend::envelope::Envelope;
+use crate::extend::remote::actor::WeakActor;
 use crate::protocol::{Kind, Protocol};
-use crate::remote::actor::WeakActor;
 use crate::system::System;
 
 /// The identity of a message within its session, which both nodes know.
@@ -16,12 +19,18 @@ pub enum Serial {
     Ask(u64),
 }
 
-/// Ends the arrival of a message when it is dropped.
+/// The guard that [`trace_arrival`] returns. Dropping it ends the arrival.
 pub struct Arriving<'a>(&'a dyn MessageHooks);
 
 impl Drop for Arriving<'_> {
     fn drop(&mut self) {
         self.0.on_arrival(None);
+    }
+}
+
+impl fmt::Debug for Arriving<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Arriving")
     }
 }
 
@@ -44,7 +53,8 @@ fn tracer(system: &System) -> Option<&dyn MessageHooks> {
     hooks.filter(|it| it.is_traced())
 }
 
-/// Records that the running actor, on `node`, sends a message to the remote actor `to`.
+/// Records in the trace of a simulation that the running actor, on `node`, sends a message to the
+/// remote actor with the number `to`.
 #[inline]
 pub fn trace_departure(system: &System, node: &str, to: u64, serial: Serial) {
     if let Some(hooks) = tracer(system) {
@@ -52,7 +62,8 @@ pub fn trace_departure(system: &System, node: &str, to: u64, serial: Serial) {
     }
 }
 
-/// Makes the sender on `node` the sender of all messages, until the result is dropped.
+/// Attributes the messages that are delivered until the result is dropped to the sender of the
+/// matching [`trace_departure`]. Returns `None` outside of a traced simulation.
 #[inline]
 pub fn trace_arrival<'a>(
     system: &'a System,
@@ -65,9 +76,10 @@ pub fn trace_arrival<'a>(
     Some(Arriving(hooks))
 }
 
-/// Records that a message is sent to a replicated actor, through the stand-in `to`.
+/// Records in the trace of a simulation that a message is sent to a replicated actor, through the
+/// proxy `to`.
 #[inline]
-pub fn trace_request<P: Protocol>(to: &WeakActor, envelope: &P::Envelope) {
+pub fn trace_request<P: Protocol>(to: &WeakActor, envelope: &Envelope<P>) {
     if message_hooks::is_on()
         && let Some(to) = to.upgrade()
     {
@@ -76,7 +88,11 @@ pub fn trace_request<P: Protocol>(to: &WeakActor, envelope: &P::Envelope) {
 }
 
 #[cold]
-pub(super) fn trace_replicated<P: Protocol>(actor: &Core, envelope: &P::Envelope, at: Replicated) {
+pub(in crate::extend) fn trace_replicated<P: Protocol>(
+    actor: &Core,
+    envelope: &P::Envelope,
+    at: Replicated,
+) {
     if actor.hooks().is_traced() {
         let message = Shown {
             actor: actor.label(),

@@ -6,44 +6,65 @@ use crate::exit::crash::truncate;
 use crate::exit::{Cause, Crash, Departure, Exit, ExitReason, Place, ShutdownReason};
 use crate::failure::Failure;
 use crate::id::{ActorId, ActorLabel};
-pub use crate::mailbox::refused::Problem;
+use crate::mailbox::route_error::RouteError;
 use crate::protocol::variant::Variant;
 
-/// An [`ExitReason`] as plain data.
+/// An [`ExitReason`] as plain data, which a transport can encode.
 #[derive(Debug, Clone)]
-pub struct Report {
-    /// The label of the linked actor that `ending` is about, if the end came by a link.
+pub struct ExitReport {
+    /// The label of the linked actor that `origin` is about, if the exit came through a link.
     pub linked: Option<String>,
-    pub ending: Ending,
+    /// The first exit in the chain of links.
+    pub origin: ExitOrigin,
 }
 
-/// The end at the beginning of a chain of links.
+/// The exit at the beginning of a chain of links. The variants are those of [`ExitReason`].
+// Exhaustive, because a transport must encode each variant.
 #[derive(Debug, Clone)]
-pub enum Ending {
+pub enum ExitOrigin {
+    /// The actor was stopped, or has lost its last handle.
     Normal,
+    /// The actor was shut down by its supervisor or its system.
     Shutdown,
+    /// The actor was shut down for this reason.
     ShutdownFor(String),
+    /// The actor was killed.
     Killed,
+    /// The actor has panicked or returned an error.
     Crashed {
+        /// The [`Place`] of the crash, as a number that is the same in all releases.
         place: u8,
+        /// The name of the variant, if the place has one.
         message: String,
+        /// True for a panic, and false for an error.
         is_panic: bool,
+        /// The message of the panic or the error.
         cause: String,
     },
+    /// The actor's node has left the cluster.
     NodeLeft {
+        /// The name of the node.
         node: String,
+        /// The reason why the node is considered gone.
         reason: String,
     },
 }
 
-/// Reason why a message from or to another node was refused, or got no reply.
+/// The reason why a message was refused or got no reply, as plain data.
+/// [`settle`](crate::extend::settle) converts it into the caller's [`AskError`](crate::AskError).
+// Exhaustive, because a transport must encode each variant.
 #[derive(Debug, Clone)]
 pub enum Unanswered {
+    /// The mailbox was full.
     Full,
-    Stopped(Option<Report>),
-    Crashed(Option<Report>),
+    /// The actor had exited or was stopping, for this reason if it is known.
+    Stopped(Option<ExitReport>),
+    /// The handler has crashed, for this reason if it is known.
+    Crashed(Option<ExitReport>),
+    /// The actor has dropped the reply.
     NoReply,
-    Problem(Problem),
+    /// The route has failed.
+    Route(RouteError),
     /// Like `NoReply`: the actor has forwarded the ask, which failed with this message.
     ForwardFailed(String),
 }
@@ -66,29 +87,29 @@ fn places(message: &'static str) -> [Place; 12] {
     ]
 }
 
-/// Returns the label of an actor of another node that has no stand-in here.
+/// Returns the label of an actor of another node that has no proxy here.
 pub(crate) fn foreign_label(text: &str) -> ActorLabel {
     ActorLabel::new("Remote", ActorId::NONE, Some(text.into()))
 }
 
-impl Report {
+impl ExitReport {
     /// Describes `reason`, with texts of a limited length.
     #[must_use]
-    pub fn of(reason: &ExitReason) -> Report {
-        Report::from(match reason {
-            ExitReason::Normal => Ending::Normal,
-            ExitReason::Shutdown => Ending::Shutdown,
-            ExitReason::ShutdownFor(reason) => Ending::ShutdownFor(truncate(reason)),
-            ExitReason::Killed => Ending::Killed,
+    pub fn of(reason: &ExitReason) -> ExitReport {
+        ExitReport::from(match reason {
+            ExitReason::Normal => ExitOrigin::Normal,
+            ExitReason::Shutdown => ExitOrigin::Shutdown,
+            ExitReason::ShutdownFor(reason) => ExitOrigin::ShutdownFor(truncate(reason)),
+            ExitReason::Killed => ExitOrigin::Killed,
             ExitReason::Crashed(crash) => crashed(&crash.truncated()),
-            ExitReason::NodeLeft(departure) => Ending::NodeLeft {
+            ExitReason::NodeLeft(departure) => ExitOrigin::NodeLeft {
                 node: departure.node().to_owned(),
                 reason: truncate(&departure.reason()),
             },
             ExitReason::Linked(exit) => {
-                return Report {
+                return ExitReport {
                     linked: Some(truncate(exit.actor())),
-                    ..Report::of(exit.reason())
+                    ..ExitReport::of(exit.reason())
                 };
             }
         })
@@ -97,18 +118,20 @@ impl Report {
     pub(crate) fn reason(self, actor: ActorLabel, variants: &[Variant]) -> ExitReason {
         if let Some(linked) = self.linked {
             let linked = foreign_label(&linked);
-            let reason = Report::from(self.ending).reason(linked.clone(), &[]);
+            let reason = ExitReport::from(self.origin).reason(linked.clone(), &[]);
             return ExitReason::Linked(Exit::new(linked, 1, reason));
         }
-        match self.ending {
-            Ending::Normal => ExitReason::Normal,
-            Ending::Shutdown => ExitReason::Shutdown,
-            Ending::ShutdownFor(text) => {
+        match self.origin {
+            ExitOrigin::Normal => ExitReason::Normal,
+            ExitOrigin::Shutdown => ExitReason::Shutdown,
+            ExitOrigin::ShutdownFor(text) => {
                 ExitReason::ShutdownFor(Box::new(ShutdownReason::Said(text.into())))
             }
-            Ending::Killed => ExitReason::Killed,
-            Ending::NodeLeft { node, reason } => ExitReason::NodeLeft(Departure::new(node, reason)),
-            Ending::Crashed {
+            ExitOrigin::Killed => ExitReason::Killed,
+            ExitOrigin::NodeLeft { node, reason } => {
+                ExitReason::NodeLeft(Departure::new(node, reason))
+            }
+            ExitOrigin::Crashed {
                 place,
                 message,
                 is_panic,
@@ -127,14 +150,14 @@ impl Report {
     }
 }
 
-fn crashed(crash: &Crash) -> Ending {
+fn crashed(crash: &Crash) -> ExitOrigin {
     let message = match crash.place() {
         Place::Message(name) | Place::Ready(name) | Place::Factory(name) => name,
         _ => "",
     };
     let mut numbered = (0..).zip(places(message));
     let place = numbered.find(|(_, place)| *place == crash.place());
-    Ending::Crashed {
+    ExitOrigin::Crashed {
         place: place.map_or(0, |(number, _)| number),
         message: message.to_owned(),
         is_panic: crash.is_panic(),
@@ -142,10 +165,10 @@ fn crashed(crash: &Crash) -> Ending {
     }
 }
 
-impl From<Ending> for Report {
-    fn from(ending: Ending) -> Report {
+impl From<ExitOrigin> for ExitReport {
+    fn from(origin: ExitOrigin) -> ExitReport {
         let linked = None;
-        Report { linked, ending }
+        ExitReport { linked, origin }
     }
 }
 
@@ -156,7 +179,9 @@ impl fmt::Display for Unanswered {
             Unanswered::Stopped(_) => "the actor had stopped",
             Unanswered::Crashed(_) => "the actor crashed",
             Unanswered::NoReply | Unanswered::ForwardFailed(_) => "the actor did not reply",
-            Unanswered::Problem(problem) => return problem.fmt(f),
+            Unanswered::Route(problem) => return problem.fmt(f),
         })
     }
 }
+
+impl std::error::Error for Unanswered {}

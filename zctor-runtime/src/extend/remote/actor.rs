@@ -1,0 +1,182 @@
+//! References to actors and proxies of any protocol.
+
+use std::fmt;
+use std::ops::Deref;
+use std::sync::{Arc, Weak};
+
+use crate::cell::watchers::{Monitor, Observer, Scope, Watcher};
+use crate::exit::Exit;
+use crate::id::{ActorId, ActorLabel};
+use crate::messaging::handle::Handle;
+use crate::metrics::failures::FailureKind;
+use crate::protocol::Protocol;
+use crate::protocol::exit_report::{ExitReport, foreign_label};
+use crate::system::System;
+use crate::system::registry::AnyActor;
+use crate::util::lock::lock;
+
+/// A reference to a local actor or a proxy of any protocol. It is not a handle, so it does not keep
+/// the actor running.
+#[derive(Clone)]
+pub struct Actor(pub(in crate::extend) Arc<dyn AnyActor>);
+
+/// A reference like [`Actor`] that does not keep the actor's memory either. A route refers to its
+/// own proxy in this way, because the proxy owns the route.
+#[derive(Debug, Clone)]
+pub struct WeakActor(pub(in crate::extend) Weak<dyn AnyActor>);
+
+/// An [`Actor`] that counts as a handle, and so keeps the actor running. Do not drop it under a
+/// lock, because the drop may call a [`Route`](crate::extend::Route).
+#[derive(Debug)]
+pub struct StrongActor(Actor);
+
+impl Actor {
+    /// Returns the actor of `handle`.
+    pub fn of<P: Protocol>(handle: &Handle<P>) -> Actor {
+        Actor(Arc::clone(handle.cell()) as _)
+    }
+
+    /// Returns a new handle, even if no other is left. Returns `None` if the actor's protocol is
+    /// not `P`.
+    pub fn handle<P: Protocol>(&self) -> Option<Handle<P>> {
+        let cell = Arc::clone(&self.0).into_any().downcast().ok()?;
+        Some(Handle::new(&cell))
+    }
+
+    /// Returns a reference that counts as a handle.
+    pub fn hold(&self) -> StrongActor {
+        self.0.hold();
+        StrongActor(self.clone())
+    }
+
+    /// Returns true if the actor has a handle or a [`StrongActor`].
+    pub fn is_held(&self) -> bool {
+        self.0.is_held()
+    }
+
+    /// Returns true if the actor has begun to exit permanently, or has exited.
+    pub fn is_ending(&self) -> bool {
+        self.0.is_ending()
+    }
+
+    /// Returns true if the actor is considered dead, although its handler still blocks a thread.
+    pub fn is_given_up(&self) -> bool {
+        self.0.is_given_up()
+    }
+
+    /// Returns true if this is the only reference, and the actor has no monitor or link.
+    pub fn is_unused(&self) -> bool {
+        Arc::strong_count(&self.0) == 1 && lock(&self.0.links().watchers).len() == 0
+    }
+
+    /// Returns true if the actor has exited permanently.
+    pub fn has_ended(&self) -> bool {
+        self.0.has_ended()
+    }
+
+    /// Returns the id, which is unique within the actor's system.
+    pub fn id(&self) -> ActorId {
+        self.0.id
+    }
+
+    /// Returns the label by which errors and reports name the actor.
+    pub fn label(&self) -> ActorLabel {
+        self.0.core().label()
+    }
+
+    /// Returns true if the actor belongs to `system`.
+    pub fn is_of(&self, system: &System) -> bool {
+        Arc::ptr_eq(&self.0.system, system.inner())
+    }
+
+    /// Returns the route of a proxy, if that route is an `R`.
+    pub fn route<R: 'static>(&self) -> Option<&R> {
+        self.0.proxy()?.route.as_any().downcast_ref()
+    }
+
+    /// Returns true for a proxy, and false for a local actor.
+    pub fn is_proxy(&self) -> bool {
+        self.0.is_proxy()
+    }
+
+    /// Tells `observer` of the exit of each incarnation, or immediately if the actor has exited.
+    pub fn observe(&self, observer: Arc<dyn Observer>) {
+        let watcher = Watcher::Observer(Arc::clone(&observer));
+        let scope = Scope::Incarnation;
+        if let Err(exit) = self.0.watch(Monitor { watcher, scope }) {
+            observer.exited(&exit, true);
+        }
+    }
+
+    /// Tells this actor that a linked actor of another node has exited, in the incarnation `start`.
+    /// The linked actor is named by its `proxy` if it has one here, and otherwise by `label`.
+    pub fn link_ended(&self, proxy: Option<&Actor>, label: &str, start: u64, report: ExitReport) {
+        let (label, variants) = match proxy {
+            Some(actor) => (actor.label(), actor.0.profile.variants),
+            None => (foreign_label(label), &[][..]),
+        };
+        let reason = report.reason(label.clone(), variants);
+        self.0.exit_signal(&Exit::new(label, start, reason));
+    }
+
+    /// Counts `count` tells of the variant `message` as lost, in the metrics and the events. With a
+    /// `reason`, the next tell to this proxy fails with that reason. Pass `None` for tells from a
+    /// third node, because their sender counts the failure.
+    pub fn record_lost(
+        &self,
+        message: &'static str,
+        count: u64,
+        kind: FailureKind,
+        reason: Option<&str>,
+    ) {
+        self.0.record_lost(message, count, kind, reason);
+    }
+
+    /// Tells the monitors and links of a proxy that an incarnation of its actor has exited. If
+    /// `for_good` is true, the proxy refuses all later messages. Call this only on a proxy.
+    pub fn exited(&self, incarnation: u64, report: ExitReport, for_good: bool) {
+        let core = self.0.core();
+        let reason = report.reason_of(core);
+        let mut scope = Scope::Incarnation;
+        if for_good {
+            scope = Scope::Actor;
+            core.begin_end(&reason);
+            core.stage.set_ended(reason.clone());
+            core.end_limits();
+        }
+        let exit = Exit::new(core.label(), incarnation, reason);
+        core.announce(scope, &exit);
+    }
+}
+
+impl WeakActor {
+    /// Returns true if this refers to `actor`.
+    pub fn is(&self, actor: &Actor) -> bool {
+        std::ptr::addr_eq(self.0.as_ptr(), Arc::as_ptr(&actor.0))
+    }
+
+    /// Returns the actor, unless its memory is freed.
+    pub fn upgrade(&self) -> Option<Actor> {
+        self.0.upgrade().map(Actor)
+    }
+}
+
+impl Deref for StrongActor {
+    type Target = Actor;
+
+    fn deref(&self) -> &Actor {
+        &self.0
+    }
+}
+
+impl Drop for StrongActor {
+    fn drop(&mut self) {
+        self.0.0.release();
+    }
+}
+
+impl fmt::Debug for Actor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Actor({})", self.label())
+    }
+}

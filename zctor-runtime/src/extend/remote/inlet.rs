@@ -1,0 +1,159 @@
+//! [`Inlet`]: the mailbox of a local actor, for messages that come from another node.
+
+use std::fmt;
+use std::future::{Future, poll_fn};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use crate::cell::Cell;
+use crate::cell::route::{Caller, Command};
+use crate::extend::envelope::Envelope;
+use crate::mailbox::batch_settings::BatchPlan;
+use crate::mailbox::refused::Refused;
+use crate::messaging::handle::Handle;
+use crate::protocol::any_reply::{AnyPort, PortTaker};
+use crate::protocol::exit_report::Unanswered;
+use crate::protocol::{Overflow, Protocol};
+use crate::util::catch_panic;
+
+// The results of `Inlet::status`, as they are sent to other nodes.
+pub(super) const CLOSED: usize = 0;
+const OPEN: usize = 1;
+pub(super) const STALLED: usize = 2;
+
+/// The mailbox of an actor, for messages that arrive as envelopes. It does not keep the actor
+/// running.
+pub struct Inlet<P: Protocol>(Arc<Cell<P>>);
+
+impl<P: Protocol> Inlet<P> {
+    /// Returns the inlet of the actor behind `handle`, which may be a proxy itself.
+    pub fn of(handle: &Handle<P>) -> Inlet<P> {
+        Inlet(Arc::clone(handle.cell()))
+    }
+
+    /// Queues a message without waiting. A proxy or a relay passes the `deadline` of an ask on.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the mailbox is full or closed. The message is then dropped, and the caller of an
+    /// ask gets the same error.
+    pub fn deliver(
+        &self,
+        mut envelope: Envelope<P>,
+        deadline: Option<Instant>,
+    ) -> Result<(), Unanswered> {
+        if let Some(field) = P::deadline(&mut envelope) {
+            *field = deadline;
+        }
+        let Err((refused, envelope)) = self.0.deliver(envelope) else {
+            return Ok(());
+        };
+        let (mut slot, caller) = (Some(envelope), Caller::Relays(deadline));
+        let Err(refused) = self.0.send_remote_now(refused, &mut slot, caller) else {
+            return Ok(());
+        };
+        self.0.count_returned();
+        let why = Unanswered::refused(refused, &self.0);
+        refuse::<P>(slot, &why);
+        Err(why)
+    }
+
+    /// Waits until the mailbox has room, and returns the number of messages that it takes then:
+    /// `usize::MAX` if it refuses none, and 0 if it is closed.
+    pub fn credit(&self) -> impl Future<Output = usize> + Send + use<P> {
+        let cell = Arc::clone(&self.0);
+        async move {
+            if cell.proxy().is_none() && cell.mailbox.is_closed() {
+                return 0;
+            }
+            let drops = matches!(cell.overflow, Overflow::DropNewest | Overflow::DropOldest);
+            let (Some(room), None, false) = (&cell.mailbox.room, cell.proxy(), drops) else {
+                return usize::MAX;
+            };
+            let mut ticket = scopeguard::guard(None, |ticket| {
+                if let Some(ticket) = ticket {
+                    room.leave(ticket, false);
+                }
+            });
+            let mut free = 0;
+            let mut look = || {
+                free = room.capacity.saturating_sub(cell.mailbox.state.ordinary());
+                match free {
+                    _ if cell.mailbox.is_closed() => Err(Refused::Closed),
+                    0 => Err(Refused::Full),
+                    _ => Ok(()),
+                }
+            };
+            let found = poll_fn(|cx| room.poll(&mut ticket, cx.waker(), &mut look)).await;
+            found.map_or(0, |()| free)
+        }
+    }
+
+    /// Returns 0 if the mailbox is closed, 2 if it is full of held messages, and otherwise 1.
+    pub fn status(&self) -> usize {
+        let mailbox = &self.0.mailbox;
+        match &mailbox.room {
+            _ if self.0.proxy().is_some() => OPEN,
+            _ if mailbox.is_closed() => CLOSED,
+            Some(room) if mailbox.state.is_stalled(room.capacity) => STALLED,
+            _ => OPEN,
+        }
+    }
+
+    /// Stops the actor, like [`Handle::stop`].
+    pub fn stop(&self) {
+        Handle::new(&self.0).stop();
+    }
+
+    /// Kills the actor, like [`Handle::kill`].
+    pub fn kill(&self) {
+        Handle::new(&self.0).kill();
+    }
+
+    /// Sets the maximum size and age of the batches of the variant `message`, or flushes its batch
+    /// if `plan` is `None`. An unknown variant or an invalid plan is ignored.
+    pub fn batch(&self, message: &str, plan: Option<(usize, Duration)>) {
+        let mut variants = P::VARIANTS.iter();
+        let Some(index) = variants.position(|it| it.name() == message && it.batch().is_some())
+        else {
+            return;
+        };
+        let message = P::VARIANTS[index].name();
+        if self.0.command_remote(match plan {
+            None => Command::Flush(message),
+            Some((max, within)) => Command::Configure(message, max, within),
+        }) {
+            return;
+        }
+        match plan.map(|(max, within)| BatchPlan::new(max, within)) {
+            None => self.0.batches().ask_flush(index),
+            Some(plan) if plan.check().is_ok() => self.0.batches().set_plan(index, plan),
+            Some(_) => {}
+        }
+        self.0.wake();
+    }
+}
+
+impl<P: Protocol> fmt::Debug for Inlet<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Inlet({})", self.0.label())
+    }
+}
+
+/// Drops a message, and answers it if it is an ask. Returns true if it has or had a caller.
+pub(super) fn refuse<P: Protocol>(envelope: Option<P::Envelope>, why: &Unanswered) -> bool {
+    struct Refuse<'a>(&'a Unanswered, bool);
+
+    impl PortTaker for Refuse<'_> {
+        fn take<T: AnyPort>(&mut self, port: T) {
+            self.1 = port.is_awaited() || port.is_withdrawn();
+            port.refuse_remote(self.0.clone());
+        }
+    }
+
+    let mut taker = Refuse(why, false);
+    if let Some(envelope) = envelope {
+        catch_panic::catch(|| drop(P::open_with(envelope, &mut taker)));
+    }
+    taker.1
+}

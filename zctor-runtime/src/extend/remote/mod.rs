@@ -1,0 +1,28 @@
+//! The parts that a transport needs in order to connect actors on several nodes. They know neither
+//! bytes nor connections.
+//!
+//! On the sending node, a [`proxy`](super::proxy()) passes each message to the transport. On the
+//! receiving node, the transport puts it into the actor's [`Inlet`]. An [`Observer`] learns of the
+//! actor's exit, which travels back as an [`ExitReport`] and reaches the proxy's monitors through
+//! [`Actor::exited`].
+//!
+//! [`child`] and [`pool`] let a supervisor restart actors that run on another node. The functions
+//! `trace_…` let the trace of a simulation follow a message between nodes.
+
+pub(super) mod actor;
+mod credit;
+mod inlet;
+mod predecessors;
+mod relay;
+pub(super) mod sim_trace;
+
+pub use crate::cell::route_calls::RelayReply;
+pub use crate::cell::watchers::Observer;
+pub use crate::extend::remote::actor::{Actor, StrongActor, WeakActor};
+pub use crate::extend::remote::inlet::Inlet;
+pub use crate::extend::remote::predecessors::Predecessors;
+pub use crate::extend::remote::relay::{child, pool};
+pub use crate::extend::remote::sim_trace::{
+    Arriving, Serial, trace_arrival, trace_departure, trace_request,
+};
+pub use crate::protocol::exit_report::{ExitOrigin, ExitReport};

@@ -1,0 +1,135 @@
+//! The two ends of a reply channel, for code that stands between a caller and a handler.
+
+use std::fmt;
+use std::pin::Pin;
+use std::sync::{Arc, PoisonError};
+use std::task::{Context, Poll, Waker, ready};
+use std::time::{Duration, Instant};
+
+use crate::executor::deadline::Deadline;
+use crate::exit::crash::truncate;
+use crate::exit::{Crash, ExitReason};
+use crate::extend::remote::actor::Actor;
+use crate::mailbox::refused::Refused;
+use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
+use crate::messaging::reply_future::CRASH_REASON_LIMIT;
+use crate::protocol::Fault;
+use crate::protocol::any_reply::{AnyPort, WithoutCaller};
+use crate::protocol::exit_report::{ExitReport, Unanswered};
+
+/// The result of an ask: the reply or the declared error, or the reason why there is neither.
+pub type Outcome<T, E> = Result<Result<T, E>, Unanswered>;
+
+/// Returns a port whose reply is discarded, for a message that has no caller, such as one that is
+/// replayed from a log.
+pub fn no_caller<T: TypedPort>() -> T {
+    T::new(Port::without_caller())
+}
+
+/// Returns `Some(true)` if the caller waits, `Some(false)` if the caller has stopped waiting, and
+/// `None` if the message never had a caller.
+pub fn is_awaited<T: TypedPort>(port: &T) -> Option<bool> {
+    match AnyPort::is_awaited(port) {
+        true => Some(true),
+        false => AnyPort::is_withdrawn(port).then_some(false),
+    }
+}
+
+/// Answers an ask in place of its handler, and wakes the caller. The outcome is dropped if no
+/// caller waits.
+pub fn settle<T: TypedPort>(port: T, outcome: Outcome<T::Reply, T::Error>) {
+    match outcome {
+        Ok(reply) => port.into_port().settle(reply.map_err(NoReply::Failed)),
+        Err(why) => port.refuse_remote(why),
+    }
+}
+
+/// The receiving end of a reply channel, which holds a handler's reply back from the caller.
+///
+/// Give the handler the port from [`open`](PendingReply::open) instead of the caller's. Then
+/// [`poll`](PendingReply::poll) for the reply, and encode it or pass it to [`settle`], for example
+/// after a commit. Dropping this withdraws the ask.
+///
+/// The deadlock detector does not see this wait, so it can be polled inside the poll of any actor.
+pub struct PendingReply<T, E> {
+    actor: Actor,
+    awaited: AwaitedReply<T, E>,
+    /// Set when the handler has crashed, until the reason is known.
+    crash: Option<oneshot::AsyncReceiver<Crash>>,
+    timer: Option<Deadline>,
+}
+
+impl<T, E> PendingReply<T, E> {
+    /// Opens the reply channel of an ask to `actor`, whose state explains a dropped port.
+    /// [`TypedPort::new`] converts the port for an envelope.
+    pub fn open(actor: Actor) -> (Port<T, E>, PendingReply<T, E>)
+    where
+        T: 'static,
+        E: 'static,
+    {
+        let (port, awaited) = open();
+        let pending = PendingReply {
+            actor,
+            awaited,
+            crash: None,
+            timer: None,
+        };
+        (port, pending)
+    }
+
+    /// Wakes `waker` at the time `at`, unless this is dropped or called again before. Returns false
+    /// if the time has passed.
+    pub fn wake_at(&mut self, at: Instant, waker: &Waker) -> bool {
+        let timer = Deadline::new(Arc::clone(self.actor.0.executor()), Some(at));
+        let cx = &mut Context::from_waker(waker);
+        self.timer.insert(timer).poll_passed(cx).is_pending()
+    }
+
+    /// Returns how long to wait for the reason of a crash, if a poll has found that the handler has
+    /// crashed. After that time, report [`Unanswered::Crashed`] without a reason.
+    pub fn crash_limit(&self) -> Option<Duration> {
+        self.crash.as_ref().map(|_| CRASH_REASON_LIMIT)
+    }
+
+    /// Polls for the outcome. Do not poll again after it is ready.
+    pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Outcome<T, E>> {
+        if let Some(crash) = &mut self.crash {
+            let crash = ready!(Pin::new(crash).poll(cx)).ok();
+            let report = crash.map(|crash| ExitReport::of(&ExitReason::Crashed(crash)));
+            return Poll::Ready(Err(Unanswered::Crashed(report)));
+        }
+        let actor = self.actor.0.core();
+        let stopped = || Unanswered::refused(Refused::Closed, actor);
+        Poll::Ready(match ready!(self.awaited.reply.poll(None, cx)) {
+            Some(Ok(reply)) => Ok(Ok(reply)),
+            Some(Err(NoReply::Failed(error))) => Ok(Err(error)),
+            Some(Err(NoReply::Crashed(crash))) => {
+                self.crash = Some(crash.into_inner().unwrap_or_else(PoisonError::into_inner));
+                return self.poll(cx);
+            }
+            Some(Err(NoReply::Remote(why))) => Err(*why),
+            Some(Err(NoReply::Fault(Fault::Full))) => Err(Unanswered::Full),
+            Some(Err(NoReply::Fault(Fault::Crashed))) => Err(Unanswered::Crashed(None)),
+            Some(Err(NoReply::Fault(Fault::Stopped))) => Err(stopped()),
+            Some(Err(NoReply::Forwarded(failed))) => Err(match failed.fault {
+                Some(Fault::Full) => Unanswered::Full,
+                Some(Fault::Crashed) => Unanswered::Crashed(None),
+                Some(Fault::Stopped) => stopped(),
+                None if actor.is_ending() => stopped(),
+                None => Unanswered::ForwardFailed(truncate(&failed.error)),
+            }),
+            Some(Err(NoReply::NotStarted(reason))) => {
+                Err(Unanswered::Stopped(Some(ExitReport::of(&reason))))
+            }
+            Some(Err(NoReply::EndedWith(id))) if id == actor.id => Err(stopped()),
+            None if actor.is_ending() => Err(stopped()),
+            Some(Err(NoReply::EndedWith(_))) | None => Err(Unanswered::NoReply),
+        })
+    }
+}
+
+impl<T, E> fmt::Debug for PendingReply<T, E> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "PendingReply({})", self.actor.label())
+    }
+}

@@ -1,0 +1,85 @@
+//! Makes an [`AskError`] from the reasons that the route of a proxy gives.
+
+use crate::exit::ExitReason;
+use crate::failure::Failure;
+use crate::id::ActorLabel;
+use crate::mailbox::route_error::RouteError;
+use crate::messaging::ask_error::AskError;
+use crate::protocol::exit_report::Unanswered;
+use crate::system::registry::AnyActor;
+
+impl<E> AskError<E> {
+    /// Converts the reason why a route has refused the message.
+    pub(crate) fn of_route(error: RouteError, actor: ActorLabel, message: &'static str) -> Self {
+        match error {
+            RouteError::Unreachable(node) => AskError::Unreachable {
+                actor,
+                message,
+                node: node.into(),
+            },
+            RouteError::NodeLeft(node) => AskError::NodeLeft {
+                actor,
+                message,
+                node: node.into(),
+            },
+            RouteError::Rejected(reason) => AskError::Rejected {
+                actor,
+                message,
+                reason: reason.into(),
+            },
+            RouteError::OutcomeUnknown(reason) => AskError::OutcomeUnknown {
+                actor,
+                message,
+                reason: reason.into(),
+            },
+            RouteError::Unavailable(reason) => AskError::Unavailable {
+                actor,
+                message,
+                reason: reason.into(),
+            },
+            other => AskError::Encoding {
+                actor,
+                message,
+                problem: other.to_string().into(),
+            },
+        }
+    }
+
+    /// Converts the reason why the actor behind a proxy gave no reply.
+    #[cold]
+    pub(crate) fn of_remote(why: Unanswered, asked: &dyn AnyActor, message: &'static str) -> Self {
+        let actor = asked.label();
+        match why {
+            Unanswered::Full => AskError::Full { actor, message },
+            Unanswered::NoReply => AskError::NoReply { actor, message },
+            Unanswered::ForwardFailed(error) => {
+                AskError::NoReply { actor, message }.forwarded(Failure::msg(error))
+            }
+            Unanswered::Route(
+                problem @ (RouteError::MessageEncoding(_) | RouteError::Unavailable(_)),
+            ) => {
+                // The client of a replicated actor repeats a query whose reply is lost, so an
+                // earlier attempt may have been handled.
+                let mut variants = asked.profile.variants.iter();
+                let is_query = variants.any(|it| it.name() == message && it.is_query());
+                AskError::refused(problem.into(), asked, message).handled(is_query)
+            }
+            Unanswered::Route(problem) => AskError::refused(problem.into(), asked, message),
+            Unanswered::Stopped(report) => AskError::Stopped {
+                actor,
+                message,
+                reason: report
+                    .map(|report| report.reason_of(asked))
+                    .or_else(|| asked.end_reason()),
+            },
+            Unanswered::Crashed(report) => AskError::Crashed {
+                actor,
+                message,
+                crash: match report.map(|report| report.reason_of(asked)) {
+                    Some(ExitReason::Crashed(crash)) => Some(crash),
+                    _ => None,
+                },
+            },
+        }
+    }
+}
