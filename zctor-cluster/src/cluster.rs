@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use zctor::__private::remote::{self, Actor, Predecessors};
+use zctor::extend::guard::plain;
+use zctor::extend::remote::{self, Actor, Predecessors};
 use zctor::{ActorPoolBuilder, Child, Handle, Recipient, System};
 use zctor_codec::Remote;
 
@@ -14,7 +15,6 @@ use crate::actors::tables::Limits;
 use crate::driver::Driver;
 use crate::error::ClusterError;
 use crate::events::ClusterEvent;
-use crate::guard::plain;
 use crate::health::Reports;
 use crate::keeper;
 use crate::names::directory::{Directory, Title, check_name};
@@ -182,9 +182,8 @@ impl Cluster {
         })
     }
 
-    /// Waits until this node has left, or its system has shut down. zctor-raft then closes its
-    /// clients.
-    #[doc(hidden)]
+    /// Waits until this node has left the cluster, or its system has shut down. A service that uses
+    /// the cluster can stop then. Unlike [`leave`](Cluster::leave), this only waits.
     pub fn left(&self) -> impl Future<Output = ()> + Send + use<> {
         self.driver.left()
     }
@@ -602,7 +601,7 @@ impl Cluster {
     fn list<P: Remote>(&self, title: &Title, actor: &Handle<P>) -> Result<(), ClusterError> {
         check_name(&title.name)?;
         let shown = (!title.is_group).then_some(title.name.as_str());
-        let local = Some(actor).filter(|actor| Actor::of(actor).route().is_none());
+        let local = Some(actor).filter(|actor| !Actor::of(actor).is_proxy());
         let lent = local.and_then(|actor| self.directory.host.export(actor, shown));
         let lent = lent.ok_or_else(|| ClusterError::NotLocal {
             actor: actor.label(),
@@ -621,17 +620,21 @@ impl Cluster {
 
 type Workers<P> = Box<dyn FnMut(usize) -> Child<P> + Send>;
 
-/// The methods for zctor-raft's health checks.
-#[doc(hidden)]
+/// Methods for crates that build on a cluster, such as `zctor-raft`.
 impl Cluster {
-    /// Keeps a report until this node leaves, or until the next call with this `name`. The function
-    /// of the report must not own a `Cluster`.
+    /// Keeps a health report registered until this node leaves, or until the next call with the
+    /// same `name`. `None` removes the report.
+    ///
+    /// Use this for a problem that must stay visible after its service has stopped, such as a
+    /// halted replica. The function of the report must not own a `Cluster`, because neither would
+    /// then be dropped.
     pub fn keep_report(&self, name: &str, report: Option<zctor_health::Registration>) {
         self.reports.keep(name, report);
     }
 
     /// Returns true if `node` was stopped on purpose within the last two minutes, and is not back
-    /// yet. zctor-raft then does not report its silence.
+    /// yet. A health check can then ignore the node's silence, so that a rolling restart raises no
+    /// alarm.
     #[must_use]
     pub fn may_be_restarting(&self, node: &str) -> bool {
         self.driver.may_be_restarting(node)

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::guard::plain;
+use zctor::extend::guard::plain;
+
 use crate::link::Link;
 use crate::link::typed::{self, Addresses};
 use crate::session::limits::{self, FAILURE_TIMEOUTS, MAX_MESSAGE, MAX_PEERS, MAX_TEXT};

@@ -115,7 +115,7 @@ pub enum ClusterError {
         /// The name of the node.
         node: String,
     },
-    /// The timeout set with [`Pending::timeout`](crate::Pending::timeout) has expired.
+    /// The timeout set with [`Pending::timeout`](zctor::extend::Pending::timeout) has expired.
     #[non_exhaustive]
     Timeout {
         /// The description of the call.

@@ -4,11 +4,11 @@ use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
 use std::sync::Mutex;
 
-use zctor::__private::LogEntry;
+use zctor::extend::LogEntry;
+use zctor::extend::guard::{catch, lock};
 use zctor::{OrDrop, Recipient, System, WeakRecipient};
 
 use crate::Node;
-use crate::guard::{catch, lock};
 
 /// A change or a failure in a cluster: see [`Cluster::subscribe`](crate::Cluster::subscribe).
 #[derive(Debug, Clone, PartialEq, Eq)]

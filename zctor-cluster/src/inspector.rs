@@ -5,6 +5,7 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use zctor::extend::guard::lock;
 use zctor::prelude::*;
 use zctor_inspector::Inspector;
 use zctor_inspector::nodes::{Departure, Document, Nodes, Reader};
@@ -12,7 +13,6 @@ use zctor_inspector::nodes::{Departure, Document, Nodes, Reader};
 use crate::cluster::Cluster;
 use crate::error::ClusterError;
 use crate::events::ClusterEvent;
-use crate::guard::lock;
 use crate::health::severity_of_loss;
 
 /// The limit of an ask, beyond those of the inspector.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
-use zctor::__private::Phase;
+use zctor::extend::ShutdownPhase;
 
 use crate::driver::Driver;
 use crate::health::Reports;
@@ -25,7 +25,7 @@ pub(crate) fn start(
 ) {
     let services = &directory.host.services;
     let work = format!("the node `{}` to deliver its messages", directory.host.name);
-    let mut hook = services.shutdown_hook(Phase::Cluster, work);
+    let mut hook = services.shutdown_hook(ShutdownPhase::Cluster, work);
     // It also closes if the system ends and drops this task.
     let directory = scopeguard::guard(Arc::clone(directory), |it| it.close());
     let reports = scopeguard::guard(Arc::clone(reports), |reports| reports.close());

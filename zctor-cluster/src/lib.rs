@@ -22,7 +22,6 @@ mod config;
 mod driver;
 mod error;
 mod events;
-mod guard;
 #[cfg(any(doc, doctest))]
 pub mod guide;
 mod health;

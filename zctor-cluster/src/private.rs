@@ -1,4 +1,4 @@
-//! The names that generated code and zctor-raft use, as `zctor_cluster::__private`.
+//! The names that generated code uses, as `zctor_cluster::__private`.
 
 pub use core::default::Default;
 pub use core::primitive::u8;
@@ -11,5 +11,3 @@ pub use zctor_codec::__private::{
 pub use zctor_codec::{CodecError, PortSink, PortSource, Remote, ReplyCodec, Schema};
 
 pub use crate::actors::handles::{deserialize_handle, serialize_handle};
-pub use crate::guard::{catch, dispose, lock, plain};
-pub use crate::pending::CallError;

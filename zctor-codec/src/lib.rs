@@ -6,6 +6,7 @@
 //! - [`Remote`] encodes and decodes the messages of an enum. The port of an ask, through which the
 //!   caller gets its reply, cannot be encoded. So the sender keeps the port in a [`PortSink`], the
 //!   receiver gets a new port from a [`PortSource`], and both get the [`ReplyCodec`].
+//! - [`WaitingCaller`] keeps the port for a sender that only needs to pass the encoded reply on.
 //! - [`Schema`] and [`Vocabulary`] compare two versions of an enum.
 //! - [`encode_value`], [`decode_value`] and [`decode_stored`] are for other values, such as a state.
 //!
@@ -63,6 +64,7 @@ mod schema;
 mod values;
 mod variant;
 mod vocabulary;
+mod waiting_caller;
 
 pub use error::CodecError;
 pub use format::{decode_stored, decode_value, encode_value};
@@ -70,3 +72,4 @@ pub use remote::{PortSink, PortSource, Remote, tags};
 pub use schema::Schema;
 pub use values::ReplyCodec;
 pub use vocabulary::Vocabulary;
+pub use waiting_caller::WaitingCaller;

@@ -7,13 +7,13 @@
 
 use std::any::type_name;
 use std::cell::Cell;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use serde::de::value::{BorrowedStrDeserializer, U64Deserializer};
 use serde::de::{
     DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, MapAccess, SeqAccess,
     VariantAccess, Visitor,
 };
+use zctor::extend::guard::catch;
 
 use crate::bounded::{self, Dialect};
 use crate::budget::Budget;
@@ -67,7 +67,7 @@ pub(crate) fn shape_at<T: DeserializeOwned>(path: &[usize], dialect: Dialect) ->
             dialect,
             found,
         };
-        let _ = catch_unwind(AssertUnwindSafe(|| drop(T::deserialize(probe))));
+        let _ = catch(|| drop(T::deserialize(probe)));
         found.get()
     })
 }

@@ -175,15 +175,14 @@ impl Inspector {
         !self.thread.is_finished()
     }
 
-    /// Returns the access for other nodes.
-    #[doc(hidden)]
+    /// Returns read-only access to this inspector, for the requests of [other nodes](crate::nodes).
     #[must_use]
     pub fn reader(&self) -> Reader {
         self.reader.clone()
     }
 
-    /// Shows other nodes. `nodes` is dropped when the inspector stops.
-    #[doc(hidden)]
+    /// Shows the [other nodes](crate::nodes) of a cluster in this inspector, in place of the nodes
+    /// of an earlier call. `nodes` is dropped when the inspector stops.
     pub fn show_nodes(&self, nodes: impl Nodes + 'static) {
         if let Some(running) = self.running.upgrade() {
             running.cluster.replace(Arc::new(nodes));

@@ -39,7 +39,6 @@ mod health;
 mod http;
 mod inspector;
 mod model;
-#[doc(hidden)]
 pub mod nodes;
 mod page;
 mod record;

@@ -1,5 +1,8 @@
-//! The interface through which `zctor-cluster` connects the inspectors of its nodes. It is not
-//! part of the stable API.
+//! The interface through which a transport connects the inspectors of its nodes.
+//!
+//! `zctor-cluster` does this for you. For another transport, implement [`Nodes`] and pass it to
+//! [`Inspector::show_nodes`](crate::Inspector::show_nodes). Send each [`Nodes::read`] to the node
+//! that it names, and answer it there with the [`Reader`] of that node's inspector.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};

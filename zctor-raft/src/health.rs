@@ -1,7 +1,7 @@
 //! The checks that replicas and clients report to zctor-health: see `replica/health.rs` and
 //! `client/silence.rs`.
 
-use zctor_cluster::__private::plain;
+use zctor::extend::guard::plain;
 use zctor_health::{Check, Problem, Report};
 
 pub(crate) const MAJORITY: Check = Check::new(

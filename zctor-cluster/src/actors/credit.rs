@@ -5,30 +5,27 @@
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
+use zctor::extend::remote::RelayReply;
+
 use crate::actors::record::Record;
 use crate::actors::tables::{Answer, Export, Peer};
 
 impl Peer {
     /// Asks for the credit of an actor of the other node. The credit is 0 if the session ends.
-    pub(super) fn request_credit(&self, actor: u64, relay: oneshot::Sender<usize>) {
+    pub(super) fn request_credit(&self, actor: u64, relay: RelayReply) {
         self.request_number(|request| Record::Credit { request, actor }, relay);
     }
 
     /// Asks for the status of an actor's mailbox. The status is "closed" if the session ends.
-    pub(super) fn request_status(&self, actor: u64, relay: oneshot::Sender<usize>) {
+    pub(super) fn request_status(&self, actor: u64, relay: RelayReply) {
         self.request_number(|request| Record::Status { request, actor }, relay);
     }
 
-    fn request_number(
-        &self,
-        record: impl Fn(u64) -> Record<'static>,
-        relay: oneshot::Sender<usize>,
-    ) {
+    fn request_number(&self, record: impl Fn(u64) -> Record<'static>, relay: RelayReply) {
         let waiting = move |answer: Answer<'_>| {
             let bytes = answer.ok().and_then(|(body, _)| body.try_into().ok());
             let number = bytes.map_or(0, u64::from_le_bytes);
-            // The relay may have ended.
-            let _ = relay.send(usize::try_from(number).unwrap_or(usize::MAX));
+            relay.send(usize::try_from(number).unwrap_or(usize::MAX));
         };
         self.request(record, &[], &[], Box::new(waiting));
     }

@@ -10,7 +10,8 @@ use std::any::TypeId;
 use std::hash::BuildHasher;
 use std::sync::{Arc, OnceLock, Weak};
 
-use zctor::__private::remote::{Actor, Ending, Inlet, Observer};
+use zctor::extend::guard::{lock, plain};
+use zctor::extend::remote::{Actor, ExitOrigin, Inlet, Observer};
 use zctor::{Exit, Handle};
 use zctor_codec::Remote;
 
@@ -18,7 +19,6 @@ use crate::actors::outbox::Outbox;
 use crate::actors::record::{Exited, Key, Record};
 use crate::actors::route::RemoteActor;
 use crate::actors::tables::{Export, Exports, Host, Lease, Lent, Peer, Tables};
-use crate::guard::{lock, plain};
 
 /// The number of ends that are remembered, for claims that cross them.
 const RECENT_ENDS: usize = 1024;
@@ -74,7 +74,8 @@ impl Exports {
                 return Err(end.clone());
             }
         }
-        let report = Ending::ShutdownFor("it had ended when its handle arrived".to_owned()).into();
+        let report =
+            ExitOrigin::ShutdownFor("it had ended when its handle arrived".to_owned()).into();
         Err(Exited {
             incarnation: 1,
             report,
@@ -104,7 +105,7 @@ impl Host {
         drop(table);
         let label = actor.label();
         let name = match name.or(label.name()) {
-            Some(name) if actor.route().is_some() => plain(name),
+            Some(name) if actor.is_proxy() => plain(name),
             Some(name) => format!("{}@{}", plain(name), self.name),
             None => format!("{}@{}", label.id(), self.name),
         };
@@ -183,7 +184,7 @@ impl Tables {
             if schema == next {
                 self.outbox.push(&Record::Schema, &export.schema);
             }
-            // The end of a stand-in is best known here.
+            // The end of a proxy is best known here.
             let remote = RemoteActor::of(&export.actor).filter(|_| !export.actor.is_ending());
             let record = Record::Handle {
                 key: export.key,

@@ -9,11 +9,11 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serializer, de, ser};
 use zctor::Handle;
+use zctor::extend::guard::{catch, plain};
 use zctor_codec::{CodecError, Remote};
 
 use crate::actors::record::MAX_HANDLES;
 use crate::actors::tables::{Host, Lent, Offer};
-use crate::guard::{catch, plain};
 
 /// The largest buffer that a thread keeps for its next message.
 const KEPT: usize = 64 << 10;

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::Semaphore;
 use zctor::System;
+use zctor::extend::guard::lock;
 
 use crate::actors::tables::{Exports, Host, Limits, Peer, Tables};
 use crate::events::Subscribers;
-use crate::guard::lock;
 
 /// The most actors that other nodes have asked for, and whose start has not ended.
 pub(crate) const MAX_STARTS: usize = 1 << 14;

@@ -1,8 +1,8 @@
-//! Handles that arrive, and their stand-ins.
+//! Handles that arrive, and their proxies.
 //!
-//! A node that passes a remote handle on lends its own stand-in, and names the origin. The receiver
-//! claims the actor there, and gives the stand-in back when that is confirmed, so the actor is held
-//! all the time. A receiver without a session with the origin keeps the stand-in, and its messages
+//! A node that passes a remote handle on lends its own proxy, and names the origin. The receiver
+//! claims the actor there, and gives the proxy back when that is confirmed, so the actor is held
+//! all the time. A receiver without a session with the origin keeps the proxy, and its messages
 //! take the way through the middle node. While it has such a handle, all further ones of that actor
 //! are clones of it, unless that node is leaving: messages on a second way could overtake.
 
@@ -12,14 +12,15 @@ use std::fmt;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 
-use zctor::__private::remote::{Actor, stand_in};
 use zctor::Handle;
+use zctor::extend::guard::{lock, plain};
+use zctor::extend::proxy;
+use zctor::extend::remote::Actor;
 use zctor_codec::{Remote, Schema, tags};
 
 use crate::actors::record::{Exited, Key, MAX_ENTRIES, Order, Origin, Record};
 use crate::actors::route::RemoteActor;
 use crate::actors::tables::{Answer, Import, Loan, Offer, Peer, Tables, TheirSchema};
-use crate::guard::{lock, plain};
 
 /// The fewest new imports between two sweeps.
 const MIN_SWEEP: usize = 256;
@@ -189,8 +190,8 @@ impl Tables {
             import.count += 1;
             return import.actor.handle();
         }
-        let route = |stand_in| RemoteActor::route::<P>(peer, key, origin, stand_in);
-        let handle = stand_in(&peer.host.system, name, route);
+        let route = |proxy| RemoteActor::route::<P>(peer, key, origin, proxy);
+        let handle = proxy(&peer.host.system, name, route);
         imports.reserve_exact(1);
         imports.push(Import {
             actor: Actor::of(&handle),
@@ -203,7 +204,7 @@ impl Tables {
         Some(handle)
     }
 
-    /// Removes the stand-ins that nothing refers to. They have no value of users.
+    /// Removes the proxies that nothing refers to. They have no value of users.
     fn sweep(&mut self) {
         let linked: BTreeSet<u64> = self.links.keys().map(|(_, theirs)| *theirs).collect();
         let is_unused = |import: &Import| import.count == 0 && import.actor.is_unused();
@@ -232,19 +233,19 @@ impl Tables {
         }
     }
 
-    pub(super) fn stand_in(&self, actor: u64) -> Option<Actor> {
+    pub(super) fn proxy(&self, actor: u64) -> Option<Actor> {
         Some(self.imports.get(&actor)?.first()?.actor.clone())
     }
 }
 
 impl Peer {
-    /// Passes the end of an incarnation on to the stand-ins of the actor.
+    /// Passes the end of an incarnation on to the proxies of the actor.
     pub(super) fn exited(&self, actor: u64, exit: &Exited, for_good: bool) {
-        let mut stand_ins = Vec::new();
+        let mut proxys = Vec::new();
         self.with(|tables| {
             for import in tables.imports.get_mut(&actor).into_iter().flatten() {
                 import.incarnation = exit.incarnation.saturating_add(1);
-                stand_ins.push(import.actor.clone());
+                proxys.push(import.actor.clone());
             }
             if for_good {
                 tables.imports.remove(&actor);
@@ -254,8 +255,8 @@ impl Peer {
                 tables.outbox.push(&Record::Order { actor, order }, &[]);
             }
         });
-        for stand_in in stand_ins {
-            stand_in.exited(exit.incarnation, exit.report.clone(), for_good);
+        for proxy in proxys {
+            proxy.exited(exit.incarnation, exit.report.clone(), for_good);
         }
     }
 }

@@ -6,16 +6,16 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
+use zctor::extend::guard::plain;
 use zctor::observe::FailureKind;
 
 use crate::actors::record::Record;
 use crate::actors::tables::{Address, Peer};
 use crate::events::ClusterEvent;
-use crate::guard::plain;
 
 thread_local! {
     /// The session of the message that this thread passes on. The reader sets it for the route of
-    /// a stand-in, since the runtime between them knows no sessions.
+    /// a proxy, since the runtime between them knows no sessions.
     static SOURCE: Cell<Option<Weak<Peer>>> = const { Cell::new(None) };
 }
 

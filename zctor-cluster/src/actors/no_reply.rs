@@ -4,11 +4,11 @@
 //! body of this record. So a detail that not all nodes know is sent in the body, beside the general
 //! variant. The body is empty, or a byte that names the detail and then its data.
 
-use zctor::__private::remote::{Problem, Unanswered};
+use zctor::extend::guard::plain;
+use zctor::extend::{RouteError, Unanswered};
 
 use crate::actors::outbox::Outbox;
 use crate::actors::record::Record;
-use crate::guard::plain;
 
 /// With `Encoding`: it is about the message, so no handler ran.
 const MESSAGE_ENCODING: u8 = 1;
@@ -24,8 +24,8 @@ pub(super) fn push(outbox: &mut Outbox, request: u64, why: Unanswered) {
 /// Returns the general variant, and the body with the detail.
 fn split(why: Unanswered) -> (Unanswered, Vec<u8>) {
     match why {
-        Unanswered::Problem(Problem::MessageEncoding(text)) => (
-            Unanswered::Problem(Problem::Encoding(text)),
+        Unanswered::Route(RouteError::MessageEncoding(text)) => (
+            Unanswered::Route(RouteError::Encoding(text)),
             vec![MESSAGE_ENCODING],
         ),
         Unanswered::ForwardFailed(error) => (
@@ -39,8 +39,8 @@ fn split(why: Unanswered) -> (Unanswered, Vec<u8>) {
 /// Adds the detail in `body` to the reason of a record. An unknown detail is ignored.
 pub(super) fn with_detail(why: Unanswered, body: &[u8]) -> Unanswered {
     match (why, body) {
-        (Unanswered::Problem(Problem::Encoding(text)), [MESSAGE_ENCODING]) => {
-            Unanswered::Problem(Problem::MessageEncoding(text))
+        (Unanswered::Route(RouteError::Encoding(text)), [MESSAGE_ENCODING]) => {
+            Unanswered::Route(RouteError::MessageEncoding(text))
         }
         (Unanswered::NoReply, [FORWARD_FAILED, error @ ..]) => match str::from_utf8(error) {
             Ok(error) => Unanswered::ForwardFailed(plain(error)),
@@ -69,24 +69,30 @@ mod tests {
 
     #[test]
     fn details_change_only_the_body() {
-        let problem = |make: fn(String) -> Problem| Unanswered::Problem(make("x".to_owned()));
+        let problem = |make: fn(String) -> RouteError| Unanswered::Route(make("x".to_owned()));
         assert_eq!(bytes(Unanswered::NoReply), [3, 7, 3, 0]);
         let forwarded = bytes(Unanswered::ForwardFailed("x".to_owned()));
         assert_eq!(forwarded, [3, 7, 3, 2, 2, b'x']);
         assert_eq!(read(&forwarded), "ForwardFailed(\"x\")");
 
-        assert_eq!(bytes(problem(Problem::Encoding)), [3, 7, 4, 2, 1, b'x', 0]);
-        let unread = bytes(problem(Problem::MessageEncoding));
+        assert_eq!(
+            bytes(problem(RouteError::Encoding)),
+            [3, 7, 4, 2, 1, b'x', 0]
+        );
+        let unread = bytes(problem(RouteError::MessageEncoding));
         assert_eq!(unread, [3, 7, 4, 2, 1, b'x', 1, 1]);
-        assert_eq!(read(&unread), "Problem(MessageEncoding(\"x\"))");
+        assert_eq!(read(&unread), "RouteError(MessageEncoding(\"x\"))");
     }
 
     #[test]
     fn missing_unknown_or_damaged_detail_leaves_the_general_reason() {
-        assert_eq!(read(&[3, 7, 4, 2, 1, b'x', 0]), "Problem(Encoding(\"x\"))");
+        assert_eq!(
+            read(&[3, 7, 4, 2, 1, b'x', 0]),
+            "RouteError(Encoding(\"x\"))"
+        );
         assert_eq!(
             read(&[3, 7, 4, 2, 1, b'x', 1, 9]),
-            "Problem(Encoding(\"x\"))"
+            "RouteError(Encoding(\"x\"))"
         );
         assert_eq!(read(&[3, 7, 3, 0]), "NoReply");
         assert_eq!(read(&[3, 7, 3, 2, 2, 0xff]), "NoReply");

@@ -9,13 +9,14 @@ use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::sync::{Arc, Mutex};
 use std::task::Waker;
 
-use zctor::__private::remote::{Ending, Problem, Report, Unanswered};
+use zctor::extend::guard::{catch, lock};
+use zctor::extend::remote::{ExitOrigin, ExitReport};
+use zctor::extend::{RouteError, Unanswered};
 use zctor::observe::FailureKind;
 
 use crate::Node;
 use crate::actors::record::Record;
 use crate::actors::tables::{Answer, Host, Lent, Peer, Tables, Waiting};
-use crate::guard::{catch, lock};
 
 /// Senders are refused when so many runs of tells are not confirmed.
 const MAX_RUNS: usize = 1 << 22;
@@ -126,7 +127,7 @@ impl Peer {
             request
         });
         if let Some(waiting) = waiting {
-            waiting.answer(self, Err(Unanswered::Problem(self.unreachable())));
+            waiting.answer(self, Err(Unanswered::Route(self.unreachable())));
         }
         request
     }
@@ -137,7 +138,7 @@ impl Peer {
     }
 
     /// Returns false if the queue is full, and wakes `waker` when that has changed.
-    pub(crate) fn has_room(&self, waker: Option<&Waker>) -> Result<bool, Problem> {
+    pub(crate) fn has_room(&self, waker: Option<&Waker>) -> Result<bool, RouteError> {
         if self.is_ready.load(Relaxed) {
             return Ok(true);
         }
@@ -161,8 +162,8 @@ impl Peer {
         self.queued.load(Relaxed) > unit.saturating_mul(backlog as usize)
     }
 
-    pub(crate) fn unreachable(&self) -> Problem {
-        Problem::Unreachable(self.name().to_owned())
+    pub(crate) fn unreachable(&self) -> RouteError {
+        RouteError::Unreachable(self.name().to_owned())
     }
 
     /// Ends the session, and tells all that had something on the way.
@@ -183,7 +184,7 @@ impl Peer {
             FailureKind::Unreachable,
             &format!("the node `{node}` has left: {reason}"),
         );
-        let left = Report::from(Ending::NodeLeft {
+        let left = ExitReport::from(ExitOrigin::NodeLeft {
             node: node.clone(),
             reason: reason.to_owned(),
         });
@@ -192,19 +193,19 @@ impl Peer {
         }
         for ((ours, theirs), label) in &tables.links {
             if let Some(lease) = tables.leases.get(ours) {
-                let stand_in = tables.stand_in(*theirs);
+                let proxy = tables.proxy(*theirs);
                 lease
                     .export
                     .actor
-                    .link_ended(stand_in.as_ref(), label, 1, left.clone());
+                    .link_ended(proxy.as_ref(), label, 1, left.clone());
             }
         }
         for (request, waiting) in tables.requests {
             let problem = match tables.outbox.was_sent(request) {
-                true => Problem::NodeLeft(node.clone()),
+                true => RouteError::NodeLeft(node.clone()),
                 false => self.unreachable(),
             };
-            waiting.answer(self, Err(Unanswered::Problem(problem)));
+            waiting.answer(self, Err(Unanswered::Route(problem)));
         }
         for mut lease in tables.leases.into_values() {
             if let Some(lent) = lease.release(u64::MAX) {

@@ -6,8 +6,10 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
-use zctor::__private::remote::{Serial, Unanswered, trace_arrival};
 use zctor::Sleep;
+use zctor::extend::Unanswered;
+use zctor::extend::guard::plain;
+use zctor::extend::remote::{Serial, trace_arrival};
 use zctor::observe::FailureKind;
 use zctor_codec::Schema;
 
@@ -16,7 +18,6 @@ use crate::actors::no_reply;
 use crate::actors::peer::Backlog;
 use crate::actors::record::{MAX_ENTRIES, MAX_HANDLES, Order, Record};
 use crate::actors::tables::{Answer, Arrival, Export, Loan, Offer, Peer, TheirSchema};
-use crate::guard::plain;
 
 /// The time for which a confirmation of tells waits for other records to go with, and between two
 /// looks at relayed asks.
@@ -348,7 +349,7 @@ fn apply_order(peer: &Peer, actor: u64, order: Order<'_>) -> Result<(), String> 
             let link = peer.with(|tables| {
                 let label = tables.links.remove(&(actor, with))?;
                 let ours = tables.leases.get(&actor)?.export.actor.clone();
-                Some((ours, tables.stand_in(with), label))
+                Some((ours, tables.proxy(with), label))
             });
             if let Some((ours, theirs, label)) = link.flatten() {
                 ours.link_ended(theirs.as_ref(), &label, exit.incarnation, exit.report);

@@ -7,9 +7,9 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Deserializer, Serialize};
-use zctor::__private::remote::{Ending, Problem, Report, Unanswered};
-
-use crate::guard::plain;
+use zctor::extend::guard::plain;
+use zctor::extend::remote::{ExitOrigin, ExitReport};
+use zctor::extend::{RouteError, Unanswered};
 
 /// The most bytes of the name of an actor, a group or a kind.
 pub(crate) const MAX_NAME: usize = 255;
@@ -101,7 +101,7 @@ pub(crate) enum Record<'a> {
         request: u64,
         kind: &'a str,
     },
-    /// The sender has no stand-in of the actor any more, and needs no report of its end.
+    /// The sender has no proxy of the actor any more, and needs no report of its end.
     Forget {
         actor: u64,
     },
@@ -110,7 +110,7 @@ pub(crate) enum Record<'a> {
         request: u64,
         actor: u64,
     },
-    /// Tells that the stand-in `actor` had taken were lost on their further way.
+    /// Tells that the proxy `actor` had taken were lost on their further way.
     LostBeyond {
         actor: u64,
         label: &'a str,
@@ -168,15 +168,15 @@ pub(crate) struct Origin {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Exited {
     pub(crate) incarnation: u64,
-    #[serde(with = "ReportForm")]
-    pub(crate) report: Report,
+    #[serde(with = "ExitReportForm")]
+    pub(crate) report: ExitReport,
 }
 
 impl From<&zctor::Exit> for Exited {
     fn from(exit: &zctor::Exit) -> Exited {
         Exited {
             incarnation: exit.incarnation(),
-            report: Report::of(exit.reason()),
+            report: ExitReport::of(exit.reason()),
         }
     }
 }
@@ -212,17 +212,17 @@ fn optional_text<'de, D: Deserializer<'de>>(from: D) -> Result<Option<String>, D
 // The runtime has no serde, so the forms of its types are here.
 
 #[derive(Serialize, Deserialize)]
-#[serde(remote = "Report")]
-struct ReportForm {
+#[serde(remote = "ExitReport")]
+struct ExitReportForm {
     #[serde(deserialize_with = "optional_text")]
     linked: Option<String>,
-    #[serde(with = "EndingForm")]
-    ending: Ending,
+    #[serde(with = "ExitOriginForm")]
+    origin: ExitOrigin,
 }
 
 #[derive(Serialize, Deserialize)]
-#[serde(remote = "Ending")]
-enum EndingForm {
+#[serde(remote = "ExitOrigin")]
+enum ExitOriginForm {
     Normal,
     Shutdown,
     ShutdownFor(#[serde(deserialize_with = "text")] String),
@@ -247,18 +247,18 @@ enum EndingForm {
 #[serde(remote = "Unanswered")]
 enum UnansweredForm {
     Full,
-    Stopped(#[serde(with = "optional_report")] Option<Report>),
-    Crashed(#[serde(with = "optional_report")] Option<Report>),
+    Stopped(#[serde(with = "optional_report")] Option<ExitReport>),
+    Crashed(#[serde(with = "optional_report")] Option<ExitReport>),
     NoReply,
-    Problem(#[serde(with = "ProblemForm")] Problem),
+    Route(#[serde(with = "RouteErrorForm")] RouteError),
     /// Sent as a detail in the body: see `no_reply.rs`.
     #[serde(skip)]
     ForwardFailed(String),
 }
 
 #[derive(Serialize, Deserialize)]
-#[serde(remote = "Problem")]
-enum ProblemForm {
+#[serde(remote = "RouteError")]
+enum RouteErrorForm {
     Unreachable(#[serde(deserialize_with = "text")] String),
     NodeLeft(#[serde(deserialize_with = "text")] String),
     Encoding(#[serde(deserialize_with = "text")] String),
@@ -278,18 +278,21 @@ enum ProblemForm {
 mod optional_report {
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-    use super::{Report, ReportForm};
+    use super::{ExitReport, ExitReportForm};
 
     #[derive(Serialize, Deserialize)]
-    struct Form(#[serde(with = "ReportForm")] Report);
+    struct Form(#[serde(with = "ExitReportForm")] ExitReport);
 
-    pub(super) fn serialize<S: Serializer>(it: &Option<Report>, to: S) -> Result<S::Ok, S::Error> {
+    pub(super) fn serialize<S: Serializer>(
+        it: &Option<ExitReport>,
+        to: S,
+    ) -> Result<S::Ok, S::Error> {
         it.clone().map(Form).serialize(to)
     }
 
     pub(super) fn deserialize<'de, D: Deserializer<'de>>(
         from: D,
-    ) -> Result<Option<Report>, D::Error> {
+    ) -> Result<Option<ExitReport>, D::Error> {
         Ok(Option::<Form>::deserialize(from)?.map(|form| form.0))
     }
 }
@@ -301,7 +304,7 @@ mod tests {
     #[test]
     fn long_texts_of_a_crash_are_cut_when_they_are_read() {
         let long = "x".repeat(100_000);
-        let crash = Ending::Crashed {
+        let crash = ExitOrigin::Crashed {
             place: 0,
             message: long.clone(),
             is_panic: true,

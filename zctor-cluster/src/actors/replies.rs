@@ -8,10 +8,9 @@ use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Wake, Waker};
 use std::time::{Duration, Instant};
 
-use zctor::__private::TypedPort;
-use zctor::__private::remote::{
-    Inlet, Outcome, PendingReply, Problem, Report, Unanswered, no_caller,
-};
+use zctor::extend::guard::{catch, dispose, lock};
+use zctor::extend::remote::{ExitReport, Inlet};
+use zctor::extend::{Outcome, PendingReply, RouteError, TypedPort, Unanswered, no_caller};
 use zctor_codec::{PortSource, Remote, ReplyCodec, tags};
 
 use crate::actors::handles::{decode, encode};
@@ -20,7 +19,6 @@ use crate::actors::no_reply;
 use crate::actors::peer::Backlog;
 use crate::actors::record::{MAX_ENTRIES, Record};
 use crate::actors::tables::{Arrival, Offer, OpenAsk, Peer, Target};
-use crate::guard::{catch, dispose, lock};
 
 impl<P: Remote> Target for Inlet<P> {
     fn deliver(
@@ -37,7 +35,7 @@ impl<P: Remote> Target for Inlet<P> {
             return Err(why);
         }
         let deadline = arrival.ask.and_then(|(_, deadline)| deadline);
-        let _source = arrival.actor.route().map(|_| set_source(arrival.peer));
+        let _source = arrival.actor.is_proxy().then(|| set_source(arrival.peer));
         // The key of a message with `#[latest]` is users' code.
         match catch(|| Inlet::deliver(self, envelope, deadline)) {
             // A refused ask is answered through its port.
@@ -73,7 +71,7 @@ impl Arrival<'_> {
     fn unreadable(&self, error: &str) -> Unanswered {
         let node = &self.peer.host.name;
         let text = format!("the node `{node}` cannot decode the message: {error}");
-        Unanswered::Problem(Problem::MessageEncoding(text))
+        Unanswered::Route(RouteError::MessageEncoding(text))
     }
 }
 
@@ -180,7 +178,7 @@ impl<T, E> Replier<T, E> {
             dispose(reply);
             encoded.map_err(|error| {
                 let text = format!("the reply of the node `{}` {error}", peer.host.name);
-                Unanswered::Problem(Problem::Encoding(text))
+                Unanswered::Route(RouteError::Encoding(text))
             })
         });
         peer.with(|tables| {
@@ -220,7 +218,7 @@ impl Wake for NoReason {
 
 impl Peer {
     /// Answers the asks of an abandoned actor, whose ports stay on the thread that it blocks.
-    pub(super) fn fail_asks_of(&self, actor: u64, end: &Report) {
+    pub(super) fn fail_asks_of(&self, actor: u64, end: &ExitReport) {
         let requests = self.with(|tables| {
             let asks = tables.asks.iter().filter(|(_, (to, _))| *to == actor);
             Vec::from_iter(asks.map(|(request, _)| *request))

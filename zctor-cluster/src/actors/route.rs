@@ -1,35 +1,26 @@
-//! The route of a stand-in: it encodes on the sender's thread, straight into the outbox.
+//! The route of a proxy: it encodes on the sender's thread, straight into the outbox.
 
-use std::any::Any;
 use std::sync::{Arc, Weak};
 use std::task::Waker;
 use std::time::Duration;
 
-use zctor::__private::TypedPort;
-use zctor::__private::remote::{
-    Actor, Caller, Command, Problem, Route, Serial, Unanswered, WeakActor, is_awaited, settle,
-    trace_departure,
-};
-use zctor::Kind;
+use zctor::extend::guard::plain;
+use zctor::extend::remote::{Actor, Serial, WeakActor, trace_departure};
+use zctor::extend::{Caller, Command, Envelope, Route, RouteError, Routed, Unanswered, variant};
 use zctor::observe::FailureKind;
-use zctor_codec::{PortSink, Remote, ReplyCodec, tags};
+use zctor_codec::{Remote, WaitingCaller, tags};
 
 use crate::actors::handles::{Encoded, decode, encode};
 use crate::actors::losses::take_source;
 use crate::actors::record::{Key, Order, Origin, Record};
 use crate::actors::tables::{Address, Answer, Peer, Tags, Waiting};
-use crate::guard::{catch, plain};
-
-type Sent = Result<Option<u64>, Problem>;
 
 pub(crate) struct RemoteActor {
     pub(crate) peer: Arc<Peer>,
     pub(super) origin: Origin,
     actor: u64,
-    stand_in: WeakActor,
+    proxy: WeakActor,
     tags: Tags,
-    /// The part that depends on the protocol.
-    send: fn(&RemoteActor, &mut dyn Any, Caller) -> Sent,
 }
 
 impl RemoteActor {
@@ -37,9 +28,9 @@ impl RemoteActor {
         peer: &Arc<Peer>,
         key: Key,
         origin: Option<&Origin>,
-        stand_in: WeakActor,
-    ) -> Arc<dyn Route> {
-        Arc::new(RemoteActor {
+        proxy: WeakActor,
+    ) -> RemoteActor {
+        RemoteActor {
             peer: Arc::clone(peer),
             origin: origin.cloned().unwrap_or_else(|| Origin {
                 node: peer.name().to_owned(),
@@ -47,50 +38,19 @@ impl RemoteActor {
                 key,
             }),
             actor: key.actor,
-            stand_in,
+            proxy,
             tags: tags::<P>(),
-            send: RemoteActor::send_as::<P>,
-        })
-    }
-
-    /// Returns the route of a stand-in. None for a local actor.
-    pub(crate) fn of(actor: &Actor) -> Option<&RemoteActor> {
-        (actor.route()? as &dyn Any).downcast_ref()
-    }
-
-    fn send_as<P: Remote>(&self, slot: &mut dyn Any, caller: Caller) -> Sent {
-        let slot = slot.downcast_mut::<Option<P::Envelope>>();
-        let slot = slot.expect("a stand-in and its route have one protocol");
-        let Some(envelope) = slot else {
-            return Ok(None);
-        };
-        let message = P::kind(envelope).name();
-        let source = matches!(caller, Caller::Relays(_))
-            .then(take_source)
-            .flatten();
-        let encoded = encode(&self.peer.host, self.peer.message_limit(), |out| {
-            P::encode(envelope, out)
-        })
-        .map_err(|error| {
-            let node = self.peer.name();
-            Problem::MessageEncoding(format!("the message for the node `{node}` {error}"))
-        })?;
-        let mut port = TakenPort(None);
-        // A panic in the drop of a field has no consequence.
-        let _ = catch(|| {
-            slot.take()
-                .map(|envelope| P::into_port(envelope, &mut port))
-        });
-        match port.0 {
-            Some(waiting) => return Ok(self.ask(&encoded, caller, waiting)),
-            None => self.tell(&encoded, message, source.as_ref()),
         }
-        Ok(None)
+    }
+
+    /// Returns the route of a proxy. None for a local actor.
+    pub(crate) fn of(actor: &Actor) -> Option<&RemoteActor> {
+        actor.route()
     }
 
     fn address(&self, message: &'static str, source: Option<&Weak<Peer>>) -> Address {
         Address {
-            to: self.stand_in.upgrade(),
+            to: self.proxy.upgrade(),
             message,
             source: source.and_then(|it| Some(Box::new((it.clone(), self.tag(message)?)))),
         }
@@ -106,7 +66,7 @@ impl RemoteActor {
         let is_same = |last: &Address| {
             last.message == message
                 && last.source.as_ref().map(|it| it.0.as_ptr()) == source.map(Weak::as_ptr)
-                && last.to.as_ref().is_some_and(|to| self.stand_in.is(to))
+                && last.to.as_ref().is_some_and(|to| self.proxy.is(to))
         };
         let queued = self.peer.with(|tables| {
             tables.lend(&encoded.handles, |outbox| {
@@ -137,7 +97,7 @@ impl RemoteActor {
         let (peer, actor) = (&self.peer, self.actor);
         let deadline = match caller {
             Caller::Asks(at) | Caller::Relays(at) => at.map(|at| peer.host.micros(at)),
-            Caller::Tells => None,
+            _ => None,
         };
         let record = |request| Record::Ask {
             actor,
@@ -171,18 +131,9 @@ impl RemoteActor {
         let actor = self.actor;
         self.peer.push(&Record::Order { actor, order });
     }
-}
 
-impl Route for RemoteActor {
-    fn has_room(&self, waker: Option<&Waker>) -> Result<bool, Problem> {
-        self.peer.has_room(waker)
-    }
-
-    fn send(&self, slot: &mut dyn Any, caller: Caller) -> Sent {
-        (self.send)(self, slot, caller)
-    }
-
-    fn command(&self, command: Command<'_>) {
+    /// Carries out a command. It is not generic, so that it is compiled once.
+    fn obey(&self, command: Command<'_>) {
         match command {
             Command::Cancel(request) => self.peer.cancel(request),
             Command::Release => self.peer.with(|it| it.release(self.actor)).unwrap_or(()),
@@ -206,7 +157,38 @@ impl Route for RemoteActor {
             Command::Status(relay) => self.peer.request_status(self.actor, relay),
             Command::Flush(message) => self.batch(message, None),
             Command::Configure(message, max, within) => self.batch(message, Some((max, within))),
+            _ => {}
         }
+    }
+}
+
+impl<P: Remote> Route<P> for RemoteActor {
+    fn has_room(&self, waker: Option<&Waker>) -> Result<bool, RouteError> {
+        self.peer.has_room(waker)
+    }
+
+    fn send(&self, envelope: Envelope<P>, caller: Caller) -> Routed<P> {
+        let message = variant::<P>(&envelope).name();
+        let source = matches!(caller, Caller::Relays(_))
+            .then(take_source)
+            .flatten();
+        let limit = self.peer.message_limit();
+        let encoded = match encode(&self.peer.host, limit, |out| P::encode(&envelope, out)) {
+            Ok(encoded) => encoded,
+            Err(error) => {
+                let text = format!("the message for the node `{}` {error}", self.peer.name());
+                return Err((RouteError::MessageEncoding(text), envelope));
+            }
+        };
+        match WaitingCaller::of::<P>(envelope) {
+            Some(waiting) => return Ok(self.ask(&encoded, caller, Box::new(waiting))),
+            None => self.tell(&encoded, message, source.as_ref()),
+        }
+        Ok(None)
+    }
+
+    fn command(&self, command: Command<'_>) {
+        self.obey(command);
     }
 }
 
@@ -236,35 +218,19 @@ impl Peer {
     }
 }
 
-/// The port of an ask that has a caller.
-struct TakenPort(Option<Box<dyn Waiting>>);
-
-impl PortSink for TakenPort {
-    fn take<T: TypedPort>(&mut self, port: T, codec: ReplyCodec<T::Reply, T::Error>) {
-        if is_awaited(&port).is_some() {
-            self.0 = Some(Box::new(Asker { port, codec }));
-        }
-    }
-}
-
-struct Asker<T: TypedPort> {
-    port: T,
-    codec: ReplyCodec<T::Reply, T::Error>,
-}
-
-impl<T: TypedPort> Waiting for Asker<T> {
-    fn answer(self: Box<Self>, peer: &Peer, answer: Answer<'_>) {
-        let outcome = answer.and_then(|(body, offers)| {
-            decode(offers, || (self.codec.decode)(body)).map_err(|error| {
+impl Waiting for WaitingCaller {
+    fn answer(mut self: Box<Self>, peer: &Peer, answer: Answer<'_>) {
+        let decoded = answer.and_then(|(body, offers)| {
+            decode(offers, || self.decode(body)).map_err(|error| {
                 let node = peer.name();
                 let text = format!("the reply of the node `{node}` cannot be decoded: {error}");
-                Unanswered::Problem(Problem::Encoding(text))
+                Unanswered::Route(RouteError::Encoding(text))
             })
         });
-        settle(self.port, outcome);
+        self.settle(decoded);
     }
 
     fn is_withdrawn(&self) -> bool {
-        is_awaited(&self.port) == Some(false)
+        WaitingCaller::is_withdrawn(self)
     }
 }

@@ -11,8 +11,9 @@ use std::task::Waker;
 use std::time::{Duration, Instant};
 
 use tokio::sync::Semaphore;
-use zctor::__private::remote::{Actor, Hold, Unanswered};
 use zctor::System;
+use zctor::extend::Unanswered;
+use zctor::extend::remote::{Actor, StrongActor};
 use zctor_codec::Schema;
 
 use crate::Node;
@@ -80,7 +81,7 @@ pub(crate) struct Tables {
     pub(super) asks: BTreeMap<u64, (u64, Arc<dyn OpenAsk>)>,
     /// The actors that the other node may reach.
     pub(super) leases: BTreeMap<u64, Lease>,
-    /// The stand-ins of its actors: one for each type that an actor is known by.
+    /// The proxies of its actors: one for each type that an actor is known by.
     pub(super) imports: BTreeMap<u64, Vec<Import>>,
     /// The imports that lead on to a third node, by their keys there.
     pub(super) indirect: BTreeMap<Key, u64>,
@@ -94,7 +95,7 @@ pub(crate) struct Tables {
     pub(super) schemas: HashMap<TypeId, usize>,
 }
 
-/// The stand-in and the variant of a tell.
+/// The proxy and the variant of a tell.
 #[derive(Clone)]
 pub(crate) struct Address {
     pub(super) to: Option<Actor>,
@@ -136,7 +137,7 @@ pub(crate) struct Export {
     pub(crate) actor: Actor,
     pub(crate) key: Key,
     pub(super) target: Box<dyn Target>,
-    /// The name that its stand-ins show.
+    /// The name that its proxies show.
     pub(super) name: String,
     pub(super) protocol: TypeId,
     pub(super) schema: Arc<[u8]>,
@@ -149,7 +150,7 @@ pub(crate) struct Lent {
     pub(crate) export: Arc<Export>,
     /// The actor stops when the other node gives the handle back, or leaves.
     pub(crate) is_child: bool,
-    pub(super) _hold: Hold,
+    pub(super) _hold: StrongActor,
 }
 
 /// The right of the other node to reach an export.
@@ -193,7 +194,7 @@ pub(crate) trait OpenAsk: Send + Sync {
     fn withdraw(&self);
 }
 
-/// A stand-in. It outlives its last handle, for monitors, until a sweep finds it unused.
+/// A proxy. It outlives its last handle, for monitors, until a sweep finds it unused.
 pub(crate) struct Import {
     pub(super) actor: Actor,
     /// The incarnation of the actor, as far as it is known.
@@ -213,11 +214,11 @@ pub(crate) struct TheirSchema {
 
 /// A handle in a message, before serde has shown its type.
 pub(crate) enum Offer {
-    Here(Hold),
+    Here(StrongActor),
     There(Box<Loan>),
 }
 
-/// A handle of another node. Its drop gives it back, unless a stand-in has counted it.
+/// A handle of another node. Its drop gives it back, unless a proxy has counted it.
 pub(crate) struct Loan {
     pub(super) peer: Arc<Peer>,
     pub(super) key: Key,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use tokio::sync::{OwnedRwLockWriteGuard, oneshot};
+use zctor::extend::ReservedName;
 
 use super::clock::Timer;
 use super::lane_task::{LaneTask, dial};
@@ -22,7 +23,7 @@ pub(super) struct NodeTask {
     pub(super) endpoint: Box<dyn Endpoint>,
     pub(super) timer: Timer,
     pub(super) joined: Option<oneshot::Sender<Result<(), JoinError>>>,
-    pub(super) _name: Box<dyn Send>,
+    pub(super) _name: ReservedName,
     /// Dropped last, so that the address and the name are free when a leave returns.
     pub(super) _running: OwnedRwLockWriteGuard<()>,
 }

@@ -1,19 +1,16 @@
 //! The state that the tasks of a node share: the membership, and an inbox for each task.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
 use tokio::sync::Notify;
+use zctor::extend::guard::lock;
 
 use super::clock::Clock;
 use super::upper::Upper;
 use crate::session::{Action, Command, Event, Hello, LaneId, Membership};
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 /// The items for one task, and its waker.
 pub(super) struct Inbox<T>(Mutex<(Vec<T>, Option<Waker>)>);

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use tokio::sync::{RwLock, oneshot};
 use zctor::System;
+use zctor::extend::guard::plain;
 
 use super::clock::{Clock, Timer};
 use super::node_task::NodeTask;
 use super::shared::Shared;
 use super::upper::Upper;
 use crate::config::Config;
-use crate::guard::plain;
 use crate::link::{Endpoint, LinkError, LinkErrorKind};
 use crate::session::limits::{MAX_TEXT, Timing, is_address};
 use crate::session::{Hello, JoinError, Membership, Node, Overview};
@@ -42,7 +42,7 @@ impl Driver {
         if let Err(reason) = config.check() {
             return Err(JoinError::Config { node, reason });
         }
-        let Some(name) = system.reserve_node_name(&config.name) else {
+        let Some(name) = system.reserve_service_name(&config.name) else {
             return Err(JoinError::AlreadyJoined { node });
         };
         let clock = Clock::new(&system);

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use zctor::System;
+use zctor::extend::guard::lock;
 use zctor_health::Registration;
 
 use crate::driver::Driver;
-use crate::guard::lock;
 
 #[cfg(feature = "inspector")]
 pub(crate) use nodes::severity_of_loss;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use zctor::extend::guard::plain;
 use zctor_health::{Check, Problem, Report, Series, Severity};
 
-use crate::guard::plain;
 use crate::session::{Departure, Overview};
 
 const NODES: Check = Check::new(

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::guard::plain;
+use zctor::extend::guard::plain;
 
 /// The reason why a link cannot be used, or why a connection was closed.
 #[derive(Clone, Debug, PartialEq, Eq)]

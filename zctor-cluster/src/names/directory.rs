@@ -8,12 +8,12 @@ use std::sync::{Arc, Mutex, Weak};
 use std::task::Waker;
 
 use zctor::System;
+use zctor::extend::guard::{dispose, lock, plain};
 
 use crate::actors::peer::wake_all;
 use crate::actors::record::{MAX_ENTRIES, MAX_HANDLES, MAX_NAME, Record};
 use crate::actors::tables::{Host, Lent, Limits, Offer, Peer};
 use crate::error::ClusterError;
-use crate::guard::{dispose, lock, plain};
 
 /// The future that calls the user's function, and waits for the start of the actor.
 pub(super) type Start = Pin<Box<dyn Future<Output = Result<Lent, String>> + Send>>;

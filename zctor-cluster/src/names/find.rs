@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use zctor::__private::remote::{Problem, Unanswered};
 use zctor::Handle;
+use zctor::extend::guard::{catch, lock};
+use zctor::extend::{RouteError, Unanswered};
 use zctor_codec::Remote;
 
 use crate::actors::imports::{Unfit, typed};
 use crate::actors::record::Record;
 use crate::actors::tables::{Answer, Lent, Peer};
 use crate::error::ClusterError;
-use crate::guard::{catch, lock};
 use crate::names::directory::{Directory, Title, check_name};
 
 /// The pause of a wait for a name whose node has not given its actor.
@@ -59,7 +59,7 @@ impl Subject {
     pub(super) fn unanswered(&self, why: &Unanswered) -> ClusterError {
         let Subject { name, node } = self.clone();
         match why {
-            Unanswered::Problem(Problem::Unreachable(_)) => self.unreachable(),
+            Unanswered::Route(RouteError::Unreachable(_)) => self.unreachable(),
             _ => ClusterError::NodeLeft { name, node },
         }
     }

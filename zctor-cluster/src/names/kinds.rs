@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use zctor::extend::guard::{catch, lock, plain};
 use zctor::{ExitReason, Handle, StartError, System};
 use zctor_codec::{Remote, decode_value, encode_value};
 
@@ -14,7 +15,6 @@ use crate::actors::reader::{Names, SpawnRequest};
 use crate::actors::record::Record;
 use crate::actors::tables::{Answer, Lent, Offer, Peer};
 use crate::error::ClusterError;
-use crate::guard::{catch, lock, plain};
 use crate::names::directory::{Directory, Factory, Start, check_name};
 use crate::names::find::{Subject, request};
 

@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use zctor::extend::guard::lock;
+
 use crate::Node;
 use crate::actors::reader::{Names, Reader, SpawnRequest};
 use crate::actors::record::{MAX_ENTRIES, MAX_NAME, Record};
 use crate::actors::tables::Peer;
 use crate::driver::{Conversation, Upper};
 use crate::events::ClusterEvent;
-use crate::guard::lock;
 use crate::names::directory::{Directory, Title};
 
 pub(crate) struct Sessions(pub(crate) Arc<Directory>);

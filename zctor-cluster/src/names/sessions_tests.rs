@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::task::{Context as TaskContext, Waker};
 
-use zctor::__private::remote::{Ending, Unanswered};
+use zctor::extend::Unanswered;
+use zctor::extend::remote::ExitOrigin;
 use zctor::prelude::*;
 use zctor::sim::Sim;
 use zctor_codec::{Remote, encode_value};
@@ -73,7 +74,7 @@ fn damaged_payloads_end_the_session_at_most() {
     let actor = node(&Sim::new(0)).1.id().get();
     let exit = || Exited {
         incarnation: 1,
-        report: Ending::Killed.into(),
+        report: ExitOrigin::Killed.into(),
     };
     let order = |order| Record::Order { actor, order };
     let (request, count, text) = (1, u64::MAX, "Add");

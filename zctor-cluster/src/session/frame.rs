@@ -4,10 +4,11 @@
 
 use std::time::Duration;
 
+use zctor::extend::guard::plain;
+
 use super::end::{Refusal, Violation};
 use super::limits::{self, FAILURE_TIMEOUTS, MAX_MESSAGE, MAX_PEERS, MAX_TEXT, Timing, VERSION};
 use super::node::Node;
-use crate::guard::plain;
 use crate::link::MAX_FRAME;
 
 /// The first bytes of a hello. They and the version behind them stay in all versions.

@@ -8,13 +8,14 @@ use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use zctor::extend::guard::plain;
+
 use super::end::{End, Refusal, Violation};
 use super::event::{Command, Event};
 use super::frame::{Frame, Hello};
 use super::limits::{PAYLOAD_ROOM, SHUTDOWN_PING, Timing};
 use super::node::Node;
 use super::outgoing::Outgoing;
-use crate::guard::plain;
 use crate::link::LinkError;
 
 /// The protocol on one lane. After each input the caller takes all [events](Self::next_event).

@@ -8,6 +8,8 @@ mod notice;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use zctor::extend::guard::plain;
+
 use super::departures::Departures;
 use super::end::{End, Refusal};
 use super::event::{Action, Command, Event, LaneId};
@@ -18,7 +20,6 @@ use super::node::{Incarnations, Node};
 use super::problems::{Problem, Problems};
 use super::seeds::Seeds;
 use super::targets::Targets;
-use crate::guard::plain;
 use crate::link::LinkError;
 
 /// The membership as one node sees it. After each input the caller calls [`tick`](Self::tick), and

@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use serde::Serialize;
-use zctor::__private::remote::Problem;
-use zctor_cluster::__private::plain;
+use zctor::extend::RouteError;
+use zctor::extend::guard::plain;
 
 use super::target::Target;
 use super::window::Window;
@@ -309,7 +309,7 @@ impl Lane {
                 // one more round trip to be refused too, or its outcome would be unknown.
                 if is_current && self.current.is_empty() {
                     self.window
-                        .fail_all(Problem::Unavailable, "the disk of the leader is full");
+                        .fail_all(RouteError::Unavailable, "the disk of the leader is full");
                 }
                 step
             }
@@ -371,7 +371,7 @@ impl Lane {
             Ok(Response::Invalid(reason)) => {
                 let step = self.refused(open, None);
                 self.window
-                    .fail_all(Problem::MessageEncoding, &plain(&reason));
+                    .fail_all(RouteError::MessageEncoding, &plain(&reason));
                 step
             }
             Ok(Response::Halted | Response::Closed) | Err(_) => Step::Move(None),

@@ -6,8 +6,8 @@ use std::time::Instant;
 
 use bytes::Bytes;
 use futures_util::task::AtomicWaker;
-use zctor::__private::remote::Unanswered;
-use zctor_cluster::__private::{catch, lock};
+use zctor::extend::guard::{catch, lock};
+use zctor_codec::WaitingCaller;
 
 use super::lane::Access;
 
@@ -17,9 +17,6 @@ const MAX_MESSAGES: usize = 1 << 16;
 /// The size of unanswered messages at which the queue is full.
 const MAX_BYTES: usize = 64 << 20;
 
-/// A function that decodes a reply and gives it to the caller.
-pub(super) type Answer = Box<dyn FnOnce(Result<&[u8], Unanswered>) + Send>;
-
 pub(super) struct Queued {
     pub(super) access: Access,
     /// The name of the variant.
@@ -28,7 +25,7 @@ pub(super) struct Queued {
     /// The time at which an ask withdraws itself, if its caller polls it.
     pub(super) deadline: Option<Instant>,
     /// None for a tell.
-    pub(super) answer: Option<Answer>,
+    pub(super) caller: Option<WaitingCaller>,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,21 +1,17 @@
 //! The route of a replicated actor's handle. It encodes messages and decodes replies.
 
-use std::any::Any;
-use std::marker::PhantomData;
 use std::sync::Arc;
 use std::task::Waker;
 
-use zctor::__private::TypedPort;
-use zctor::__private::remote::{
-    Actor, Caller, Command, Problem, Route, Unanswered, WeakActor, is_awaited, settle, stand_in,
-};
-use zctor::{Kind, Variant};
-use zctor_cluster::__private::catch;
-use zctor_cluster::{Cluster, Remote};
-use zctor_codec::{PortSink, ReplyCodec};
+use zctor::Variant;
+use zctor::extend::guard::catch;
+use zctor::extend::remote::{Actor, WeakActor, trace_request};
+use zctor::extend::{Caller, Command, Envelope, Route, RouteError, Routed, proxy, variant};
+use zctor_cluster::Cluster;
+use zctor_codec::{Remote, WaitingCaller};
 
 use super::lane::Access;
-use super::queue::{Answer, Phase, Queue, Queued};
+use super::queue::{Phase, Queue, Queued};
 use super::silence::Monitor;
 use super::task::{self, deliver};
 use crate::machine::format::MAX_MESSAGE;
@@ -28,13 +24,10 @@ const OVERHEAD: usize = 384;
 pub(crate) fn handle<P: Remote>(cluster: &Cluster, name: &str, peers: Peers) -> P::Handle {
     let queue = Arc::new(Queue::new(P::MAILBOX.capacity()));
     let max_bytes = peers.max_bytes().saturating_sub(OVERHEAD).min(MAX_MESSAGE);
-    let handle = stand_in::<P>(cluster.system(), name, |actor| {
-        Arc::new(GroupRoute::<P> {
-            queue: Arc::clone(&queue),
-            actor,
-            max_bytes,
-            protocol: PhantomData,
-        })
+    let handle = proxy::<P, _>(cluster.system(), name, |actor| GroupRoute {
+        queue: Arc::clone(&queue),
+        actor,
+        max_bytes,
     });
     task::start(
         cluster,
@@ -48,15 +41,14 @@ pub(crate) fn handle<P: Remote>(cluster: &Cluster, name: &str, peers: Peers) -> 
     handle.into()
 }
 
-struct GroupRoute<P> {
+struct GroupRoute {
     queue: Arc<Queue>,
     actor: WeakActor,
     max_bytes: usize,
-    protocol: PhantomData<fn(P)>,
 }
 
-fn stopped() -> Problem {
-    Problem::Unavailable("this handle was stopped; connect again".to_owned())
+fn stopped() -> RouteError {
+    RouteError::Unavailable("this handle was stopped; connect again".to_owned())
 }
 
 fn access(variant: &Variant) -> Access {
@@ -67,11 +59,11 @@ fn access(variant: &Variant) -> Access {
     }
 }
 
-impl<P: Remote> GroupRoute<P> {
-    fn encode(&self, envelope: &P::Envelope) -> Result<Vec<u8>, Problem> {
+impl GroupRoute {
+    fn encode<P: Remote>(&self, envelope: &Envelope<P>) -> Result<Vec<u8>, RouteError> {
         let (mut bytes, limit) = (Vec::with_capacity(64), self.max_bytes);
         let written = catch(|| P::encode(envelope, &mut bytes).map_err(|it| it.to_string()));
-        Err(Problem::MessageEncoding(match written.flatten() {
+        Err(RouteError::MessageEncoding(match written.flatten() {
             Ok(()) if bytes.len() <= limit => return Ok(bytes),
             Ok(()) => format!(
                 "the message has {} bytes, and the limit is {limit}; send it in pieces",
@@ -82,8 +74,8 @@ impl<P: Remote> GroupRoute<P> {
     }
 }
 
-impl<P: Remote> Route for GroupRoute<P> {
-    fn has_room(&self, waker: Option<&Waker>) -> Result<bool, Problem> {
+impl<P: Remote> Route<P> for GroupRoute {
+    fn has_room(&self, waker: Option<&Waker>) -> Result<bool, RouteError> {
         match self.queue.has_room(waker) {
             Some(has_room) => Ok(has_room),
             // The runtime refuses the message, with the reason of the end.
@@ -92,27 +84,22 @@ impl<P: Remote> Route for GroupRoute<P> {
         }
     }
 
-    fn send(&self, slot: &mut dyn Any, caller: Caller) -> Result<Option<u64>, Problem> {
-        let slot = slot.downcast_mut::<Option<P::Envelope>>();
-        let slot = slot.expect("a stand-in and its route have one protocol");
-        let Some(envelope) = slot else {
-            return Ok(None);
+    fn send(&self, envelope: Envelope<P>, caller: Caller) -> Routed<P> {
+        let variant = variant::<P>(&envelope);
+        let bytes = match self.encode::<P>(&envelope) {
+            Ok(bytes) => bytes.into(),
+            Err(error) => return Err((error, envelope)),
         };
-        let variant = &P::VARIANTS[P::kind(envelope).index()];
-        let bytes = self.encode(envelope)?.into();
-        zctor::__private::remote::trace_request::<P>(&self.actor, envelope);
-        let mut port = TakenPort(None);
-        // A panic in the drop of a field has no consequence.
-        let _ = catch(|| slot.take().map(|it| P::into_port(it, &mut port)));
+        trace_request::<P>(&self.actor, &envelope);
         let message = Queued {
             access: access(variant),
             name: variant.name(),
             bytes,
             deadline: match caller {
                 Caller::Asks(deadline) => deadline,
-                Caller::Tells | Caller::Relays(_) => None,
+                _ => None,
             },
-            answer: port.0,
+            caller: WaitingCaller::of::<P>(envelope),
         };
         let queued = self.queue.push(message).map_err(|message| {
             if let Some(actor) = self.actor.upgrade() {
@@ -134,35 +121,7 @@ impl<P: Remote> Route for GroupRoute<P> {
                 }
             }
             // A group does not end with a linked actor, and has no batches.
-            Command::Link(_)
-            | Command::Unlink(_)
-            | Command::LinkEnded(_)
-            | Command::Credit(_)
-            | Command::Status(_)
-            | Command::Flush(_)
-            | Command::Configure(..) => {}
+            _ => {}
         }
-    }
-}
-
-struct TakenPort(Option<Answer>);
-
-impl PortSink for TakenPort {
-    fn take<T: TypedPort>(&mut self, port: T, codec: ReplyCodec<T::Reply, T::Error>) {
-        if is_awaited(&port).is_none() {
-            return;
-        }
-        self.0 = Some(Box::new(move |reply| {
-            let outcome = reply.and_then(|bytes| {
-                let decoded = catch(|| (codec.decode)(bytes).map_err(|it| it.to_string()));
-                decoded.flatten().map_err(|error| {
-                    let text = format!(
-                        "the message was handled, but its reply cannot be decoded: {error}"
-                    );
-                    Unanswered::Problem(Problem::Encoding(text))
-                })
-            });
-            settle(port, outcome);
-        }));
     }
 }

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use zctor::Protocol;
 use zctor::System;
-use zctor_cluster::__private::lock;
+use zctor::extend::guard::lock;
 use zctor_cluster::Remote;
 use zctor_health::{Problem, Registration};
 

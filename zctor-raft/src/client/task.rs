@@ -9,10 +9,10 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use zctor::__private::remote::{Actor, Ending, Problem, Unanswered};
-use zctor::__private::{LogEntry, Phase as ShutdownPhase, ShutdownHook};
+use zctor::extend::guard::{catch, plain};
+use zctor::extend::remote::{Actor, ExitOrigin};
+use zctor::extend::{LogEntry, RouteError, ShutdownHook, ShutdownPhase, Unanswered};
 use zctor::{Sleep, System};
-use zctor_cluster::__private::plain;
 use zctor_cluster::Cluster;
 
 use super::lane::{Access, GIVE_UP_AFTER, Lane};
@@ -46,7 +46,7 @@ struct Client {
     calls: Vec<OpenCall>,
     timer: Option<(Instant, Sleep)>,
     monitor: Monitor,
-    ending: Ending,
+    ending: ExitOrigin,
     hook: ShutdownHook,
     /// The queue was closed for the shutdown.
     has_closed: bool,
@@ -78,14 +78,14 @@ pub(super) fn start(
         calls: Vec::new(),
         timer: None,
         monitor,
-        ending: Ending::Shutdown,
+        ending: ExitOrigin::Shutdown,
         hook,
         has_closed: false,
     };
     system.clone().spawn(async move {
         let mut left = pin!(client.peers.cluster().left());
         client.ending = poll_fn(|cx| match client.poll(cx) {
-            Poll::Pending => left.as_mut().poll(cx).map(|()| Ending::NodeLeft {
+            Poll::Pending => left.as_mut().poll(cx).map(|()| ExitOrigin::NodeLeft {
                 node: client.peers.cluster().name().to_owned(),
                 reason: LEFT.to_owned(),
             }),
@@ -102,7 +102,7 @@ pub(super) fn start(
 }
 
 impl Client {
-    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Ending> {
+    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<ExitOrigin> {
         let now = self.system.now();
         let shuts_down = self.hook.poll_due(cx).is_ready();
         if shuts_down && !std::mem::replace(&mut self.has_closed, true) {
@@ -110,7 +110,7 @@ impl Client {
         }
         let phase = self.take_updates(cx.waker(), now);
         if phase == Phase::Killed {
-            return Poll::Ready(Ending::Killed);
+            return Poll::Ready(ExitOrigin::Killed);
         }
         self.receive(0, cx, now);
         let [commands, queries, _] = &mut self.lanes;
@@ -129,9 +129,9 @@ impl Client {
         self.monitor.observe([commands, queries], now);
         if phase == Phase::Stopping && self.messages.is_empty() {
             return Poll::Ready(if shuts_down {
-                Ending::Shutdown
+                ExitOrigin::Shutdown
             } else {
-                Ending::Normal
+                ExitOrigin::Normal
             });
         }
         if has_result || self.poll_timer(cx, now) {
@@ -143,7 +143,7 @@ impl Client {
     fn take_updates(&mut self, waker: &Waker, now: Instant) -> Phase {
         let (updates, phase) = self.queue.take(waker);
         for (id, message) in updates.messages {
-            let is_stored = message.access == Access::Command && message.answer.is_some();
+            let is_stored = message.access == Access::Command && message.caller.is_some();
             let ask = is_stored.then_some(message.name);
             let window = &mut self.lanes[message.access as usize].window;
             window.push(id, message.bytes.clone(), ask, now);
@@ -216,7 +216,7 @@ impl Client {
             answers.iter().map(|(it, _)| it.bytes.len()).sum(),
         );
         for (message, result) in answers {
-            match (&message.answer, result) {
+            match (&message.caller, result) {
                 // These tells have passed the log, so they are not lost.
                 (None, Ok(Outcome::Rejected(error))) => self.report_rejected(message.name, &error),
                 (None, Ok(Outcome::Forgotten)) => {}
@@ -256,11 +256,11 @@ impl Drop for Client {
         self.queue.close(Phase::Killed);
         self.take_updates(Waker::noop(), self.system.now());
         let reason = match self.ending {
-            Ending::NodeLeft { .. } => LEFT,
+            ExitOrigin::NodeLeft { .. } => LEFT,
             _ => "the handle was killed, or its system has ended",
         };
         for lane in &mut self.lanes {
-            lane.window.fail_all(Problem::Unavailable, reason);
+            lane.window.fail_all(RouteError::Unavailable, reason);
         }
         self.answer();
         self.actor.exited(0, self.ending.clone().into(), true);
@@ -268,22 +268,30 @@ impl Drop for Client {
 }
 
 /// Gives the result to the caller of an ask. The failure of a tell is reported to the next one.
-pub(super) fn deliver(actor: &Actor, message: Queued, result: Result<Outcome, Problem>) {
+pub(super) fn deliver(actor: &Actor, message: Queued, result: Result<Outcome, RouteError>) {
     let reply = result.and_then(|outcome| match outcome {
         Outcome::Done => Ok(None),
         Outcome::Reply(bytes) => Ok(Some(bytes)),
-        Outcome::Rejected(text) => Err(Problem::Rejected(plain(&text))),
+        Outcome::Rejected(text) => Err(RouteError::Rejected(plain(&text))),
         Outcome::Encoding(text) if text.starts_with(UNDECODABLE) => {
-            Err(Problem::MessageEncoding(plain(&text)))
+            Err(RouteError::MessageEncoding(plain(&text)))
         }
-        Outcome::Encoding(text) => Err(Problem::Encoding(plain(&text))),
-        Outcome::Forgotten => Err(Problem::OutcomeUnknown(
+        Outcome::Encoding(text) => Err(RouteError::Encoding(plain(&text))),
+        Outcome::Forgotten => Err(RouteError::OutcomeUnknown(
             "the replicas had no room to keep its reply".to_owned(),
         )),
     });
-    match (message.answer, reply) {
-        (Some(answer), Ok(reply)) => answer(reply.as_deref().ok_or(Unanswered::NoReply)),
-        (Some(answer), Err(problem)) => answer(Err(Unanswered::Problem(problem))),
+    match (message.caller, reply) {
+        (Some(mut caller), Ok(Some(reply))) => {
+            let decoded = catch(|| caller.decode(&reply).map_err(|error| error.to_string()));
+            caller.settle(decoded.flatten().map_err(|error| {
+                let text =
+                    format!("the message was handled, but its reply cannot be decoded: {error}");
+                Unanswered::Route(RouteError::Encoding(text))
+            }));
+        }
+        (Some(caller), Ok(None)) => caller.settle(Err(Unanswered::NoReply)),
+        (Some(caller), Err(problem)) => caller.settle(Err(Unanswered::Route(problem))),
         (None, Ok(_)) => {}
         (None, Err(problem)) => {
             let (kind, reason) = (problem.failure_kind(), problem.to_string());

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use zctor::__private::remote::Problem;
+use zctor::extend::RouteError;
 
 use super::lane::{Access, GIVE_UP_AFTER, Lane};
 use crate::machine::format::{Outcome, Response, encode};
@@ -133,8 +133,8 @@ fn random_faults_keep_order_and_never_apply_twice() {
         for id in 1..=last {
             match (results.get(&id), applied.contains(&id)) {
                 (Some(Ok(Outcome::Reply(reply))), true) if number(reply) == id => seen[0] += 1,
-                (Some(Err(Problem::Unavailable(_))), false) => seen[1] += 1,
-                (Some(Err(Problem::OutcomeUnknown(_))), _) => seen[2] += 1,
+                (Some(Err(RouteError::Unavailable(_))), false) => seen[1] += 1,
+                (Some(Err(RouteError::OutcomeUnknown(_))), _) => seen[2] += 1,
                 (None, _) if withdrawn.contains(&id) => {}
                 other => panic!("seed {seed}, command {id}: {other:?}"),
             }
@@ -182,7 +182,7 @@ fn full_disk_refuses_pipelined_commands_as_not_applied() {
     assert!(
         settled
             .iter()
-            .all(|(_, it)| matches!(it, Err(Problem::Unavailable(_)))),
+            .all(|(_, it)| matches!(it, Err(RouteError::Unavailable(_)))),
         "{settled:?}"
     );
 }
@@ -215,7 +215,7 @@ fn query_behind_slow_commands_is_given_up_only_when_they_stall() {
     queries.tick(bench.now + GIVE_UP_AFTER);
     assert!(matches!(
         queries.window.settled[..],
-        [(3, Err(Problem::Unavailable(_)))]
+        [(3, Err(RouteError::Unavailable(_)))]
     ));
 }
 

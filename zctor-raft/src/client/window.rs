@@ -9,7 +9,7 @@ use std::ops::Range;
 use std::time::Instant;
 
 use bytes::Bytes;
-use zctor::__private::remote::Problem;
+use zctor::extend::RouteError;
 
 use crate::machine::format::{MAX_REPLY, Message, Outcome};
 
@@ -24,7 +24,7 @@ const MAX_NUMBERED: usize = 4 * BATCH_MESSAGES;
 const MAX_EXPECTED: usize = 16 << 20;
 
 /// The id of a message, and its result.
-pub(super) type Settled = (u64, Result<Outcome, Problem>);
+pub(super) type Settled = (u64, Result<Outcome, RouteError>);
 
 struct Item {
     /// The variant, if the replicas store a reply to it.
@@ -195,24 +195,24 @@ impl Window {
     pub(super) fn give_up_next(&mut self, reason: &str) {
         match self.items.range(self.exempt_below..).next() {
             Some((id, item)) if item.is_exempt => self.exempt_below = id + 1,
-            Some((&id, _)) => self.fail(id, Problem::Unavailable, reason),
+            Some((&id, _)) => self.fail(id, RouteError::Unavailable, reason),
             None => {}
         }
     }
 
     /// Gives a message up. Its error is `certain`, unless it may have been applied.
-    fn fail(&mut self, id: u64, certain: fn(String) -> Problem, reason: &str) {
+    fn fail(&mut self, id: u64, certain: fn(String) -> RouteError, reason: &str) {
         if let Some(item) = self.items.remove(&id) {
             let problem = if item.doubts == 0 {
                 certain
             } else {
-                Problem::OutcomeUnknown
+                RouteError::OutcomeUnknown
             };
             self.settled.push((id, Err(problem(reason.to_owned()))));
         }
     }
 
-    pub(super) fn fail_all(&mut self, certain: fn(String) -> Problem, reason: &str) {
+    pub(super) fn fail_all(&mut self, certain: fn(String) -> RouteError, reason: &str) {
         while let Some((id, _)) = self.oldest() {
             self.fail(id, certain, reason);
         }
@@ -223,7 +223,7 @@ impl Window {
         for (id, _) in self.items.extract_if(.., |_, it| it.doubts > 0) {
             let reason = "its session expired before the reply arrived".to_owned();
             self.settled
-                .push((id, Err(Problem::OutcomeUnknown(reason))));
+                .push((id, Err(RouteError::OutcomeUnknown(reason))));
         }
         self.numbered.clear();
         (self.first, self.cursor, self.expected) = (0, 0, 0);

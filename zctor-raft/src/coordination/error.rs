@@ -34,7 +34,7 @@ pub enum LeaseError {
     WrongGroup(String),
     /// The actor cannot be registered or reached.
     Cluster(ClusterError),
-    /// The timeout set with [`Pending::timeout`](super::Pending::timeout) has expired.
+    /// The timeout set with [`Pending::timeout`](zctor::extend::Pending::timeout) has expired.
     Timeout(Duration),
     /// This node has left the cluster, or its system has shut down.
     Closed,

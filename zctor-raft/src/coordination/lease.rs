@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::select;
 use tokio::sync::Notify;
-use zctor::__private::LogEntry;
-use zctor_cluster::__private::lock;
+use zctor::extend::LogEntry;
+use zctor::extend::guard::lock;
 
 use super::table::Grant;
 use super::{Coordinator, LeaseError, Pending};

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
-use zctor::__private::Phase;
 use zctor::Handle;
+use zctor::extend::ShutdownPhase;
 use zctor_cluster::{ClusterError, Remote};
 
 use super::{Coordinator, Lease, LeaseError, Pending};
@@ -42,7 +42,7 @@ impl Coordinator {
                 .map_err(LeaseError::from_cluster)?;
             let (claim, lost, stopped) = (Arc::clone(&lease.claim), lease.lost(), actor.stopped());
             let work = format!("the name {name:?} to be released");
-            let releasing = this.system().shutdown_hook(Phase::Leases, work);
+            let releasing = this.system().shutdown_hook(ShutdownPhase::Leases, work);
             this.system().spawn(async move {
                 let has_stopped = matches!(select(lost, pin!(stopped)).await, Either::Right(_));
                 claim.coordinator.cluster.unregister(&alias);

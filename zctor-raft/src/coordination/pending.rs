@@ -3,18 +3,18 @@
 use std::time::Duration;
 
 use zctor::WaitInHandler;
-use zctor_cluster::__private::CallError;
+use zctor::extend::CallError;
 
 use super::LeaseError;
 
 /// The future of a call in this module. It is lazy: await it, or call
-/// [`wait`](zctor_cluster::Pending::wait).
+/// [`wait`](zctor::extend::Pending::wait).
 ///
 /// # Cancel safety
 ///
 /// If it is dropped, a lease that the call has acquired is released.
 #[doc(alias = "LeaseFuture")]
-pub type Pending<T> = zctor_cluster::Pending<T, LeaseError>;
+pub type Pending<T> = zctor::extend::Pending<T, LeaseError>;
 
 impl CallError for LeaseError {
     fn timeout(_: String, limit: Duration) -> Self {

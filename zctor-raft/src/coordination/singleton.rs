@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use tokio::sync::Semaphore;
-use zctor::__private::{LogEntry, Phase};
+use zctor::extend::guard::{catch, dispose};
+use zctor::extend::{LogEntry, ShutdownPhase};
 use zctor::{ExitReason, Handle, System};
-use zctor_cluster::__private::{catch, dispose};
 use zctor_cluster::Remote;
 
 use super::coordinator::check_name;
@@ -83,8 +83,10 @@ impl Coordinator {
         });
         let running = Running(Arc::clone(&candidate));
         let work = format!("the singleton {name:?} to release its lease");
-        let mut actors_stop = self.system().shutdown_hook(Phase::Actors, work.clone());
-        let releasing = self.system().shutdown_hook(Phase::Leases, work);
+        let mut actors_stop = self
+            .system()
+            .shutdown_hook(ShutdownPhase::Actors, work.clone());
+        let releasing = self.system().shutdown_hook(ShutdownPhase::Leases, work);
         self.system().spawn(async move {
             let stop_at_shutdown = async {
                 actors_stop.due().await;

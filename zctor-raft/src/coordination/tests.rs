@@ -2,8 +2,7 @@
 
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use zctor::__private::TypedPort;
-use zctor::__private::remote::{Applier, no_caller};
+use zctor::extend::{Applier, TypedPort, no_caller};
 use zctor::sim::Sim;
 use zctor_cluster::Remote;
 use zctor_codec::{PortSource, ReplyCodec};

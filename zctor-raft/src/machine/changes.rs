@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use tokio::sync::Notify;
-use zctor_cluster::__private::catch;
+use zctor::extend::guard::catch;
 
 /// A subscription to the commands that one replica applies, from
 /// [`Replica::changes`](crate::Replica::changes).

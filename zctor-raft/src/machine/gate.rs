@@ -4,7 +4,7 @@ use std::io::{self, Read};
 use std::time::SystemTime;
 
 use serde::de::DeserializeOwned;
-use zctor_cluster::__private::plain;
+use zctor::extend::guard::plain;
 use zctor_codec::Vocabulary;
 
 use super::application::Decoders;

@@ -4,7 +4,7 @@
 use std::io::{self, Read, Write};
 
 use serde::{Deserialize, Serialize};
-use zctor_cluster::__private::plain;
+use zctor::extend::guard::plain;
 
 use super::application::Saver;
 use super::format::{SessionId, decode, encode};

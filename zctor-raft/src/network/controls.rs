@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, Weak};
 
 use openraft_rt::{WatchReceiver, WatchSender};
-use zctor_cluster::__private::lock;
+use zctor::extend::guard::lock;
 
 use crate::runtime::watch;
 use crate::types::MemberId;

@@ -1,11 +1,12 @@
 //! [`Peers`]: the endpoints of one group, by the names of their nodes.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, Either};
 use tokio::sync::oneshot;
+use zctor::extend::guard::lock;
 use zctor::{AskError, Sent};
 use zctor_cluster::Cluster;
 
@@ -157,6 +158,6 @@ impl Peers {
     }
 
     fn routes(&self) -> MutexGuard<'_, BTreeMap<String, Route>> {
-        self.0.routes.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0.routes)
     }
 }

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use openraft::ServerState;
-use zctor_cluster::__private::lock;
+use zctor::extend::guard::lock;
 
 use super::member::{Member, Raft, Topic};
 use super::status::{Metrics, is_majority, names};

@@ -1,8 +1,8 @@
 //! The answers of a replica to clients and to other members.
 
 use std::pin::pin;
+use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, PoisonError};
 
 use bytes::Bytes;
 use futures_util::future::{Either, select};
@@ -11,8 +11,8 @@ use openraft::errors::{ClientWriteError, RaftError};
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest,
 };
+use zctor::extend::guard::lock;
 use zctor::{Reply, handlers};
-use zctor_cluster::__private::lock;
 
 use super::member::{Member, Raft};
 use super::state::Snapshot;
@@ -231,10 +231,7 @@ impl Member {
 
     fn admits_heartbeat(&self) -> bool {
         let (sync, now) = (self.store.syncing(), self.system().now());
-        let mut throttle = self
-            .heartbeats
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut throttle = lock(&self.heartbeats);
         throttle.admits(sync, now, self.config.election_timeout / 2)
     }
 

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
 use futures_util::future::join_all;
-use zctor::__private::LogEntry;
+use zctor::extend::LogEntry;
 
 use super::member::{Member, Raft};
 use super::status::{Metrics, index_of, is_majority};

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use openraft::ServerState;
-use zctor_cluster::__private::lock;
+use zctor::extend::guard::lock;
 
 use super::contact::{Answers, LOST_AFTER, WARN_AFTER};
 use super::member::Member;

@@ -8,8 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use futures_util::future::{Either, select};
 use openraft_rt::{WatchReceiver, WatchSender};
 use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore, mpsc, oneshot};
-use zctor::__private::remote::spawn_service;
-use zctor::__private::{LogEntry, Phase, ShutdownHook};
+use zctor::extend::{LogEntry, ShutdownHook, ShutdownPhase, spawn_service};
 use zctor_cluster::{Cluster, ClusterError};
 
 use super::endpoint::Endpoint;
@@ -74,7 +73,10 @@ pub(super) async fn launch(
 ) -> Result<Running, ReplicaError> {
     config.check(cluster, name)?;
     let system = cluster.system().for_services();
-    let hook = system.shutdown_hook(Phase::Replicas, format!("the replica {name:?} to stop"));
+    let hook = system.shutdown_hook(
+        ShutdownPhase::Replicas,
+        format!("the replica {name:?} to stop"),
+    );
     let scope = Scope::new(&system, config.election_timeout / 2);
     let launch = Launch {
         name: name.to_owned(),

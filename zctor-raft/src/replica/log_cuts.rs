@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
-use zctor::__private::LogEntry;
+use zctor::extend::LogEntry;
 
 use super::member::{Member, Raft, Topic};
 use super::status::{Metrics, index_of, names};

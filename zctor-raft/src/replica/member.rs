@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::time::Instant;
 
 use openraft_rt::WatchReceiver;
 use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore};
-use zctor::__private::LogEntry;
 use zctor::System;
-use zctor_cluster::__private::lock;
+use zctor::extend::LogEntry;
+use zctor::extend::guard::lock;
 
 use super::heartbeats::Throttle;
 use super::progress::Progress;
@@ -174,6 +174,6 @@ impl Member {
     }
 
     pub(super) fn warnings(&self) -> MutexGuard<'_, BTreeMap<Topic, String>> {
-        self.warnings.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.warnings)
     }
 }

@@ -3,18 +3,18 @@
 use std::time::Duration;
 
 use zctor::WaitInHandler;
-use zctor_cluster::__private::CallError;
+use zctor::extend::CallError;
 
 use super::ReplicaError;
 
 /// The future of a call on a [`Replica`](crate::Replica). It is lazy: await it, or call
-/// [`wait`](zctor_cluster::Pending::wait).
+/// [`wait`](zctor::extend::Pending::wait).
 ///
 /// # Cancel safety
 ///
 /// If it is dropped, a start is undone. Any other call that has begun may still take effect.
 #[doc(alias = "ReplicaFuture")]
-pub type Pending<T> = zctor_cluster::Pending<T, ReplicaError>;
+pub type Pending<T> = zctor::extend::Pending<T, ReplicaError>;
 
 impl CallError for ReplicaError {
     fn timeout(call: String, limit: Duration) -> Self {

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use openraft::AsyncRuntime;
-use zctor::__private::LogEntry;
+use zctor::extend::LogEntry;
 
 use super::ReplicaError;
 use super::member::Member;

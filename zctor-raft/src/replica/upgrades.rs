@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use zctor_cluster::__private::lock;
+use zctor::extend::guard::lock;
 
 use super::member::Member;
 use crate::network::wire::{Request, Response};

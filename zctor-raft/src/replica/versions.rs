@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use zctor_cluster::__private::plain;
+use zctor::extend::guard::plain;
 use zctor_codec::Vocabulary;
 
 use super::status::{is_majority, names};

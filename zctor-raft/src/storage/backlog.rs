@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 use std::{fmt, io};
 
 use redb::{BackendError, StorageBackend};
-use zctor_cluster::__private::lock;
+use zctor::extend::guard::lock;
 
 use super::error::is_full;
 use super::volume::File;

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use redb::{CompactionMode, ReadableDatabase, ReadableTable, StorageBackend, TableDefinition};
-use zctor_cluster::__private::lock;
+use zctor::extend::guard::lock;
 
 use super::backlog::Backlog;
 use super::error::{At, Result, StorageError};

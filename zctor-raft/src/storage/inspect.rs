@@ -1,8 +1,9 @@
 //! A view of the log, for the invariants of this crate's explorations.
 
+use zctor::extend::guard::lock;
+
 use super::location::Storage;
 use super::records::seal;
-use zctor_cluster::__private::lock;
 
 impl Storage {
     /// Returns the index, term and bytes of each entry, if the storage is open and readable.

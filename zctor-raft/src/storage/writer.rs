@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures_util::future::{Either, select};
 use tokio::sync::{Notify, Semaphore};
 use zctor::Sleep;
-use zctor_cluster::__private::lock;
+use zctor::extend::guard::{catch, lock};
 
 use super::blocking::Io;
 use super::database::{Database, LOG, Opened};
@@ -291,7 +291,7 @@ impl Drop for Writer {
             .take();
         if let Some((database, _claim)) = open {
             // redb commits as it closes, and may panic on a damaged page.
-            let _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| database.close()));
+            let _ = catch(|| database.close());
         }
         let mut pending = self.0.pending();
         let error = pending.failure.clone().unwrap_or(StorageError::Closed);

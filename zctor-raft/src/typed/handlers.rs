@@ -3,10 +3,10 @@
 use std::io::{self, Read, Write};
 use std::task::{Context, Poll, Waker};
 
-use zctor::__private::TypedPort;
-use zctor::__private::remote::{Actor, Applier, PendingReply, no_caller};
+use zctor::extend::guard::{catch, dispose, plain};
+use zctor::extend::remote::Actor;
+use zctor::extend::{Applier, PendingReply, TypedPort, no_caller};
 use zctor::{HandledBy, Kind, System};
-use zctor_cluster::__private::{catch, dispose, plain};
 use zctor_cluster::Remote;
 use zctor_codec::{PortSource, ReplyCodec};
 

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::io;
 use std::pin::Pin;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -11,6 +11,7 @@ use tokio::io::BufReader;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Sleep, sleep, timeout};
+use zctor::extend::guard::lock;
 
 use super::address::Address;
 use super::dial::{dial, is_host_name, look_up};
@@ -123,7 +124,7 @@ impl Endpoint for DirectEndpoint {
 
     fn poll_accept(&self, cx: &mut Context<'_>) -> Poll<LaneResult> {
         let _context = self.thread.handle().enter();
-        let mut incoming = self.incoming.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut incoming = lock(&self.incoming);
         loop {
             // A handshake that was ended to make room has no result.
             while let Poll::Ready(Some(joined)) = incoming.handshakes.poll_join_next(cx) {

@@ -1,6 +1,6 @@
 //! Connects to a NATS server, and opens and accepts lanes through it.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -9,6 +9,7 @@ use async_nats::{Client, ConnectOptions, Event, Subject, Subscriber};
 use futures_util::StreamExt;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
+use zctor::extend::guard::lock;
 
 use super::connect::Connector;
 use super::flow::{ACCEPT, OPEN, SUBSCRIPTION_CAPACITY};
@@ -125,7 +126,7 @@ impl Endpoint for NatsEndpoint {
     }
 
     fn poll_accept(&self, cx: &mut Context<'_>) -> Poll<LaneResult> {
-        let mut accepted = self.accepted.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut accepted = lock(&self.accepted);
         match accepted.poll_recv(cx) {
             Poll::Ready(Some(result)) => Poll::Ready(result),
             _ => Poll::Pending,

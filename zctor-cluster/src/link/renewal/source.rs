@@ -5,14 +5,14 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, UNIX_EPOCH};
 
 use rustls::pki_types::UnixTime;
-use zctor::__private::LogEntry;
 use zctor::System;
+use zctor::extend::LogEntry;
+use zctor::extend::guard::lock;
 use zctor_health::Registration;
 
 use super::health::Condition;
 use super::watch::{Report, Watch, digest};
 use super::{Renewable, Role, Text};
-use crate::guard::lock;
 use crate::link::LinkError;
 
 const PERIOD: Duration = Duration::from_secs(1);

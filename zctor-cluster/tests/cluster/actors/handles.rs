@@ -231,7 +231,7 @@ fn subscription_holds_a_remote_actor_until_it_ends() {
 }
 
 #[test]
-fn stand_in_without_a_handle_is_freed_unless_its_end_is_awaited() {
+fn proxy_without_a_handle_is_freed_unless_its_end_is_awaited() {
     simulate_once(|net, a, b| {
         let (watcher, [unused, awaited, monitored]) = (store(a), [b; 3].map(store));
         let id = share(&unused, b, a).id();

@@ -2,7 +2,7 @@
 
 use std::any::Any;
 
-use zctor::__private::{TypedPort, open};
+use zctor::extend::{TypedPort, no_caller};
 use zctor_cluster::Remote;
 use zctor_codec::{PortSink, PortSource, ReplyCodec, Schema};
 
@@ -29,7 +29,7 @@ impl PortSink for Ports {
 impl PortSource for Ports {
     fn make<T: TypedPort>(&mut self, codec: ReplyCodec<T::Reply, T::Error>) -> T {
         self.0 = Some(Box::new(codec));
-        T::new(open().0)
+        no_caller()
     }
 }
 

@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind, Read};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use zctor_cluster::__private::lock;
+use zctor::extend::guard::lock;
 
 use super::{Claim, File, Volume};
 

@@ -2,7 +2,6 @@
 
 use std::io;
 use std::path::Path;
-use std::sync::Mutex;
 
 use futures_util::future::BoxFuture;
 use zctor::sim::{DiskFile, SimNode};
@@ -32,8 +31,8 @@ impl Volume for Simulated {
 
     fn claim(&self) -> io::Result<Option<Claim>> {
         // Like the lock of a file, a name in the node's system ends with the process.
-        let reserved = self.node.system().reserve_node_name(&self.name("lock"));
-        Ok(reserved.map(|name| Box::new(Mutex::new(name)) as _))
+        let reserved = self.node.system().reserve_service_name(&self.name("lock"));
+        Ok(reserved.map(|name| Box::new(name) as _))
     }
 
     fn names(&self) -> io::Result<Vec<String>> {
