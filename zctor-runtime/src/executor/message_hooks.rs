@@ -40,6 +40,7 @@ impl Drop for EnabledHooks {
 }
 
 /// Called by senders and actors where [`is_on`] returns true.
+#[cfg_attr(not(feature = "extend"), allow(dead_code))]
 pub(crate) trait MessageHooks {
     /// A message is about to be queued: decides its fate.
     fn on_send(&self, _message: &Addressed) -> Fate {
@@ -127,6 +128,7 @@ pub(crate) struct Parcel {
 
 /// A message of a replicated actor, which passes no mailbox.
 #[cfg_attr(not(feature = "test"), allow(dead_code))]
+#[cfg_attr(not(feature = "extend"), allow(dead_code))]
 pub(crate) struct Shown {
     pub(crate) actor: ActorLabel,
     pub(crate) message: &'static str,
@@ -138,6 +140,7 @@ pub(crate) struct Shown {
 /// The point that a message of a replicated actor has reached.
 #[derive(Clone, Copy)]
 #[cfg_attr(not(feature = "test"), allow(dead_code))]
+#[cfg_attr(not(feature = "extend"), allow(dead_code))]
 pub(crate) enum Replicated {
     Sent,
     /// With the index of its log entry.

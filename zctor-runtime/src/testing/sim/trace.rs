@@ -88,6 +88,7 @@ pub(crate) enum EntryKind {
         from: Sender,
     },
     /// A message is sent to a replicated actor. It may never reach a replica.
+    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
     Request {
         message: &'static str,
         contents: Vec<String>,
@@ -101,6 +102,7 @@ pub(crate) enum EntryKind {
 
 /// The sender of a message.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[cfg_attr(not(feature = "extend"), allow(dead_code))]
 pub(crate) enum Sender {
     Outside,
     Itself,

@@ -21,6 +21,7 @@ pub(crate) struct TraceRecorder {
     /// The actors of the library's services.
     pub(crate) services: BTreeSet<ActorId>,
     /// The senders of the messages between nodes. A lost message stays until its number is reused.
+    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
     pub(crate) under_way: BTreeMap<Parcel, Sender>,
     /// The sender of the message that arrives from another node now.
     pub(crate) arriving: Option<Sender>,
