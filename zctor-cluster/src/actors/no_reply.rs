@@ -81,19 +81,13 @@ mod tests {
         );
         let unread = bytes(problem(RouteError::MessageEncoding));
         assert_eq!(unread, [3, 7, 4, 2, 1, b'x', 1, 1]);
-        assert_eq!(read(&unread), "RouteError(MessageEncoding(\"x\"))");
+        assert_eq!(read(&unread), "Route(MessageEncoding(\"x\"))");
     }
 
     #[test]
     fn missing_unknown_or_damaged_detail_leaves_the_general_reason() {
-        assert_eq!(
-            read(&[3, 7, 4, 2, 1, b'x', 0]),
-            "RouteError(Encoding(\"x\"))"
-        );
-        assert_eq!(
-            read(&[3, 7, 4, 2, 1, b'x', 1, 9]),
-            "RouteError(Encoding(\"x\"))"
-        );
+        assert_eq!(read(&[3, 7, 4, 2, 1, b'x', 0]), "Route(Encoding(\"x\"))");
+        assert_eq!(read(&[3, 7, 4, 2, 1, b'x', 1, 9]), "Route(Encoding(\"x\"))");
         assert_eq!(read(&[3, 7, 3, 0]), "NoReply");
         assert_eq!(read(&[3, 7, 3, 2, 2, 0xff]), "NoReply");
     }
