@@ -6,7 +6,9 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use zctor::extend::{self, Activation, Activator, Effects, Idle, OnDemand, Timer, Unused};
+use zctor::extend::{
+    self, Activation, Activator, Effects, Envelope, Idle, OnDemand, Timer, Unused,
+};
 use zctor::prelude::*;
 use zctor::sim::{self, Sim};
 use zctor::{ExitReason, Undelivered};
@@ -231,4 +233,33 @@ fn effects_get_the_timers_and_self_sends() {
     assert_eq!(planned, ["send", "/1s/false", "tick 7/2s/true", "cancel 2"]);
     zctor::wait(sim.system().sleep(Duration::from_secs(5))).unwrap();
     assert_eq!(notes.all().wait().unwrap(), []);
+}
+
+/// Hands the user's handlers a new state for each message.
+struct Forgetful;
+
+impl extend::Handler<Notes> for Forgetful {
+    async fn handle(
+        &mut self,
+        message: Envelope<Notes>,
+        ctx: &mut Context<Notes>,
+    ) -> zctor::Result<()> {
+        extend::call_handler(&mut Pad(vec![9]), message, ctx).await
+    }
+}
+
+impl Activator for Forgetful {
+    type Protocol = Notes;
+
+    async fn activate(actor: OnDemand<Self>) -> Result<Activation, Failure> {
+        Ok(actor.run_handler(Forgetful))
+    }
+}
+
+#[test]
+fn handler_stands_between_mailbox_and_state() {
+    let sim = Sim::new(1);
+    let notes = NotesHandle::from(OnDemand::new(sim.system(), Forgetful).1);
+    notes.add(1).unwrap();
+    assert_eq!(notes.all().wait().unwrap(), [9]);
 }

@@ -4,6 +4,7 @@ use std::sync::Mutex;
 use std::time::SystemTime;
 
 use crate::cell::Core;
+use crate::cell::demand::Demand;
 use crate::cell::route::Proxy;
 use crate::util::lock::lock;
 
@@ -13,8 +14,7 @@ pub(crate) enum Role {
     /// The cell has no task, and is the context of handlers that a replica calls.
     Applied(EntryValues),
     /// The first message starts the actor, and the cell outlives its states.
-    #[cfg(feature = "extend")]
-    OnDemand(crate::cell::demand::Demand),
+    OnDemand(Demand),
 }
 
 impl Core {

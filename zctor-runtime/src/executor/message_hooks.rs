@@ -127,8 +127,7 @@ pub(crate) struct Parcel {
 }
 
 /// A message of a replicated actor, which passes no mailbox.
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
-#[cfg_attr(not(feature = "extend"), allow(dead_code))]
+#[cfg_attr(not(all(feature = "test", feature = "extend")), allow(dead_code))]
 pub(crate) struct Shown {
     pub(crate) actor: ActorLabel,
     pub(crate) message: &'static str,
@@ -139,8 +138,7 @@ pub(crate) struct Shown {
 
 /// The point that a message of a replicated actor has reached.
 #[derive(Clone, Copy)]
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
-#[cfg_attr(not(feature = "extend"), allow(dead_code))]
+#[cfg_attr(not(all(feature = "test", feature = "extend")), allow(dead_code))]
 pub(crate) enum Replicated {
     Sent,
     /// With the index of its log entry.

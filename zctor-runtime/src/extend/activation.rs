@@ -8,9 +8,9 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 use std::task::Poll;
 
 use crate::actor::batching::Batched;
-use crate::actor::behavior::{Behavior, HookFuture, Plain};
+use crate::actor::behavior::{Behavior, HookFuture};
 use crate::actor::context::Context;
-use crate::actor::handler::{Counters, HandledBy};
+use crate::actor::handler::Counters;
 use crate::actor::message_loop::boxed;
 use crate::actor::state_source::is_cancelled;
 use crate::actor::task;
@@ -108,19 +108,18 @@ async fn activation<A: Activator>(actor: OnDemand<A>) -> End {
     .await
 }
 
-pub(super) fn message_loop<A, S>(actor: OnDemand<A>, state: S) -> MessageLoop
+pub(super) fn message_loop<A, B>(actor: OnDemand<A>, state: B) -> MessageLoop
 where
-    A: Activator<Protocol: HandledBy<S>>,
-    S: Send + 'static,
+    A: Activator,
+    B: Behavior<A::Protocol>,
 {
     let cell = Arc::clone(&actor.cell);
-    let state = Plain(state);
     boxed(&cell, Activated { state, actor })
 }
 
-/// The state of a user, which lets its activator know when it is idle.
+/// The state of an activation, which lets its activator know when it is idle.
 struct Activated<A: Activator, S> {
-    state: Plain<S>,
+    state: S,
     actor: OnDemand<A>,
 }
 
@@ -160,10 +159,11 @@ impl<A: Activator, S> Activated<A, S> {
 impl<A, S, P> Behavior<P> for Activated<A, S>
 where
     A: Activator<Protocol = P>,
-    P: HandledBy<S>,
-    S: Send + 'static,
+    P: Protocol,
+    S: Behavior<P>,
 {
-    const HOLDS: bool = <Plain<S> as Behavior<P>>::HOLDS;
+    const HOLDS: bool = S::HOLDS;
+    const WHOLE: bool = S::WHOLE;
     const ON_DEMAND: bool = true;
 
     fn stops_before_wait(&mut self, messages: u8, ctx: &mut Context<P>) -> bool {
@@ -179,11 +179,11 @@ where
 
     #[inline]
     fn ready(&self, next: P::Kind) -> bool {
-        Behavior::<P>::ready(&self.state, next)
+        self.state.ready(next)
     }
 
     fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
-        Behavior::<P>::inspect(&self.state, text)
+        self.state.inspect(text)
     }
 
     #[inline]

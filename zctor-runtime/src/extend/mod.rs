@@ -1,7 +1,13 @@
 //! The interface for crates that add a kind of actor, such as remote or replicated actors.
 //!
 //! A program that only uses actors needs nothing from this module. A new kind of actor keeps the
-//! user's enum, handle and handlers, and replaces the mailbox and the task between them.
+//! user's enum, handle and handlers, and changes what happens between them:
+//!
+//! | if the state is | use | as in |
+//! |---|---|---|
+//! | elsewhere, such as on another node | a [`proxy()`] for the handle | `zctor-cluster` |
+//! | here, but you decide when each message is applied | an [`Applier`] | `zctor-raft` |
+//! | here, but comes and goes while its handles stay | an [`OnDemand`] actor | |
 //!
 //! # Proxies and appliers
 //!
@@ -69,6 +75,15 @@
 //! # }
 //! ```
 //!
+//! # Actors on demand
+//!
+//! An [`OnDemand`] actor is started by its first message, and may stop when it is idle. Your
+//! [`Activator`] makes its states, and decides when it stops. To work around each of the user's
+//! handlers, for example to store the state, give the activation a [`Handler`].
+//!
+//! Add methods to [`Context`](crate::Context) with an extension trait that reads [`data`]. An
+//! extension trait cannot replace `ctx.send` or `ctx.timer`, so those have the hook [`Effects`].
+//!
 //! # Holding a reply back
 //!
 //! The envelope of an ask has the caller's reply port, so the handler above answers the caller
@@ -97,9 +112,10 @@
 mod activation;
 mod applier;
 mod context;
-mod on_demand;
 mod envelope;
 pub mod guard;
+mod handler;
+mod on_demand;
 mod pending;
 mod proxy;
 pub mod remote;
@@ -107,11 +123,12 @@ mod replies;
 mod service;
 
 pub use crate::actor::effects::{Effects, Timer};
-pub use crate::extend::context::{data, effects, set_effects};
-pub use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
 pub use crate::cell::route_calls::{Caller, Command};
 pub use crate::extend::applier::Applier;
+pub use crate::extend::context::{data, effects, set_effects};
 pub use crate::extend::envelope::{Envelope, variant};
+pub use crate::extend::handler::{Handler, call_handler, inspect};
+pub use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
 pub use crate::extend::pending::{CallError, Pending};
 pub use crate::extend::proxy::{Route, Routed, proxy};
 pub use crate::extend::replies::{Outcome, PendingReply, is_awaited, no_caller, settle};

@@ -7,12 +7,14 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::{AcqRel, Acquire};
 
+use crate::actor::behavior::Plain;
 use crate::actor::handler::HandledBy;
 use crate::cell::demand::{ASKED, Demand, IDLE};
 use crate::cell::role::Role;
 use crate::cell::{Cell, Core};
 use crate::exit::ExitReason;
 use crate::extend::activation;
+use crate::extend::handler::{Custom, Handler};
 use crate::failure::Failure;
 use crate::id::ActorLabel;
 use crate::lifecycle::state::MessageLoop;
@@ -186,7 +188,12 @@ impl<A: Activator> OnDemand<A> {
         A::Protocol: HandledBy<S>,
         S: Send + 'static,
     {
-        Activation(activation::message_loop(self.clone(), state))
+        Activation(activation::message_loop(self.clone(), Plain(state)))
+    }
+
+    /// Like [`run`](OnDemand::run), but `handler` receives the messages.
+    pub fn run_handler(&self, handler: impl Handler<A::Protocol>) -> Activation {
+        Activation(activation::message_loop(self.clone(), Custom(handler)))
     }
 
     /// Returns true from the first message of an activation until the actor has no state and no

@@ -173,7 +173,7 @@ impl<T: Send + 'static, E: Send + 'static> AnyAnswer for Receiver<Outcome<T, E>>
             }
             #[cfg(feature = "extend")]
             Some(Err(NoReply::NotStarted(_))) => Received::Fault(Fault::Stopped),
-#[cfg(feature = "extend")]
+            #[cfg(feature = "extend")]
             Some(Err(NoReply::Remote(_))) => Received::Never,
             Some(Err(NoReply::EndedWith(_))) | None => Received::Never,
         }
