@@ -53,8 +53,8 @@
 //!     }
 //! }
 //!
-//! # fn main() -> zctor::Result {
-//! let system = System::new();
+//! # fn main() -> zctor::Result<()> {
+//! let system = System::new()?;
 //! let (sender, receiver) = mpsc::channel();
 //! let proxy = extend::proxy(&system, "counter", |_| ToThread::<Counter>(sender));
 //! let counter = CounterHandle::from(proxy);
