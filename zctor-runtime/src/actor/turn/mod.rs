@@ -171,17 +171,17 @@ impl<'a, P: Protocol> Turn<'a, P> {
         }
     }
 
-    /// Returns the number of mails that an on-demand actor has taken since the last call.
-    pub(super) fn take_mails(&mut self) -> u8 {
-        std::mem::take(&mut self.mails)
-    }
-
     /// Records that a handler has ended.
     #[inline]
     pub(super) fn end(&self) {
         if let Some(meter) = self.meter {
             meter.end();
         }
+    }
+
+    /// Returns the number of mails that an on-demand actor has taken since the last call.
+    pub(super) fn take_mails(&mut self) -> u8 {
+        std::mem::take(&mut self.mails)
     }
 
     /// Schedules the task behind all others.
