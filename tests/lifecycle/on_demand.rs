@@ -201,7 +201,8 @@ fn activator_admits_stops_and_releases() {
     assert!(actor.is_active() && sim.system().actor_count() == 1);
     let stopped = notes.stopped();
     zctor::wait(sim.system().sleep(Duration::from_secs(1))).unwrap();
-    assert!(actor.ask_to_stop() && !actor.ask_to_stop());
+    actor.ask_to_stop().unwrap().wake();
+    assert!(actor.ask_to_stop().is_none());
     assert!(matches!(stopped.wait().unwrap(), ExitReason::Normal));
     assert!(!actor.is_active() && sim.system().actor_count() == 0);
 

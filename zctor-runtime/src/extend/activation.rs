@@ -4,7 +4,7 @@ use std::any::Any;
 use std::fmt;
 use std::future::poll_fn;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Release, SeqCst};
 use std::task::Poll;
 
 use crate::actor::batching::Batched;
@@ -135,7 +135,7 @@ impl<A: Activator, S> Activated<A, S> {
             || cell.mailbox.is_closed();
         if !is_busy && !is_asked {
             // Before the call, in which the activator may look for an actor to stop.
-            demand.rest.store(IDLE, Release);
+            demand.rest.store(IDLE, SeqCst);
         }
         let mut stops = false;
         let close = &mut || {

@@ -5,7 +5,8 @@ use std::any::Any;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::{AcqRel, Acquire};
+use std::sync::atomic::Ordering::SeqCst;
+use std::task::Waker;
 
 use crate::actor::behavior::Plain;
 use crate::actor::handler::HandledBy;
@@ -203,20 +204,20 @@ impl<A: Activator> OnDemand<A> {
         self.demand().is_active()
     }
 
-    /// Asks an idle actor to stop, and returns true. The actor then calls [`Activator::idle`] with
-    /// [`Idle::is_asked`] before it handles another message, unless its activation ends
-    /// first.
+    /// Asks an idle actor to stop. The actor then calls [`Activator::idle`] with [`Idle::is_asked`]
+    /// before it handles another message, unless its activation ends first.
     ///
-    /// Returns false if the actor is inactive, in a handler, [busy](Idle::is_busy), or was already
-    /// asked.
-    pub fn ask_to_stop(&self) -> bool {
+    /// Returns the actor's waker. Wake it when you hold no lock that your activator takes.
+    ///
+    /// Returns `None` if the actor is inactive, in a handler, [busy](Idle::is_busy), or was already
+    /// asked. An active actor then calls `idle` again later, and that call sees what you have
+    /// stored with `SeqCst` before this one.
+    #[must_use = "the actor does not answer until it is woken"]
+    pub fn ask_to_stop(&self) -> Option<Waker> {
         let rest = &self.demand().rest;
         let is_asked = self.cell.mailbox.load() == 0
-            && rest.compare_exchange(IDLE, ASKED, AcqRel, Acquire).is_ok();
-        if is_asked {
-            self.cell.wake();
-        }
-        is_asked
+            && rest.compare_exchange(IDLE, ASKED, SeqCst, SeqCst).is_ok();
+        is_asked.then(|| self.cell.task_context().waker().clone())
     }
 }
 
