@@ -19,6 +19,8 @@ enum Notes {
     #[latest]
     Title(u32),
     Crash,
+    Held,
+    Poison,
     #[reply(Vec<u32>)]
     All,
     #[reply(Option<String>)]
@@ -38,6 +40,12 @@ impl NotesActor for Pad {
     fn title(&mut self, title: u32) {
         self.0.push(title);
     }
+    fn ready(&self, next: NotesKind) -> bool {
+        assert!(next != NotesKind::Poison, "on purpose");
+        next != NotesKind::Held
+    }
+    fn held(&mut self) {}
+    fn poison(&mut self) {}
     fn crash(&mut self) -> Result<(), &'static str> {
         Err("on purpose")
     }
@@ -151,11 +159,13 @@ fn parked_messages_share_the_capacity_and_are_conflated() {
     let (_, notes) = notes(sim.system());
     notes.add(1).unwrap();
     notes.stop();
-    notes.title(2).unwrap();
-    notes.title(3).unwrap();
+    (2..9).for_each(|title| notes.title(title).unwrap());
+    let recipient = notes.recipient(Notes::Add);
+    recipient.tell(9).unwrap();
     let all = notes.all().send();
     assert_eq!(notes.add(4).unwrap_err().reason(), Undelivered::Full);
-    assert_eq!(all.wait().unwrap(), [3]);
+    assert!(recipient.tell(4).is_err());
+    assert_eq!(all.wait().unwrap(), [8, 9]);
 }
 
 #[test]
@@ -166,6 +176,26 @@ fn crash_leaves_the_queued_messages_to_the_next_activation() {
     notes.crash().unwrap();
     notes.add(2).unwrap();
     assert_eq!(notes.all().wait().unwrap(), [2]);
+}
+
+#[test]
+fn message_that_crashes_every_activation_is_dropped() {
+    let sim = Sim::new(1);
+    let (_, notes) = notes(sim.system());
+    notes.add(1).unwrap();
+    notes.poison().unwrap();
+    assert!(notes.all().wait().unwrap_err().is_stopped());
+    assert_eq!(notes.all().wait().unwrap(), []);
+}
+
+#[test]
+fn kill_before_a_shutdown_loses_no_message() {
+    let sim = Sim::new(1);
+    let (_, notes) = notes(sim.system());
+    let all = notes.all().send();
+    notes.kill();
+    sim.system().shutdown().wait().unwrap();
+    assert_eq!(sim.block_on(all).unwrap().unwrap(), []);
 }
 
 #[test]
@@ -219,9 +249,11 @@ fn shutdown_handles_parked_messages_and_refuses_later_ones() {
     notes.add(1).unwrap();
     notes.stop();
     notes.add(2).unwrap();
-    let all = notes.all().send();
+    notes.held().unwrap();
+    let all = notes.all().timeout(Duration::from_secs(60)).send();
     sim.system().shutdown().wait().unwrap();
     assert_eq!(sim.block_on(all).unwrap().unwrap(), [2]);
+    assert!(notes.dropped() == 1 && !notes.is_alive());
     let error = notes.add(3).unwrap_err();
     assert!(matches!(error.exit_reason(), Some(ExitReason::Shutdown)));
 }

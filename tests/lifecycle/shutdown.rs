@@ -401,3 +401,24 @@ fn ended_systems_leave_no_threads() {
         eventually("the threads have ended", || threads() < 60);
     });
 }
+
+#[test]
+fn reply_that_came_in_time_outlasts_the_shutdown() {
+    #[actor(timeout = "1h")]
+    enum Oracle {
+        #[reply(u32)]
+        Answer,
+    }
+    struct OracleState;
+    #[handlers]
+    impl OracleActor for OracleState {
+        fn answer(&self) -> u32 {
+            42
+        }
+    }
+
+    let system = System::new().unwrap();
+    let answer = Oracle::spawn(&system, OracleState).answer().send();
+    system.shutdown().wait().unwrap();
+    assert_eq!(answer.wait().unwrap(), 42);
+}

@@ -168,8 +168,8 @@ impl ActorLabel {
         self.shared_name().map(|name| &**name)
     }
 
-    /// Returns the key of a keyed actor in its `Debug` format, so a string is in quotes. A long key
-    /// is cut.
+    /// Returns the key of a keyed actor, as the label shows it. For the crate `zctor-keyed` this is
+    /// the key's `Debug` format, so a string is in quotes, and a long key is cut.
     #[must_use]
     pub fn key(&self) -> Option<&str> {
         self.shared_key().map(|key| &**key)

@@ -152,8 +152,8 @@ impl<P: Protocol> Context<P> {
     pub fn cancel(&mut self, timer: TimerKey) -> bool {
         not_replicated!("cancel", timer);
         #[cfg(feature = "extend")]
-        if let Some(effects) = self.effects() {
-            return effects.cancel_timer(timer.number());
+        if let (Some(number), Some(effects)) = (timer.number(), self.effects()) {
+            return effects.cancel_timer(number);
         }
         self.parts_if_any()
             .is_some_and(|(cell, own)| own.timers.cancel(cell, timer))

@@ -17,7 +17,8 @@ pub trait Effects<P>: Any + Send {
     /// Takes a message that the actor sends to itself.
     fn send(&mut self, message: P);
 
-    /// Sets a timer, which replaces any timer with the same name. Returns a number for it.
+    /// Sets a timer, which replaces any timer with the same name. Returns a number for it, which
+    /// must be below 2⁶³.
     fn set_timer(&mut self, timer: Timer, message: P) -> u64;
 
     /// Returns the number of the timer with this name, if it is set.

@@ -204,7 +204,9 @@ impl ActorTask {
     #[cold]
     fn pause(&mut self, reason: ExitReason) {
         if self.actor.pause(&reason) {
-            self.state = State::Paused(reason);
+            // When an on-demand actor is released at last, its crash is long over.
+            let is_over = self.actor.is_on_demand();
+            self.state = State::Paused(if is_over { ExitReason::Normal } else { reason });
         } else {
             // The actor was told to end meanwhile, and may have kept children for its next state.
             self.end_incarnation(reason);

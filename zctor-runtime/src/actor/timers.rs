@@ -27,12 +27,16 @@ pub struct TimerKey(TimerId);
 /// The key of a timer that the hook `Effects` keeps has only a number.
 #[cfg(feature = "extend")]
 impl TimerKey {
+    /// Tells these keys from those of the runtime.
+    const NUMBERED: u64 = 1 << 63;
+
     pub(super) fn numbered(at: Instant, number: u64) -> TimerKey {
+        let number = number | TimerKey::NUMBERED;
         TimerKey(TimerId { at, number })
     }
 
-    pub(super) fn number(self) -> u64 {
-        self.0.number
+    pub(super) fn number(self) -> Option<u64> {
+        self.0.number.checked_sub(TimerKey::NUMBERED)
     }
 }
 

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use crate::cell::Cell;
 use crate::cell::core::Core;
-use crate::cell::flags::{ENDING, GIVEN_UP, KILLED, KILLED_BELOW, SHUTDOWN};
+use crate::cell::flags::{ENDING, FINAL, GIVEN_UP, KILLED, KILLED_BELOW, SHUTDOWN};
 use crate::cell::parent_link::ParentLink;
 use crate::deadlock::cycle::WaitCycle;
 use crate::deadlock::{Wait, Waiter, Waits};
@@ -171,6 +171,15 @@ impl dyn AnyActor + '_ {
             Some(_) => self.kill_all(),
             None => self.kill_with(KILLED),
         }
+    }
+
+    /// Kills an actor that has not stopped within the timeout of the shutdown.
+    pub(crate) fn kill_late(&self) {
+        if self.is_on_demand() {
+            // Otherwise its next activation would begin.
+            self.signal(FINAL);
+        }
+        self.kill();
     }
 
     /// Kills the actor and all below it. Each actor kills its own children at once, so a kill goes

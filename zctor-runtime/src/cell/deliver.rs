@@ -10,6 +10,8 @@
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use crate::cell::Cell;
+#[cfg(feature = "extend")]
+use crate::cell::demand::Entry;
 use crate::executor::message_hooks;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::MailQueue;
@@ -27,7 +29,7 @@ use crate::{cell::traces::take_trace, trace::scope::Sender};
 /// That sender may be suspended, or be this thread itself, in the user's code that makes a message.
 /// So a sender gives up at some time, and its own message is dropped.
 #[derive(Default)]
-struct Retries(u32);
+pub(super) struct Retries(u32);
 
 impl Retries {
     const MOST: u32 = 1_000;
@@ -213,7 +215,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Drops the oldest message of a full mailbox if that is the policy. Returns false if the
     /// sender is not to try again.
-    fn make_room(&self, retries: &mut Retries) -> bool {
+    pub(super) fn make_room(&self, retries: &mut Retries) -> bool {
         if self.overflow != Overflow::DropOldest {
             return false;
         }
@@ -252,7 +254,17 @@ impl<P: Protocol> Cell<P> {
                 }
                 #[cfg(feature = "extend")]
                 (Err(Refused::Closed), _) if let Some(demand) = self.demand() => {
-                    return self.deliver_made_on_demand(demand, value, make);
+                    match demand.enter(self) {
+                        Ok(Entry::Open(_)) => {}
+                        Ok(Entry::Park(mut state)) => {
+                            if !self.may_park_made(&mut state) {
+                                return Err((Refused::Full, value));
+                            }
+                            self.park_made(demand, state, value, make);
+                            return Ok(());
+                        }
+                        Err(refused) => return Err((refused, value)),
+                    }
                 }
                 (Err(refused), _) => return self.deliver_made_remote(refused, value, make),
             }

@@ -1,11 +1,15 @@
 //! `Cell` methods for the messages of an actor that is started on demand: see `demand.rs`.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, HashMap};
 use std::convert::Infallible;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::MutexGuard;
 
 use crate::cell::Cell;
-use crate::cell::deliver::{Counting, lane_of};
+use crate::cell::deliver::{Counting, Retries, lane_of};
+use crate::cell::deliver_latest::observed;
 use crate::cell::demand::{Demand, Entry, Parked, State};
+use crate::cell::flags::SHUTDOWN;
 use crate::executor::message_hooks;
 use crate::exit::ExitReason;
 use crate::mailbox::Lane;
@@ -26,30 +30,67 @@ type Replaced<P> = (
 
 /// The messages for the next activation.
 struct Queue<P: Protocol> {
-    messages: VecDeque<P::Envelope>,
-    /// How many of them count toward the capacity of the mailbox.
+    /// By their numbers, in the order of arrival.
+    messages: BTreeMap<u64, P::Envelope>,
+    /// The numbers of the `#[latest]` messages. It may have those of dropped ones too.
+    latest: HashMap<P::Latest, u64>,
+    arrived: u64,
+    /// How many messages count toward the capacity of the mailbox, with those being made.
     ordinary: usize,
 }
 
 impl<P: Protocol> Queue<P> {
     fn of(state: &mut State) -> &mut Queue<P> {
         let parked = state.parked.get_or_insert_with(|| {
-            let (messages, ordinary) = (VecDeque::new(), 0);
-            Box::new(Queue::<P> { messages, ordinary })
+            Box::new(Queue::<P> {
+                messages: BTreeMap::new(),
+                latest: HashMap::new(),
+                arrived: 0,
+                ordinary: 0,
+            })
         });
         parked.downcast_mut().expect("it is made here only")
     }
 
-    fn messages(parked: Option<Parked>) -> VecDeque<P::Envelope> {
+    fn messages(parked: Option<Parked>) -> impl Iterator<Item = P::Envelope> {
         let queue = parked.and_then(|parked| parked.downcast::<Queue<P>>().ok());
-        queue.map(|queue| queue.messages).unwrap_or_default()
+        let messages = queue.map(|queue| queue.messages).unwrap_or_default();
+        messages.into_values()
+    }
+
+    /// Puts a `#[latest]` message in the place of the one with its key, and returns that one.
+    ///
+    /// # Errors
+    /// Gives the message back if there is no such one.
+    fn replace(
+        &mut self,
+        key: Option<&P::Latest>,
+        envelope: P::Envelope,
+    ) -> Result<P::Envelope, P::Envelope> {
+        let number = key.and_then(|key| self.latest.get(key));
+        match number.and_then(|number| self.messages.get_mut(number)) {
+            Some(older) => Ok(std::mem::replace(older, envelope)),
+            None => Err(envelope),
+        }
+    }
+
+    fn push(&mut self, key: Option<P::Latest>, envelope: P::Envelope) {
+        self.arrived += 1;
+        self.ordinary += usize::from(lane_of::<P>(&envelope) == Lane::Ordinary);
+        self.messages.insert(self.arrived, envelope);
+        self.latest.extend(key.map(|key| (key, self.arrived)));
+        if self.latest.len() > 2 * self.messages.len() {
+            let messages = &self.messages;
+            self.latest
+                .retain(|_, number| messages.contains_key(number));
+        }
     }
 
     fn take_oldest(&mut self) -> Option<P::Envelope> {
-        let is_ordinary = |envelope| lane_of::<P>(envelope) == Lane::Ordinary;
-        let oldest = self.messages.iter().position(is_ordinary)?;
+        let is_ordinary = |(_, envelope): &(_, _)| lane_of::<P>(*envelope) == Lane::Ordinary;
+        let (&oldest, _) = self.messages.iter().find(is_ordinary)?;
         self.ordinary -= 1;
-        self.messages.remove(oldest)
+        self.messages.remove(&oldest)
     }
 }
 
@@ -61,57 +102,80 @@ impl<P: Protocol> Cell<P> {
         demand: &Demand,
         slot: &mut Option<P::Envelope>,
     ) -> Result<(), Refused> {
-        let entry = demand.enter(self)?;
-        let Some(envelope) = slot.take() else {
-            return Ok(());
-        };
-        let delivered = match entry {
-            // If the mailbox is closed again, the policy leads back here.
-            Entry::Open(begun) => {
-                let pushed = self.push(envelope, Counting::ByMeter);
-                drop(begun);
-                pushed.or_else(|refusal| self.apply_policy(refusal))
-            }
-            Entry::Park(mut state) => {
-                let parked = self.park(Queue::of(&mut state), envelope);
-                drop(state);
-                match parked {
-                    Ok(oldest) => {
-                        oldest
-                            .into_iter()
-                            .for_each(|oldest| self.discard(oldest, Fault::Full));
-                        Ok(())
-                    }
-                    Err(envelope) => self.apply_policy((Refused::Full, envelope)),
+        let mut retries = Retries::default();
+        loop {
+            // The key is the user's code, so it is made without the lock.
+            let key = slot.as_ref().and_then(P::latest);
+            let entry = demand.enter(self)?;
+            let Some(envelope) = slot.take() else {
+                return Ok(());
+            };
+            let refusal = match entry {
+                Entry::Open(begun) => {
+                    let pushed = self.push(envelope, Counting::ByMeter);
+                    drop(begun);
+                    pushed.err()
                 }
+                Entry::Park(state) => {
+                    let refused = self.park(state, key, envelope).err();
+                    refused.map(|envelope| (Refused::Full, envelope))
+                }
+            };
+            let Some((refused, envelope)) = refusal else {
+                return Ok(());
+            };
+            if refused == Refused::Full && self.drops() && !self.make_room(&mut retries) {
+                self.discard(envelope, Fault::Full);
+                return Ok(());
             }
-        };
-        delivered.map_err(|(refused, envelope)| {
             *slot = Some(envelope);
-            refused
-        })
+            if refused == Refused::Full && !self.drops() {
+                return Err(refused);
+            }
+        }
     }
 
-    /// Parks a message, unless there is no free slot. Returns the parked message that it has
-    /// displaced by the policy `drop_oldest`.
+    /// Returns true if the mailbox is closed, and no message would open it.
+    pub(crate) fn refuses_mail(&self) -> bool {
+        self.mailbox.is_closed() && (!self.is_on_demand() || self.system.is_shutting_down())
+    }
+
+    fn drops(&self) -> bool {
+        matches!(self.overflow, Overflow::DropNewest | Overflow::DropOldest)
+    }
+
+    /// Parks a message, or gives it back if there is no free slot.
     fn park(
         &self,
-        queue: &mut Queue<P>,
+        mut state: MutexGuard<'_, State>,
+        key: Option<P::Latest>,
         envelope: P::Envelope,
-    ) -> Result<Option<P::Envelope>, P::Envelope> {
+    ) -> Result<(), P::Envelope> {
+        let (queue, kind) = (Queue::<P>::of(&mut state), P::kind(&envelope));
+        let envelope = match queue.replace(key.as_ref(), envelope) {
+            Err(envelope) => envelope,
+            Ok(older) => {
+                drop(state);
+                self.replaced(kind, Some(older), key.as_ref().and_then(observed));
+                return Ok(());
+            }
+        };
         let mut oldest = None;
-        if lane_of::<P>(&envelope) == Lane::Ordinary {
-            if !self.has_room_beside(queue) {
-                // Messages in the mailbox are older, and `apply_policy` drops those.
-                if self.overflow != Overflow::DropOldest || self.mailbox.state.ordinary() > 0 {
-                    return Err(envelope);
-                }
+        if lane_of::<P>(&envelope) == Lane::Ordinary && !self.has_room_beside(queue) {
+            // Messages in the mailbox are older, and `make_room` drops those.
+            if self.overflow == Overflow::DropOldest && self.mailbox.state.ordinary() == 0 {
                 oldest = queue.take_oldest();
             }
-            queue.ordinary += 1;
+            if oldest.is_none() {
+                return Err(envelope);
+            }
         }
-        queue.messages.push_back(envelope);
-        Ok(oldest)
+        queue.push(key, envelope);
+        drop(state);
+        if let Some(oldest) = oldest {
+            self.discard(oldest, Fault::Full);
+        }
+        Ok(())
     }
 
     /// Parked and queued messages share the capacity, because a crash can leave both to the next
@@ -121,49 +185,99 @@ impl<P: Protocol> Cell<P> {
         capacity.is_none_or(|capacity| self.mailbox.state.ordinary() + queue.ordinary < capacity)
     }
 
-    /// Like [`deliver_made`](Cell::deliver_made), after the closed mailbox has refused the value.
+    /// Like [`deliver_made`](Cell::deliver_made), while an activation is ending.
     #[cold]
-    pub(super) fn deliver_made_on_demand<T>(
+    pub(super) fn park_made<T>(
         &self,
         demand: &Demand,
+        mut state: MutexGuard<'_, State>,
         value: T,
         make: impl FnOnce(T) -> P::Envelope,
-    ) -> Result<(), (Refused, T)> {
-        let drops = matches!(self.overflow, Overflow::DropNewest | Overflow::DropOldest);
-        let begun = match demand.enter(self) {
-            Ok(Entry::Open(begun)) => begun,
-            Ok(Entry::Park(mut state)) => {
-                if !drops && !self.has_room_beside(Queue::of(&mut state)) {
-                    return Err((Refused::Full, value));
-                }
-                None
+    ) {
+        let make = || {
+            let envelope = make(value);
+            if message_hooks::is_on() {
+                return self.observe_made(envelope);
             }
-            Err(refused) => return Err((refused, value)),
+            Some(envelope)
         };
-        let mut envelope = Some(make(value));
-        if message_hooks::is_on() {
-            envelope = envelope.and_then(|envelope| self.observe_made(envelope));
+        let envelope = if self.drops() {
+            drop(state);
+            make()
+        } else {
+            // The value cannot be given back once the message is made, so its slot is reserved.
+            Queue::<P>::of(&mut state).ordinary += 1;
+            state.makers += 1;
+            drop(state);
+            let made = catch_unwind(AssertUnwindSafe(|| {
+                make().map(|envelope| (P::latest(&envelope), envelope))
+            }));
+            let mut state = demand.state();
+            state.makers -= 1;
+            let queue = Queue::<P>::of(&mut state);
+            queue.ordinary = queue.ordinary.saturating_sub(1);
+            match made {
+                Ok(Some((key, envelope))) if !state.has_ended() => {
+                    self.park_reserved(state, key, envelope);
+                    None
+                }
+                Ok(made) => {
+                    drop(state);
+                    made.map(|(_, envelope)| envelope)
+                }
+                Err(panic) => {
+                    drop(state);
+                    resume_unwind(panic)
+                }
+            }
+        };
+        // Only an actor that has ended for good refuses it.
+        if let Some(Err((_, envelope))) = envelope.map(|it| self.deliver_unobserved(it)) {
+            self.discard(envelope, Fault::Stopped);
         }
-        // The value cannot be given back any more, should another sender have taken the last slot.
-        if let Some(Err((refused, envelope))) = envelope.map(|it| self.deliver_unobserved(it)) {
-            let is_full = refused == Refused::Full;
-            self.discard(envelope, if is_full { Fault::Full } else { Fault::Stopped });
+    }
+
+    /// Returns true if [`park_made`](Cell::park_made) may make a message.
+    pub(super) fn may_park_made(&self, state: &mut State) -> bool {
+        self.drops() || self.has_room_beside(Queue::of(state))
+    }
+
+    fn park_reserved(
+        &self,
+        mut state: MutexGuard<'_, State>,
+        key: Option<P::Latest>,
+        envelope: P::Envelope,
+    ) {
+        let (queue, kind) = (Queue::<P>::of(&mut state), P::kind(&envelope));
+        match queue.replace(key.as_ref(), envelope) {
+            Err(envelope) => queue.push(key, envelope),
+            Ok(older) => {
+                drop(state);
+                self.replaced(kind, Some(older), key.as_ref().and_then(observed));
+            }
         }
-        drop(begun);
-        Ok(())
     }
 
     /// Leaves the mail of an activation that has ended to the next one.
-    pub(crate) fn leave_mail(&self, demand: &Demand, reason: &ExitReason, has_started: bool) {
+    pub(crate) fn leave_mail(&self, demand: &Demand, reason: &ExitReason, has_worked: bool) {
         // After a crash it is still open. From here on senders park their messages.
         self.mailbox.close();
-        if let (ExitReason::Crashed(_), false) = (reason, has_started) {
-            // Otherwise the callers would wait through every further attempt to start.
+        if let (ExitReason::Crashed(_), false) = (reason, has_worked) {
+            // Otherwise the callers would wait through every further attempt, perhaps for ever.
             self.discard_batches();
             let fail = &mut |envelope| self.fail_unstarted(envelope, reason);
             self.mailbox.empty(fail);
+        } else if reason.is_orderly() && self.has_signal(SHUTDOWN) {
+            // The hook `ready` has held these back, and would do so in every further activation.
+            self.any().drop_all_mail();
         }
         let mut state = demand.state();
+        while state.makers > 0 {
+            // A sender has reserved a slot among the parked messages, and is about to fill it.
+            drop(state);
+            std::thread::yield_now();
+            state = demand.state();
+        }
         let mut replaced = Vec::new();
         for envelope in Queue::<P>::messages(state.parked.take()) {
             self.enqueue_closed(envelope, &mut replaced);
@@ -195,7 +309,7 @@ impl<P: Protocol> Cell<P> {
             if const { used_options(P::VARIANTS).latest }
                 && let Some(key) = P::latest(&envelope)
             {
-                let observed = super::deliver_latest::observed(&key);
+                let observed = observed(&key);
                 if let Put::Replaced(older) = self.latest().put(key, envelope, enqueue) {
                     replaced.push((kind, older, observed));
                 }

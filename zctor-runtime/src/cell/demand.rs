@@ -20,7 +20,7 @@
 //! is paused in between, like that of a supervised child.
 
 use std::any::Any;
-use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed, Release};
 use std::sync::atomic::{AtomicU8, AtomicU32, AtomicU64};
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::task::{Context, Poll};
@@ -29,7 +29,7 @@ use crate::cell::Core;
 use crate::cell::flags::{END_RECORDED, FAILED, FINAL, KILLED, KILLED_BELOW, SHUTDOWN};
 use crate::cell::role::Role;
 use crate::cell::watchers::Scope;
-use crate::exit::{Exit, ExitKind, ExitReason, ShutdownReason};
+use crate::exit::{Exit, ExitReason, ShutdownReason};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::MessageLoop;
@@ -50,13 +50,13 @@ pub(crate) trait AnyActivator: Any + Send + Sync {
     /// Calls [`Cell::deliver_on_demand`](crate::cell::Cell::deliver_on_demand).
     fn deliver(&self, cell: &dyn Any, slot: &mut dyn Any) -> Result<(), Refused>;
     /// Tells the activator, and calls [`Cell::leave_mail`](crate::cell::Cell::leave_mail).
-    fn deactivate(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, has_started: bool);
+    fn deactivate(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, has_worked: bool);
     /// Tells the activator, and drops the parked messages.
     fn abandon(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, parked: Option<Parked>);
     fn release(&self, core: &Core);
 }
 
-/// A `VecDeque` of envelopes.
+/// A queue of envelopes: see `deliver_parked.rs`.
 pub(crate) type Parked = Box<dyn Any + Send>;
 
 pub(crate) struct Demand {
@@ -83,13 +83,25 @@ pub(crate) struct State {
     has_task: bool,
     /// The task has not taken the current activation yet.
     is_due: bool,
+    /// The current activation follows another one at once, so other tasks get a turn first.
+    must_yield: bool,
     /// `Handle::started` waits for the activation after the one that is ending.
     is_wanted: bool,
     is_released: bool,
     /// The number of the last activation whose `on_start` has returned.
     started: u64,
+    /// The number of messages that the earlier activations have handled.
+    handled: u64,
     last_reason: Option<ExitReason>,
+    /// The number of senders that are making a message which they will park.
+    pub(super) makers: u32,
     pub(super) parked: Option<Parked>,
+}
+
+impl State {
+    pub(super) fn has_ended(&self) -> bool {
+        self.phase == Phase::Ended
+    }
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -200,10 +212,11 @@ impl Demand {
     fn begin(&self, state: &mut State, actor: &dyn AnyActor) {
         // These were meant for an earlier activation, or for none.
         let over = KILLED | KILLED_BELOW | FAILED;
-        if actor.has_signal(over) {
+        if actor.has_signal(over) && !actor.is_final() {
             actor.signals.fetch_and(!over, AcqRel);
             *lock(&actor.links().kill_reason) = None;
         }
+        state.handled = actor.handled.load(Relaxed);
         self.activations.store(self.activations() + 1, Release);
         (state.phase, state.is_due, state.is_wanted) = (Phase::Active, true, false);
         // During a shutdown the activation handles the mail that was accepted, and stops.
@@ -213,8 +226,15 @@ impl Demand {
     }
 
     /// Returns the activation that the paused task is to run next.
-    pub(crate) fn take_next(&self) -> Option<MessageLoop> {
-        let is_due = std::mem::take(&mut self.state().is_due);
+    pub(crate) fn take_next(&self, core: &Core) -> Option<MessageLoop> {
+        let mut state = self.state();
+        if std::mem::take(&mut state.must_yield) {
+            drop(state);
+            core.wake();
+            return None;
+        }
+        let is_due = std::mem::take(&mut state.is_due);
+        drop(state);
         is_due.then(|| self.activator.activation(self.actor()))
     }
 
@@ -229,12 +249,6 @@ impl Demand {
         self.state().started = self.activations();
     }
 
-    /// Returns false if an activation that ends in this way is the last one.
-    pub(crate) fn goes_on_after(core: &Core, kind: ExitKind) -> bool {
-        // The time of the shutdown is over.
-        !(kind == ExitKind::Killed && core.has_signal(SHUTDOWN))
-    }
-
     /// Ends an activation whose state and children are gone. Called by the task.
     pub(crate) fn deactivate(&self, core: &Core, reason: &ExitReason) {
         self.rest.store(AWAKE, Release);
@@ -245,8 +259,8 @@ impl Demand {
             core.announce(Scope::Incarnation, &exit);
         }
         core.stage.reset_started();
-        let has_started = self.state().started == self.activations();
-        self.activator.deactivate(self.actor(), reason, has_started);
+        let has_worked = self.state().handled != core.handled.load(Relaxed);
+        self.activator.deactivate(self.actor(), reason, has_worked);
     }
 
     /// Begins the next activation if there is mail, and else makes the actor inactive. The mailbox
@@ -263,6 +277,7 @@ impl Demand {
         let is_needed = actor.queued() > 0 || state.is_wanted;
         if is_needed {
             self.begin(&mut state, actor);
+            state.must_yield = true;
         } else {
             state.phase = Phase::Inactive;
             actor.measure(ActorMeter::ended);
@@ -280,8 +295,8 @@ impl Demand {
         }
     }
 
-    /// Closes the mailbox for the shutdown of the system. Under the lock, so that the task cannot
-    /// open it again.
+    /// Sets the flag of the shutdown under the lock, so that the task cannot open the mailbox after
+    /// the shutdown has closed it.
     pub(crate) fn shut_down(&self, core: &Core) {
         let _state = self.state();
         core.signal(SHUTDOWN);
@@ -334,7 +349,10 @@ impl Demand {
                 Ok(self.activations() + 1)
             }
             Err(Refused::Remote(problem)) => {
-                let why = ShutdownReason::Said(problem.to_string().into());
+                let why = ShutdownReason::Said(match *problem {
+                    RouteError::Unavailable(why) => why.into(),
+                    other => other.to_string().into(),
+                });
                 Err(ExitReason::ShutdownFor(Box::new(why)))
             }
             Err(_) => Err(ExitReason::Shutdown),

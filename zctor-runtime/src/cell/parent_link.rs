@@ -9,8 +9,6 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 use crate::cell::core::Core;
-#[cfg(feature = "extend")]
-use crate::cell::demand::Demand;
 use crate::cell::flags::{
     ENDING, FAILED, FINAL, GIVEN_UP, KILLED, KILLED_BELOW, PAUSED, SUSPENDED,
 };
@@ -104,9 +102,8 @@ impl Core {
     /// of an incarnation is decided here.
     #[inline]
     pub(crate) fn may_go_on(&self, kind: ExitKind) -> bool {
-        #[cfg(feature = "extend")]
         if self.is_on_demand() {
-            return !self.has_signal(FINAL | GIVEN_UP) && Demand::goes_on_after(self, kind);
+            return !self.has_signal(FINAL | GIVEN_UP);
         }
         !self.has_signal(FINAL | GIVEN_UP)
             && self.parent_link().is_some_and(|link| {
@@ -148,7 +145,7 @@ impl Core {
     pub(crate) fn take_next(&self) -> Option<MessageLoop> {
         #[cfg(feature = "extend")]
         if let Some(demand) = self.demand() {
-            return demand.take_next();
+            return demand.take_next(self);
         }
         self.parent_link()?.take_next()
     }

@@ -146,9 +146,9 @@ pub(crate) struct HandedOver(Arc<Handover>);
 #[derive(Debug, Default)]
 struct Handover {
     is_set: AtomicBool,
-    /// Dropped when the caller is done with the ask.
+    /// Dropped when the ask is answered, or its caller is done with it.
     #[cfg(feature = "extend")]
-    kept: std::sync::OnceLock<Box<dyn std::any::Any + Send + Sync>>,
+    kept: std::sync::Mutex<Option<Box<dyn std::any::Any + Send + Sync>>>,
 }
 
 impl HandedOver {
@@ -160,10 +160,20 @@ impl HandedOver {
         self.0.is_set.load(Acquire)
     }
 
+    /// Keeps `value` until the caller's side is dropped, or the result is called.
     #[cfg(feature = "extend")]
-    pub(crate) fn keep(&self, value: Box<dyn std::any::Any + Send + Sync>) {
-        // A reply is handed over once.
-        let _ = self.0.kept.set(value);
+    pub(crate) fn keep(
+        &self,
+        value: Box<dyn std::any::Any + Send + Sync>,
+    ) -> impl FnOnce(()) + Send + Sync + use<> {
+        use crate::util::lock::lock;
+
+        *lock(&self.0.kept) = Some(value);
+        let handover = Arc::downgrade(&self.0);
+        move |()| {
+            let kept = handover.upgrade().and_then(|it| lock(&it.kept).take());
+            drop(kept);
+        }
     }
 }
 

@@ -57,10 +57,10 @@ impl<A: Activator> AnyActivator for A {
         cell.deliver_on_demand(demand, slot.downcast_mut().expect(ONE_PROTOCOL))
     }
 
-    fn deactivate(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, has_started: bool) {
+    fn deactivate(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, has_worked: bool) {
         let actor = typed::<A>(actor);
         catch_panic::catch(|| A::deactivated(&actor, reason));
-        actor.cell.leave_mail(actor.demand(), reason, has_started);
+        actor.cell.leave_mail(actor.demand(), reason, has_worked);
     }
 
     fn abandon(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, parked: Option<Parked>) {

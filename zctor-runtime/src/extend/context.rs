@@ -21,7 +21,7 @@ pub fn data<T: Any, P: Protocol>(ctx: &Context<P>) -> Option<&T> {
 }
 
 /// Sends the timers and self-sends of this context to `effects` from now on. Timers that are
-/// already set stay with the runtime, and cannot be cancelled any more.
+/// already set stay with the runtime, and can be cancelled only by their keys.
 pub fn set_effects<P: Protocol>(ctx: &mut Context<P>, effects: impl Effects<P>) {
     ctx.parts().1.effects = Some(Box::new(effects));
 }

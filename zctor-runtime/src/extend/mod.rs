@@ -98,7 +98,9 @@
 //!
 //! - Spawn its tasks with [`System::for_services`](crate::System::for_services), so that they never
 //!   wait behind busy actors.
-//! - Keep a [`ShutdownHook`], so that the shutdown lets it finish after the actors have stopped.
+//! - Keep a [`ShutdownHook`], so that the shutdown lets it finish after the actors have stopped. A
+//!   task awaits the hook's `due()`, finishes its work, and drops the hook. If the work fails,
+//!   report it, because the result of the shutdown does not show it.
 //! - Return a [`Pending`] from its calls, so that users can await them, block on them, and set a
 //!   timeout, as with an ask.
 //! - Write its warnings with [`System::report`](crate::System::report).

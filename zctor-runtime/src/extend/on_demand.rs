@@ -17,7 +17,7 @@ use crate::exit::ExitReason;
 use crate::extend::activation;
 use crate::extend::handler::{Custom, Handler};
 use crate::failure::Failure;
-use crate::id::ActorLabel;
+use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::state::MessageLoop;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
@@ -25,30 +25,35 @@ use crate::system::System;
 
 /// The policy of one [`OnDemand`] actor: how it gets its state, and when it stops.
 ///
-/// The runtime calls [`activate`](Activator::activate) and then
-/// [`deactivated`](Activator::deactivated) for each activation, and never overlaps two activations.
-/// A panic in `activate` or `idle` crashes the activation. Other panics are ignored.
+/// The runtime never overlaps two activations. It calls [`deactivated`](Activator::deactivated) for
+/// each one, even for one that is killed or stopped before the future of
+/// [`activate`](Activator::activate) is polled. A panic in `activate` or `idle` crashes the
+/// activation. Other panics are ignored.
 pub trait Activator: Sized + Send + Sync + 'static {
     /// The enum of the actor's messages.
     type Protocol: Protocol;
 
     /// Makes the state of an activation, and passes it to [`OnDemand::run`]. The future runs in the
     /// actor's task while messages queue up. It is dropped if the actor is killed, or is stopped
-    /// while no message waits.
+    /// while no message waits. A kill leads to another attempt, so give the future a timeout.
     ///
     /// # Errors
     /// An error crashes the activation. The queued messages are dropped, and their callers get
     /// [`AskError::Stopped`](crate::AskError::Stopped) with the error as its source.
     fn activate(actor: OnDemand<Self>) -> impl Future<Output = Result<Activation, Failure>> + Send;
 
-    /// Returns the text that identifies the actor in errors and traces: `"lobby"` gives the label
-    /// `Room["lobby"]`. It must be short, and have no control characters.
+    /// Returns the text that identifies the actor in errors and traces. The label has it in
+    /// brackets, as in `Room[7]`. It must be short and have no control characters, and making it
+    /// must take no lock.
     fn key(&self) -> Option<String> {
         None
     }
 
-    /// Decides whether a message may begin an activation. It runs on the sender's thread under a
-    /// lock of the actor, so it must neither block nor send messages.
+    /// Decides whether a message may wake an inactive actor. It is not asked for messages that
+    /// arrive while an activation is ending, and a shutdown may refuse a message that it admits.
+    ///
+    /// It runs on the sender's thread under a lock of the actor. So it must not block, call this
+    /// actor, or take a lock under which you call [`Unused::end`].
     ///
     /// # Errors
     /// The reason for the sender, which gets
@@ -70,7 +75,8 @@ pub trait Activator: Sized + Send + Sync + 'static {
     }
 
     /// Called when the last handle of an inactive actor was dropped. If a table makes handles with
-    /// [`OnDemand::handle`], call [`Unused::end`] and remove the entry under the table's lock.
+    /// [`OnDemand::handle`], call [`Unused::end`] and remove the entry under the table's lock. This
+    /// runs in the drop of the handle, so never drop a handle under that lock.
     fn release(&self, unused: &mut Unused<'_>) {
         unused.end();
     }
@@ -85,8 +91,16 @@ pub trait Activator: Sized + Send + Sync + 'static {
 /// An inactive actor has no state and is not in the system's list of actors. This value does not
 /// count as a handle.
 ///
-/// For such an actor, [`Handle::stop`], [`Handle::kill`] and [`Handle::stopped`] refer to the
-/// current activation, and [`Handle::started`] begins one.
+/// The handles of such an actor differ from others:
+///
+/// - [`stop`](Handle::stop), [`kill`](Handle::kill) and [`stopped`](Handle::stopped) refer to the
+///   current activation, and [`started`](Handle::started) begins one.
+/// - Dropping the last handle does not stop an activation. Stop it in [`Activator::idle`].
+/// - A killed activation that blocks its thread is waited for, however long that takes, because the
+///   next one must not run beside it. Only a shutdown gives it up.
+///
+/// If an activation crashes before it has handled a message, the queued messages are dropped, as
+/// after an error of [`Activator::activate`].
 ///
 /// # Examples
 ///
@@ -174,6 +188,12 @@ impl<A: Activator> OnDemand<A> {
     #[inline]
     pub fn handle(&self) -> Handle<A::Protocol> {
         Handle::new(&self.cell)
+    }
+
+    /// Returns the actor's ID.
+    #[must_use]
+    pub fn id(&self) -> ActorId {
+        self.cell.id
     }
 
     /// Returns the actor's label, as errors show it.

@@ -250,6 +250,12 @@ impl<P: Protocol> Handle<P> {
     /// it handles its queued messages.
     #[must_use]
     pub fn is_alive(&self) -> bool {
+        #[cfg(feature = "extend")]
+        if let Some(demand) = self.cell.demand() {
+            // A shutdown does not know of an inactive actor.
+            return demand.is_active()
+                || !self.cell.system.is_shutting_down() && !self.cell.has_ended();
+        }
         !self.cell.has_ended()
     }
 

@@ -1,8 +1,8 @@
 //! Counts the deferred replies of an on-demand actor whose callers still wait. Such an actor is not
 //! idle, because its stop would drop the replies.
 //!
-//! The count belongs to the caller's side of the ask. So it falls when the reply has arrived, and
-//! also when the caller gives up while the actor keeps the `Reply` for ever.
+//! The count falls when the `Reply` is used or dropped, and also when the caller gives up while the
+//! actor keeps the `Reply` for ever.
 
 use std::cell::RefCell;
 use std::sync::atomic::Ordering::AcqRel;
@@ -23,15 +23,13 @@ pub(crate) fn count_for<T>(actor: Weak<dyn AnyActor>, poll: impl FnOnce() -> T) 
     poll()
 }
 
-/// Called when a handler gets a deferred reply.
-pub(super) fn count(handed_over: &HandedOver) {
+/// Called when a handler gets a deferred reply. Returns a value that the `Reply` has to keep.
+pub(super) fn count(handed_over: &HandedOver) -> Option<impl Send + Sync + use<>> {
     let actor = POLLED.try_with(|actor| actor.borrow().as_ref()?.upgrade());
-    if let Ok(Some(actor)) = actor
-        && let Some(demand) = actor.demand()
-    {
-        demand.open_replies.fetch_add(1, AcqRel);
-        handed_over.keep(Box::new(Counted(Arc::downgrade(&actor))));
-    }
+    let actor = actor.ok()??;
+    actor.demand()?.open_replies.fetch_add(1, AcqRel);
+    let release = handed_over.keep(Box::new(Counted(Arc::downgrade(&actor))));
+    Some(scopeguard::guard((), release))
 }
 
 struct Counted(Weak<dyn AnyActor>);

@@ -235,8 +235,6 @@ impl<T: Send + 'static, E: Send + 'static> TypedPort for DeferredPort<T, E> {
     fn into_port(self) -> Port<T, E> {
         if let Some(handed_over) = &self.1 {
             handed_over.set();
-            #[cfg(feature = "extend")]
-            crate::messaging::open_replies::count(handed_over);
         }
         self.0
     }
@@ -348,6 +346,10 @@ impl<T: Send + 'static, E: Send + 'static> DeferredPort<T, E> {
 
     /// Returns the reply for the handler.
     pub fn defer(self) -> Reply<T, E> {
+        #[cfg(feature = "extend")]
+        if let Some(counted) = self.1.as_ref().and_then(super::open_replies::count) {
+            return Reply(Box::new((self.into_port(), counted)));
+        }
         Reply(Box::new(self.into_port()))
     }
 }
@@ -405,6 +407,18 @@ impl<T: Send, E: Send> BoxedPort<T, E> for Port<T, E> {
 
     fn unbox(self: Box<Self>) -> Port<T, E> {
         *self
+    }
+}
+
+/// A port with a value that is dropped with it: see `open_replies.rs`.
+#[cfg(feature = "extend")]
+impl<T: Send, E: Send, C: Send + Sync> BoxedPort<T, E> for (Port<T, E>, C) {
+    fn get(&self) -> &Port<T, E> {
+        &self.0
+    }
+
+    fn unbox(self: Box<Self>) -> Port<T, E> {
+        self.0
     }
 }
 

@@ -274,7 +274,9 @@ impl<T, E> Answer<T, E> {
         }
         let cycle = self.note.verdict();
         // A reply that comes too late does not count, however late this is polled.
-        if let Poll::Ready(late) = self.poll_deadline(actor, cx) {
+        if !(reply.is_ready() && self.was_cut_short(actor))
+            && let Poll::Ready(late) = self.poll_deadline(actor, cx)
+        {
             catch_panic::dispose(reply);
             return Poll::Ready(Err(late));
         }
@@ -327,6 +329,14 @@ impl<T, E> Answer<T, E> {
         Poll::Ready(Err(error.counted(actor)))
     }
 
+    /// Returns true if the deadline counts as passed only because the system has shut down.
+    fn was_cut_short(&self, actor: &dyn AnyActor) -> bool {
+        self.deadline.as_ref().is_some_and(|deadline| {
+            let executor = actor.executor();
+            executor.is_terminated() && deadline.at().is_none_or(|at| executor.now() < at)
+        })
+    }
+
     /// Ready when the reason of the crash is known, or stays unknown.
     #[cold]
     fn poll_crashed(
@@ -365,6 +375,7 @@ impl<T, E> Answer<T, E> {
         self.reply.close();
         self.rare.clear();
         self.note.clear();
+        self.handed_over.clear();
         let error = if actor.executor().is_terminated() {
             // The clock has stopped, and all actors with it.
             AskError::refused(Refused::Closed, actor, self.message)

@@ -142,7 +142,7 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
         end = real.now().checked_add(system.grace.saturating_mul(2));
         let late = users_actors(&system);
         system.shutdown.add_killed(&late);
-        late.iter().for_each(|actor| actor.kill());
+        late.iter().for_each(|actor| actor.kill_late());
         // Tokio does not replace a blocked worker.
         system.executor.leave_runtime();
         in_time = actors_end_before(&system, vec![Deadline::new(Arc::clone(&real), end)]).await;

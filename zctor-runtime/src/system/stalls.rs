@@ -15,7 +15,7 @@ impl StallHandler for SystemInner {
     fn is_killed(&self, actor: ActorId) -> bool {
         let actor = self.registry.find(actor);
         // The next activation of an on-demand actor must not run beside the blocked one.
-        let may_give_up = |actor: &dyn AnyActor| !actor.is_on_demand() || self.is_shutting_down();
+        let may_give_up = |actor: &dyn AnyActor| !actor.is_on_demand() || actor.is_final();
         actor.is_some_and(|actor| actor.is_killed() && may_give_up(&*actor))
     }
 

@@ -63,7 +63,7 @@ impl<P: Protocol> Inlet<P> {
     pub fn credit(&self) -> impl Future<Output = usize> + Send + use<P> {
         let cell = Arc::clone(&self.0);
         async move {
-            if cell.proxy().is_none() && cell.mailbox.is_closed() {
+            if cell.proxy().is_none() && cell.refuses_mail() {
                 return 0;
             }
             let drops = matches!(cell.overflow, Overflow::DropNewest | Overflow::DropOldest);
@@ -79,7 +79,7 @@ impl<P: Protocol> Inlet<P> {
             let mut look = || {
                 free = room.capacity.saturating_sub(cell.mailbox.state.ordinary());
                 match free {
-                    _ if cell.mailbox.is_closed() => Err(Refused::Closed),
+                    _ if cell.refuses_mail() => Err(Refused::Closed),
                     0 => Err(Refused::Full),
                     _ => Ok(()),
                 }
@@ -94,7 +94,7 @@ impl<P: Protocol> Inlet<P> {
         let mailbox = &self.0.mailbox;
         match &mailbox.room {
             _ if self.0.proxy().is_some() => OPEN,
-            _ if mailbox.is_closed() => CLOSED,
+            _ if self.0.refuses_mail() => CLOSED,
             Some(room) if mailbox.state.is_stalled(room.capacity) => STALLED,
             _ => OPEN,
         }
