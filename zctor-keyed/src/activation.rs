@@ -1,0 +1,377 @@
+//! The life of one key: it is admitted, waits for its backoff and for a seat, gets a state, and
+//! stops when it is idle.
+
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::task::{Poll, Waker};
+use std::time::{Duration, Instant};
+
+use zctor::extend::guard::{catch, dispose, lock, plain};
+use zctor::extend::{Activation, Activator, Idle, OnDemand, Unused};
+use zctor::{ExitReason, Failure, Place, System};
+use zctor_health::Registration;
+
+use crate::backoff::{self, Backoff};
+use crate::busiest::{Busiest, Tally};
+use crate::directory::Directory;
+use crate::key::{self, KeyedActor};
+use crate::residents::{Resident, Residents, Sweep, Usage};
+
+/// At least this many keys may wait for a seat, however low `max_active` is.
+const MIN_LINE: usize = 10_000;
+
+/// The most keys whose backoff is remembered although they have no message and no handle.
+const MAX_REMEMBERED: usize = 10_000;
+
+pub(crate) type Actor<P> = OnDemand<Slot<P>>;
+
+type Make<P> = dyn Fn(&Actor<P>) -> Activation + Send + Sync;
+type Making = Pin<Box<dyn Future<Output = Result<Activation, Failure>> + Send>>;
+
+/// The user's factory, without the type of the state.
+pub(crate) enum Factory<P: KeyedActor> {
+    Now(Box<Make<P>>),
+    Later(Box<dyn Fn(Actor<P>) -> Making + Send + Sync>),
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Settings {
+    pub(crate) idle: Option<Duration>,
+    pub(crate) max_active: Option<usize>,
+    pub(crate) start_timeout: Duration,
+}
+
+/// The state that all keys of a [`Keyed`](crate::Keyed) share. The directory and its actors refer to
+/// each other, until the last actor is released.
+pub(crate) struct Kind<P: KeyedActor> {
+    pub(crate) system: System,
+    pub(crate) settings: Settings,
+    pub(crate) directory: Directory<Actor<P>>,
+    pub(crate) residents: Residents<Actor<P>>,
+    pub(crate) busiest: Busiest,
+    pub(crate) counts: Counts,
+    pub(crate) health: OnceLock<Registration>,
+    factory: Factory<P>,
+    epoch: Instant,
+}
+
+#[derive(Default)]
+pub(crate) struct Counts {
+    /// The keys that are active, including those that wait for a seat.
+    pub(crate) admitted: AtomicUsize,
+    pub(crate) starts: AtomicU64,
+    pub(crate) idle_stops: AtomicU64,
+    pub(crate) evictions: AtomicU64,
+    pub(crate) crashes: AtomicU64,
+    pub(crate) failed_starts: AtomicU64,
+    pub(crate) refusals: AtomicU64,
+    /// The time of the last refusal, in nanoseconds.
+    pub(crate) refused_at: AtomicU64,
+    /// The time and the error of the last start that has failed.
+    pub(crate) last_failure: Mutex<Option<(u64, String)>>,
+    remembered: AtomicUsize,
+}
+
+impl<P: KeyedActor> Kind<P> {
+    pub(crate) fn new(system: &System, settings: Settings, factory: Factory<P>) -> Kind<P> {
+        Kind {
+            system: system.unowned(),
+            settings,
+            directory: Directory::new(),
+            residents: Residents::new(settings.max_active),
+            busiest: Busiest::default(),
+            counts: Counts::default(),
+            health: OnceLock::new(),
+            factory,
+            epoch: system.now(),
+        }
+    }
+
+    /// Returns the nanoseconds since this was made.
+    #[inline]
+    pub(crate) fn now(&self) -> u64 {
+        let elapsed = self.system.now().saturating_duration_since(self.epoch);
+        u64::try_from(elapsed.as_nanos()).unwrap_or(u64::MAX)
+    }
+
+    /// Returns true if actors stop by themselves, so that their last use matters.
+    #[inline]
+    fn has_limits(&self) -> bool {
+        self.settings.idle.is_some() || self.settings.max_active.is_some()
+    }
+
+    /// Returns the latest time of use at which an actor has expired by now.
+    fn expiry_limit(&self) -> Option<u64> {
+        let idle = u64::try_from(self.settings.idle?.as_nanos()).ok()?;
+        self.now().checked_sub(idle)
+    }
+
+    /// Asks the actors to stop whose idle time is over, for as long as any is listed.
+    async fn sweep(self: Arc<Self>, idle: Duration) {
+        while !self.system.is_shutting_down() {
+            let (sweep, wakers) = self.residents.expire(self.expiry_limit());
+            wake(wakers);
+            match sweep {
+                Sweep::Done => return,
+                Sweep::Again => yield_now().await,
+                Sweep::Oldest(used_at) => {
+                    let unused = Duration::from_nanos(self.now().saturating_sub(used_at));
+                    self.system.sleep(idle.saturating_sub(unused)).await;
+                }
+            }
+        }
+    }
+}
+
+/// The activator of one key.
+pub(crate) struct Slot<P: KeyedActor> {
+    pub(crate) key: P::Key,
+    pub(crate) kind: Arc<Kind<P>>,
+    hash: u64,
+    usage: Usage,
+    backoff: Backoff,
+    tally: Tally,
+    /// It counts in [`Counts::admitted`].
+    is_admitted: AtomicBool,
+    /// The actor has been busy ever since its last message, so its idle time has not begun.
+    is_engaged: AtomicBool,
+}
+
+impl<P: KeyedActor> Slot<P> {
+    pub(crate) fn new(kind: Arc<Kind<P>>, key: P::Key, hash: u64) -> Slot<P> {
+        Slot {
+            key,
+            kind,
+            hash,
+            usage: Usage::default(),
+            backoff: Backoff::default(),
+            tally: Tally::default(),
+            is_admitted: AtomicBool::new(false),
+            is_engaged: AtomicBool::new(false),
+        }
+    }
+
+    fn take_seat(actor: &Actor<P>, waker: &Waker) -> bool {
+        let kind = &actor.activator().kind;
+        if kind.settings.max_active.is_none() {
+            return true;
+        }
+        let (has_seat, wakers) = kind.residents.take_seat(actor, waker, kind.now());
+        wake(wakers);
+        has_seat
+    }
+
+    /// Waits for a seat and for the factory, within the start timeout.
+    async fn start_slowly(actor: &Actor<P>) -> Result<Activation, Failure> {
+        let kind = &actor.activator().kind;
+        let mut has_seat = false;
+        let start = async {
+            poll_fn(|cx| {
+                has_seat = Slot::take_seat(actor, cx.waker());
+                if has_seat {
+                    Poll::Ready(())
+                } else {
+                    Poll::Pending
+                }
+            })
+            .await;
+            match &kind.factory {
+                Factory::Now(make) => Ok(make(actor)),
+                Factory::Later(make) => make(actor.clone()).await,
+            }
+        };
+        let limit = kind.settings.start_timeout;
+        let started = kind.system.timeout(limit, start).await;
+        started.unwrap_or_else(|_| {
+            Err(Failure::msg(match kind.settings.max_active {
+                Some(max) if !has_seat => format!(
+                    "it has waited for {limit:?}, and all of the {max} keys that `max_active` \
+                     allows were busy"
+                ),
+                _ => format!("it has not started within the `start_timeout` of {limit:?}"),
+            }))
+        })
+    }
+
+    /// Lists an idle actor, or stops it if its time ran out while it was busy.
+    #[cold]
+    fn list(actor: &Actor<P>, idle: Idle<'_>) {
+        let Slot { kind, usage, .. } = actor.activator();
+        if Some(usage.used_at()) <= kind.expiry_limit() {
+            if idle.stop() {
+                kind.counts.idle_stops.fetch_add(1, Relaxed);
+            }
+            return;
+        }
+        let (needs_sweeper, wakers) = kind.residents.list(actor);
+        wake(wakers);
+        if let (true, Some(idle)) = (needs_sweeper, kind.settings.idle) {
+            kind.system.spawn(Arc::clone(kind).sweep(idle));
+        }
+    }
+
+    #[cold]
+    fn answer(actor: &Actor<P>, idle: Idle<'_>) {
+        let Slot { kind, usage, .. } = actor.activator();
+        let is_evicted = kind.residents.is_wanted(actor);
+        // The actor may have handled a message since the sweeper read its last use.
+        let is_due = is_evicted || Some(usage.used_at()) <= kind.expiry_limit();
+        if !(is_due && idle.stop()) {
+            wake(kind.residents.stay(actor));
+        } else if is_evicted {
+            kind.counts.evictions.fetch_add(1, Relaxed);
+        } else {
+            kind.counts.idle_stops.fetch_add(1, Relaxed);
+        }
+    }
+
+    /// Keeps a crashed key in the directory for a while, so that new handles find its backoff.
+    fn remember(actor: &Actor<P>) {
+        let kind = Arc::clone(&actor.activator().kind);
+        if kind.counts.remembered.load(Relaxed) >= MAX_REMEMBERED {
+            return;
+        }
+        kind.counts.remembered.fetch_add(1, Relaxed);
+        let (handle, system) = (actor.handle(), kind.system.clone());
+        system.spawn(async move {
+            kind.system.sleep(backoff::MEMORY).await;
+            kind.counts.remembered.fetch_sub(1, Relaxed);
+            drop(handle);
+        });
+    }
+}
+
+impl<P: KeyedActor> Activator for Slot<P> {
+    type Protocol = P;
+
+    fn key(&self) -> Option<String> {
+        Some(key::text(&self.key))
+    }
+
+    fn admit(&self) -> Result<(), String> {
+        let Kind { counts, .. } = &*self.kind;
+        if let Some(max) = self.kind.settings.max_active
+            && let line = max.max(MIN_LINE)
+            && counts.admitted.load(Relaxed) >= max.saturating_add(line)
+        {
+            counts.refusals.fetch_add(1, Relaxed);
+            counts.refused_at.store(self.kind.now(), Relaxed);
+            return Err(format!(
+                "{max} keys are active, which is `max_active`, and {line} more wait to start; \
+                 try again later"
+            ));
+        }
+        if !self.is_admitted.swap(true, Relaxed) {
+            counts.admitted.fetch_add(1, Relaxed);
+        }
+        Ok(())
+    }
+
+    async fn activate(actor: Actor<P>) -> Result<Activation, Failure> {
+        let slot = actor.activator();
+        let kind = &slot.kind;
+        // Messages that an earlier activation has left were admitted with it.
+        if !slot.is_admitted.swap(true, Relaxed) {
+            kind.counts.admitted.fetch_add(1, Relaxed);
+        }
+        if let Some(delay) = slot.backoff.left(|| kind.now()) {
+            kind.system.sleep(delay).await;
+        }
+        let has_seat = poll_fn(|cx| Poll::Ready(Slot::take_seat(&actor, cx.waker()))).await;
+        let activation = match &kind.factory {
+            Factory::Now(make) if has_seat => make(&actor),
+            _ => Box::pin(Slot::start_slowly(&actor)).await?,
+        };
+        kind.counts.starts.fetch_add(1, Relaxed);
+        // So the first idle call records a use, also if no message has started the actor.
+        slot.is_engaged.store(true, Relaxed);
+        Ok(activation)
+    }
+
+    #[inline]
+    fn idle(actor: &Actor<P>, idle: Idle<'_>) {
+        if idle.is_asked() {
+            return Slot::answer(actor, idle);
+        }
+        let slot = actor.activator();
+        let (kind, messages, is_busy) = (&*slot.kind, idle.messages(), idle.is_busy());
+        if messages > 0 {
+            let text = || catch(|| key::text(&slot.key)).unwrap_or_default();
+            kind.busiest.count(&slot.tally, messages, slot.hash, text);
+            if !is_busy {
+                slot.backoff.reset();
+            }
+        }
+        if !kind.has_limits() {
+            return;
+        }
+        // Work that only a timer has begun is no use, or a periodic save would keep a key for ever.
+        if messages > 0 || slot.is_engaged.load(Relaxed) {
+            kind.residents.touch(&slot.usage, kind.now());
+            slot.is_engaged.store(is_busy, Relaxed);
+        }
+        if !is_busy && !slot.usage.is_listed() {
+            Slot::list(actor, idle);
+        }
+    }
+
+    fn deactivated(actor: &Actor<P>, reason: &ExitReason) {
+        let slot = actor.activator();
+        let Kind { counts, .. } = &*slot.kind;
+        if slot.is_admitted.swap(false, Relaxed) {
+            counts.admitted.fetch_sub(1, Relaxed);
+        }
+        if slot.kind.has_limits() {
+            wake(slot.kind.residents.leave(actor));
+        }
+        let ExitReason::Crashed(crash) = reason else {
+            return;
+        };
+        let now = slot.kind.now();
+        slot.backoff.crashed(now, slot.kind.system.random());
+        Slot::remember(actor);
+        if matches!(crash.place(), Place::State | Place::Start | Place::Restart) {
+            counts.failed_starts.fetch_add(1, Relaxed);
+            let error = plain(&format_args!("{} crashed {crash}", crash.actor()));
+            *lock(&counts.last_failure) = Some((now, error));
+        } else {
+            counts.crashes.fetch_add(1, Relaxed);
+        }
+    }
+
+    fn release(&self, unused: &mut Unused<'_>) {
+        let is_this = |actor: &Actor<P>| std::ptr::eq(actor.activator(), self);
+        let directory = &self.kind.directory;
+        // Handles are made under the same lock, so no new one is made for an actor that has ended.
+        dispose(directory.remove(self.hash, is_this, || unused.end()));
+    }
+}
+
+impl<P: KeyedActor> Resident for Actor<P> {
+    fn usage(&self) -> &Usage {
+        &self.activator().usage
+    }
+
+    fn ask_to_stop(&self) -> Option<Waker> {
+        OnDemand::ask_to_stop(self)
+    }
+}
+
+fn wake(wakers: Vec<Waker>) {
+    wakers.into_iter().for_each(Waker::wake);
+}
+
+async fn yield_now() {
+    let mut has_yielded = false;
+    poll_fn(|cx| {
+        if std::mem::replace(&mut has_yielded, true) {
+            return Poll::Ready(());
+        }
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
+}

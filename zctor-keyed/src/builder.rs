@@ -1,0 +1,225 @@
+//! The ways to make a [`Keyed`].
+
+use std::fmt;
+use std::marker::PhantomData;
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::extend::Handler;
+use zctor::{Failure, HandledBy, Protocol, System};
+
+use crate::activation::{Actor, Factory, Kind, Settings};
+use crate::health;
+use crate::key::KeyedActor;
+use crate::keyed::Keyed;
+
+/// The functions of an enum with `#[actor(key = …)]` that make its [`Keyed`].
+pub trait SpawnKeyed: Protocol {
+    /// Returns the actors of this enum, one for each key. `factory` gets a key and returns its
+    /// state. It runs in the key's actor each time that the actor starts, and must not block.
+    ///
+    /// The [crate](crate) has an example.
+    #[must_use]
+    fn keyed<S>(
+        system: &System,
+        factory: impl Fn(<Self as KeyedActor>::Key) -> S + Send + Sync + 'static,
+    ) -> Keyed<Self>
+    where
+        Self: KeyedActor + HandledBy<S>,
+        S: Send + 'static,
+    {
+        Self::keyed_builder().build(system, factory)
+    }
+
+    /// Like [`keyed`](SpawnKeyed::keyed), but the factory is async and can fail. Use it to load a
+    /// state. Messages for the key queue up meanwhile, and other keys go on.
+    ///
+    /// If the factory fails, the waiting callers get `AskError::Stopped` with its error as the
+    /// `source()`. The next message tries again, after a backoff.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    /// use zctor_keyed::prelude::*;
+    ///
+    /// #[actor(key = u64)]
+    /// enum Customer {
+    ///     #[reply(String)]
+    ///     Name,
+    /// }
+    /// struct CustomerState(String);
+    /// #[handlers]
+    /// impl CustomerActor for CustomerState {
+    ///     fn name(&self) -> String { self.0.clone() }
+    /// }
+    ///
+    /// async fn load(id: u64) -> Result<CustomerState, String> {
+    ///     match id {
+    ///         7 => Ok(CustomerState("Ada".to_owned())),
+    ///         _ => Err(format!("no customer has the ID {id}")),
+    ///     }
+    /// }
+    ///
+    /// # fn main() -> zctor::Result<()> {
+    /// let system = System::new()?;
+    /// let customers = Customer::keyed_from(&system, load);
+    /// assert_eq!(customers.get(7).name().wait()?, "Ada");
+    /// let error = customers.get(8).name().wait().unwrap_err();
+    /// assert!(error.to_string().contains("no customer has the ID 8"));
+    /// # system.shutdown().wait() }
+    /// ```
+    #[must_use]
+    fn keyed_from<S, E, F>(
+        system: &System,
+        factory: impl Fn(<Self as KeyedActor>::Key) -> F + Send + Sync + 'static,
+    ) -> Keyed<Self>
+    where
+        Self: KeyedActor + HandledBy<S>,
+        F: Future<Output = Result<S, E>> + Send + 'static,
+        S: Send + 'static,
+        E: Into<Failure>,
+    {
+        Self::keyed_builder().build_from(system, factory)
+    }
+
+    /// Returns a builder, for settings that are known only when the program runs.
+    fn keyed_builder() -> KeyedBuilder<Self>
+    where
+        Self: KeyedActor,
+    {
+        KeyedBuilder {
+            settings: Settings {
+                idle: Self::IDLE,
+                max_active: Self::MAX_ACTIVE.map(|max| max.max(1)),
+                start_timeout: Duration::from_secs(30),
+            },
+            protocol: PhantomData,
+        }
+    }
+}
+
+impl<P: Protocol> SpawnKeyed for P {}
+
+/// The settings of a [`Keyed`]. They override the options of `#[actor(…)]`.
+///
+/// # Examples
+///
+/// ```
+/// use std::time::Duration;
+/// use zctor::prelude::*;
+/// use zctor_keyed::prelude::*;
+///
+/// #[actor(key = u64)]
+/// enum Session { Touch }
+/// struct SessionState;
+/// #[handlers]
+/// impl SessionActor for SessionState { fn touch(&mut self) {} }
+///
+/// # fn main() -> zctor::Result<()> {
+/// let system = System::new()?;
+/// let sessions = Session::keyed_builder()
+///     .idle(Duration::from_secs(20 * 60))
+///     .max_active(100_000)
+///     .build(&system, |_id| SessionState);
+/// sessions.get(7).touch()?;
+/// # system.shutdown().wait() }
+/// ```
+#[must_use = "it does nothing until it is built"]
+pub struct KeyedBuilder<P> {
+    settings: Settings,
+    protocol: PhantomData<fn() -> P>,
+}
+
+impl<P: KeyedActor> KeyedBuilder<P> {
+    /// Stops an actor that has had no message for this long. By default, actors do not stop.
+    ///
+    /// An actor is not idle while it has a pipe, a stream, or a deferred reply whose caller still
+    /// waits. Its own timers do not keep it active.
+    #[doc(alias = "passivation")]
+    #[doc(alias = "ttl")]
+    pub fn idle(mut self, limit: Duration) -> Self {
+        self.settings.idle = Some(limit);
+        self
+    }
+
+    /// Limits the number of keys that have a state. By default there is no limit, and 0 counts as 1.
+    ///
+    /// To start another key, the least recently used idle actor stops. If all are busy, the new key
+    /// waits with its messages, for at most the [`start_timeout`](KeyedBuilder::start_timeout). As
+    /// many keys as `limit` may wait, or 10,000 if that is more. Beyond that, a message to an
+    /// inactive key is refused: an ask fails with `AskError::Unavailable`, and a tell is given back.
+    #[doc(alias = "capacity")]
+    #[doc(alias = "lru")]
+    pub fn max_active(mut self, limit: usize) -> Self {
+        self.settings.max_active = Some(limit.max(1));
+        self
+    }
+
+    /// Limits how long a key waits because of `max_active` and for an async factory, together. The
+    /// default is 30 s. When the timeout expires, the start fails as if the factory had failed.
+    pub fn start_timeout(mut self, limit: Duration) -> Self {
+        self.settings.start_timeout = limit;
+        self
+    }
+
+    /// Like [`SpawnKeyed::keyed`], with these settings.
+    #[must_use]
+    pub fn build<S>(
+        self,
+        system: &System,
+        factory: impl Fn(P::Key) -> S + Send + Sync + 'static,
+    ) -> Keyed<P>
+    where
+        P: HandledBy<S>,
+        S: Send + 'static,
+    {
+        let make = move |actor: &Actor<P>| actor.run(factory(actor.activator().key.clone()));
+        self.finish(system, Factory::Now(Box::new(make)))
+    }
+
+    /// Like [`SpawnKeyed::keyed_from`], with these settings.
+    #[must_use]
+    pub fn build_from<S, E, F>(
+        self,
+        system: &System,
+        factory: impl Fn(P::Key) -> F + Send + Sync + 'static,
+    ) -> Keyed<P>
+    where
+        P: HandledBy<S>,
+        F: Future<Output = Result<S, E>> + Send + 'static,
+        S: Send + 'static,
+        E: Into<Failure>,
+    {
+        let make = move |actor: Actor<P>| {
+            let state = factory(actor.activator().key.clone());
+            Box::pin(async move { Ok(actor.run(state.await.map_err(Into::into)?)) }) as _
+        };
+        self.finish(system, Factory::Later(Box::new(make)))
+    }
+
+    /// Like [`build`](KeyedBuilder::build), but the factory returns a [`Handler`]. This is for
+    /// libraries that add a kind of actor on top of keyed ones.
+    #[must_use]
+    pub fn build_handlers<H: Handler<P>>(
+        self,
+        system: &System,
+        factory: impl Fn(P::Key) -> H + Send + Sync + 'static,
+    ) -> Keyed<P> {
+        let make =
+            move |actor: &Actor<P>| actor.run_handler(factory(actor.activator().key.clone()));
+        self.finish(system, Factory::Now(Box::new(make)))
+    }
+
+    fn finish(self, system: &System, factory: Factory<P>) -> Keyed<P> {
+        let kind = Arc::new(Kind::new(system, self.settings, factory));
+        kind.health.get_or_init(|| health::register(&kind));
+        Keyed { kind }
+    }
+}
+
+impl<P> fmt::Debug for KeyedBuilder<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("KeyedBuilder").field(&self.settings).finish()
+    }
+}

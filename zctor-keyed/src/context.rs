@@ -1,0 +1,58 @@
+//! The methods that the context of a keyed actor gains.
+
+use std::sync::Arc;
+
+use zctor::extend::data;
+use zctor::{Context, Protocol};
+
+use crate::activation::Slot;
+use crate::key::KeyedActor;
+use crate::keyed::Keyed;
+
+/// The methods of a [`Context`] in the handlers and hooks of a keyed actor.
+///
+/// # Panics
+///
+/// The methods panic if the actor has no key because it was not started by a [`Keyed`], but by
+/// `spawn`, for example.
+pub trait KeyedContext<P: Protocol> {
+    /// Returns the key of this actor.
+    fn key(&self) -> &<P as KeyedActor>::Key
+    where
+        P: KeyedActor;
+
+    /// Returns the [`Keyed`] that this actor belongs to, so that it can message other keys.
+    fn keyed(&self) -> Keyed<P>
+    where
+        P: KeyedActor;
+}
+
+impl<P: Protocol> KeyedContext<P> for Context<P> {
+    #[track_caller]
+    fn key(&self) -> &<P as KeyedActor>::Key
+    where
+        P: KeyedActor,
+    {
+        &slot(self).key
+    }
+
+    #[track_caller]
+    fn keyed(&self) -> Keyed<P>
+    where
+        P: KeyedActor,
+    {
+        let kind = Arc::clone(&slot(self).kind);
+        Keyed { kind }
+    }
+}
+
+#[track_caller]
+fn slot<P: KeyedActor>(ctx: &Context<P>) -> &Slot<P> {
+    let Some(slot) = data(ctx) else {
+        let name = P::NAME;
+        panic!(
+            "this `{name}` has no key: start it with `{name}::keyed(…).get(key)`, not by itself"
+        );
+    };
+    slot
+}

@@ -1,0 +1,108 @@
+//! [`Keyed`]: the actors of one enum, by key.
+
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+
+use zctor::Handle;
+use zctor::extend::OnDemand;
+
+use crate::activation::{Actor, Kind, Slot};
+use crate::key::{AsKey, KeyedActor};
+
+/// The actors of the enum `P`, one for each key. [`keyed`](crate::SpawnKeyed::keyed) returns it.
+///
+/// Cloning is cheap, so put a clone into the state of your web server. Each call of `keyed` makes
+/// separate actors, also for the same enum.
+///
+/// # Guarantees
+///
+/// - **Each key has at most one state at a time.** The first message starts it, however many
+///   threads send at that moment. The factory of the next state runs after `on_stop` of the last
+///   one has returned.
+/// - **A handle never goes stale.** You can keep it, or pass it to other actors. `stop` and `kill`
+///   end only the current state.
+/// - **An idle stop loses no message.** Messages that arrive meanwhile go to the next state, in
+///   order. The old state and its timers are gone.
+/// - **A failure stays with its key.** After a crash, the queued messages go to a new state, with a
+///   backoff from 10 ms to 2 s. If the factory or `on_start` fails, the waiting callers get its
+///   error, and the queued tells are dropped and counted.
+///
+/// Active actors live until they are idle, are stopped, or their system shuts down, even if you
+/// drop this value.
+#[doc(alias = "registry")]
+#[doc(alias = "sharding")]
+#[doc(alias = "virtual actor")]
+#[doc(alias = "grain")]
+pub struct Keyed<P: KeyedActor> {
+    pub(crate) kind: Arc<Kind<P>>,
+}
+
+impl<P: KeyedActor> Keyed<P> {
+    /// Returns the handle of a key's actor. This starts nothing: the first message does.
+    ///
+    /// Pass the key or a reference to it. For a string key, a `&str` works too.
+    #[must_use = "the actor starts with its first message"]
+    #[inline]
+    pub fn get(&self, key: impl AsKey<P::Key>) -> P::Handle {
+        let directory = &self.kind.directory;
+        let hash = directory.hash(&key);
+        let is = |actor: &Actor<P>| key.is(&actor.activator().key);
+        let found = directory.find(hash, is, OnDemand::handle);
+        found
+            .unwrap_or_else(|| self.add(hash, key.into_key()))
+            .into()
+    }
+
+    fn add(&self, hash: u64, key: P::Key) -> Handle<P> {
+        let slot = Slot::new(Arc::clone(&self.kind), key, hash);
+        let (actor, handle) = OnDemand::new(&self.kind.system, slot);
+        let is_same = |old: &Actor<P>, new: &Actor<P>| old.activator().key == new.activator().key;
+        let directory = &self.kind.directory;
+        match directory.insert(hash, actor, is_same, OnDemand::handle) {
+            // Another thread was faster. Our actor has got no message, and is dropped.
+            Some((_, theirs)) => theirs,
+            None => handle,
+        }
+    }
+
+    /// Returns true if the key's actor is starting, running or stopping. This starts nothing.
+    #[must_use]
+    pub fn is_active(&self, key: impl AsKey<P::Key>) -> bool {
+        let directory = &self.kind.directory;
+        let is = |actor: &Actor<P>| key.is(&actor.activator().key);
+        let actor = directory.find(directory.hash(&key), is, OnDemand::clone);
+        actor.is_some_and(|actor| actor.is_active())
+    }
+
+    /// Returns the number of active keys, including those that wait because of `max_active`.
+    #[must_use]
+    pub fn active_count(&self) -> usize {
+        self.kind.counts.admitted.load(Relaxed)
+    }
+
+    /// Returns the active keys, in the order in which their actors were made. Keys that start or
+    /// stop during the call may be included or not.
+    #[must_use]
+    pub fn active_keys(&self) -> Vec<P::Key> {
+        let actors = self.kind.directory.entries().filter(OnDemand::is_active);
+        let mut actors: Vec<_> = actors.collect();
+        // The order of the directory differs from run to run, which a simulation must not see.
+        actors.sort_by_cached_key(OnDemand::id);
+        let keys = actors.iter().map(|actor| actor.activator().key.clone());
+        keys.collect()
+    }
+}
+
+impl<P: KeyedActor> Clone for Keyed<P> {
+    fn clone(&self) -> Self {
+        let kind = Arc::clone(&self.kind);
+        Keyed { kind }
+    }
+}
+
+impl<P: KeyedActor> fmt::Debug for Keyed<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Keyed({}, {} active)", P::NAME, self.active_count())
+    }
+}

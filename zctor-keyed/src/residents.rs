@@ -1,0 +1,284 @@
+//! Decides which actors may start, and which ones stop: the seats of `max_active`, and the order of
+//! last use.
+//!
+//! A message takes no lock. Its actor only stores a [`Stamp`], so the actor's entry in the ordered
+//! list may be older than its last use. Such an entry moves when it comes to the front. A busy actor
+//! leaves the list when it comes to the front, and enters it again when it is next idle.
+//!
+//! An actor is only *asked* to stop, since a message may be on its way. It answers before it handles
+//! that message, so a start never waits for an actor that is in a long handler.
+//!
+//! The functions return wakers instead of waking them under the lock.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::sync::atomic::Ordering::{Relaxed, SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::task::Waker;
+
+use zctor::extend::guard::lock;
+
+/// The most entries that one search for expired actors looks at.
+const PIECE: usize = 256;
+
+/// An active actor.
+pub(crate) trait Resident: Clone {
+    fn usage(&self) -> &Usage;
+    fn ask_to_stop(&self) -> Option<Waker>;
+}
+
+/// The time of a use in nanoseconds, and its number, which orders uses while a clock stands still.
+type Stamp = (u64, u64);
+
+/// The part of an actor that this file needs.
+#[derive(Default)]
+pub(crate) struct Usage {
+    at: AtomicU64,
+    number: AtomicU64,
+    is_listed: AtomicBool,
+    /// Locked only under the lock of the table.
+    place: Mutex<Place>,
+}
+
+#[derive(Default)]
+struct Place {
+    /// The key of its entry in the list or in the line, with `serial`.
+    stamp: Stamp,
+    serial: u64,
+    seat: Seat,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Seat {
+    #[default]
+    None,
+    Awaited,
+    Taken,
+    /// The actor was asked to stop, so that a waiting one gets the seat.
+    Wanted,
+}
+
+impl Usage {
+    fn stamp(&self) -> Stamp {
+        (self.at.load(Relaxed), self.number.load(Relaxed))
+    }
+
+    /// Returns the time of the last use.
+    pub(crate) fn used_at(&self) -> u64 {
+        self.at.load(Relaxed)
+    }
+
+    /// `SeqCst`, so that an actor that refuses to stop because it is awake sees that it has left the
+    /// list.
+    #[inline]
+    pub(crate) fn is_listed(&self) -> bool {
+        self.is_listed.load(SeqCst)
+    }
+}
+
+pub(crate) struct Residents<R> {
+    max_active: Option<usize>,
+    uses: AtomicU64,
+    table: Mutex<Table<R>>,
+}
+
+struct Table<R> {
+    /// The actors that may be idle, the least recently used one first.
+    list: BTreeMap<(Stamp, u64), R>,
+    /// The actors that wait for a seat, in the order of arrival, with the times of arrival.
+    line: BTreeMap<u64, (R, Waker, u64)>,
+    serial: u64,
+    taken: usize,
+    wanted: usize,
+    has_sweeper: bool,
+}
+
+/// The result of [`Residents::expire`].
+pub(crate) enum Sweep {
+    /// More actors may have expired.
+    Again,
+    /// The oldest actor was last used at this time.
+    Oldest(u64),
+    /// No actor is listed, so the sweeper exits.
+    Done,
+}
+
+impl<R: Resident> Residents<R> {
+    pub(crate) fn new(max_active: Option<usize>) -> Residents<R> {
+        Residents {
+            max_active,
+            uses: AtomicU64::new(0),
+            table: Mutex::new(Table {
+                list: BTreeMap::new(),
+                line: BTreeMap::new(),
+                serial: 0,
+                taken: 0,
+                wanted: 0,
+                has_sweeper: false,
+            }),
+        }
+    }
+
+    /// Records a use of an actor.
+    #[inline]
+    pub(crate) fn touch(&self, usage: &Usage, now: u64) {
+        usage.at.store(now, Relaxed);
+        if self.max_active.is_some() {
+            usage.number.store(self.uses.fetch_add(1, Relaxed), Relaxed);
+        }
+    }
+
+    /// Returns true if the actor has a seat. Otherwise it waits in the line, and `waker` is woken
+    /// when it has one.
+    pub(crate) fn take_seat(&self, actor: &R, waker: &Waker, now: u64) -> (bool, Vec<Waker>) {
+        let Some(max_active) = self.max_active else {
+            return (true, Vec::new());
+        };
+        let mut table = lock(&self.table);
+        let mut place = lock(&actor.usage().place);
+        match place.seat {
+            Seat::Taken | Seat::Wanted => return (true, Vec::new()),
+            // The waker is that of the actor's task, which does not change.
+            Seat::Awaited => return (false, Vec::new()),
+            // A free seat is always handed to the line first, so this overtakes no other actor.
+            Seat::None if table.taken < max_active => {
+                table.taken += 1;
+                place.seat = Seat::Taken;
+                return (true, Vec::new());
+            }
+            Seat::None => {}
+        }
+        table.serial += 1;
+        (place.seat, place.serial) = (Seat::Awaited, table.serial);
+        let waiting = (actor.clone(), waker.clone(), now);
+        table.line.insert(place.serial, waiting);
+        drop(place);
+        (false, table.make_room())
+    }
+
+    /// Lists an idle actor. Returns true if the caller has to start a sweeper.
+    pub(crate) fn list(&self, actor: &R) -> (bool, Vec<Waker>) {
+        let mut table = lock(&self.table);
+        table.insert(actor.clone());
+        let needs_sweeper = !std::mem::replace(&mut table.has_sweeper, true);
+        (needs_sweeper, table.make_room())
+    }
+
+    /// Returns true if an actor that was asked to stop is to give its seat to another one.
+    pub(crate) fn is_wanted(&self, actor: &R) -> bool {
+        if self.max_active.is_none() {
+            return false;
+        }
+        let _table = lock(&self.table);
+        lock(&actor.usage().place).seat == Seat::Wanted
+    }
+
+    /// Called when an actor that was asked to stop stays.
+    pub(crate) fn stay(&self, actor: &R) -> Vec<Waker> {
+        let mut table = lock(&self.table);
+        let mut place = lock(&actor.usage().place);
+        if place.seat == Seat::Wanted {
+            place.seat = Seat::Taken;
+            table.wanted -= 1;
+        }
+        drop(place);
+        table.make_room()
+    }
+
+    /// Removes an actor whose activation has ended, and passes its seat on.
+    pub(crate) fn leave(&self, actor: &R) -> Vec<Waker> {
+        let mut table = lock(&self.table);
+        let usage = actor.usage();
+        let mut place = lock(&usage.place);
+        if usage.is_listed.swap(false, SeqCst) {
+            table.list.remove(&(place.stamp, place.serial));
+        }
+        let (seat, serial) = (std::mem::take(&mut place.seat), place.serial);
+        drop(place);
+        match seat {
+            Seat::None => return Vec::new(),
+            Seat::Awaited => {
+                let waiting = table.line.remove(&serial);
+                drop(table);
+                drop(waiting);
+                return Vec::new();
+            }
+            Seat::Wanted => table.wanted -= 1,
+            Seat::Taken => {}
+        }
+        let Some((_, (next, waker, _))) = table.line.pop_first() else {
+            table.taken -= 1;
+            return Vec::new();
+        };
+        lock(&next.usage().place).seat = Seat::Taken;
+        vec![waker]
+    }
+
+    /// Asks some of the actors to stop that were last used at `limit` or earlier.
+    pub(crate) fn expire(&self, limit: Option<u64>) -> (Sweep, Vec<Waker>) {
+        let mut table = lock(&self.table);
+        let mut wakers = Vec::new();
+        for _ in 0..PIECE {
+            let Some((&((used_at, _), _), _)) = table.list.first_key_value() else {
+                table.has_sweeper = false;
+                return (Sweep::Done, wakers);
+            };
+            if Some(used_at) > limit {
+                return (Sweep::Oldest(used_at), wakers);
+            }
+            wakers.extend(table.pop_oldest(true).and_then(|actor| actor.ask_to_stop()));
+        }
+        (Sweep::Again, wakers)
+    }
+
+    /// Returns the number of actors that wait for a seat, and the time since which the first waits.
+    pub(crate) fn line(&self) -> (usize, Option<u64>) {
+        let table = lock(&self.table);
+        let first = table.line.first_key_value();
+        (table.line.len(), first.map(|(_, (_, _, since))| *since))
+    }
+}
+
+impl<R: Resident> Table<R> {
+    fn insert(&mut self, actor: R) {
+        let usage = actor.usage();
+        self.serial += 1;
+        let key = (usage.stamp(), self.serial);
+        let mut place = lock(&usage.place);
+        (place.stamp, place.serial) = key;
+        drop(place);
+        usage.is_listed.store(true, SeqCst);
+        self.list.insert(key, actor);
+    }
+
+    /// Takes the first actor out of the list. With `may_move`, an actor that was used since it was
+    /// listed moves to its new place instead.
+    fn pop_oldest(&mut self, may_move: bool) -> Option<R> {
+        let ((stamp, _), actor) = self.list.pop_first()?;
+        if may_move && actor.usage().stamp() != stamp {
+            self.insert(actor);
+            return None;
+        }
+        actor.usage().is_listed.store(false, SeqCst);
+        Some(actor)
+    }
+
+    /// Asks one idle actor to stop for each actor in the line.
+    fn make_room(&mut self) -> Vec<Waker> {
+        let mut wakers = Vec::new();
+        // Actors may be used as fast as their entries move, and this must end all the same.
+        let mut moves = self.list.len();
+        while self.wanted < self.line.len() && !self.list.is_empty() {
+            let Some(actor) = self.pop_oldest(moves > 0) else {
+                moves -= 1;
+                continue;
+            };
+            if let Some(waker) = actor.ask_to_stop() {
+                lock(&actor.usage().place).seat = Seat::Wanted;
+                self.wanted += 1;
+                wakers.push(waker);
+            }
+        }
+        wakers
+    }
+}
