@@ -1,4 +1,4 @@
-//! Remote actors under strict lints, and among names that shadow ours.
+//! Remote and keyed actors under strict lints, and among names that shadow ours.
 
 #![deny(
     warnings,
@@ -62,4 +62,60 @@ pub enum Register<T> {
     #[query(stale)]
     #[reply(T)]
     Peek,
+}
+
+/// Keyed actors, with each form of key and of limit.
+pub mod keyed {
+    use std::time::Duration;
+
+    use zctor::actor;
+    use zctor_keyed::KeyedActor;
+
+    const SHARDS: usize = 4;
+
+    /// A key with two arguments.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+    pub struct Id<A, B>(pub A, pub B);
+
+    /// An actor with all options.
+    #[actor(key = String, idle = "2m", max_active = 10_000, mailbox = 8, double)]
+    pub enum Room {
+        /// Has a field whose bounds are checked.
+        Join(Id<u8, u8>),
+    }
+
+    /// A tuple as the key, and a shift before a comma.
+    #[actor(max_active = SHARDS << 10, key = (&'static str, u32))]
+    pub enum Seat {
+        /// Books the seat.
+        Book,
+    }
+
+    /// A path as the key, and a constant as the limit.
+    #[actor(key = std::net::IpAddr, max_active = SHARDS)]
+    pub enum Client {
+        /// Counts a request.
+        Hit,
+    }
+
+    /// Parameters in the key and in the limit.
+    #[actor(key = Id<K, u8>, max_active = N * 2, idle = "1.5s")]
+    pub enum Entry<K, V, const N: usize> {
+        /// Copies a value to another key.
+        Copy(K, V),
+    }
+
+    const _: () = {
+        assert!(matches!(Room::IDLE, Some(idle) if idle.as_secs() == 120));
+        assert!(matches!(Room::MAX_ACTIVE, Some(10_000)));
+        assert!(matches!(Seat::MAX_ACTIVE, Some(4096)));
+        assert!(matches!(Client::IDLE, None::<Duration>));
+        assert!(matches!(Entry::<u8, f64, 3>::MAX_ACTIVE, Some(6)));
+    };
+
+    /// Gets an actor by each form of key.
+    #[must_use]
+    pub fn get(rooms: &zctor_keyed::Keyed<Room>, name: String) -> [RoomHandle; 3] {
+        [rooms.get("lobby"), rooms.get(&name), rooms.get(name)]
+    }
 }

@@ -16,6 +16,7 @@ mod handle;
 mod handler_match;
 mod hidden_fields;
 mod interface;
+mod keyed;
 mod kind;
 mod latest;
 mod locals;
@@ -63,6 +64,7 @@ pub(crate) fn actor(actor: &Actor) -> TokenStream {
         protocol::protocol(actor, vouching),
         dispatch::handled_by(actor, vouching),
         double::implementation(actor).unwrap_or_default(),
+        keyed::keyed(actor, vouching).unwrap_or_default(),
         remote::remote(actor, vouching).unwrap_or_default(),
     ];
     let (cfg, zp) = (&actor.cfg, &actor.names.private);

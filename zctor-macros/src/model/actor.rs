@@ -34,6 +34,8 @@ pub(crate) struct Actor {
     pub(crate) supervisor: Option<Supervisor>,
     /// Set for a remote actor.
     pub(crate) remote: Option<Remote>,
+    /// Set for a keyed actor.
+    pub(crate) keyed: Option<Keyed>,
     /// The fields of a hidden variant that uses all type parameters, if no message does.
     pub(crate) phantom: Option<TokenStream>,
     /// The variants that generated items mirror.
@@ -57,6 +59,15 @@ pub(crate) struct Remote {
     pub(crate) conditional_errors: TokenStream,
     /// True if a reference was reported. The compiler would report each use of its codec again.
     pub(crate) has_references: bool,
+}
+
+pub(crate) struct Keyed {
+    /// `::zctor_keyed`.
+    pub(crate) path: TokenStream,
+    pub(crate) key: Type,
+    pub(crate) idle: Option<Duration>,
+    /// A number, or a constant expression.
+    pub(crate) max_active: Option<TokenStream>,
 }
 
 /// Names of generated items, and the paths to the library.

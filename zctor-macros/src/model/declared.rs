@@ -43,10 +43,19 @@ pub(crate) struct Options {
     pub(crate) replicated: Option<Given<Path>>,
     /// The `#[tag]` of the enum.
     pub(crate) tag: Option<Given<LitStr>>,
+    pub(crate) keying: Keying,
     /// Options that only `#[supervisor(…)]` has.
     pub(crate) supervising: Supervising,
     /// True if an option could not be parsed. Checks for missing options are then skipped.
     pub(crate) uncertain: bool,
+}
+
+/// The options of a keyed actor.
+#[derive(Default)]
+pub(crate) struct Keying {
+    pub(crate) key: Option<Given<Type>>,
+    pub(crate) idle: Option<Given<Duration>>,
+    pub(crate) max_active: Option<Given<TokenStream>>,
 }
 
 /// The options that only `#[supervisor(…)]` has.

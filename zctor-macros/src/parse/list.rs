@@ -46,7 +46,11 @@ pub(crate) fn entries(tokens: TokenStream) -> Vec<Entry> {
             TokenTree::Punct(punct) => punct.as_char(),
             _ => ' ',
         };
+        // In an expression, `<` is an operator, as in `1 << 20`, unless it begins a path or follows `::`.
+        let in_expression = depth == 0
+            && matches!(current.first(), Some(TokenTree::Ident(name)) if name == "max_active");
         match mark {
+            '<' if in_expression && !matches!(before, ':' | '=') => {}
             '<' => depth += 1,
             '>' if before != '-' && before != '=' => depth = depth.saturating_sub(1),
             _ => {}
@@ -167,6 +171,12 @@ mod tests {
             ["Result < A , B >", "error = Map < K , V >"]
         );
         assert_eq!(texts(quote!(fn(A, B) -> C, x)), ["fn (A , B) -> C", "x"]);
+    }
+
+    #[test]
+    fn shift_in_an_expression_opens_no_generics() {
+        assert_eq!(texts(quote!(max_active = 1 << 20, a)).len(), 2);
+        assert_eq!(texts(quote!(max_active = most::<A, B>() << 1, a)).len(), 2);
     }
 
     #[test]

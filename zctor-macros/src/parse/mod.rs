@@ -9,6 +9,7 @@ mod child;
 mod duration;
 mod flow;
 mod item;
+mod keyed;
 pub(crate) mod list;
 mod marks;
 mod options;

@@ -8,7 +8,7 @@ use super::value;
 use crate::diag::{Message, Report};
 use crate::model::declared::{Given, Options};
 use crate::tokens;
-use crate::wording::{options as say, remote, replicated};
+use crate::wording::{keyed, options as say, remote, replicated};
 
 /// Reads all options. Invalid ones are reported, and have no value.
 pub(crate) fn options(tokens: TokenStream, report: &mut Report) -> Options {
@@ -68,6 +68,9 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
             report.on(&entry.tokens, remote::evolvable_with_value());
         }
         return set(&mut options.evolvable, &key, None, report, |_, _| None);
+    }
+    if keyed::OPTIONS.contains(&key.to_string().as_str()) {
+        return super::keyed::option(&key, entry.form, entry.tokens, &mut options.keying, report);
     }
     if !say::OPTIONS.contains(&key.to_string().as_str()) {
         options.uncertain = true;
@@ -154,16 +157,15 @@ pub(super) fn after_key(whole: TokenStream) -> TokenStream {
     tokens::concat(trees)
 }
 
-/// Reads an option that actors and supervisors share.
-pub(super) fn shared_option(
-    key: Ident,
+/// Returns the tokens after the `=` of an option. Reports any other form.
+pub(super) fn assigned(
+    key: &Ident,
     form: Form,
     whole: TokenStream,
-    options: &mut Options,
     report: &mut Report,
-) {
+) -> Option<TokenStream> {
     let name = key.to_string();
-    let tokens = match form {
+    match form {
         Form::Value(tokens) => Some(tokens),
         Form::Word | Form::Missing => {
             report.at(key.span(), say::missing_value(&name));
@@ -181,7 +183,19 @@ pub(super) fn shared_option(
             );
             None
         }
-    };
+    }
+}
+
+/// Reads an option that actors and supervisors share.
+pub(super) fn shared_option(
+    key: Ident,
+    form: Form,
+    whole: TokenStream,
+    options: &mut Options,
+    report: &mut Report,
+) {
+    let name = key.to_string();
+    let tokens = assigned(&key, form, whole, report);
     let paste = |value: &str| format!("{name} = {value}");
     match name.as_str() {
         "mailbox" => set(&mut options.mailbox, &key, tokens, report, value::mailbox),

@@ -41,6 +41,10 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
         report.at(key.span(), crate::wording::remote::supervisor());
         return;
     }
+    if crate::wording::keyed::OPTIONS.contains(&name.as_str()) {
+        report.at(key.span(), crate::wording::keyed::supervisor(&name));
+        return;
+    }
     if shared::OPTIONS.contains(&name.as_str()) {
         shared_option(key, entry.form, entry.tokens, options, report);
         return;

@@ -8,6 +8,7 @@ mod children;
 mod flow;
 mod generics;
 mod given_names;
+mod keyed;
 mod mail;
 mod methods;
 mod remote;
@@ -151,6 +152,7 @@ fn messages(declaration: Declaration, report: &mut Report) -> Actor {
     }
     replicated::check(&item, &options, &marks, report);
     let remote = remote::remote(&item, &options, &marks, &variants, &names, report);
+    let keyed = keyed::keyed(&options, &generics, report);
     let deprecated = attributes::any_deprecated(&item);
     generics.remove_lifetimes(&mut item);
     Actor {
@@ -166,6 +168,7 @@ fn messages(declaration: Declaration, report: &mut Report) -> Actor {
         deprecated,
         supervisor: None,
         remote,
+        keyed,
         phantom: None,
         variants,
         left_out,

@@ -84,7 +84,7 @@ pub(super) fn remote(
 }
 
 /// Returns the path to a package. It has the span of the option, for a dependency that is off.
-fn path_to(
+pub(super) fn path_to(
     package: &str,
     given: Option<&Given<Path>>,
     at: Span,

@@ -7,6 +7,7 @@ pub(crate) mod checks;
 pub(crate) mod flow;
 pub(crate) mod handlers;
 pub(crate) mod item;
+pub(crate) mod keyed;
 pub(crate) mod marks;
 mod near;
 pub(crate) mod options;

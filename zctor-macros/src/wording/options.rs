@@ -132,9 +132,9 @@ fn all() -> String {
     format!("the options of `#[actor]` are {}", list(&names()))
 }
 
-/// Returns all options, with those of remote actors.
+/// Returns all options, with those of keyed and remote actors.
 pub(crate) fn names() -> Vec<&'static str> {
-    [OPTIONS, super::remote::OPTIONS].concat()
+    [OPTIONS, super::keyed::OPTIONS, super::remote::OPTIONS].concat()
 }
 
 pub(crate) fn unknown(name: &str) -> Message {
@@ -166,6 +166,9 @@ fn example(name: &str) -> &'static str {
         "handle" => "handle = Name",
         "trait" => "trait = Name",
         "double" => "double = Name",
+        "key" => "key = String",
+        "idle" => "idle = \"2m\"",
+        "max_active" => "max_active = 10_000",
         _ => "crate = path::to::zctor",
     }
 }

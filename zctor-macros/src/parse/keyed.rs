@@ -1,0 +1,109 @@
+//! The options of keyed actors: `key`, `idle` and `max_active`.
+
+use std::time::Duration;
+
+use proc_macro2::{Ident, TokenStream};
+use quote::ToTokens;
+use syn::{Lit, Type};
+
+use super::list::Form;
+use super::options::{assigned, set};
+use super::value::{self, DurationErrors, compact};
+use crate::diag::{Message, Report};
+use crate::model::declared::Keying;
+use crate::wording::{keyed as say, values};
+
+pub(super) fn option(
+    name: &Ident,
+    form: Form,
+    whole: TokenStream,
+    options: &mut Keying,
+    report: &mut Report,
+) {
+    let tokens = assigned(name, form, whole, report);
+    match name.to_string().as_str() {
+        "key" => {
+            set(&mut options.key, name, tokens, report, key);
+            // The enum stays keyed, so that its uses cause no further errors.
+            if let Some(given) = &mut options.key {
+                given
+                    .value
+                    .get_or_insert_with(|| report.latest_error_type());
+            }
+        }
+        "idle" => set(&mut options.idle, name, tokens, report, idle),
+        _ => set(&mut options.max_active, name, tokens, report, max_active),
+    }
+}
+
+fn key(tokens: &TokenStream, report: &mut Report) -> Option<Type> {
+    let paste = |ty: &str| format!("key = {}", if ty == "T" { "String" } else { ty });
+    let ty = value::ty(tokens, &paste, report)?;
+    match invalid_part(&ty) {
+        Some((part, message)) => {
+            report.on(part, message);
+            None
+        }
+        None => Some(ty),
+    }
+}
+
+/// Finds a float or a borrow. Arguments are left to the compiler, since `OrderedFloat<f64>` is a key.
+fn invalid_part(ty: &Type) -> Option<(&Type, Message)> {
+    let borrowed = |target: &Type| {
+        let owned = match target {
+            Type::Path(path) if path.path.is_ident("str") => "String".to_owned(),
+            Type::Slice(slice) => format!("Vec<{}>", text(&slice.elem)),
+            other => text(other),
+        };
+        Some((ty, say::borrowed_key(&text(ty), &owned)))
+    };
+    match ty {
+        Type::Group(group) => invalid_part(&group.elem),
+        Type::Paren(paren) => invalid_part(&paren.elem),
+        Type::Array(array) => invalid_part(&array.elem),
+        Type::Tuple(tuple) => tuple.elems.iter().find_map(invalid_part),
+        Type::Reference(reference) => match &reference.lifetime {
+            Some(lifetime) if lifetime.ident == "static" => None,
+            _ => borrowed(&reference.elem),
+        },
+        Type::Slice(_) => borrowed(ty),
+        Type::Path(path) => match path.path.get_ident()?.to_string().as_str() {
+            "str" => borrowed(ty),
+            float @ ("f32" | "f64") => Some((ty, say::float_key(float))),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+fn text(ty: &Type) -> String {
+    compact(&ty.to_token_stream())
+}
+
+fn idle(tokens: &TokenStream, report: &mut Report) -> Option<Duration> {
+    let errors = DurationErrors {
+        usual: "2m",
+        zero: &say::zero_idle,
+        too_long: &values::too_long,
+    };
+    let paste = |value: &str| format!("idle = \"{value}\"");
+    value::read_duration(tokens, &errors, &paste, report)
+}
+
+/// Reads a positive number. Anything but a literal is left to the compiler.
+fn max_active(tokens: &TokenStream, report: &mut Report) -> Option<TokenStream> {
+    let message = match syn::parse2::<Lit>(tokens.clone()) {
+        Ok(Lit::Int(number)) if matches!(number.suffix(), "" | "usize") => {
+            match number.base10_parse::<u64>() {
+                Ok(0) => say::zero_max_active(),
+                Ok(_) => return Some(tokens.clone()),
+                Err(_) => say::not_a_max_active(&compact(tokens)),
+            }
+        }
+        Ok(_) => say::not_a_max_active(&compact(tokens)),
+        Err(_) => return Some(tokens.clone()),
+    };
+    report.on(tokens, message);
+    None
+}
