@@ -63,6 +63,7 @@
 //! | work in a handler: timers, background work, children | [`Context`], [`timers_and_tasks`] | [timers and background work](guide::messages#timers-and-background-work) |
 //! | start and stop actors | [`Spawn`], [`System`], [`SystemBuilder`], [`spawning`], [`stopping`] | [lifecycle](guide::lifecycle) |
 //! | restart actors that crash | [`#[supervisor]`](macro@supervisor), [`Supervisor`], [`Child`], [`supervising`] | [supervision](guide::supervision) |
+//! | have an actor for each customer, session or room | `#[actor(key = …)]`, with the crate [zctor-keyed](https://docs.rs/zctor-keyed) | [keyed actors](https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html) |
 //! | share a load among actors, or publish to subscribers | [`ActorPool`] and [`Topic`] in [`pools_and_topics`] | [routing](guide::routing) |
 //! | protect a busy or failing actor | [`CircuitBreaker`], [`RateLimiter`], [`Retry`] and [`Batch`] in [`flow_control`] | [flow control](guide::flow_control) |
 //! | see a running system | [`events_and_stats`], [`observe`]; the crate `zctor-inspector` | [metrics](guide::metrics), [snapshots](guide::snapshots) |
@@ -222,6 +223,7 @@ pub mod guide {
     #[doc = include_str!("../docs/messages.md")]
     pub mod messages {}
 
+    #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
     #[doc = "[runtime]: crate::guide::tokio#mistakes-with-the-runtime"]
     #[doc = "[stop order]: crate::guide::supervision#stop-order"]
     #[doc = "[Supervision]: crate::guide::supervision"]
@@ -246,6 +248,7 @@ pub mod guide {
     pub mod supervision {}
 
     #[doc = "[cluster]: https://docs.rs/zctor-cluster"]
+    #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
     #[doc = include_str!("../docs/routing.md")]
     pub mod routing {}
 
@@ -253,6 +256,7 @@ pub mod guide {
     #[doc = include_str!("../docs/flow-control.md")]
     pub mod flow_control {}
 
+    #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
     #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/tokio.md"))]
     pub mod tokio {}
 
@@ -268,6 +272,7 @@ pub mod guide {
 
     #[doc = "[flow control]: crate::guide::flow_control"]
     #[doc = "[Common mistakes]: crate::guide::common_mistakes"]
+    #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
     #[doc = "[replicated actor]: https://docs.rs/zctor-raft"]
     #[doc = "[supervisor]: crate::guide::supervision"]
     #[doc = include_str!("../docs/errors.md")]
@@ -282,6 +287,7 @@ pub mod guide {
     pub mod speed {}
 
     #[doc = "[speed]: crate::guide::speed"]
+    #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
     #[doc = include_str!("../docs/comparison.md")]
     pub mod comparison {}
 

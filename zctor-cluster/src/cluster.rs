@@ -306,6 +306,10 @@ impl Cluster {
     /// A name is not a lock. If two nodes register a name at the same time, or during a network
     /// partition, both keep the name and get [`ClusterEvent::NameConflict`].
     ///
+    /// So names do not give an actor for each key: two nodes that both look a name up, and register
+    /// it if it is missing, can get two actors. [zctor-keyed](https://docs.rs/zctor-keyed) gives
+    /// an actor for each key, in one process.
+    ///
     /// # Errors
     ///
     /// Returns [`ClusterError::NameTaken`] if another actor is known to have the name, and
@@ -322,6 +326,10 @@ impl Cluster {
 
     /// Finds the actor that is registered under `name` on any node. If several nodes have
     /// registered the name, returns the actor on the node whose own name sorts first.
+    ///
+    /// This starts no actor, and does not give an actor for each key. If two nodes both get
+    /// `NotFound` and then [`register`](Cluster::register) an actor, the name can have two actors.
+    /// [zctor-keyed](https://docs.rs/zctor-keyed) gives an actor for each key, in one process.
     ///
     /// An unresponsive node delays the lookup until that node is declared dead, so consider adding
     /// a `timeout`.
@@ -577,6 +585,10 @@ impl Cluster {
     /// If a node leaves, each of its workers is restarted on another node. By default these
     /// restarts share the pool's restart budget, so set `max_restarts_per_worker` on the builder to
     /// survive the loss of a node with many workers.
+    ///
+    /// The pool's `by_key` does not give an actor for each key. Many keys share a worker, and a
+    /// pool that another node builds has other workers.
+    /// [zctor-keyed](https://docs.rs/zctor-keyed) gives an actor for each key, in one process.
     pub fn pool<P: Remote>(
         &self,
         kind: &str,

@@ -59,6 +59,8 @@ mod builder;
 mod busiest;
 mod context;
 mod directory;
+#[cfg(any(doc, doctest))]
+pub mod guide;
 mod health;
 mod key;
 mod keyed;

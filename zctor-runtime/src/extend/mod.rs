@@ -7,7 +7,7 @@
 //! |---|---|---|
 //! | elsewhere, such as on another node | a [`proxy()`] for the handle | `zctor-cluster` |
 //! | here, but you decide when each message is applied | an [`Applier`] | `zctor-raft` |
-//! | here, but comes and goes while its handles stay | an [`OnDemand`] actor | |
+//! | here, but comes and goes while its handles stay | an [`OnDemand`] actor | `zctor-keyed` |
 //!
 //! # Proxies and appliers
 //!

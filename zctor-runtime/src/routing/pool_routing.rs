@@ -94,6 +94,10 @@ impl<P: Spawn> ActorPool<P> {
     /// order and by one state. A [`resize`](ActorPool::resize) from n to n + 1 workers moves one
     /// key in n + 1, all to the new worker.
     ///
+    /// This does not give an actor for each key: many keys share a worker, and each pool has
+    /// separate workers, even if two nodes of a cluster build their pools from one kind. For an
+    /// actor for each key in one process, use [zctor-keyed](https://docs.rs/zctor-keyed).
+    ///
     /// Keys are spread by the jump consistent hash of John Lamping and Eric Veach ("A Fast, Minimal
     /// Memory, Consistent Hash Algorithm", 2014), over a hash that has no secret and is the same in
     /// every run (FNV-1a, with the finalizer of SplitMix64). So an attacker can choose keys that
