@@ -188,8 +188,8 @@ impl<P: KeyedActor> Slot<P> {
         started.unwrap_or_else(|_| {
             Err(Failure::msg(match kind.settings.max_active {
                 Some(max) if !has_seat => format!(
-                    "it has waited for {limit:?}, and all of the {max} keys that `max_active` \
-                     allows were busy"
+                    "the factory was not called, because all of the {max} keys that `max_active` \
+                     allows stayed busy for the `start_timeout` of {limit:?}"
                 ),
                 _ => format!("it has not started within the `start_timeout` of {limit:?}"),
             }))
@@ -198,9 +198,9 @@ impl<P: KeyedActor> Slot<P> {
 
     /// Lists an idle actor, or stops it if its time ran out while it was busy.
     #[cold]
-    fn list(actor: &Actor<P>, idle: Idle<'_>) {
+    fn list(actor: &Actor<P>, idle: Idle<'_>, is_fresh: bool) {
         let Slot { kind, usage, .. } = actor.activator();
-        if Some(usage.used_at()) <= kind.expiry_limit() {
+        if !is_fresh && Some(usage.used_at()) <= kind.expiry_limit() {
             if idle.stop() {
                 kind.counts.idle_stops.fetch_add(1, Relaxed);
             }
@@ -309,12 +309,13 @@ impl<P: KeyedActor> Activator for Slot<P> {
             return;
         }
         // Work that only a timer has begun is no use, or a periodic save would keep a key for ever.
-        if messages > 0 || slot.is_engaged.load(Relaxed) {
+        let is_used = messages > 0 || slot.is_engaged.load(Relaxed);
+        if is_used {
             kind.residents.touch(&slot.usage, kind.now());
             slot.is_engaged.store(is_busy, Relaxed);
         }
         if !is_busy && !slot.usage.is_listed() {
-            Slot::list(actor, idle);
+            Slot::list(actor, idle, is_used);
         }
     }
 

@@ -58,6 +58,10 @@ pub(crate) struct Core {
     /// The time of the spawn, in nanoseconds since the start of the system.
     pub(crate) spawned: u64,
     pub(crate) stage: Stage,
+    /// Set if the first message starts the actor. Not in `rare`, which would add a third to the
+    /// memory of such an actor.
+    #[cfg(feature = "extend")]
+    pub(crate) demand: Option<Box<crate::cell::demand::Demand>>,
     waker: OnceLock<Waker>,
     /// Set in a system with metrics, and so in a simulation.
     pub(crate) meter: Option<Arc<ActorMeter>>,
@@ -139,6 +143,8 @@ impl Core {
                     ..Rare::default()
                 }))
             }),
+            #[cfg(feature = "extend")]
+            demand: None,
             waker: OnceLock::new(),
             stage: Stage::default(),
         }

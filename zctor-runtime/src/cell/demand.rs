@@ -27,7 +27,6 @@ use std::task::{Context, Poll};
 
 use crate::cell::Core;
 use crate::cell::flags::{END_RECORDED, FAILED, FINAL, KILLED, KILLED_BELOW, SHUTDOWN};
-use crate::cell::role::Role;
 use crate::cell::watchers::Scope;
 use crate::exit::{Exit, ExitReason, ShutdownReason};
 use crate::lifecycle::event::EventKind;
@@ -141,10 +140,7 @@ impl Drop for Begun<'_> {
 impl Core {
     #[inline]
     pub(crate) fn demand(&self) -> Option<&Demand> {
-        match self.role()? {
-            Role::OnDemand(demand) => Some(demand),
-            _ => None,
-        }
+        self.demand.as_deref()
     }
 }
 

@@ -83,6 +83,12 @@ impl<P: Protocol> Deref for Cell<P> {
 }
 
 impl<P: Protocol> Cell<P> {
+    const PROFILE: &'static Profile = &Profile {
+        id: TypeId::of::<P>(),
+        name: P::NAME,
+        variants: P::VARIANTS,
+    };
+
     /// Returns a cell with one holder. The capacity of a pool is that of each of its workers.
     pub(crate) fn new(
         system: Arc<SystemInner>,
@@ -124,15 +130,8 @@ impl<P: Protocol> Cell<P> {
         mailbox: crate::protocol::Mailbox,
         supervision: Option<&Supervision>,
     ) -> Arc<Cell<P>> {
-        let profile = const {
-            &Profile {
-                id: TypeId::of::<P>(),
-                name: P::NAME,
-                variants: P::VARIANTS,
-            }
-        };
         let cell = Arc::new(Cell {
-            core: Core::new(system, name, profile, mailbox.overflow()),
+            core: Core::new(system, name, Self::PROFILE, mailbox.overflow()),
             mailbox: Mailbox::new(mailbox.capacity()),
         });
         cell.at_start();
@@ -146,6 +145,30 @@ impl<P: Protocol> Cell<P> {
             let child_table = ChildTable::new(supervision, &cell.system, supervisor);
             // The cell is new, so there is none yet.
             let _ = cell.rare().child_table.set(child_table);
+        }
+        cell
+    }
+
+    /// Returns the cell of an inactive on-demand actor, with one holder.
+    #[cfg(feature = "extend")]
+    pub(crate) fn on_demand(
+        system: Arc<SystemInner>,
+        activator: Box<dyn demand::AnyActivator>,
+    ) -> Arc<Cell<P>> {
+        let dedicated = matches!(P::THREAD, Thread::Dedicated);
+        if const { is_large::<P>() } {
+            let bytes = size_of::<P::Envelope>();
+            system.check_message_size(TypeId::of::<P>(), P::NAME, bytes, dedicated);
+        }
+        let cell = Arc::new_cyclic(|cell: &Weak<Cell<P>>| {
+            let mut core = Core::new(system, None, Self::PROFILE, P::MAILBOX.overflow());
+            core.demand = Some(Box::new(demand::Demand::new(cell.clone(), activator)));
+            let mailbox = Mailbox::new(P::MAILBOX.capacity());
+            Cell { core, mailbox }
+        });
+        cell.mailbox.close();
+        if dedicated {
+            cell.set_dedicated();
         }
         cell
     }

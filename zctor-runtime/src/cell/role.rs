@@ -1,10 +1,9 @@
-//! [`Role`]: what a cell is used for, if not for a plain actor. Only `extend` makes such cells.
+//! [`Role`]: what a cell is used for, if it has no task. Only `extend` makes such cells.
 
 use std::sync::Mutex;
 use std::time::SystemTime;
 
 use crate::cell::Core;
-use crate::cell::demand::Demand;
 use crate::cell::route::Proxy;
 use crate::util::lock::lock;
 
@@ -13,8 +12,6 @@ pub(crate) enum Role {
     Proxy(Proxy),
     /// The cell has no task, and is the context of handlers that a replica calls.
     Applied(EntryValues),
-    /// The first message starts the actor, and the cell outlives its states.
-    OnDemand(Demand),
 }
 
 impl Core {

@@ -4,7 +4,6 @@ use std::any::Any;
 
 use crate::actor::context::Context;
 use crate::actor::effects::Effects;
-use crate::cell::role::Role;
 use crate::protocol::Protocol;
 
 /// Returns the data of a handler's actor, if it has the type `T`. For an
@@ -13,10 +12,7 @@ use crate::protocol::Protocol;
 /// An extension trait for [`Context`] uses it to offer methods such as `ctx.key()`.
 #[must_use]
 pub fn data<T: Any, P: Protocol>(ctx: &Context<P>) -> Option<&T> {
-    let data: &dyn Any = match ctx.cell().role()? {
-        Role::OnDemand(demand) => &*demand.activator,
-        _ => return None,
-    };
+    let data: &dyn Any = &*ctx.cell().demand()?.activator;
     data.downcast_ref()
 }
 

@@ -11,7 +11,6 @@ use std::task::Waker;
 use crate::actor::behavior::Plain;
 use crate::actor::handler::HandledBy;
 use crate::cell::demand::{ASKED, Demand, IDLE};
-use crate::cell::role::Role;
 use crate::cell::{Cell, Core};
 use crate::exit::ExitReason;
 use crate::extend::activation;
@@ -158,10 +157,7 @@ impl<A: Activator> OnDemand<A> {
                 "a supervisor cannot be started on demand"
             );
         }
-        let cell = Cell::new(Arc::clone(system.inner()), None, A::Protocol::MAILBOX);
-        cell.mailbox.close();
-        let actor = Arc::<Cell<A::Protocol>>::downgrade(&cell);
-        cell.set_role(Role::OnDemand(Demand::new(actor, Box::new(activator))));
+        let cell = Cell::on_demand(Arc::clone(system.inner()), Box::new(activator));
         (OnDemand::of(Arc::clone(&cell)), Handle::first(cell))
     }
 
@@ -172,7 +168,7 @@ impl<A: Activator> OnDemand<A> {
 
     #[inline]
     pub(super) fn demand(&self) -> &Demand {
-        self.cell.demand().expect("`new` has set the role")
+        self.cell.demand().expect("`new` has made the cell")
     }
 
     /// Returns the activator that [`new`](OnDemand::new) was given.
