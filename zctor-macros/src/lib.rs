@@ -40,6 +40,8 @@ mod tests_catalogue;
 #[cfg(test)]
 mod tests_editor;
 #[cfg(test)]
+mod tests_keyed;
+#[cfg(test)]
 mod tests_remote;
 #[cfg(test)]
 mod tests_robust;
@@ -83,6 +85,9 @@ use proc_macro::TokenStream;
 /// | `handle = Name`, `trait = Name` | other names for the handle and the trait |
 /// | `crate = path` | the path to zctor, if it is renamed or re-exported |
 /// | `double`, `double = Name` | also generates a test double with scripted replies, `CounterDouble`: see [below](#doubles) |
+/// | `key = Type` | an actor for each key of this type, through the crate `zctor-keyed`: see [below](#an-actor-for-each-key) |
+/// | `idle = "2m"` | with `key`: an actor stops after this time without a message. By default it keeps running |
+/// | `max_active = 10_000` | with `key`: the most keys that have a state at the same time: a number or a constant expression, not zero. By default there is no limit |
 /// | `remote` | other nodes can reach the actor, through the crate `zctor-cluster`. Fields and replies are serde types. `remote(crate = path)` gives the path to that crate, if it is re-exported |
 /// | `remote, evolvable` | fields are sent with their names, so that old and new nodes understand each other. A field that was not sent is `None`, or the value of its `#[default]` or `#[default(value)]` |
 /// | `replicated` | the state is replicated on several nodes, through the crate `zctor-raft`: see [below](#replication). `replicated(crate = path)` gives the path to that crate, if it is re-exported |
@@ -113,6 +118,19 @@ use proc_macro::TokenStream;
 /// even with `overflow = wait`. Reserve the attribute for rare messages, because ordinary messages
 /// wait as long as any high-priority message is queued. A kill needs no priority, because it does
 /// not wait for queued messages. A stop does wait for them.
+///
+/// # An actor for each key
+///
+/// With `#[actor(key = String)] enum Room`, `Room::keyed(&system, factory)` returns all rooms, and
+/// `rooms.get("lobby")` the handle of one. The first message to a key starts its actor, and handlers
+/// read the key with `ctx.key()`. Add the crate `zctor-keyed`, and import `zctor_keyed::prelude::*`.
+///
+/// A key is `Clone + Eq + Hash + Debug + Send + Sync + 'static`, for example a `String`, a `Uuid` or
+/// a tuple. Set `idle` or `max_active` if keys come from requests, because otherwise each new key
+/// keeps its memory. An actor loses its state when it stops.
+///
+/// Keyed actors live in one process, so `key` cannot be combined with `remote` or `replicated`. The
+/// manual is in [zctor-keyed](https://docs.rs/zctor-keyed).
 ///
 /// # Replication
 ///

@@ -98,6 +98,18 @@ pub(crate) const ACTOR: &[Word] = &[
         "Generates a test double with scripted answers: `double`, or `double = Name`.",
     ),
     word(
+        "key",
+        "An actor for each key of this type, through zctor-keyed: `key = String`.",
+    ),
+    word(
+        "idle",
+        "With `key`: an actor stops after this time without a message: `idle = \"2m\"`.",
+    ),
+    word(
+        "max_active",
+        "With `key`: the most keys that have a state at the same time: `max_active = 10_000`.",
+    ),
+    word(
         "remote",
         "Other nodes can reach the actor, through zctor-cluster. Fields and replies are serde types.",
     ),

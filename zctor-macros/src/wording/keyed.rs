@@ -11,7 +11,7 @@ pub(crate) fn no_dependency() -> Message {
 
 pub(crate) fn without_key(option: &str) -> Message {
     Message::new(format!("`{option}` has no effect without `key`")).help(format!(
-        "for an actor for each key, add a key type such as `key = String`; otherwise remove `{option}`"
+        "add the type of the key, as in `key = String`, or remove `{option}`"
     ))
 }
 
@@ -30,7 +30,7 @@ pub(crate) fn supervisor(option: &str) -> Message {
 
 pub(crate) fn borrowed_key(written: &str, owned: &str) -> Message {
     Message::new(format!("a key must be an owned type, not `{written}`"))
-        .help(format!("write `{owned}`"))
+        .help(format!("use `{owned}` in its place"))
         .note("the actor keeps its key; `get` also accepts a reference to one")
 }
 
@@ -47,7 +47,7 @@ pub(crate) fn zero_idle() -> Message {
 
 pub(crate) fn zero_max_active() -> Message {
     Message::new("`max_active` cannot be zero")
-        .help("write how many actors may run at once, as in `max_active = 10_000`")
+        .help("write how many keys may be active at the same time, as in `max_active = 10_000`")
 }
 
 pub(crate) fn not_a_max_active(value: &str) -> Message {

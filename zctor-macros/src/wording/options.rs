@@ -100,6 +100,35 @@ const FOREIGN: &[(&[&str], &str)] = &[
         "an actor for tests whose answers are scripted is made by `double`, or `double = Name`",
     ),
     (
+        &[
+            "keyed", "keys", "key_type", "id", "entity", "grain", "virtual",
+        ],
+        "an actor for each key is declared with the type of the key: `key = String`",
+    ),
+    (
+        &[
+            "ttl",
+            "idle_timeout",
+            "idle_time",
+            "max_idle",
+            "time_to_idle",
+            "passivate",
+            "passivate_after",
+            "passivation",
+        ],
+        "a keyed actor stops after a time without messages with `idle = \"2m\"`",
+    ),
+    (
+        &[
+            "max_actors",
+            "max_keys",
+            "max_entities",
+            "max_instances",
+            "lru",
+        ],
+        "the number of active keys is limited with `max_active = 10_000`",
+    ),
+    (
         &["krate", "path"],
         "where zctor is renamed or re-exported, write `crate = path`",
     ),
