@@ -301,9 +301,10 @@ impl<P: KeyedActor> Activator for Slot<P> {
         if messages > 0 {
             let text = || catch(|| key::text(&slot.key)).unwrap_or_default();
             kind.busiest.count(&slot.tally, messages, slot.hash, text);
-            if !is_busy {
-                slot.backoff.reset();
-            }
+        }
+        // Not only after a message: the call that reports the last one may find the actor busy.
+        if !is_busy {
+            slot.backoff.reset();
         }
         if !kind.has_limits() {
             return;
