@@ -1,0 +1,77 @@
+//! Keys that have gone leave nothing behind.
+
+use std::alloc::System as Allocator;
+use std::sync::Arc;
+
+use stats_alloc::{INSTRUMENTED_SYSTEM, StatsAlloc};
+use zctor::sim::Sim;
+use zctor::test::assert_no_leaks;
+
+use crate::max_active::at_most;
+use crate::room::{IDLE, rooms, simulate};
+use crate::support::{alone, eventually, within};
+use crate::{MS, executors};
+
+#[global_allocator]
+static HEAP: &StatsAlloc<Allocator> = &INSTRUMENTED_SYSTEM;
+
+fn heap() -> usize {
+    let stats = HEAP.stats();
+    stats.bytes_allocated - stats.bytes_deallocated
+}
+
+#[test]
+fn key_without_a_state_and_a_handle_is_dropped() {
+    simulate(|system| async move {
+        let (rooms, _) = rooms(&system);
+        let key = Arc::<str>::from("a");
+        drop(rooms.get(&key));
+        assert_eq!(Arc::strong_count(&key), 1, "it was never used");
+        for end in 0..4 {
+            let room = rooms.get(&key);
+            room.name().await.unwrap();
+            match end {
+                0 => {}
+                1 => room.crash().unwrap(),
+                2 => room.stop(),
+                _ => room.kill(),
+            }
+            drop(room);
+            system.sleep(IDLE + MS).await;
+            assert_eq!(Arc::strong_count(&key), 1, "after the exit {end}");
+        }
+    });
+}
+
+#[test]
+fn memory_is_flat_while_keys_pass_through() {
+    alone(10, || {
+        let sim = Sim::builder(1).trace(false).build();
+        let (rooms, log) = at_most(20, sim.system());
+        let pass = |keys: std::ops::Range<u32>| {
+            for key in keys {
+                rooms.get(&*key.to_string()).name().wait().unwrap();
+                log.take();
+            }
+            sim.advance(2 * IDLE);
+            log.take();
+            heap()
+        };
+        let (before, after) = (pass(0..1_000), pass(1_000..4_000));
+        assert!(after < before + 3_000 * 8, "{before} -> {after} bytes");
+    });
+}
+
+#[test]
+fn active_and_stopped_keys_are_no_leaks() {
+    within(5, || {
+        let system = executors::system();
+        let (rooms, log) = at_most(2, &system);
+        for key in ["a", "b", "c"] {
+            rooms.get(key).name().wait().unwrap();
+        }
+        drop(rooms);
+        assert_no_leaks(system);
+        eventually("the factory is dropped", || log.holders() == 1);
+    });
+}
