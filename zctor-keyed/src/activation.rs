@@ -348,7 +348,12 @@ impl<P: KeyedActor> Activator for Slot<P> {
         let is_this = |actor: &Actor<P>| std::ptr::eq(actor.activator(), self);
         let directory = &self.kind.directory;
         // Handles are made under the same lock, so no new one is made for an actor that has ended.
-        dispose(directory.remove(self.hash, is_this, || unused.end()));
+        let removed = directory.remove(self.hash, is_this, || unused.end());
+        // No activation follows an admission if a shutdown begins, or if a thread cannot start.
+        if removed.is_some() && self.is_admitted.swap(false, Relaxed) {
+            self.kind.counts.admitted.fetch_sub(1, Relaxed);
+        }
+        dispose(removed);
     }
 }
 
