@@ -27,7 +27,7 @@ use zctor_keyed::prelude::*;
 const HISTORY: usize = 50;
 
 /// Clients choose the keys and the rate, so the number of rooms and each mailbox have a limit.
-#[actor(key = String, idle = "2m", max_active = 10_000, mailbox = 64, timeout = "5s")]
+#[actor(key = String, idle = "2m", max_active = 10_000, mailbox = 64)]
 enum Room {
     /// Returns the history and the later lines. The member leaves by dropping the sender of
     /// `presence`.

@@ -41,7 +41,7 @@ fn errors_cut_long_keys_and_escape_control_characters() {
 #[test]
 fn flood_for_a_starting_or_stopping_key_is_bounded_by_its_mailbox() {
     simulate(|system| async move {
-        let books = Books::new(1);
+        let books = Books::new(1, MS);
         let (state, clock) = (books.clone(), system.unowned());
         let tills = Bounded::keyed_from(&system, move |key| {
             let (state, loading) = (state.open(key, SECOND), clock.sleep(SECOND));

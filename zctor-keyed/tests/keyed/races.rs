@@ -1,9 +1,12 @@
 //! The scenario of `traffic`, explored in simulation and under load on threads.
 
+use std::time::Duration;
+
 use zctor::SystemBuilder;
 use zctor::prelude::*;
 use zctor::sim::{Explorer, Schedule, SimSystem};
 
+use crate::MS;
 use crate::support::{HANG, rounds, within};
 use crate::traffic::{Bounded, Plan, Trouble, Unbounded, race};
 
@@ -15,6 +18,7 @@ fn explore(troubles: &'static [Trouble], shuts_down: bool) {
             trouble: troubles[system.random() as usize % troubles.len()],
             shuts_down,
             has_idle: !system.random().is_multiple_of(3),
+            tick: MS,
             senders: 3,
             messages: 10,
         };
@@ -54,16 +58,17 @@ fn shutdown_handles_or_refuses_each_message() {
     explore(&TROUBLES, true);
 }
 
-/// Runs each plan on a separate system. They run concurrently, because they mostly sleep.
+/// Runs each plan on a separate system. They run concurrently, so that threads are preempted.
 fn load(builder: impl Fn() -> SystemBuilder + Sync) {
-    let run = |trouble, shuts_down, is_bounded| {
+    let run = |trouble, tick: Duration, shuts_down, is_bounded| {
         let system = builder().quiet().shutdown_limit(HANG).build().unwrap();
         let plan = Plan {
             trouble,
             shuts_down,
             has_idle: !system.random().is_multiple_of(3),
+            tick,
             senders: 6,
-            messages: 40,
+            messages: if tick.is_zero() { 200 } else { 30 },
         };
         let runtime = tokio::runtime::Builder::new_current_thread().build();
         runtime.unwrap().block_on(async {
@@ -73,11 +78,11 @@ fn load(builder: impl Fn() -> SystemBuilder + Sync) {
             }
         });
     };
-    for _ in 0..rounds(10) {
+    for tick in (0..rounds(10)).flat_map(|_| [MS, Duration::ZERO]) {
         std::thread::scope(|scope| {
             for trouble in TROUBLES {
                 for variant in 0..4 {
-                    scope.spawn(move || run(trouble, variant < 2, variant % 2 == 0));
+                    scope.spawn(move || run(trouble, tick, variant < 2, variant % 2 == 0));
                 }
             }
         });

@@ -11,11 +11,10 @@ use zctor::prelude::*;
 use zctor_keyed::KeyedActor;
 use zctor_keyed::prelude::*;
 
-use crate::support::HANG;
+use crate::support::{HANG, eventually};
 use crate::{MS, SECOND};
 
 const KEYS: u64 = 3;
-const IDLE: Duration = Duration::from_millis(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Note {
@@ -30,6 +29,7 @@ pub struct Books(Arc<Mutex<Entries>>);
 
 #[derive(Default)]
 struct Entries {
+    tick: Duration,
     max_active: usize,
     states: BTreeSet<u64>,
     /// The number of the last handled note, by key and sender.
@@ -42,8 +42,9 @@ struct Entries {
 }
 
 impl Books {
-    pub fn new(max_active: usize) -> Books {
+    pub fn new(max_active: usize, tick: Duration) -> Books {
         Books(Arc::new(Mutex::new(Entries {
+            tick,
             max_active,
             ..Entries::default()
         })))
@@ -71,6 +72,7 @@ impl Books {
         }
         TillState {
             key,
+            tick: entries.tick,
             stop_time,
             books: self.clone(),
             replies: Vec::new(),
@@ -80,6 +82,7 @@ impl Books {
 
 pub struct TillState {
     key: u64,
+    tick: Duration,
     stop_time: Duration,
     books: Books,
     replies: Vec<Reply<u64>>,
@@ -142,7 +145,7 @@ macro_rules! till {
             async fn put(&mut self, note: Note, ctx: &mut Context<$name>) {
                 self.book(note);
                 if ctx.random().is_multiple_of(8) {
-                    ctx.system().sleep(MS).await;
+                    pause(&ctx.system(), self.tick).await;
                 }
             }
             fn crash(&mut self, note: Note) -> Result<(), &'static str> {
@@ -156,7 +159,7 @@ macro_rules! till {
             fn ask_slowly(&mut self, note: Note, reply: Reply<u64>, ctx: &mut Context<$name>) {
                 self.book(note);
                 self.replies.push(reply);
-                ctx.send_after(IDLE + MS, $name::Answer);
+                ctx.send_after(3 * self.tick, $name::Answer);
             }
             fn answer(&mut self) {
                 self.replies.remove(0).send(self.key);
@@ -212,6 +215,8 @@ pub struct Plan {
     pub shuts_down: bool,
     /// Without idle stops, a key that waits for an eviction in vain waits forever.
     pub has_idle: bool,
+    /// The unit of all pauses, and half of the idle time. With zero, threads race at full speed.
+    pub tick: Duration,
     pub senders: u64,
     pub messages: u64,
 }
@@ -220,22 +225,23 @@ fn tills<P: Till>(system: &System, plan: Plan) -> (Keyed<P>, Books) {
     let max_active = 1 + (system.random() % KEYS) as usize;
     let mut builder = P::keyed_builder().max_active(max_active);
     if plan.has_idle {
-        builder = builder.idle(IDLE);
+        builder = builder.idle(2 * plan.tick);
     }
-    let books = Books::new(max_active);
+    let books = Books::new(max_active, plan.tick);
     let (opener, clock) = (books.clone(), system.unowned());
-    let open = move |key| opener.open(key, (clock.random() % 2) as u32 * MS);
+    let open = move |key| opener.open(key, (clock.random() % 2) as u32 * plan.tick);
     let builder = builder.start_timeout(100 * HANG);
     let may_fail = plan.trouble == Trouble::FailedStarts;
     if !may_fail && system.random().is_multiple_of(2) {
         return (builder.build(system, open), books);
     }
     let clock = system.unowned();
+    let one_in = if plan.tick.is_zero() { 50 } else { 5 };
     let tills = builder.build_from(system, move |key| {
         let (state, system) = (open(key), clock.clone());
         async move {
-            pause(&system, (system.random() % 2) as u32 * MS).await;
-            match may_fail && system.random().is_multiple_of(5) {
+            pause(&system, (system.random() % 2) as u32 * plan.tick).await;
+            match may_fail && system.random().is_multiple_of(one_in) {
                 true => Err("on purpose"),
                 false => Ok(state),
             }
@@ -254,7 +260,9 @@ async fn send<P: Till>(system: System, tills: Keyed<P>, books: Books, plan: Plan
             _ => P::handle(&tills, key),
         };
         let has_exits = plan.trouble >= Trouble::Exits;
-        let told = match system.random() % 16 {
+        // At full speed, the backoff after frequent crashes would take most of the time.
+        let choices = if plan.tick.is_zero() { 64 } else { 16 };
+        let told = match system.random() % choices {
             0 if has_exits => Some(till.tell(P::crash(note)).is_ok()),
             1 if has_exits => {
                 till.stop();
@@ -264,7 +272,7 @@ async fn send<P: Till>(system: System, tills: Keyed<P>, books: Books, plan: Plan
                 till.kill();
                 None
             }
-            choice @ 3..=5 => {
+            choice @ (3..=5 | 16..=40) => {
                 match P::ask(till.clone(), note, choice == 3).await {
                     Ok(answer) if answer == key => books.lock().accepted.push(note),
                     Err(_) if plan.shuts_down && system.is_shutting_down() => {}
@@ -292,7 +300,7 @@ async fn send<P: Till>(system: System, tills: Keyed<P>, books: Books, plan: Plan
             return;
         }
         // Pauses of about the idle time make messages meet the stops.
-        let time = (system.random() % 8).saturating_sub(4) as u32 * MS;
+        let time = (system.random() % 8).saturating_sub(4) as u32 * plan.tick;
         pause(&system, time).await;
     }
 }
@@ -314,7 +322,11 @@ pub async fn race<P: Till>(system: &System, plan: Plan) {
         finished
     }));
     if plan.shuts_down {
-        pause(system, (system.random() % plan.messages) as u32 * MS).await;
+        pause(
+            system,
+            (system.random() % plan.messages.min(40)) as u32 * MS,
+        )
+        .await;
         system.shutdown().await.unwrap();
     }
     for finished in senders {
@@ -322,7 +334,8 @@ pub async fn race<P: Till>(system: &System, plan: Plan) {
         assert!(finished.await.is_ok() || plan.shuts_down);
     }
     let deadline = system.now() + HANG + 20 * SECOND;
-    while !plan.shuts_down && !(tills.active_keys().is_empty() && system.actor_count() == 0) {
+    let has_actors = || !tills.active_keys().is_empty() || system.actor_count() > 0;
+    while !plan.shuts_down && has_actors() {
         assert!(system.now() < deadline, "{:?} stay", tills.active_keys());
         for key in tills.active_keys().into_iter().filter(|_| !plan.has_idle) {
             P::handle(&tills, key).stop();
@@ -333,7 +346,7 @@ pub async fn race<P: Till>(system: &System, plan: Plan) {
     let entries = books.lock();
     assert!(entries.violations.is_empty(), "{:?}", entries.violations);
     assert!(entries.states.is_empty(), "{:?} are left", entries.states);
-    assert_eq!(tills.active_count(), 0);
+    assert_eq!(tills.active_keys(), []);
     let is_handled = |note: &&Note| entries.handled.contains(note);
     assert_eq!(entries.refused.iter().find(is_handled), None);
     let lost = Vec::from_iter(entries.accepted.iter().filter(|note| !is_handled(note)));
@@ -344,5 +357,9 @@ pub async fn race<P: Till>(system: &System, plan: Plan) {
     );
     if !plan.shuts_down {
         assert!(dropped <= lost.len() as u64 + entries.failed_asks);
+        assert_eq!(tills.active_count(), 0);
     }
+    // A key that the shutdown has refused may be counted until its last handle is dropped.
+    drop((entries, counters));
+    eventually("no key is counted", || tills.active_count() == 0);
 }
