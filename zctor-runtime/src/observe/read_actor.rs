@@ -18,6 +18,7 @@ use crate::id::ActorId;
 use crate::observe::actor_snapshot::{
     ActorSnapshot, ActorState, RestartBudget, Role, WaitKind, WaitsFor,
 };
+use crate::resilience::breaker_state::CircuitState;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
@@ -68,6 +69,25 @@ pub(super) fn read<'a>(
         breakers: core.breaker_states(),
         metrics: core.metrics(),
     }
+}
+
+/// Returns true if an on-demand actor only waits for a message.
+pub(super) fn is_idle(actor: &Arc<dyn AnyActor>) -> bool {
+    let core = actor.core();
+    let is_open = |(_, state): &(_, CircuitState)| *state == CircuitState::Open;
+    if actor.queued() > 0 || core.breaker_states().iter().any(is_open) {
+        return false;
+    }
+    #[cfg(feature = "extend")]
+    if core.demand().is_some_and(|demand| {
+        demand.rest.load(std::sync::atomic::Ordering::Relaxed) == crate::cell::demand::IDLE
+    }) {
+        return !core.is_on_hold();
+    }
+    // An actor with a stream or a deferred reply never rests, but is idle between its messages.
+    state(&**actor) == ActorState::Running
+        && core.metrics().is_none_or(|it| it.in_hand.is_none())
+        && waits(actor).is_empty()
 }
 
 /// Returns the name and the restarts of a child, which its supervisor keeps.

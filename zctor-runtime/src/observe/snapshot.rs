@@ -1,6 +1,7 @@
 //! The snapshot of all actors of a system, and their tree.
 
 use std::fmt;
+use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
@@ -77,13 +78,36 @@ impl System {
     /// ```
     #[must_use]
     pub fn snapshot(&self) -> Snapshot {
+        self.take_snapshot(None)
+    }
+
+    /// Like [`snapshot`](System::snapshot), but leaves out the keyed actors that are not in `keys`,
+    /// so its cost does not depend on their number. [`visit_keys`](System::visit_keys) finds the
+    /// IDs. The children of a key that is left out have no parent in the snapshot.
+    #[must_use]
+    pub fn snapshot_with_keys(&self, keys: &[ActorId]) -> Snapshot {
+        let mut keys = keys.to_vec();
+        keys.sort_unstable();
+        keys.dedup();
+        self.take_snapshot(Some(&keys))
+    }
+
+    fn take_snapshot(&self, keys: Option<&[ActorId]>) -> Snapshot {
         let registry = &self.inner().registry;
-        let mut actors: Vec<ActorSnapshot> = Vec::with_capacity(registry.len());
+        let room = keys.map_or_else(
+            || registry.len(),
+            |keys| keys.len() + registry.spawned_len(),
+        );
+        let mut actors: Vec<ActorSnapshot> = Vec::with_capacity(room);
         let mut edges = Vec::new();
-        registry.visit(&mut |actor| {
+        let look = &mut |actor: &Arc<dyn AnyActor>| {
             actors.push(read(actor, |id| actors.get(position(&actors, id)?)));
             add_spawned(&**actor, &mut edges);
-        });
+        };
+        match keys {
+            Some(keys) => registry.visit_selected(keys, look),
+            None => registry.visit(look),
+        }
         for (parent, child) in edges.drain(..) {
             if let Some(child) = position(&actors, child) {
                 actors[child].parent = Some(parent);

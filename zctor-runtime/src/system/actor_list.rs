@@ -126,11 +126,14 @@ impl fmt::Display for Actors {
 
 fn row(actor: &ActorInfo) -> [String; 8] {
     let ActorInfo { label, stats } = actor;
-    let name = label.name().unwrap_or("-");
+    let name = match label.key() {
+        Some(key) => format!("[{key}]"),
+        None => label.name().unwrap_or("-").escape_debug().to_string(),
+    };
     [
         label.protocol().to_owned(),
         label.id().to_string(),
-        name.escape_debug().to_string(),
+        name,
         age(stats.age),
         stats.queued.to_string(),
         stats.handled.to_string(),

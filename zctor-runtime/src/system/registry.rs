@@ -7,6 +7,7 @@
 use std::any::{Any, TypeId};
 use std::collections::HashMap;
 use std::io;
+use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll};
 
@@ -56,7 +57,10 @@ pub(crate) struct Registry(Mutex<Members>);
 #[derive(Default)]
 struct Members {
     closed: bool,
+    /// All actors but the on-demand ones.
     actors: IdMap<Arc<dyn AnyActor>>,
+    /// The active on-demand actors. They may be millions, so a snapshot can skip them.
+    on_demand: IdMap<Arc<dyn AnyActor>>,
     names: HashMap<Arc<str>, u64>,
     /// Indexed when a message is first sent by protocol. Until then a spawn only looks whether
     /// this is empty.
@@ -70,8 +74,21 @@ struct Members {
 }
 
 impl Members {
+    fn len(&self) -> usize {
+        self.actors.len() + self.on_demand.len()
+    }
+
+    fn get(&self, id: ActorId) -> Option<Arc<dyn AnyActor>> {
+        let actor = self.actors.get(id).or_else(|| self.on_demand.get(id));
+        actor.cloned()
+    }
+
+    fn values(&self) -> impl Iterator<Item = &Arc<dyn AnyActor>> {
+        self.actors.values().chain(self.on_demand.values())
+    }
+
     fn has_only_services(&self) -> bool {
-        self.actors.len() == self.services
+        self.len() == self.services
     }
 
     fn remember(&mut self, actor: &Arc<dyn AnyActor>) {
@@ -97,7 +114,7 @@ impl Members {
         let place = indexes.position(|index| index.protocol == protocol);
         let place = place.unwrap_or_else(|| {
             let mut index = ProtocolIndex::new(protocol);
-            for actor in self.actors.values() {
+            for actor in self.values() {
                 if actor.profile.id == protocol {
                     index.actors.insert(actor.id().get(), ());
                 }
@@ -138,13 +155,18 @@ impl ProtocolIndex {
     }
 }
 
+/// Selects one of the two maps of actors.
+type Map = fn(&Members) -> &IdMap<Arc<dyn AnyActor>>;
+/// Actors with their numbers, in order.
+type Piece = Vec<(u64, Arc<dyn AnyActor>)>;
+
 /// The least number of actors by which the census grows.
 const MIN_CAPACITY: usize = 1024;
 
 impl Registry {
     pub(crate) fn add(&self, actor: Arc<dyn AnyActor>) -> Result<(), Refusal> {
         let core = actor.core();
-        let (id, name) = (core.id, core.name());
+        let (id, name, is_on_demand) = (core.id, core.name(), core.is_on_demand());
         let mut members = lock(&self.0);
         if members.closed {
             return Err(Refusal::Closed);
@@ -160,7 +182,11 @@ impl Registry {
         }
         members.services += usize::from(core.is_service());
         members.remember(&actor);
-        members.actors.insert(id, actor);
+        let map = match is_on_demand {
+            true => &mut members.on_demand,
+            false => &mut members.actors,
+        };
+        map.insert(id, actor);
         Ok(())
     }
 
@@ -168,6 +194,7 @@ impl Registry {
     pub(crate) fn remove(&self, id: ActorId, name: Option<&Arc<str>>) {
         let mut members = lock(&self.0);
         let removed = members.actors.remove(id);
+        let removed = removed.or_else(|| members.on_demand.remove(id));
         if let Some(actor) = &removed {
             if let Some(index) = members.index_of(&**actor) {
                 index.actors.remove(&id.get());
@@ -186,27 +213,27 @@ impl Registry {
     }
 
     pub(crate) fn find(&self, id: ActorId) -> Option<Arc<dyn AnyActor>> {
-        lock(&self.0).actors.get(id).cloned()
+        lock(&self.0).get(id)
     }
 
     pub(crate) fn named(&self, name: &str) -> Option<Arc<dyn AnyActor>> {
         let members = lock(&self.0);
         let id = ActorId::new(*members.names.get(name)?);
-        members.actors.get(id).cloned()
+        members.get(id)
     }
 
     /// Returns the next actor of a protocol: they take turns.
     pub(crate) fn turn(&self, protocol: TypeId) -> Option<Arc<dyn AnyActor>> {
         let mut members = lock(&self.0);
         let id = members.index(protocol).turn()?;
-        members.actors.get(id).cloned()
+        members.get(id)
     }
 
     /// Returns the actor of a protocol that comes after this one, or the first.
     pub(crate) fn after(&self, protocol: TypeId, actor: ActorId) -> Option<Arc<dyn AnyActor>> {
         let mut members = lock(&self.0);
         let id = members.index(protocol).after(Some(actor))?;
-        members.actors.get(id).cloned()
+        members.get(id)
     }
 
     /// Records that `other` has taken the turn of `actor`, so that the next turn is that of the
@@ -224,7 +251,7 @@ impl Registry {
         let mut members = lock(&self.0);
         let mut all = Vec::new();
         for id in members.index(protocol).actors.keys() {
-            all.extend(members.actors.get(ActorId::new(id)).cloned());
+            all.extend(members.get(ActorId::new(id)));
         }
         all
     }
@@ -248,12 +275,17 @@ impl Registry {
     }
 
     pub(crate) fn len(&self) -> usize {
+        lock(&self.0).len()
+    }
+
+    /// Returns the number of actors that are not on-demand.
+    pub(crate) fn spawned_len(&self) -> usize {
         lock(&self.0).actors.len()
     }
 
     /// Returns all actors, in the order of their numbers.
     pub(crate) fn all(&self) -> Vec<Arc<dyn AnyActor>> {
-        let mut all: Vec<_> = lock(&self.0).actors.values().cloned().collect();
+        let mut all: Vec<_> = lock(&self.0).values().cloned().collect();
         all.sort_unstable_by_key(|actor| actor.id());
         all
     }
@@ -262,15 +294,61 @@ impl Registry {
     /// [`all`](Registry::all) it holds the lock for a bounded piece at a time, so actors that come
     /// or go meanwhile may be left out. It ends however fast actors are spawned.
     pub(crate) fn visit(&self, look: &mut dyn FnMut(&Arc<dyn AnyActor>)) {
-        let last = lock(&self.0).actors.highest();
-        let (mut next, mut piece) = (Some(0), Vec::new());
-        while let Some(first) = next.filter(|first| *first <= last) {
-            next = lock(&self.0).actors.copy_piece(first..=last, &mut piece);
-            piece.sort_unstable_by_key(|(id, _)| *id);
-            for (_, actor) in piece.drain(..) {
-                look(&actor);
+        let mut on_demand = self.pieces(|members| &members.on_demand);
+        self.visit_with(&mut on_demand, look);
+    }
+
+    /// Like [`visit`](Registry::visit), but of the on-demand actors only for these, which are sorted.
+    pub(crate) fn visit_selected(&self, ids: &[ActorId], look: &mut dyn FnMut(&Arc<dyn AnyActor>)) {
+        let find = |id: &ActorId| lock(&self.0).on_demand.get(*id).cloned();
+        self.visit_with(&mut ids.iter().filter_map(find), look);
+    }
+
+    /// Calls `look` for one piece of the on-demand actors. Returns the number that the next piece
+    /// begins with.
+    pub(crate) fn visit_on_demand(
+        &self,
+        first: u64,
+        look: &mut dyn FnMut(&Arc<dyn AnyActor>),
+    ) -> Option<u64> {
+        let (piece, next) = self.piece(|members| &members.on_demand, first..=u64::MAX);
+        piece.iter().for_each(|(_, actor)| look(actor));
+        next
+    }
+
+    /// Merges the given on-demand actors with all other actors.
+    fn visit_with(
+        &self,
+        on_demand: &mut dyn Iterator<Item = Arc<dyn AnyActor>>,
+        look: &mut dyn FnMut(&Arc<dyn AnyActor>),
+    ) {
+        let mut on_demand = on_demand.peekable();
+        for actor in self.pieces(|members| &members.actors) {
+            while let Some(earlier) = on_demand.next_if(|other| other.id < actor.id) {
+                look(&earlier);
             }
+            look(&actor);
         }
+        on_demand.for_each(|actor| look(&actor));
+    }
+
+    /// Returns the actors of a map in the order of their numbers, up to the highest one of now.
+    fn pieces(&self, map: Map) -> impl Iterator<Item = Arc<dyn AnyActor>> {
+        let (mut next, last) = (Some(0), map(&lock(&self.0)).highest());
+        let pieces = std::iter::from_fn(move || {
+            let piece;
+            (piece, next) = self.piece(map, next.filter(|first| *first <= last)?..=last);
+            Some(piece)
+        });
+        pieces.flatten().map(|(_, actor)| actor)
+    }
+
+    /// Returns the first actors of a range, and the number that the next piece begins with.
+    fn piece(&self, map: Map, range: RangeInclusive<u64>) -> (Piece, Option<u64>) {
+        let mut piece = Vec::new();
+        let next = map(&lock(&self.0)).copy_piece(range, &mut piece);
+        piece.sort_unstable_by_key(|(id, _)| *id);
+        (piece, next)
     }
 
     /// Ready when there are no actors but those of services.
