@@ -82,6 +82,8 @@ pub struct Frame {
     pub panels: Vec<Panel>,
     pub actors: Vec<Actor>,
     pub left_out: u64,
+    #[serde(default)]
+    pub unlisted_keys: u64,
     pub cut: bool,
 }
 

@@ -1,7 +1,7 @@
 //! The effects of keys and updates.
 
 use std::mem;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 
@@ -9,6 +9,9 @@ use crate::error::Error;
 use crate::request::{Call, Control, Request, Update};
 use crate::state::{Link, Mode, Order, Page, Place, State, TABS};
 use crate::view;
+
+/// The inspector lists a found key for 30 s, so a search that stays is repeated before that.
+const REPEAT_SEARCH: Duration = Duration::from_secs(20);
 
 /// The program without its I/O.
 #[derive(Default)]
@@ -18,6 +21,8 @@ pub struct App {
     actions: Vec<Call>,
     /// The page and the moment of the last request.
     requested: (Page, Option<u64>),
+    /// The text and the time of the last search among the keyed actors.
+    key_search: Option<(String, Instant)>,
     /// The number of rows in view.
     page_height: usize,
     quit: bool,
@@ -83,6 +88,17 @@ impl App {
                     .is_none_or(|follow| follow.id != id || !follow.done) =>
             {
                 calls.push(Call::Follow(id))
+            }
+            Page::Tree if state.moment.is_none() && !state.ended => {
+                let text = state.place.search.trim();
+                let has_keys = state.frame().is_some_and(|frame| frame.unlisted_keys > 0);
+                let last = self.key_search.as_ref();
+                let holds =
+                    last.is_some_and(|(old, at)| old == text && at.elapsed() < REPEAT_SEARCH);
+                if has_keys && !text.is_empty() && !holds {
+                    self.key_search = Some((text.to_owned(), Instant::now()));
+                    calls.push(Call::SearchKeys(text.to_owned()));
+                }
             }
             _ => {}
         }

@@ -3,7 +3,7 @@
 use std::io::Read;
 use std::time::Duration;
 
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use ureq::http::{Response, Uri};
 use ureq::{Agent, Body, RequestBuilder};
 
@@ -55,6 +55,12 @@ impl Client {
     pub(crate) fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Error> {
         let request = self.agent.get(format!("{}/api/{path}", self.url));
         self.read(self.with_headers(request).call())
+    }
+
+    /// Searches the keyed actors. Those that match get a row in the next frames.
+    pub(crate) fn search_keys(&self, text: &str) -> Result<IgnoredAny, Error> {
+        let request = self.agent.get(format!("{}/api/keys", self.url));
+        self.read(self.with_headers(request.query("search", text)).call())
     }
 
     pub(crate) fn post<T: DeserializeOwned>(

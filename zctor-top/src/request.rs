@@ -20,6 +20,7 @@ pub(crate) enum Call {
     State(u64),
     Event(u64),
     Follow(u64),
+    SearchKeys(String),
     StartFollow { protocol: String, message: String },
     Control(Control),
 }
@@ -44,6 +45,7 @@ pub(crate) enum Answer {
     Event(Event),
     Follow(Follow),
     FollowStarted(Follow),
+    KeysSearched,
     Done(Control),
 }
 
@@ -96,6 +98,7 @@ impl Call {
             ),
             Call::Event(n) => Answer::Event(client.get(&format!("events/{n}"))?),
             Call::Follow(id) => Answer::Follow(client.get(&format!("follows/{id}"))?),
+            Call::SearchKeys(text) => client.search_keys(&text).map(|_| Answer::KeysSearched)?,
             Call::StartFollow { protocol, message } => Answer::FollowStarted(
                 client.post("follows", &[("protocol", &protocol), ("message", &message)])?,
             ),

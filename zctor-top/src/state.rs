@@ -178,6 +178,7 @@ impl State {
                     self.open(Page::Follow(follow.id));
                     self.follow = Some(follow);
                 }
+                Ok(Answer::KeysSearched) => {}
                 Ok(Answer::Done(Control { verb, name, .. })) => {
                     self.notice = Some(format!("{verb} {name}: done"))
                 }

@@ -14,7 +14,7 @@ pub fn actor(sheet: &mut Sheet, state: &State, frame: &Frame, id: u64) {
         .filter(|detail| in_present && detail.actor.id == id);
     // Only a frame that leaves actors out can lack one that lives.
     let fetched = detail
-        .filter(|_| frame.left_out > 0)
+        .filter(|_| frame.left_out + frame.unlisted_keys > 0)
         .map(|detail| &detail.actor);
     if let Some(actor) = frame.actor(id).or(fetched) {
         sheet.set_title(format!(

@@ -38,6 +38,14 @@ pub fn tree(sheet: &mut Sheet, state: &State, frame: &Frame) {
     } else {
         branches(sheet, state, frame, actors);
     }
+    if frame.unlisted_keys > 0 {
+        let keys = count(frame.unlisted_keys);
+        sheet.push(
+            format!("keys that are not listed: {keys} (/ finds one)"),
+            FAINT,
+            None,
+        );
+    }
     if frame.left_out > 0 {
         sheet.push(
             format!(
@@ -47,7 +55,7 @@ pub fn tree(sheet: &mut Sheet, state: &State, frame: &Frame) {
             FAINT,
             None,
         );
-    } else if frame.actors.is_empty() {
+    } else if frame.actors.is_empty() && frame.unlisted_keys == 0 {
         sheet.note("no actors");
     }
 }
