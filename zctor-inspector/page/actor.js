@@ -17,9 +17,10 @@ export function actorPanel({ id, name }, frame) {
   const events = eventsUntil(frame)
     .filter((event) => event.actor?.id === id)
     .slice(0, 20);
-  const absent = frame.left_out
-    ? "It does not run at this moment, or is left out of it."
-    : "It does not run at this moment.";
+  const absent =
+    frame.left_out || frame.unlisted_keys
+      ? "It does not run at this moment, or is left out of it."
+      : "It does not run at this moment.";
   return h(
     "aside.side.actor.card",
     { id: "actor", tabindex: -1, "aria-label": "Actor" },

@@ -201,6 +201,12 @@ interface Frame {
   actors: Actor[];
   left_out: number;
   cut: boolean;
+  unlisted_keys?: number;
+}
+
+interface Keys {
+  keys: Ref[];
+  matches: number;
 }
 
 interface Actor extends Ref {

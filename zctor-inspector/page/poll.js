@@ -3,6 +3,7 @@
 import { refreshActor, refreshFollow } from "./actions.js";
 import { json, OTHER_NODE, RequestError } from "./client.js";
 import { keep, kept } from "./history.js";
+import { refreshKeys } from "./key-search.js";
 import { refreshNodes } from "./nodes.js";
 import { emptyRun, state, toast, update } from "./state.js";
 
@@ -56,6 +57,7 @@ function accept(live) {
   if (!state.cluster) void refreshNodes();
   void refreshActor();
   void refreshFollow();
+  void refreshKeys();
 }
 
 /** @param {Error} error */

@@ -28,6 +28,8 @@ export function emptyRun() {
     cursor: /** @type {number | null} */ (null),
     /** Branches of the tree that the user has opened (true) or closed (false). */
     branches: /** @type {Map<number, boolean>} */ (new Map()),
+    /** The last search among the keyed actors: the matches that it left out, its time and the frame before it. */
+    keySearch: /** @type {{ query: string, more: number, at: number, n: number } | null} */ (null),
     openGroups: /** @type {string[]} */ ([]),
     /** The key of the graph's node under the mouse or with the focus. */
     spotlight: "",

@@ -4,6 +4,7 @@ import { byId, h, onKey, valueOf } from "./dom.js";
 import { events } from "./events.js";
 import { followView } from "./follow.js";
 import { graph } from "./graph.js";
+import { searchKeysSoon } from "./key-search.js";
 import { kinds } from "./kinds.js";
 import { messages } from "./messages.js";
 import { panels, panelsTone } from "./panels.js";
@@ -60,6 +61,7 @@ function searchField() {
   function search(query) {
     byId("view")?.scrollTo(0, 0);
     update({ query, tab: query && state.tab === "Follow" ? "Tree" : state.tab });
+    searchKeysSoon();
   }
   /** @param {boolean} open */
   function toResults(open) {

@@ -6,6 +6,7 @@
 import { select } from "./actions.js";
 import { byId, h, onKey, patch } from "./dom.js";
 import { clamp, duration, number, plural } from "./format.js";
+import { isSearchingKeys } from "./key-search.js";
 import { empty, icon, mark, meter, sampledTag } from "./parts.js";
 import { stateOf } from "./severity.js";
 import { state, update } from "./state.js";
@@ -78,17 +79,11 @@ export function tree(frame, drawn = new Map()) {
       h("span", {}, "Actor"),
       COLUMNS.map(([column, label]) => head(column, label)),
     ),
-    h(
-      "div.view.tree",
-      props,
-      h("div", { style }, [...lines.values()]),
-      all.length === 0 &&
-        (state.query ? empty("No actor matches", "Search by name, protocol, state or `#id`.") : empty("No actors")),
-    ),
+    h("div.view.tree", props, h("div", { style }, [...lines.values()]), all.length === 0 && noRows(frame)),
     h(
       "footer",
       {},
-      h("span", {}, summary),
+      h("span", {}, summary, keysNote(frame)),
       h(
         "span",
         {},
@@ -97,6 +92,25 @@ export function tree(frame, drawn = new Map()) {
       ),
     ),
   ];
+}
+
+/** @param {Frame} frame */
+function noRows(frame) {
+  if (isSearchingKeys()) return empty("Searching the keys…");
+  if (state.query) return empty("No actor matches", "Search by name, key, protocol, state or `#id`.");
+  return frame.unlisted_keys ? empty("All keys are idle", "Search for a key to open it.") : empty("No actors");
+}
+
+/**
+ * Says how many keyed actors the tree lacks.
+ * @param {Frame} frame
+ */
+function keysNote({ unlisted_keys }) {
+  const { keySearch, query } = state;
+  if (!unlisted_keys) return null;
+  if (!query) return ` · ${plural(unlisted_keys, "key")} not listed: search for one`;
+  if (keySearch?.query !== query.trim()) return isSearchingKeys() && " · searching the keys…";
+  return keySearch.more > 0 && ` · ${plural(keySearch.more, "more key matches", "more keys match")}`;
 }
 
 /** @param {Column} column @param {string} label */
@@ -142,7 +156,7 @@ function line(row, frame) {
         ? h("span.twist", { onclick: toggle }, icon("branch"))
         : h("span.dot", { class: trouble ?? actor.state }),
       h("span.name.clip", { title: actor.name }, actor.name),
-      !actor.name.startsWith(`${kind}#`) && h("span.kind.clip.wide-only", {}, kind),
+      !["#", "["].some((sign) => actor.name.startsWith(kind + sign)) && h("span.kind.clip.wide-only", {}, kind),
       activity(row, frame),
       !row.open && hiddenTrouble(row),
     ),

@@ -38,6 +38,7 @@ pub mod guide;
 mod health;
 mod http;
 mod inspector;
+mod keys;
 mod model;
 pub mod nodes;
 mod page;

@@ -13,6 +13,7 @@ use clap::Parser;
 use zctor::Metrics;
 use zctor::prelude::*;
 use zctor_inspector::Inspector;
+use zctor_keyed::prelude::*;
 
 use crate::market::{GateHandle, Market, MarketHandle, Premises};
 
@@ -22,6 +23,8 @@ const COMMANDS: &str = "commands:
   visitor NAME    starts an actor with this name
   faint NAME      that actor panics
   crowd COUNT     starts many actors
+  cart KEY        puts an item into the cart with this key
+  carts COUNT     does that for many customers
   quit";
 
 #[derive(Parser)]
@@ -59,6 +62,23 @@ impl VisitorActor for Guest {
     }
 }
 
+#[actor(key = String, idle = "10m")]
+enum Cart {
+    Add,
+}
+
+#[derive(Debug, Default)]
+struct CartState {
+    items: u32,
+}
+
+#[handlers(inspect)]
+impl CartActor for CartState {
+    fn add(&mut self) {
+        self.items += 1;
+    }
+}
+
 fn main() -> zctor::Result<()> {
     let options = Options::parse();
     let metrics = if options.no_metrics {
@@ -68,6 +88,7 @@ fn main() -> zctor::Result<()> {
     };
     let system = System::builder().name("market").metrics(metrics).build()?;
     let market = Market::start(&system, Premises).wait()?;
+    let carts = Cart::keyed(&system, |_| CartState::default());
 
     let mut builder = Inspector::builder()
         .controls(!options.no_controls)
@@ -87,7 +108,7 @@ fn main() -> zctor::Result<()> {
             system.shutdown().wait()?;
             break;
         }
-        if let Err(error) = run(&line, &system, &market, &mut visitors) {
+        if let Err(error) = run(&line, &system, &market, &carts, &mut visitors) {
             eprintln!("{error}");
         }
     }
@@ -102,6 +123,7 @@ fn run(
     line: &str,
     system: &System,
     market: &MarketHandle,
+    carts: &Keyed<Cart>,
     visitors: &mut Vec<VisitorHandle>,
 ) -> zctor::Result<()> {
     let visitor = |name: String| {
@@ -120,6 +142,12 @@ fn run(
         ("crowd", count) => {
             for _ in 0..count.parse::<u32>()? {
                 visitors.push(visitor(format!("visitor-{}", visitors.len() + 1))?);
+            }
+        }
+        ("cart", key) => carts.get(key).add()?,
+        ("carts", count) => {
+            for customer in 0..count.parse::<u32>()? {
+                carts.get(format!("customer-{customer}")).add()?;
             }
         }
         _ => eprintln!("{COMMANDS}"),

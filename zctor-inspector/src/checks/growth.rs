@@ -74,7 +74,8 @@ fn actors(
     protocol: &'static str,
     kind: &Kind,
 ) -> Option<(Finding, Rise)> {
-    if kind.actors.latest() <= kind.expected_actors {
+    // Keys stop by themselves. If too many stay, the check of the memory reports them.
+    if kind.is_keyed || kind.actors.latest() <= kind.expected_actors {
         return None;
     }
     let key = Key::new(Check::Growth, protocol, "actors");

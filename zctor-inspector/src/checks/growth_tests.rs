@@ -111,3 +111,23 @@ fn leak_of_one_connection_in_twenty_is_reported_within_twelve_minutes() {
         assert_ne!(alarms(load, seed, 720), [0; 0], "seed {seed}");
     }
 }
+
+#[test]
+fn keys_that_keep_arriving_are_no_leak() {
+    for is_keyed in [false, true] {
+        let (mut kinds, mut memory) = (Kinds::new(), Memory::default());
+        let is_reported = (0..120_u32).any(|second| {
+            let (now, kind) = (f64::from(second), kinds.entry("Room").or_default());
+            kind.is_keyed = is_keyed;
+            kind.actors.note(now, u64::from(second) * 50);
+            let blank = facts(&[]);
+            let facts = Facts {
+                clock: Clock { now, ..blank.clock },
+                kinds: &kinds,
+                ..blank
+            };
+            run(&facts, &mut memory).health.problem_count > 0
+        });
+        assert_eq!(is_reported, !is_keyed);
+    }
+}

@@ -8,11 +8,13 @@ use zctor::{CircuitState, Metrics, System};
 use zctor_health::Report;
 
 use crate::health::Health;
+use crate::keys::Pass;
 use crate::record::process::{self, Usage};
 use crate::verdict::Verdict;
 
 /// The input of all metrics.
 pub(super) struct Reading {
+    /// Without the idle keyed actors.
     pub snapshot: Snapshot,
     /// `None` if the system's metrics are off.
     pub metrics: Option<SystemMetrics>,
@@ -36,13 +38,19 @@ pub(super) struct Live {
 
 impl Reading {
     pub fn of(system: &System) -> Reading {
-        let snapshot = system.snapshot();
+        // An idle key adds nothing to a sum but itself, so it is only counted.
+        let (mut pass, mut busy) = (Pass::begin(system), Vec::new());
+        let mut live = BTreeMap::<_, Live>::new();
+        while pass.step(system, |key| match key.is_idle() {
+            true => live.entry(key.protocol()).or_default().actors += 1,
+            false => busy.push(key.id()),
+        }) {}
+        let snapshot = system.snapshot_with_keys(&busy);
         let metrics = system.metrics();
         // A protocol whose actors have all ended reads 0: alerts cannot compare a missing series.
-        let known = metrics.iter().flat_map(|metrics| &metrics.protocols);
-        let mut live: BTreeMap<_, _> = known
-            .map(|protocol| (protocol.name, Live::default()))
-            .collect();
+        for protocol in metrics.iter().flat_map(|metrics| &metrics.protocols) {
+            live.entry(protocol.name).or_default();
+        }
         for actor in &snapshot.actors {
             let sums = live.entry(actor.label.protocol()).or_default();
             sums.actors += 1;

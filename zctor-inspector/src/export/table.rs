@@ -350,5 +350,10 @@ fn of_actors(reading: &Reading, value: fn(&ActorSnapshot) -> Option<Value>) -> S
         labels.extend(actor.label.name().map(|name| ("name", name.to_owned())));
         Some((labels, value(actor)?))
     };
-    reading.snapshot.actors.iter().filter_map(series).collect()
+    // Prometheus stores every series that it has seen, and keys have no bound.
+    let actors = reading.snapshot.actors.iter();
+    actors
+        .filter(|actor| actor.label.key().is_none())
+        .filter_map(series)
+        .collect()
 }

@@ -12,6 +12,7 @@ use zctor::{ActorId, System};
 
 use super::answer::{Answer, JSON, Refusal, respond, respond_json};
 use super::server::{Server, Watching};
+use crate::keys;
 use crate::model::actor::{Actor, State, find};
 use crate::model::encode::{encode, rounded, seconds};
 use crate::model::text::{TEXT_BYTES, bounded};
@@ -22,7 +23,14 @@ const EVENTS: usize = 50;
 const STATES: usize = 64;
 const STATE_TIME: Duration = Duration::from_millis(400);
 
-pub(super) fn details(server: &Server, id: u64) -> Answer {
+pub(super) async fn details(server: &Server, id: u64) -> Answer {
+    if !server.ended.get() && keys::is_active(&server.system, id) {
+        server.recorder.borrow_mut().pin_key(id);
+        let has_row = find(&server.recorder.borrow().actors, id).is_some();
+        if !has_row {
+            server.new_frame.notified().await;
+        }
+    }
     let recorder = server.recorder.borrow();
     let actor = find(&recorder.actors, id).ok_or(Refusal::NoSuchActor)?;
     let mut watches = server.watches.borrow_mut();

@@ -12,6 +12,7 @@ mod follow;
 mod frames;
 mod guard;
 mod gzip;
+mod keys;
 mod leases;
 mod mounted;
 mod node_reads;

@@ -10,7 +10,7 @@ use zctor::System;
 use super::answer::{Answer, Content, HTML, Refusal, respond, respond_json};
 use super::server::Server;
 use super::target::Target;
-use super::{actor, events, follow, frames, nodes, probes};
+use super::{actor, events, follow, frames, keys, nodes, probes};
 use crate::model::text::NAME_BYTES;
 use crate::{export, page};
 
@@ -66,7 +66,7 @@ fn segments(path: &str) -> Vec<&str> {
 /// Refuses the paths that other nodes cannot read.
 fn require_shared(path: &[&str]) -> Result<(), Refusal> {
     match path {
-        ["api", "live" | "summary" | "health"]
+        ["api", "live" | "summary" | "health" | "keys"]
         | ["api", "frames" | "actors" | "events", _]
         | ["api", "actors", _, "state"] => Ok(()),
         _ => Err(Refusal::ReadOnly),
@@ -90,9 +90,10 @@ async fn answer(server: &Rc<Server>, path: &[&str], query: Query<'_>) -> Answer 
         }
         ["api", "frames", n] => frames::one(server, number("the frame", n)?),
         ["api", "save"] => frames::save(server).await,
-        ["api", "actors", id] => actor::details(server, number("the actor", id)?),
+        ["api", "actors", id] => actor::details(server, number("the actor", id)?).await,
         ["api", "actors", id, "state"] => actor::state(server, number("the actor", id)?).await,
         ["api", "actors", id, action] => actor::control(server, number("the actor", id)?, action),
+        ["api", "keys"] => keys::search(server, &query.name("search")?).await,
         ["api", "events"] => events::stream(server, query.number("since")?, query.number("limit")?),
         ["api", "events", n] => events::one(server, number("the event", n)?).await,
         ["api", "follows"] => {

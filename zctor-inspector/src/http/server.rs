@@ -27,6 +27,7 @@ use crate::verdict::Verdict;
 const STREAMS: usize = 8;
 /// Each save that is being read keeps the frames of its moment alive.
 const SAVES: usize = 2;
+const SEARCHES: usize = 4;
 const FOLLOW_LEASE: Duration = Duration::from_secs(60);
 
 pub(crate) struct Server {
@@ -51,6 +52,7 @@ pub(crate) struct Server {
     pub(super) paused: RefCell<BTreeSet<u64>>,
     pub(super) streams: Arc<Semaphore>,
     pub(super) saves: Arc<Semaphore>,
+    pub(super) searches: Semaphore,
     /// Admits one job at a time to the thread that looks up symbols, whose queue has no limit.
     pub(super) symbols: Arc<Semaphore>,
 }
@@ -124,6 +126,7 @@ impl Server {
             paused: RefCell::default(),
             streams: Arc::new(Semaphore::new(STREAMS)),
             saves: Arc::new(Semaphore::new(SAVES)),
+            searches: Semaphore::new(SEARCHES),
             symbols: Arc::new(Semaphore::new(1)),
         }
     }
@@ -132,6 +135,10 @@ impl Server {
     pub(crate) fn take_frame(&self, is_last: bool) -> Duration {
         let begun = Instant::now();
         let mut recorder = self.recorder.borrow_mut();
+        // A paused key that lost its row would be forgotten below, and never be resumed.
+        for id in self.paused.borrow().iter() {
+            recorder.pin_key(*id);
+        }
         recorder.take_frame(&self.system, &self.settings);
         self.watches.borrow_mut().expire(self.settings.lease());
         self.follows.borrow_mut().expire(FOLLOW_LEASE);

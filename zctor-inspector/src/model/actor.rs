@@ -67,6 +67,8 @@ pub(crate) struct Actor {
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) stuck: bool,
     #[serde(skip)]
+    pub(crate) is_keyed: bool,
+    #[serde(skip)]
     pub(crate) age: f64,
     /// The part of `mail` that waits in an open batch.
     #[serde(skip)]
@@ -180,6 +182,6 @@ pub(crate) fn find(actors: &[Actor], id: u64) -> Option<&Actor> {
     position(actors, id).map(|index| &actors[index])
 }
 
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use serde::Serialize;
 use zctor::observe::FailureKind;
 
-use super::actor::ActorRef;
+use super::actor::{ActorRef, is_default};
 use super::encode::rounded;
 use super::health::{Health, Severity, optional_severity, severity};
 
@@ -26,6 +26,9 @@ pub(crate) struct Frame {
     pub(crate) graph: Graph,
     pub(crate) process: Option<Process>,
     pub(crate) panels: Vec<Panel>,
+    /// The active keyed actors that have no row.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) unlisted_keys: u64,
     pub(crate) cut: bool,
 }
 

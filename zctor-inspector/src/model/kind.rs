@@ -15,6 +15,8 @@ pub(crate) type Kinds = BTreeMap<&'static str, Kind>;
 #[derive(Debug, Default)]
 pub(crate) struct Kind {
     pub(crate) actors: Trend,
+    /// True if it has had keyed actors, which come and go by themselves.
+    pub(crate) is_keyed: bool,
     /// The number of actors that the program has declared to be ordinary.
     pub(crate) expected_actors: u64,
     /// The actors that it had when it last had any.

@@ -124,6 +124,7 @@ fn new_row(actor: &ActorSnapshot, tick: Tick) -> Actor {
         id: label.id().get(),
         name: name(label, None),
         protocol: label.protocol(),
+        is_keyed: label.key().is_some(),
         ..Actor::default()
     };
     row.track.progress_at = tick.now;
@@ -235,11 +236,15 @@ fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Chang
         restarts: row.restarts,
         lost: row.lost,
     });
-    changes.handled += counts.handled.saturating_sub(row.handled);
-    changes.faults.add(new);
+    // A key may get its row long after its start, and more than once.
+    let is_old_key = row.is_keyed && row.track.seen_in == 0 && row.age > tick.step;
+    if !is_old_key {
+        changes.handled += counts.handled.saturating_sub(row.handled);
+        changes.faults.add(new);
+    }
 
     let track = &mut row.track;
-    if tick.n == 1 {
+    if tick.n == 1 || is_old_key {
         // The times of earlier messages and faults are unknown.
         track.past = [counts; WINDOW];
     } else {
@@ -254,7 +259,7 @@ fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Chang
     }
     if counts.handled != row.handled {
         track.progress_at = tick.now;
-        changes.has_progress |= !row.dedicated;
+        changes.has_progress |= !row.dedicated && !is_old_key;
     }
     let past = std::mem::replace(&mut track.past[(tick.n % WINDOW as u64) as usize], counts);
     track.seen_in = tick.n;

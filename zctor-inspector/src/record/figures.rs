@@ -6,6 +6,7 @@ use zctor::observe::{ProtocolMetrics, SystemMetrics, Times};
 
 use super::actors::{Changes, Tick};
 use super::counts::RequestCounts;
+use super::keys::UnlistedKeys;
 use crate::model::actor::{Actor, State};
 use crate::model::encode::{rate, rounded, seconds};
 use crate::model::frame::{Failed, Frame, Message, Point, Protocol, Timing, Totals, Worker};
@@ -28,6 +29,7 @@ impl Figures {
         &mut self,
         metrics: Option<SystemMetrics>,
         actors: &[Actor],
+        unlisted: &UnlistedKeys,
         changes: &Changes,
         tick: Tick,
     ) -> (Frame, Point) {
@@ -36,11 +38,12 @@ impl Figures {
             self.0.front().unwrap_or(&new),
             self.0.back().unwrap_or(&new),
         );
-        let mut protocols = protocols_of(actors);
+        let mut protocols = protocols_of(actors, unlisted);
         let mut frame = Frame {
             n: tick.n,
             at: tick.now,
             window: rounded(tick.window),
+            unlisted_keys: unlisted.values().map(|keys| keys.actors).sum(),
             ..Frame::default()
         };
         frame.totals = Totals {
@@ -187,8 +190,12 @@ pub(crate) fn timing(times: &Times) -> Option<Timing> {
     })
 }
 
-fn protocols_of(actors: &[Actor]) -> BTreeMap<&'static str, Protocol> {
+fn protocols_of(actors: &[Actor], unlisted: &UnlistedKeys) -> BTreeMap<&'static str, Protocol> {
     let mut protocols = BTreeMap::<_, Protocol>::new();
+    for (&name, keys) in unlisted {
+        let protocol = protocols.entry(name).or_default();
+        (protocol.name, protocol.actors, protocol.mail) = (name, keys.actors, keys.mail);
+    }
     for actor in actors.iter().filter(|actor| actor.state != State::Ended) {
         let protocol = protocols.entry(actor.protocol).or_default();
         protocol.name = actor.protocol;

@@ -7,10 +7,11 @@ use std::time::{Duration, Instant};
 use zctor::observe::{FlowCounts, Flows};
 use zctor::{ActorLabel, System};
 
+use super::keys::UnlistedKeys;
 use super::lists::{rank, top};
 use crate::model::actor::{Actor, Role, State, find};
 use crate::model::encode::{rate, rounded};
-use crate::model::frame::{Edge, Graph, Group};
+use crate::model::frame::{Edge, Graph, Group, Protocol};
 use crate::model::track::WINDOW;
 
 const EDGES: usize = 2000;
@@ -77,7 +78,11 @@ impl Senders {
 }
 
 /// Returns the groups, ordered by key.
-pub(super) fn groups(actors: &[Actor]) -> Vec<Group> {
+pub(super) fn groups(
+    actors: &[Actor],
+    unlisted: &UnlistedKeys,
+    protocols: &[Protocol],
+) -> Vec<Group> {
     let mut groups = BTreeMap::new();
     for actor in actors {
         let group = groups
@@ -90,6 +95,13 @@ pub(super) fn groups(actors: &[Actor]) -> Vec<Group> {
             group.mail += actor.mail;
             group.rate = rounded(group.rate + actor.rate);
         }
+    }
+    // Most keys have no row, so their group has the figures of their protocol.
+    for protocol in protocols.iter().filter(|it| unlisted.contains_key(it.name)) {
+        let group = groups
+            .entry(protocol.name)
+            .or_insert_with_key(|key| empty_group(key));
+        (group.actors, group.mail, group.rate) = (protocol.actors, protocol.mail, protocol.rate);
     }
     groups.into_values().collect()
 }

@@ -6,6 +6,7 @@ use zctor::observe::{FailureKind, LastError, MessageMetrics, ProtocolMetrics, Sy
 
 use super::actors::{Tick, reference};
 use super::counts::RequestCounts;
+use super::keys::UnlistedKeys;
 use crate::model::actor::{Actor, State, find};
 use crate::model::encode::seconds;
 use crate::model::frame::{Frame, Point};
@@ -43,16 +44,15 @@ struct Excuses {
     lost: u64,
 }
 
-#[derive(Default)]
-struct Sums {
-    actors: u64,
-    mail: u64,
-    unbounded_mail: u64,
-}
-
 impl KindReader {
     /// Notes the live actors of each kind, and the kinds for which they wait.
-    pub(super) fn read_rows(&mut self, actors: &[Actor], declared: &Declarations, tick: Tick) {
+    pub(super) fn read_rows(
+        &mut self,
+        actors: &[Actor],
+        unlisted: &UnlistedKeys,
+        declared: &Declarations,
+        tick: Tick,
+    ) {
         for kind in self.kinds.values_mut() {
             kind.busy *= tick.fading();
             kind.exits *= tick.fading();
@@ -61,7 +61,10 @@ impl KindReader {
                 *waits > 0.01
             });
         }
-        let mut sums = BTreeMap::<_, Sums>::new();
+        let mut sums = unlisted.clone();
+        for protocol in unlisted.keys() {
+            self.kind(protocol).is_keyed = true;
+        }
         for actor in actors.iter().filter(|actor| actor.state != State::Ended) {
             let sum = sums.entry(actor.protocol).or_default();
             sum.actors += 1;
@@ -180,7 +183,8 @@ impl KindReader {
     pub(super) fn read_crashes(&mut self, tick: Tick) {
         for kind in self.kinds.values_mut() {
             kind.crashes.recent.note(tick.clock, 0);
-            if kind.actors.latest() > 0 {
+            // The next message starts a key again.
+            if kind.actors.latest() > 0 || kind.is_keyed {
                 kind.crashes.wiped_out = None;
             } else if is_wiped_out(kind, tick) {
                 kind.crashes.wiped_out.get_or_insert(tick.now);

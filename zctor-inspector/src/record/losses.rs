@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use zctor::observe::SystemMetrics;
 
 use super::actors::{Changes, Tick};
+use super::keys::UnlistedKeys;
 use crate::model::actor::{Actor, find};
 use crate::model::event::{Event, Kind};
 use crate::model::text::counted;
@@ -26,6 +27,7 @@ impl Losses {
         &mut self,
         metrics: &SystemMetrics,
         actors: &[Actor],
+        unlisted: &UnlistedKeys,
         changes: &Changes,
         tick: Tick,
     ) -> Vec<Event> {
@@ -43,8 +45,12 @@ impl Losses {
             let lost = protocol.dropped.saturating_sub(*known);
             *known += lost;
             if lost > 0 && tick.n > 1 {
+                let who = match unlisted.contains_key(protocol.name) {
+                    true => "keys",
+                    false => "actors that ended",
+                };
                 let text = format!(
-                    "{} actors that ended dropped {}",
+                    "{} {who} dropped {}",
                     protocol.name,
                     counted(lost, "message")
                 );

@@ -11,6 +11,7 @@ mod figures;
 mod graph;
 mod history;
 mod incidents;
+mod keys;
 mod kinds;
 mod lists;
 mod losses;
@@ -36,6 +37,7 @@ use self::figures::Figures;
 pub(crate) use self::figures::timing;
 use self::graph::Senders;
 use self::history::{History, Moment};
+use self::keys::KeyReader;
 use self::kinds::KindReader;
 use self::losses::Losses;
 use self::probe::Probe;
@@ -63,6 +65,7 @@ pub(crate) struct Recorder {
     times: VecDeque<f64>,
     figures: Figures,
     losses: Losses,
+    keys: KeyReader,
     kinds: KindReader,
     dead_trees: Vec<DeadTree>,
     probe: Probe,
@@ -91,6 +94,7 @@ impl Recorder {
             times: VecDeque::new(),
             figures: Figures::default(),
             losses: Losses::default(),
+            keys: KeyReader::default(),
             kinds: KindReader::default(),
             dead_trees: Vec::new(),
             probe: Probe::default(),
@@ -108,7 +112,7 @@ impl Recorder {
     /// Takes a frame with the given usage of the process, which a simulation makes up.
     fn record(&mut self, system: &System, settings: &Settings, usage: Option<Usage>) {
         let mut metrics = system.metrics();
-        let snapshot = system.snapshot();
+        let snapshot = self.keys.snapshot(system, &mut self.actors, &self.frame);
         let tick = self.tick(seconds(snapshot.uptime), settings);
         let is_starting = self.startup.observe(&snapshot);
         if tick.n == 1 {
@@ -117,11 +121,16 @@ impl Recorder {
         }
         let metrics = metrics.map(figures::by_name);
         let changes = actors::update(&mut self.actors, snapshot.actors, &settings.declared, tick);
-        self.kinds.read_rows(&self.actors, &settings.declared, tick);
+        let unlisted = self.keys.unlisted(&self.actors, metrics.as_ref());
+        self.kinds
+            .read_rows(&self.actors, &unlisted, &settings.declared, tick);
         if let Some(metrics) = &metrics {
             self.kinds
                 .read_metrics(metrics, &self.actors, &settings.declared, tick);
-            for event in self.losses.read(metrics, &self.actors, &changes, tick) {
+            for event in self
+                .losses
+                .read(metrics, &self.actors, &unlisted, &changes, tick)
+            {
                 self.events.add(event);
             }
         }
@@ -153,7 +162,9 @@ impl Recorder {
             self.events.add(event);
         }
 
-        let (mut frame, point) = self.figures.read(metrics, &self.actors, &changes, tick);
+        let (mut frame, point) =
+            self.figures
+                .read(metrics, &self.actors, &unlisted, &changes, tick);
         let mut point = Point {
             crashes,
             problems: verdict.health.problem_count,
@@ -166,7 +177,7 @@ impl Recorder {
         (frame.process, frame.panels) = (process, reports::panels(&report));
         self.kinds.describe(&mut frame, &mut point, tick);
         frame.lists = lists::lists(&self.actors, &frame.protocols);
-        frame.graph.groups = graph::groups(&self.actors);
+        frame.graph.groups = graph::groups(&self.actors, &unlisted, &frame.protocols);
         self.senders
             .take_if(|senders| senders.asked_at.elapsed() > settings.lease());
         if let Some(senders) = &mut self.senders {
@@ -250,6 +261,11 @@ impl Recorder {
             Some(senders) => senders.asked_at = Instant::now(),
             None => self.senders = Senders::start(system),
         }
+    }
+
+    /// Gives a keyed actor a row in the next frames, even if it is idle.
+    pub(crate) fn pin_key(&mut self, id: u64) {
+        self.keys.pin(id);
     }
 
     /// Adds the event of a control to the next frame.

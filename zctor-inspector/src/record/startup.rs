@@ -42,9 +42,10 @@ impl Startup {
     /// supervisor until shortly after. Otherwise a new connection would take the pod out of service.
     pub(super) fn observe(&self, snapshot: &Snapshot) -> bool {
         let progress = &mut *self.lock();
+        // A request starts a key, so the program is serving by then.
         let (starting, started): (Vec<&ActorSnapshot>, Vec<_>) = snapshot
             .roots()
-            .partition(|root| root.state == ActorState::Starting);
+            .partition(|root| root.state == ActorState::Starting && root.label.key().is_none());
         let protocols = started.iter().map(|root| root.label.protocol());
         progress.started.extend(protocols);
         progress.is_starting = starting.iter().any(|root| {

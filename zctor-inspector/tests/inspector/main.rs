@@ -8,6 +8,7 @@ mod error_causes;
 mod export;
 mod guards;
 mod health;
+mod keyed;
 mod mounted;
 mod proxied;
 mod starting;
