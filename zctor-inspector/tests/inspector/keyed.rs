@@ -10,7 +10,7 @@ use zctor_keyed::prelude::*;
 use crate::client::{Client, item, items, quick};
 
 #[actor(key = String)]
-enum Room {
+pub enum Room {
     #[reply(u64)]
     Count,
     /// Blocks until the sender is dropped.
@@ -49,7 +49,7 @@ impl RoomActor for RoomState {
 /// Starts more keys than one piece of the registry has.
 const KEYS: u64 = 2000;
 
-fn idle_rooms(system: &System) -> Keyed<Room> {
+pub fn idle_rooms(system: &System) -> Keyed<Room> {
     let rooms = Room::keyed(system, |_| RoomState::default());
     let asks = Vec::from_iter((0..KEYS).map(|key| rooms.get(key.to_string()).count()));
     for ask in asks {

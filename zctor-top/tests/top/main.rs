@@ -4,5 +4,6 @@
 mod command_line;
 mod error_causes;
 mod fixed_answers;
+mod keyed;
 mod screen;
 mod support;

@@ -160,6 +160,7 @@ fn manual_names_all_metrics_and_dashboard_no_others() {
     }
     let system = system("bakery", Metrics::Sampled);
     let _oven = Oven::spawn(&system, Stone);
+    let _rooms = crate::keyed::idle_rooms(&system);
     let manual = include_str!("../../../../docs/prometheus.md");
     assert_eq!(names(manual), names(&prometheus_text_by_actor(&system)));
     assert_eq!(
