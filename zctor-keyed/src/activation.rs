@@ -14,7 +14,7 @@ use zctor::extend::{Activation, Activator, Idle, OnDemand, Unused};
 use zctor::{ExitReason, Failure, Place, System};
 use zctor_health::Registration;
 
-use crate::backoff::{self, Backoff};
+use crate::backoff::Backoff;
 use crate::busiest::{Busiest, Tally};
 use crate::directory::Directory;
 use crate::key::{self, KeyedActor};
@@ -22,6 +22,9 @@ use crate::residents::{Resident, Residents, Sweep, Usage};
 
 /// At least this many keys may wait for a seat, however low `max_active` is.
 const MIN_LINE: usize = 10_000;
+
+/// A key that waits for a seat has another actor evicted after this time, and then ever more seldom.
+const PATIENCE: Duration = Duration::from_millis(50);
 
 /// The most keys whose backoff is remembered although they have no message and no handle.
 const MAX_REMEMBERED: usize = 10_000;
@@ -118,8 +121,9 @@ impl<P: KeyedActor> Kind<P> {
                 Sweep::Done => return,
                 Sweep::Again => yield_now().await,
                 Sweep::Oldest(used_at) => {
-                    let unused = Duration::from_nanos(self.now().saturating_sub(used_at));
-                    self.system.sleep(idle.saturating_sub(unused)).await;
+                    let due = Duration::from_nanos(used_at).saturating_add(idle);
+                    let left = due.saturating_sub(Duration::from_nanos(self.now()));
+                    self.system.sleep(left).await;
                 }
             }
         }
@@ -138,6 +142,8 @@ pub(crate) struct Slot<P: KeyedActor> {
     is_admitted: AtomicBool,
     /// The actor has been busy ever since its last message, so its idle time has not begun.
     is_engaged: AtomicBool,
+    /// It counts in [`Counts::remembered`].
+    is_remembered: AtomicBool,
 }
 
 impl<P: KeyedActor> Slot<P> {
@@ -151,6 +157,7 @@ impl<P: KeyedActor> Slot<P> {
             tally: Tally::default(),
             is_admitted: AtomicBool::new(false),
             is_engaged: AtomicBool::new(false),
+            is_remembered: AtomicBool::new(false),
         }
     }
 
@@ -165,34 +172,40 @@ impl<P: KeyedActor> Slot<P> {
     }
 
     /// Waits for a seat and for the factory, within the start timeout.
-    async fn start_slowly(actor: &Actor<P>) -> Result<Activation, Failure> {
+    async fn start_slowly(actor: &Actor<P>, mut has_seat: bool) -> Result<Activation, Failure> {
         let kind = &actor.activator().kind;
-        let mut has_seat = false;
-        let start = async {
-            poll_fn(|cx| {
-                has_seat = Slot::take_seat(actor, cx.waker());
-                if has_seat {
+        let limit = kind.settings.start_timeout;
+        let (mut left, mut patience) = (limit, PATIENCE);
+        while !has_seat {
+            if left.is_zero() || kind.system.has_ended() {
+                let max = kind.settings.max_active.unwrap_or_default();
+                return Err(Failure::msg(format!(
+                    "the factory was not called, because all of the {max} keys that `max_active` \
+                     allows stayed busy for the `start_timeout` of {limit:?}"
+                )));
+            }
+            let (begun, progress) = (kind.system.now(), kind.residents.progress());
+            let seat = poll_fn(|cx| {
+                if Slot::take_seat(actor, cx.waker()) {
                     Poll::Ready(())
                 } else {
                     Poll::Pending
                 }
-            })
-            .await;
-            match &kind.factory {
-                Factory::Now(make) => Ok(make(actor)),
-                Factory::Later(make) => make(actor.clone()).await,
+            });
+            has_seat = kind.system.timeout(patience.min(left), seat).await.is_ok();
+            if !has_seat {
+                wake(kind.residents.insist(progress));
             }
+            left = left.saturating_sub(kind.system.now().saturating_duration_since(begun));
+            patience = patience.saturating_mul(2);
+        }
+        let state = match &kind.factory {
+            Factory::Now(make) => return Ok(make(actor)),
+            Factory::Later(make) => make(actor.clone()),
         };
-        let limit = kind.settings.start_timeout;
-        let started = kind.system.timeout(limit, start).await;
-        started.unwrap_or_else(|_| {
-            Err(Failure::msg(match kind.settings.max_active {
-                Some(max) if !has_seat => format!(
-                    "the factory was not called, because all of the {max} keys that `max_active` \
-                     allows stayed busy for the `start_timeout` of {limit:?}"
-                ),
-                _ => format!("it has not started within the `start_timeout` of {limit:?}"),
-            }))
+        kind.system.timeout(left, state).await.unwrap_or_else(|_| {
+            let text = format!("it has not started within the `start_timeout` of {limit:?}");
+            Err(Failure::msg(text))
         })
     }
 
@@ -230,14 +243,26 @@ impl<P: KeyedActor> Slot<P> {
 
     /// Keeps a crashed key in the directory for a while, so that new handles find its backoff.
     fn remember(actor: &Actor<P>) {
-        let kind = Arc::clone(&actor.activator().kind);
-        if kind.counts.remembered.load(Relaxed) >= MAX_REMEMBERED {
+        let slot = actor.activator();
+        let remembered = &slot.kind.counts.remembered;
+        if remembered.load(Relaxed) >= MAX_REMEMBERED || slot.is_remembered.swap(true, Relaxed) {
             return;
         }
-        kind.counts.remembered.fetch_add(1, Relaxed);
-        let (handle, system) = (actor.handle(), kind.system.clone());
-        system.spawn(async move {
-            kind.system.sleep(backoff::MEMORY).await;
+        remembered.fetch_add(1, Relaxed);
+        let (actor, handle) = (actor.clone(), actor.handle());
+        slot.kind.system.spawn(async move {
+            let Slot {
+                kind,
+                backoff,
+                is_remembered,
+                ..
+            } = actor.activator();
+            while let Some(left) = backoff.remembered_for(kind.now())
+                && !kind.system.is_shutting_down()
+            {
+                kind.system.sleep(left).await;
+            }
+            is_remembered.store(false, Relaxed);
             kind.counts.remembered.fetch_sub(1, Relaxed);
             drop(handle);
         });
@@ -283,7 +308,7 @@ impl<P: KeyedActor> Activator for Slot<P> {
         let has_seat = poll_fn(|cx| Poll::Ready(Slot::take_seat(&actor, cx.waker()))).await;
         let activation = match &kind.factory {
             Factory::Now(make) if has_seat => make(&actor),
-            _ => Box::pin(Slot::start_slowly(&actor)).await?,
+            _ => Box::pin(Slot::start_slowly(&actor, has_seat)).await?,
         };
         kind.counts.starts.fetch_add(1, Relaxed);
         // So the first idle call records a use, also if no message has started the actor.
@@ -302,18 +327,17 @@ impl<P: KeyedActor> Activator for Slot<P> {
             let text = || catch(|| key::text(&slot.key)).unwrap_or_default();
             kind.busiest.count(&slot.tally, messages, slot.hash, text);
         }
-        // Not only after a message: the call that reports the last one may find the actor busy.
-        if !is_busy {
-            slot.backoff.reset();
-        }
         if !kind.has_limits() {
             return;
         }
         // Work that only a timer has begun is no use, or a periodic save would keep a key for ever.
-        let is_used = messages > 0 || slot.is_engaged.load(Relaxed);
+        let was_engaged = slot.is_engaged.load(Relaxed);
+        let is_used = messages > 0 || was_engaged;
         if is_used {
             kind.residents.touch(&slot.usage, kind.now());
-            slot.is_engaged.store(is_busy, Relaxed);
+            if is_busy != was_engaged {
+                slot.is_engaged.store(is_busy, Relaxed);
+            }
         }
         if !is_busy && !slot.usage.is_listed() {
             Slot::list(actor, idle, is_used);
@@ -333,7 +357,9 @@ impl<P: KeyedActor> Activator for Slot<P> {
             return;
         };
         let now = slot.kind.now();
-        slot.backoff.crashed(now, slot.kind.system.random());
+        let (random, handled) = (slot.kind.system.random(), actor.handle().stats().handled());
+        let in_handler = matches!(crash.place(), Place::Message(_));
+        slot.backoff.crashed(now, random, handled, in_handler);
         Slot::remember(actor);
         if matches!(crash.place(), Place::State | Place::Start | Place::Restart) {
             counts.failed_starts.fetch_add(1, Relaxed);

@@ -9,20 +9,25 @@ const MIN: u64 = 10_000_000;
 const MAX: u64 = 2_000_000_000;
 
 /// A crash counts toward the next delay for this long.
-pub(crate) const MEMORY: Duration = Duration::from_secs(10);
+const MEMORY: u64 = 10_000_000_000;
 
-/// The crashes of one key in a row. Only the key's task uses it.
+/// The crashes of one key with no handled message between them. Only the key's task writes it.
 #[derive(Default)]
 pub(crate) struct Backoff {
     crashes: AtomicU32,
+    /// The number of messages that the key had taken at its last crash.
+    handled: AtomicU64,
     /// The time before which the key does not start, in nanoseconds.
     until: AtomicU64,
 }
 
 impl Backoff {
-    pub(crate) fn crashed(&self, now: u64, random: u64) {
-        if Duration::from_nanos(now.saturating_sub(self.until.load(Relaxed))) > MEMORY {
-            self.reset();
+    /// Records a crash. `handled` counts all messages of the key so far, and `in_handler` tells if
+    /// the last of them has crashed.
+    pub(crate) fn crashed(&self, now: u64, random: u64, handled: u64, in_handler: bool) {
+        let has_worked = handled - self.handled.swap(handled, Relaxed) > u64::from(in_handler);
+        if has_worked || self.remembered_for(now).is_none() {
+            self.crashes.store(0, Relaxed);
         }
         let before = self.crashes.load(Relaxed);
         self.crashes.store(before.saturating_add(1), Relaxed);
@@ -32,9 +37,10 @@ impl Backoff {
             .store(now + whole - random % (whole / 2), Relaxed);
     }
 
-    #[inline]
-    pub(crate) fn reset(&self) {
-        self.crashes.store(0, Relaxed);
+    /// Returns how much longer the last crash counts toward the next delay.
+    pub(crate) fn remembered_for(&self, now: u64) -> Option<Duration> {
+        let left = (self.until.load(Relaxed) + MEMORY).saturating_sub(now);
+        (left > 0).then(|| Duration::from_nanos(left))
     }
 
     /// Returns how long the next start has to wait. `now` is called only after a crash.

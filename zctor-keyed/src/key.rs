@@ -42,7 +42,8 @@ pub trait KeyedActor: Protocol<Handle: From<Handle<Self>>> {
 /// An implementation must hash like the key that it stands for.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a key of this actor",
-    label = "expected `{K}`, or a reference to it"
+    label = "expected `{K}`, or a reference to it",
+    note = "a key must also be `Clone + Eq + Hash + Debug`"
 )]
 pub trait AsKey<K>: Hash {
     /// Returns true if this stands for `key`.
@@ -51,6 +52,7 @@ pub trait AsKey<K>: Hash {
     fn into_key(self) -> K;
 }
 
+#[diagnostic::do_not_recommend]
 impl<K: Key> AsKey<K> for K {
     #[inline]
     fn is(&self, key: &K) -> bool {
@@ -62,6 +64,7 @@ impl<K: Key> AsKey<K> for K {
     }
 }
 
+#[diagnostic::do_not_recommend]
 impl<K: Key> AsKey<K> for &K {
     #[inline]
     fn is(&self, key: &K) -> bool {
@@ -75,6 +78,7 @@ impl<K: Key> AsKey<K> for &K {
 
 macro_rules! str_as_key {
     ($($key:ty),*) => {$(
+        #[diagnostic::do_not_recommend]
         impl AsKey<$key> for &str {
             #[inline]
             fn is(&self, key: &$key) -> bool {
@@ -99,11 +103,38 @@ pub(crate) fn text(key: &impl Debug) -> String {
     if write!(text, "{key:?}").is_err() {
         text.0.push('…');
     }
+    if text.0.contains("\\u{") {
+        text.0 = with_marks(&text.0);
+    }
     // A hand-written `Debug` may not escape control characters.
     if text.0.contains(char::is_control) {
         return plain(&text.0);
     }
     text.0
+}
+
+/// Restores the combining marks that `Debug` escapes. Without them, keys in Hindi or Thai could be
+/// neither read nor searched for. Invisible characters stay escaped.
+fn with_marks(escaped: &str) -> String {
+    let (mut text, mut rest) = (String::new(), escaped);
+    while let Some((before, after)) = rest.split_once('\\') {
+        text.push_str(before);
+        let mark = after.strip_prefix("u{").and_then(|after| {
+            let (digits, after) = after.split_once('}')?;
+            let mark = char::from_u32(u32::from_str_radix(digits, 16).ok()?)?;
+            // `escape_debug` leaves a printable mark alone if a letter is before it.
+            (format!("a{mark}").escape_debug().count() == 2).then_some((mark, after))
+        });
+        let (letter, after) = mark.unwrap_or(('\\', after));
+        text.push(letter);
+        rest = after;
+        // The second half of an escaped backslash begins no escape.
+        if let (None, Some(after)) = (mark, rest.strip_prefix('\\')) {
+            text.push('\\');
+            rest = after;
+        }
+    }
+    text + rest
 }
 
 struct Cut(String);
@@ -116,5 +147,17 @@ impl Write for Cut {
             return Err(fmt::Error);
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::text;
+
+    #[test]
+    fn marks_are_shown_and_invisible_characters_are_not() {
+        assert_eq!(text(&"हिन्दी"), "\"हिन्दी\"");
+        assert_eq!(text(&"a\u{202e}\n"), r#""a\u{202e}\n""#);
+        assert_eq!(text(&r"\u{94d}"), r#""\\u{94d}""#);
     }
 }

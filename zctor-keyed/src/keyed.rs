@@ -81,7 +81,7 @@ impl<P: KeyedActor> Keyed<P> {
         self.kind.counts.admitted.load(Relaxed)
     }
 
-    /// Returns the active keys, in the order in which their actors were made. Keys that start or
+    /// Returns the keys that [`active_count`](Keyed::active_count) counts, in the order in which their actors were made. Keys that start or
     /// stop during the call may be included or not.
     #[must_use]
     pub fn active_keys(&self) -> Vec<P::Key> {

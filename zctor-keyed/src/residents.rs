@@ -21,6 +21,9 @@ use zctor::extend::guard::lock;
 /// The most entries that one search for expired actors looks at.
 const PIECE: usize = 256;
 
+/// The nanoseconds by which the idle time of a busy key may be too long.
+const AHEAD: u64 = 10_000_000;
+
 /// An active actor.
 pub(crate) trait Resident: Clone {
     fn usage(&self) -> &Usage;
@@ -54,8 +57,8 @@ enum Seat {
     None,
     Awaited,
     Taken,
-    /// The actor was asked to stop, so that a waiting one gets the seat.
-    Wanted,
+    /// The actor was asked to stop in this round, so that a waiting one gets the seat.
+    Wanted(u32),
 }
 
 impl Usage {
@@ -89,7 +92,12 @@ struct Table<R> {
     line: BTreeMap<u64, (R, Waker, u64)>,
     serial: u64,
     taken: usize,
+    /// The seats that were asked for in the current round, and are not free yet.
     wanted: usize,
+    /// A new round begins when those seats are overdue, since an `on_stop` may take any time.
+    round: u32,
+    /// The number of seats that were passed on, and of rounds.
+    progress: u64,
     has_sweeper: bool,
 }
 
@@ -114,6 +122,8 @@ impl<R: Resident> Residents<R> {
                 serial: 0,
                 taken: 0,
                 wanted: 0,
+                round: 0,
+                progress: 0,
                 has_sweeper: false,
             }),
         }
@@ -122,9 +132,17 @@ impl<R: Resident> Residents<R> {
     /// Records a use of an actor.
     #[inline]
     pub(crate) fn touch(&self, usage: &Usage, now: u64) {
-        usage.at.store(now, Relaxed);
         if self.max_active.is_some() {
+            usage.at.store(now, Relaxed);
             usage.number.store(self.uses.fetch_add(1, Relaxed), Relaxed);
+            return;
+        }
+        // The time of a busy key is set ahead, so that its next messages need not write it. A write
+        // would take the cache line away from the other cores.
+        match now.saturating_sub(usage.used_at()) {
+            0 => {}
+            1..AHEAD => usage.at.store(now + AHEAD, Relaxed),
+            _ => usage.at.store(now, Relaxed),
         }
     }
 
@@ -137,7 +155,7 @@ impl<R: Resident> Residents<R> {
         let mut table = lock(&self.table);
         let mut place = lock(&actor.usage().place);
         match place.seat {
-            Seat::Taken | Seat::Wanted => return (true, Vec::new()),
+            Seat::Taken | Seat::Wanted(_) => return (true, Vec::new()),
             // The waker is that of the actor's task, which does not change.
             Seat::Awaited => return (false, Vec::new()),
             // A free seat is always handed to the line first, so this overtakes no other actor.
@@ -170,16 +188,16 @@ impl<R: Resident> Residents<R> {
             return false;
         }
         let _table = lock(&self.table);
-        lock(&actor.usage().place).seat == Seat::Wanted
+        matches!(lock(&actor.usage().place).seat, Seat::Wanted(_))
     }
 
     /// Called when an actor that was asked to stop stays.
     pub(crate) fn stay(&self, actor: &R) -> Vec<Waker> {
         let mut table = lock(&self.table);
         let mut place = lock(&actor.usage().place);
-        if place.seat == Seat::Wanted {
+        if let Seat::Wanted(round) = place.seat {
             place.seat = Seat::Taken;
-            table.wanted -= 1;
+            table.wanted -= usize::from(round == table.round);
         }
         drop(place);
         table.make_room()
@@ -203,7 +221,7 @@ impl<R: Resident> Residents<R> {
                 drop(waiting);
                 return Vec::new();
             }
-            Seat::Wanted => table.wanted -= 1,
+            Seat::Wanted(round) => table.wanted -= usize::from(round == table.round),
             Seat::Taken => {}
         }
         let Some((_, (next, waker, _))) = table.line.pop_first() else {
@@ -211,7 +229,22 @@ impl<R: Resident> Residents<R> {
             return Vec::new();
         };
         lock(&next.usage().place).seat = Seat::Taken;
+        table.progress += 1;
         vec![waker]
+    }
+
+    pub(crate) fn progress(&self) -> u64 {
+        lock(&self.table).progress
+    }
+
+    /// Asks other actors to stop, if the line has not moved since it was at `progress`.
+    pub(crate) fn insist(&self, progress: u64) -> Vec<Waker> {
+        let mut table = lock(&self.table);
+        if table.progress == progress {
+            (table.round, table.wanted) = (table.round.wrapping_add(1), 0);
+            table.progress += 1;
+        }
+        table.make_room()
     }
 
     /// Asks some of the actors to stop that were last used at `limit` or earlier.
@@ -274,7 +307,7 @@ impl<R: Resident> Table<R> {
                 continue;
             };
             if let Some(waker) = actor.ask_to_stop() {
-                lock(&actor.usage().place).seat = Seat::Wanted;
+                lock(&actor.usage().place).seat = Seat::Wanted(self.round);
                 self.wanted += 1;
                 wakers.push(waker);
             }

@@ -125,3 +125,16 @@ fn errors_and_traces_name_the_key() {
         assert!(text.contains(r#"Room["lobby"]"#), "{text}");
     }
 }
+
+#[test]
+fn backlog_with_crashes_between_good_messages_is_worked_off() {
+    simulate(|system| async move {
+        let room = rooms(&system).0.get("a");
+        for line in 0..20 {
+            room.say(line).unwrap();
+            room.crash().unwrap();
+        }
+        room.name().await.unwrap();
+        assert!(system.elapsed() <= 200 * MS, "{:?}", system.elapsed());
+    });
+}

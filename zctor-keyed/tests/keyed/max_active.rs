@@ -97,3 +97,27 @@ fn key_that_waits_too_long_fails_with_the_reason() {
         assert_eq!(rooms.get("b").name().await.unwrap(), "b");
     });
 }
+
+#[test]
+fn slow_stop_of_an_evicted_key_delays_no_other_key() {
+    simulate(|system| async move {
+        let log = Log::default();
+        let rooms = Room::keyed_builder()
+            .max_active(3)
+            .build(&system, move |key| {
+                let stop_time = if &*key == "a" {
+                    5 * SECOND
+                } else {
+                    Default::default()
+                };
+                let mut state = log.state(key);
+                state.stop_time = stop_time;
+                state
+            });
+        for key in ["a", "b", "c", "d", "e", "f"] {
+            rooms.get(key).name().await.unwrap();
+            system.sleep(MS).await;
+        }
+        assert!(system.elapsed() < 100 * MS, "{:?}", system.elapsed());
+    });
+}

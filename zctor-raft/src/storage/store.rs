@@ -7,7 +7,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::sync::oneshot;
 use zctor::System;
-use zctor::extend::guard::lock;
 
 use super::announcements::{self, Announcements};
 use super::blocking::Io;
@@ -64,7 +63,7 @@ impl Store {
         let shared = Shared::start(io, opened, snapshot);
         #[cfg(feature = "test")]
         {
-            *lock(&storage.opened) = Arc::downgrade(&shared);
+            *zctor::extend::guard::lock(&storage.opened) = Arc::downgrade(&shared);
         }
         let read_limit = AtomicU64::new(u64::MAX);
         Ok(Self(Arc::new(Inner {

@@ -65,6 +65,10 @@ pub(crate) struct Core {
     waker: OnceLock<Waker>,
     /// Set in a system with metrics, and so in a simulation.
     pub(crate) meter: Option<Arc<ActorMeter>>,
+    /// Tells if an on-demand actor is idle. It is written for each message, so it is beside the
+    /// counter of the mailbox, whose cache line the actor has anyway.
+    #[cfg(feature = "extend")]
+    pub(crate) rest: std::sync::atomic::AtomicU8,
 }
 
 /// State that most actors do not need, allocated at its first use.
@@ -145,6 +149,8 @@ impl Core {
             }),
             #[cfg(feature = "extend")]
             demand: None,
+            #[cfg(feature = "extend")]
+            rest: Default::default(),
             waker: OnceLock::new(),
             stage: Stage::default(),
         }

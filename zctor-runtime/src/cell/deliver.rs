@@ -256,6 +256,12 @@ impl<P: Protocol> Cell<P> {
                 (Err(Refused::Closed), _) if let Some(demand) = self.demand() => {
                     match demand.enter(self) {
                         Ok(Entry::Open(_)) => {}
+                        Ok(Entry::Park(state))
+                            if state.is_draining && retries.0 < Retries::MOST =>
+                        {
+                            drop(state);
+                            retries.again();
+                        }
                         Ok(Entry::Park(mut state)) => {
                             if !self.may_park_made(&mut state) {
                                 return Err((Refused::Full, value));

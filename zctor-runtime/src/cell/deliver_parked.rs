@@ -274,10 +274,12 @@ impl<P: Protocol> Cell<P> {
         let mut state = demand.state();
         while state.makers > 0 {
             // A sender has reserved a slot among the parked messages, and is about to fill it.
+            state.is_draining = true;
             drop(state);
             std::thread::yield_now();
             state = demand.state();
         }
+        state.is_draining = false;
         let mut replaced = Vec::new();
         for envelope in Queue::<P>::messages(state.parked.take()) {
             self.enqueue_closed(envelope, &mut replaced);

@@ -21,7 +21,7 @@
 
 use std::any::Any;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed, Release};
-use std::sync::atomic::{AtomicU8, AtomicU32, AtomicU64};
+use std::sync::atomic::{AtomicU32, AtomicU64};
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::task::{Context, Poll};
 
@@ -66,10 +66,9 @@ pub(crate) struct Demand {
     activations: AtomicU64,
     /// The deferred replies whose callers still wait: see `messaging/open_replies.rs`.
     pub(crate) open_replies: AtomicU32,
-    /// [`AWAKE`], [`IDLE`] or [`ASKED`].
-    pub(crate) rest: AtomicU8,
 }
 
+// The values of `Core::rest`.
 pub(crate) const AWAKE: u8 = 0;
 /// The task waits for a message, and has nothing else to do.
 pub(crate) const IDLE: u8 = 1;
@@ -94,6 +93,8 @@ pub(crate) struct State {
     last_reason: Option<ExitReason>,
     /// The number of senders that are making a message which they will park.
     pub(super) makers: u32,
+    /// The task waits for those senders, so no further one should join them.
+    pub(super) is_draining: bool,
     pub(super) parked: Option<Parked>,
 }
 
@@ -152,7 +153,6 @@ impl Demand {
             state: Mutex::default(),
             activations: AtomicU64::new(0),
             open_replies: AtomicU32::new(0),
-            rest: AtomicU8::new(AWAKE),
         }
     }
 
@@ -247,7 +247,7 @@ impl Demand {
 
     /// Ends an activation whose state and children are gone. Called by the task.
     pub(crate) fn deactivate(&self, core: &Core, reason: &ExitReason) {
-        self.rest.store(AWAKE, Release);
+        core.rest.store(AWAKE, Release);
         let sets = EventKinds::STOPS | EventKinds::of_reason(reason);
         core.record(sets, || EventKind::Stopped(reason.clone()));
         if core.is_watched() {

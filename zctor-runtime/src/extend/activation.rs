@@ -135,7 +135,7 @@ impl<A: Activator, S> Activated<A, S> {
             || cell.mailbox.is_closed();
         if !is_busy && !is_asked {
             // Before the call, in which the activator may look for an actor to stop.
-            demand.rest.store(IDLE, SeqCst);
+            cell.rest.store(IDLE, SeqCst);
         }
         let mut stops = false;
         let close = &mut || {
@@ -150,7 +150,7 @@ impl<A: Activator, S> Activated<A, S> {
         };
         A::idle(&self.actor, idle);
         if stops {
-            demand.rest.store(AWAKE, Release);
+            cell.rest.store(AWAKE, Release);
         }
         stops
     }
@@ -172,7 +172,7 @@ where
 
     #[inline]
     fn after_wait(&mut self, ctx: &mut Context<P>) {
-        if self.actor.demand().rest.swap(AWAKE, AcqRel) == ASKED {
+        if self.actor.cell.rest.swap(AWAKE, AcqRel) == ASKED {
             self.call_idle(0, true, ctx);
         }
     }

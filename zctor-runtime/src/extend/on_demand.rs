@@ -230,7 +230,7 @@ impl<A: Activator> OnDemand<A> {
     /// stored with `SeqCst` before this one.
     #[must_use = "the actor does not answer until it is woken"]
     pub fn ask_to_stop(&self) -> Option<Waker> {
-        let rest = &self.demand().rest;
+        let rest = &self.cell.rest;
         let is_asked = self.cell.mailbox.load() == 0
             && rest.compare_exchange(IDLE, ASKED, SeqCst, SeqCst).is_ok();
         is_asked.then(|| self.cell.task_context().waker().clone())

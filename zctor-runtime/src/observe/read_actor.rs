@@ -79,9 +79,7 @@ pub(super) fn is_idle(actor: &Arc<dyn AnyActor>) -> bool {
         return false;
     }
     #[cfg(feature = "extend")]
-    if core.demand().is_some_and(|demand| {
-        demand.rest.load(std::sync::atomic::Ordering::Relaxed) == crate::cell::demand::IDLE
-    }) {
+    if core.rest.load(std::sync::atomic::Ordering::Relaxed) == crate::cell::demand::IDLE {
         return !core.is_on_hold();
     }
     // An actor with a stream or a deferred reply never rests, but is idle between its messages.
