@@ -91,7 +91,7 @@ fn key_that_waits_too_long_fails_with_the_reason() {
         let waiting = rooms.get("a").wait().send();
         system.sleep(MS).await;
         let error = rooms.get("b").name().await.unwrap_err().to_string();
-        assert!(error.contains("`max_active` allows were busy"), "{error}");
+        assert!(error.contains("`max_active` allows stayed busy"), "{error}");
         assert_eq!(system.elapsed(), 30 * SECOND + MS);
         drop(waiting);
         assert_eq!(rooms.get("b").name().await.unwrap(), "b");
