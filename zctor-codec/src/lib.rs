@@ -53,6 +53,7 @@ pub mod __private;
 mod bounded;
 mod budget;
 mod conformance;
+mod digest;
 mod error;
 mod fingerprint;
 mod format;
@@ -66,6 +67,7 @@ mod variant;
 mod vocabulary;
 mod waiting_caller;
 
+pub use digest::{digest, tag_of};
 pub use error::CodecError;
 pub use format::{decode_stored, decode_value, encode_value};
 pub use remote::{PortSink, PortSource, Remote, tags};

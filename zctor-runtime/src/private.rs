@@ -51,7 +51,6 @@ pub use crate::messaging::reply_channel::{
 pub use crate::messaging::retry_ask::{IdempotentAsk, idempotent};
 pub use crate::messaging::tell::{Tell, limit, tell_limited, tell_wait};
 pub use crate::messaging::tell_error::TellError;
-pub use crate::protocol::AskDeadline;
 pub use crate::protocol::any_reply::{PortBy, PortMaker, PortTaker, SoundPort, UnsoundPort};
 pub use crate::protocol::content::{Field, Hidden};
 pub use crate::protocol::parameter_names::{
@@ -61,6 +60,7 @@ pub use crate::protocol::type_checks::{
     Again, Answer, AnswerOfAnAsk, KeyField, LatestKey, MessageField, Payload, RepeatedField, Sound,
     Table, again, again_unvouched, by_key, hash_key, key, rows, same_key,
 };
+pub use crate::protocol::{AskDeadline, Attachment};
 pub use crate::protocol::{
     Every, Fault, HandleOf, Kind, LockFree, Locked, Mailbox, Overflow, Protocol, Style, Thread,
     Variant,

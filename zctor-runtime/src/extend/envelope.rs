@@ -1,6 +1,8 @@
 //! Messages as they are queued.
 
-use crate::protocol::{Kind, Protocol, Variant};
+use crate::messaging::ask::Ask;
+use crate::messaging::handle::{Handle, tell};
+use crate::protocol::{Attachment, Kind, Protocol, Variant};
 
 /// A message of the protocol `P` as it is queued: its fields, and the reply port of an ask.
 pub type Envelope<P> = <P as Protocol>::Envelope;
@@ -8,4 +10,27 @@ pub type Envelope<P> = <P as Protocol>::Envelope;
 /// Returns the variant of a message, which has its name and its options.
 pub fn variant<P: Protocol>(envelope: &Envelope<P>) -> &'static Variant {
     &P::VARIANTS[P::kind(envelope).index()]
+}
+
+/// Returns the envelope of a message that has no caller.
+pub fn envelope<P: Protocol>(message: P) -> Envelope<P> {
+    message.seal()
+}
+
+/// Queues an envelope like [`Handle::tell`]. Returns false if it was refused, and is dropped.
+#[must_use]
+pub fn deliver<P: Protocol>(handle: &Handle<P>, envelope: Envelope<P>) -> bool {
+    tell(handle, envelope).is_ok()
+}
+
+/// Returns the envelope of an ask that is not sent yet.
+pub fn unsent<P: Protocol, T, E>(ask: &mut Ask<P, T, E>) -> Option<&mut Envelope<P>> {
+    ask.envelope()
+}
+
+/// Returns the field in which a message carries a value from its sender to a
+/// [`Handler`](super::Handler), such as the ID of a request. Only the messages of
+/// `#[actor(durable)]` have this field.
+pub fn attachment<P: Protocol>(envelope: &mut Envelope<P>) -> Option<&mut Attachment> {
+    P::attachment(envelope)
 }

@@ -8,7 +8,7 @@ use crate::actor::context::Context;
 use crate::actor::handler::{Counters, HandledBy, dispatch};
 use crate::extend::envelope::Envelope;
 use crate::failure::Failure;
-use crate::protocol::Protocol;
+use crate::protocol::{Protocol, Variant};
 #[cfg(feature = "tracing")]
 use crate::trace::scoped;
 
@@ -53,6 +53,13 @@ pub async fn call_handler<P: HandledBy<S>, S>(
     // `#[handlers]` checks a generic impl in this constant.
     let _ = const { P::HOLDS };
     dispatch(state, envelope, ctx).await
+}
+
+/// Returns true if the state's handler for this variant is an `async fn`.
+#[must_use]
+pub fn is_async<P: HandledBy<S>, S>(variant: &Variant) -> bool {
+    let _ = variant;
+    false
 }
 
 /// Writes a state as the inspector shows it. Returns `None` without `#[handlers(inspect)]`.

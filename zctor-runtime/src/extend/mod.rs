@@ -128,8 +128,8 @@ pub use crate::actor::effects::{Effects, Timer};
 pub use crate::cell::route_calls::{Caller, Command};
 pub use crate::extend::applier::Applier;
 pub use crate::extend::context::{data, effects, set_effects};
-pub use crate::extend::envelope::{Envelope, variant};
-pub use crate::extend::handler::{Handler, call_handler, inspect};
+pub use crate::extend::envelope::{Envelope, attachment, deliver, envelope, unsent, variant};
+pub use crate::extend::handler::{Handler, call_handler, inspect, is_async};
 pub use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
 pub use crate::extend::pending::{CallError, Pending};
 pub use crate::extend::proxy::{Route, Routed, proxy};
@@ -137,6 +137,7 @@ pub use crate::extend::replies::{Outcome, PendingReply, is_awaited, no_caller, s
 pub use crate::extend::service::spawn_service;
 pub use crate::mailbox::route_error::RouteError;
 pub use crate::messaging::reply_channel::{Port, TypedPort};
+pub use crate::protocol::Attachment;
 pub use crate::protocol::exit_report::Unanswered;
 pub use crate::system::log_entry::LogEntry;
 pub use crate::system::phases::{ShutdownHook, ShutdownPhase};

@@ -120,6 +120,11 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         self
     }
 
+    #[cfg(feature = "extend")]
+    pub(crate) fn envelope(&mut self) -> Option<&mut P::Envelope> {
+        self.delivery.envelope()
+    }
+
     /// Limits the time until the reply, unless that has a shorter limit.
     pub(crate) fn at_most(mut self, limit: Duration) -> Self {
         let own = self.answer.limit;

@@ -71,6 +71,11 @@ impl<P: Protocol> Delivery<P> {
         Some(P::kind(self.envelope.as_ref()?).name())
     }
 
+    #[cfg(feature = "extend")]
+    pub(crate) fn envelope(&mut self) -> Option<&mut P::Envelope> {
+        self.envelope.as_mut()
+    }
+
     /// Takes the message back, if it was not queued yet.
     pub(crate) fn take(&mut self) -> Option<P::Envelope> {
         self.envelope.take()

@@ -32,6 +32,9 @@ use crate::trace::Trace;
 /// The deadline of an ask, which waits with it in the mailbox of a remote child.
 pub type AskDeadline = Option<std::time::Instant>;
 
+/// A value that travels with a message, but is none of its fields.
+pub type Attachment = Option<Box<dyn std::any::Any + Send>>;
+
 /// A message enum, as `#[actor]` describes it. Do not implement this trait by hand.
 ///
 /// Generic code can be written over any protocol:
@@ -129,6 +132,11 @@ pub trait Protocol: Sized + Send + 'static {
     /// Returns the field for the deadline of an ask. None unless the actor is `remote`.
     #[doc(hidden)]
     fn deadline(_envelope: &mut Self::Envelope) -> Option<&mut AskDeadline> {
+        None
+    }
+    /// Returns the field for an attachment. None unless the actor is `durable`.
+    #[doc(hidden)]
+    fn attachment(_envelope: &mut Self::Envelope) -> Option<&mut Attachment> {
         None
     }
     /// Returns the key of a message with `#[latest]`.

@@ -1,0 +1,51 @@
+//! [`Batch`]: the writes of many transactions as one.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::rows::{Address, Dead, Message, Receipt, Slot, StateRow, Write};
+
+/// Each row occurs once, with its last value, so a hot key costs one write. The rows are sorted,
+/// which a B-tree writes fastest.
+#[derive(Debug, Default)]
+pub(crate) struct Batch {
+    pub(crate) states: BTreeMap<Address, Option<StateRow>>,
+    pub(crate) messages: BTreeMap<Slot, Option<Message>>,
+    pub(crate) receipts: BTreeMap<(Address, Arc<str>), Receipt>,
+    pub(crate) dead: BTreeMap<i64, Option<Dead>>,
+    /// The present time, by which receipts expire.
+    pub(crate) now: i64,
+}
+
+impl Batch {
+    pub(crate) fn new<'a>(writes: impl Iterator<Item = &'a Write>, now: i64) -> Batch {
+        let mut batch = Batch {
+            now,
+            ..Batch::default()
+        };
+        for write in writes.cloned() {
+            match write {
+                Write::State(address, state) => _ = batch.states.insert(address, state),
+                Write::Message(slot, message) => _ = batch.messages.insert(slot, message),
+                Write::Receipt(address, id, receipt) => {
+                    _ = batch.receipts.insert((address, id), receipt)
+                }
+                Write::Dead(id, dead) => _ = batch.dead.insert(id, dead),
+            }
+        }
+        batch
+    }
+
+    pub(crate) fn rows(&self) -> usize {
+        self.states.len() + self.messages.len() + self.receipts.len() + self.dead.len()
+    }
+
+    /// Returns how many expired receipts the commit deletes at most, before it adds its own. It is
+    /// more than it adds, so the table stops growing without a task that cleans it.
+    pub(crate) fn receipts_to_purge(&self) -> usize {
+        match self.receipts.len() {
+            0 => 0,
+            added => 2 * added + 16,
+        }
+    }
+}

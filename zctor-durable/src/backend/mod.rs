@@ -1,0 +1,201 @@
+//! The database behind a store: [`Backend`], in memory and on SQLite.
+//!
+//! Each start of a process *joins*, and gets a fence row with a commit number. A batch raises that
+//! number in its own transaction, on the condition that the row still has the old number and is not
+//! revoked. So a batch can be sent again when its outcome is unknown, and a process that was
+//! replaced can write nothing more.
+
+pub(crate) mod batch;
+pub(crate) mod memory;
+pub(crate) mod rows;
+pub(crate) mod sqlite;
+
+use std::path::PathBuf;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use self::batch::Batch;
+use self::rows::{Address, Dead, Message, Receipt, StateRow};
+use crate::error::StoreError;
+
+/// A scan stops early when its messages have this many bytes.
+pub(crate) const SCAN_BYTES: usize = 4 << 20;
+
+/// The survey counts timers as late after this many milliseconds, and counts at most so many.
+pub(crate) const LATE: i64 = 5_000;
+pub(crate) const MAX_LATE: usize = 100_000;
+
+pub(crate) type Answer<T, E = StoreError> = Pin<Box<dyn Future<Output = Result<T, E>> + Send>>;
+
+/// A database. A read sees every commit that has been answered before the read is called.
+pub(crate) trait Backend: Send + Sync + 'static {
+    /// Applies the batch and moves the fence in one transaction, if the fence is at `step.from`.
+    fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed>;
+    /// Reads a fence row, which shows whether the states in memory are still current.
+    fn fence(&self, node: i64) -> Answer<Fence>;
+    /// Returns one result for each read.
+    fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>>;
+    fn scan(&self, scan: Scan) -> Answer<Page>;
+    /// Counts the waiting work. An actor with `crowded` tells or more is listed.
+    fn survey(&self, now: i64, crowded: u64) -> Answer<Survey>;
+    /// Returns keys that have a state, in the order of their bytes.
+    fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>>;
+    /// Returns dead letters in the order of their IDs.
+    fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>>;
+    fn backup(&self, path: PathBuf) -> Answer<()>;
+    fn close(&self) -> Answer<()>;
+
+    /// Returns the longest sleep until a timer is due. The wall clock may jump meanwhile.
+    fn longest_sleep(&self) -> Duration {
+        Duration::from_secs(1)
+    }
+}
+
+/// The result of joining.
+#[derive(Clone, Debug)]
+pub(crate) struct Session {
+    /// The fence row, whose commit number begins at 0.
+    pub(crate) node: i64,
+    /// Higher than the clock of each earlier node: see `engine/ids.rs`.
+    pub(crate) clock: i64,
+    /// Tells this database from all others.
+    pub(crate) store_id: String,
+}
+
+/// The move of a fence by one commit.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Step {
+    pub(crate) node: i64,
+    pub(crate) from: i64,
+    pub(crate) to: i64,
+    /// Stored in the fence row, for the node that takes over.
+    pub(crate) clock: i64,
+}
+
+/// A revoked row keeps its number. A row that is missing reads as revoked, with the number -1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Fence {
+    pub(crate) number: i64,
+    pub(crate) is_revoked: bool,
+}
+
+impl Fence {
+    pub(crate) const MISSING: Fence = Fence {
+        number: -1,
+        is_revoked: true,
+    };
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Commit {
+    Applied,
+    /// Nothing was applied, because this is the fence.
+    Fenced(Fence),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Failed {
+    /// This attempt was not applied, and no batch would be now. The disk is full, for example.
+    Unavailable(StoreError),
+    /// This attempt was not applied because of one of its rows.
+    Refused(StoreError),
+    /// This attempt may have been applied, or may still be.
+    Unknown(StoreError),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Read {
+    Actor(Address),
+    Receipt(Address, Arc<str>),
+}
+
+#[derive(Debug)]
+pub(crate) enum Found {
+    /// The state, and the name and ID of each timer.
+    Actor(Option<StateRow>, Vec<(Arc<str>, i64)>),
+    Receipt(Option<Receipt>),
+}
+
+/// A request for the next stored messages to actors of one kind.
+#[derive(Clone, Debug)]
+pub(crate) struct Scan {
+    pub(crate) kind: Arc<str>,
+    pub(crate) after: Cursor,
+    pub(crate) limit: usize,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Cursor {
+    /// Tells, in the order of key, sender and ID, from the start.
+    Tells,
+    /// Tells to the keys after this one.
+    Key(Arc<str>),
+    /// Tells in the lanes after this key and sender.
+    Lane(Arc<str>, Arc<str>),
+    /// Timers that are due at `until`, in the order of time, key and name.
+    Timers {
+        until: i64,
+        after: Option<(i64, Arc<str>, Arc<str>)>,
+    },
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Page {
+    pub(crate) messages: Vec<Message>,
+    /// The scan has stopped at a limit.
+    pub(crate) has_more: bool,
+    /// The time of the first timer that is not due, if the scan has reached it.
+    pub(crate) next_due: Option<i64>,
+}
+
+impl Page {
+    /// Collects rows that are in the order of the scan.
+    pub(crate) fn of<E>(
+        scan: &Scan,
+        rows: impl Iterator<Item = Result<Message, E>>,
+    ) -> Result<Page, E> {
+        let (mut page, mut bytes) = (Page::default(), 0);
+        for message in rows {
+            let message = message?;
+            if matches!(scan.after, Cursor::Timers { until, .. } if message.due > until) {
+                page.next_due = Some(message.due);
+                break;
+            }
+            if page.messages.len() >= scan.limit || bytes >= SCAN_BYTES {
+                page.has_more = true;
+                break;
+            }
+            bytes += message.body.len();
+            page.messages.push(message);
+        }
+        Ok(page)
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Survey {
+    /// Each kind that has a state or a message.
+    pub(crate) kinds: Vec<KindSurvey>,
+    /// The actors with many tells, and their numbers.
+    pub(crate) crowded: Vec<(Address, u64)>,
+    pub(crate) dead_letters: u64,
+    /// The size of the write-ahead log, if the database has one that can grow.
+    pub(crate) log_bytes: Option<u64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct KindSurvey {
+    pub(crate) kind: Arc<str>,
+    pub(crate) tells: u64,
+    pub(crate) late_timers: u64,
+}
+
+/// Returns the clock of a node that joins. It is at least the present time in microseconds since
+/// 2000, so that IDs are not used again after an older backup was restored.
+pub(crate) fn first_clock(highest: i64, now: i64) -> i64 {
+    const YEAR_2000: i64 = 946_684_800_000;
+    // A clock that is set centuries ahead must not use up the IDs.
+    let micros = now.saturating_sub(YEAR_2000).saturating_mul(1000);
+    (highest + 1).max(if micros < 1 << 52 { micros } else { 0 })
+}

@@ -1,0 +1,97 @@
+//! The rows of a store. Times are milliseconds since 1970.
+
+use std::fmt;
+use std::sync::Arc;
+
+use zctor::extend::guard::plain;
+
+/// One actor: the stored name of its enum, and its encoded key.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Address {
+    pub(crate) kind: Arc<str>,
+    pub(crate) key: Arc<str>,
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}[{}]", plain(&self.kind), plain(&self.key))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct StateRow {
+    pub(crate) version: u32,
+    pub(crate) json: Arc<str>,
+}
+
+/// Stored messages that are handled in order: the tells from one sender to one actor, or one timer.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Lane {
+    pub(crate) to: Address,
+    pub(crate) is_timer: bool,
+    /// The sender of a tell as `kind/key`, or the name of a timer.
+    pub(crate) name: Arc<str>,
+}
+
+/// The primary key of a stored message: its lane, and its ID if it is a tell. A timer has 0, so that
+/// setting it again replaces its row.
+pub(crate) type Slot = (Lane, i64);
+
+/// A tell or a timer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Message {
+    pub(crate) lane: Lane,
+    /// Unique in the store, and rising for each sender.
+    pub(crate) id: i64,
+    /// 0 for a tell, until its handler has failed.
+    pub(crate) due: i64,
+    pub(crate) period: Option<i64>,
+    pub(crate) attempts: u32,
+    pub(crate) body: Arc<[u8]>,
+}
+
+impl Message {
+    pub(crate) fn slot(&self) -> Slot {
+        let position = if self.lane.is_timer { 0 } else { self.id };
+        (self.lane.clone(), position)
+    }
+}
+
+/// The record of a call with an ID.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Receipt {
+    /// The digest of the message.
+    pub(crate) digest: i64,
+    pub(crate) reply: Arc<[u8]>,
+    pub(crate) expires: i64,
+}
+
+/// A message whose handler has failed too often.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Dead {
+    pub(crate) message: Message,
+    pub(crate) error: String,
+    pub(crate) at: i64,
+}
+
+/// A change of one row. `None` deletes the row.
+#[derive(Clone, Debug)]
+pub(crate) enum Write {
+    State(Address, Option<StateRow>),
+    Message(Slot, Option<Message>),
+    Receipt(Address, Arc<str>, Receipt),
+    Dead(i64, Option<Dead>),
+}
+
+impl Write {
+    /// Returns roughly how much memory it takes.
+    pub(crate) fn bytes(&self) -> usize {
+        128 + match self {
+            Write::State(_, Some(state)) => state.json.len(),
+            Write::Message(_, Some(message)) => message.body.len(),
+            Write::Receipt(_, _, receipt) => receipt.reply.len(),
+            Write::Dead(_, Some(dead)) => dead.message.body.len(),
+            _ => 0,
+        }
+    }
+}

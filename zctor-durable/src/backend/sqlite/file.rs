@@ -1,0 +1,230 @@
+//! Opens, creates and copies the file of a store.
+
+use std::fs::{self, File, TryLockError};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior};
+
+use crate::backend::{Session, first_clock};
+use crate::error::StoreError;
+
+/// The bytes "zctr", in SQLite's header.
+const APPLICATION: i64 = 0x7a63_7472;
+const FORMAT: i64 = 1;
+
+/// The time for which a write waits for another program that holds the file, such as `sqlite3`.
+const BUSY: Duration = Duration::from_secs(5);
+
+pub(super) struct Opened {
+    pub(super) path: PathBuf,
+    pub(super) writer: Connection,
+    pub(super) reader: Connection,
+    pub(super) lock: File,
+    pub(super) session: Session,
+}
+
+/// Returns an error of SQLite with the file's name and, where it is known, the remedy.
+pub(super) fn explain(path: &Path, action: &str, error: rusqlite::Error) -> StoreError {
+    let remedy = match error.sqlite_error_code() {
+        Some(ErrorCode::DiskFull) => "free some space on its disk",
+        Some(ErrorCode::NotADatabase) => {
+            "it is not a store, or is damaged: choose another path, or restore a backup"
+        }
+        Some(ErrorCode::DatabaseCorrupt) => "restore a backup",
+        Some(ErrorCode::DatabaseBusy) => "another program holds a write lock on it",
+        Some(ErrorCode::ReadOnly | ErrorCode::CannotOpen | ErrorCode::PermissionDenied) => {
+            "the process must be allowed to write the file and its folder"
+        }
+        Some(ErrorCode::SystemIoFailure) => {
+            "check that its disk is healthy, is not full, and is not a network drive"
+        }
+        _ => "",
+    };
+    let error = StoreError::caused(format_args!("cannot {action} the store {path:?}"), error);
+    if remedy.is_empty() {
+        error
+    } else {
+        error.with_remedy(remedy)
+    }
+}
+
+/// Connects without changing the file. The path is never read as a URI.
+pub(super) fn connect(path: &Path, may_create: bool) -> rusqlite::Result<Connection> {
+    let mut flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
+    flags.set(OpenFlags::SQLITE_OPEN_CREATE, may_create);
+    let connection = Connection::open_with_flags(path, flags)?;
+    connection.busy_timeout(BUSY)?;
+    connection.set_prepared_statement_cache_capacity(32);
+    Ok(connection)
+}
+
+pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
+    let path = resolve(path)?;
+    let failed = |error| explain(&path, "open", error);
+    let mut writer = connect(&path, true).map_err(failed)?;
+    // Before anything is written, so that a file which is refused stays as it is.
+    is_new(&writer, &path)?;
+    let lock = lock(&path)?;
+    let mode: String = writer
+        .pragma_update_and_check(None, "journal_mode", "WAL", |row| row.get(0))
+        .map_err(failed)?;
+    if mode != "wal" {
+        return Err(StoreError::new(format_args!(
+            "the file system of the store {path:?} has no shared memory; use a local disk"
+        )));
+    }
+    // With `NORMAL`, a power loss takes back commits. macOS syncs only with `fullfsync`.
+    let settings = "PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; PRAGMA cache_size = -16384;
+        PRAGMA journal_size_limit = 67108864; PRAGMA wal_autocheckpoint = 4000;";
+    writer.execute_batch(settings).map_err(failed)?;
+    let is_new = is_new(&writer, &path)?;
+    let session = join(&mut writer, is_new, now).map_err(failed)?;
+    let reader = connect(&path, false).map_err(failed)?;
+    Ok(Opened {
+        path,
+        writer,
+        reader,
+        lock,
+        session,
+    })
+}
+
+/// Returns the real path, so that two names of one file have one lock.
+fn resolve(path: &Path) -> Result<PathBuf, StoreError> {
+    if path.is_dir() {
+        return Err(StoreError::new(format_args!(
+            "the store {path:?} is a folder; give a file, such as {:?}",
+            path.join("actors.db")
+        )));
+    }
+    if let Ok(real) = path.canonicalize() {
+        return Ok(real);
+    }
+    let folder = path
+        .parent()
+        .filter(|folder| !folder.as_os_str().is_empty());
+    let folder = folder.unwrap_or(Path::new("."));
+    // A missing folder is more often a volume that is not mounted than a wish for a new one.
+    let real = folder.canonicalize().map_err(|error| {
+        let text = format_args!("cannot open the folder {folder:?} of the store {path:?}");
+        StoreError::caused(text, error).with_remedy("create or mount the folder")
+    })?;
+    Ok(real.join(path.file_name().unwrap_or_default()))
+}
+
+/// Returns true for an empty database, and false for a store that this version can use.
+fn is_new(connection: &Connection, path: &Path) -> Result<bool, StoreError> {
+    let header = "SELECT application_id, user_version, (SELECT count(*) FROM sqlite_schema)
+        FROM pragma_application_id, pragma_user_version";
+    let header = connection.query_row(header, [], |row| row.try_into());
+    match header.map_err(|error| explain(path, "open", error))? {
+        (0, 0, 0_i64) => Ok(true),
+        (APPLICATION, FORMAT, _) => Ok(false),
+        (APPLICATION, format, _) => Err(StoreError::new(format_args!(
+            "the store {path:?} has format {format}, and this version of zctor-durable knows only \
+             format {FORMAT}; upgrade the program"
+        ))),
+        _ => Err(StoreError::new(format_args!(
+            "{path:?} is the SQLite database of another program; give the store a file of its own"
+        ))),
+    }
+}
+
+/// Locks a file beside the database. Closing any descriptor of the database itself would drop
+/// SQLite's locks.
+fn lock(path: &Path) -> Result<File, StoreError> {
+    let name = beside(path, "-lock");
+    let failed = |error| {
+        StoreError::caused(
+            format_args!("cannot lock the store {path:?} with {name:?}"),
+            error,
+        )
+        .with_remedy("the process must be allowed to write the folder")
+    };
+    let file = File::options().create(true).append(true).open(&name);
+    let file = file.map_err(failed)?;
+    match file.try_lock() {
+        Ok(()) => Ok(file),
+        Err(TryLockError::Error(error)) => Err(failed(error)),
+        Err(TryLockError::WouldBlock) => Err(StoreError::new(format_args!(
+            "the store {path:?} is already open, and a SQLite store has one process; stop the other \
+             process first, or clone the `Store` if it is this one"
+        ))),
+    }
+}
+
+pub(super) fn beside(path: &Path, suffix: &str) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(suffix);
+    name.into()
+}
+
+/// Revokes the fences of all earlier processes, in case one of them still runs, and adds one.
+fn join(connection: &mut Connection, is_new: bool, now: i64) -> rusqlite::Result<Session> {
+    let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+    if is_new {
+        transaction.execute_batch(include_str!("schema.sql"))?;
+        transaction.execute(
+            "INSERT INTO zctor_store VALUES (lower(hex(randomblob(8))))",
+            [],
+        )?;
+        transaction.pragma_update(None, "application_id", APPLICATION)?;
+        transaction.pragma_update(None, "user_version", FORMAT)?;
+    }
+    let known = "SELECT id, (SELECT coalesce(max(clock), 0) FROM zctor_nodes) FROM zctor_store";
+    let (store_id, highest) = transaction.query_row(known, [], |row| row.try_into())?;
+    let clock = first_clock(highest, now);
+    transaction.execute("UPDATE zctor_nodes SET revoked = 1 WHERE revoked = 0", [])?;
+    let insert = "INSERT INTO zctor_nodes (commit_number, clock, revoked) VALUES (0, ?, 0)";
+    transaction.execute(insert, [clock])?;
+    let node = transaction.last_insert_rowid();
+    transaction.execute("DELETE FROM zctor_nodes WHERE id < ? - 100", [node])?;
+    transaction.commit()?;
+    Ok(Session {
+        node,
+        clock,
+        store_id,
+    })
+}
+
+/// Copies one moment of the store. The copy gets its name only when it is whole and synced.
+pub(super) fn backup(path: &Path, target: &Path) -> Result<(), StoreError> {
+    let failed =
+        |error| StoreError::caused(format_args!("cannot write the backup {target:?}"), error);
+    if target.symlink_metadata().is_ok() {
+        return Err(StoreError::new(format_args!(
+            "the backup {target:?} exists already; remove it, or choose another name"
+        )));
+    }
+    // An absolute path, because SQLite would read a name that begins with `file:` as a URI.
+    let partial = beside(&std::path::absolute(target).map_err(failed)?, "-partial");
+    let Some(name) = partial.to_str() else {
+        return Err(StoreError::new(format_args!(
+            "the path {target:?} is not UTF-8"
+        )));
+    };
+    // SQLite fills an empty file. This also empties the remains of a backup that was interrupted.
+    drop(File::create(&partial).map_err(failed)?);
+    let copied = connect(path, false).and_then(|source| source.execute("VACUUM INTO ?", [name]));
+    let finish = || {
+        File::options().write(true).open(&partial)?.sync_all()?;
+        fs::rename(&partial, target)?;
+        match partial.parent().filter(|_| cfg!(unix)) {
+            Some(folder) => File::open(folder)?.sync_all(),
+            None => Ok(()),
+        }
+    };
+    let result = match copied {
+        Ok(_) => finish().map_err(failed),
+        Err(error) => Err(explain(
+            path,
+            &format!("write the backup {target:?} of"),
+            error,
+        )),
+    };
+    if result.is_err() {
+        let _ = fs::remove_file(&partial);
+    }
+    result
+}

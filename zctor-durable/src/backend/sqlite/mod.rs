@@ -1,0 +1,194 @@
+//! A store in a SQLite file, for one process.
+//!
+//! One connection commits and scans, and another one serves the other reads, so that loading a state
+//! does not wait for a sync. Each call runs on a thread for blocking work.
+
+mod file;
+pub(crate) mod location;
+mod reads;
+mod writes;
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+
+use rusqlite::{Connection, ErrorCode, TransactionBehavior};
+use zctor::System;
+use zctor::extend::guard::lock;
+
+use self::file::explain;
+use super::batch::Batch;
+use super::rows::Dead;
+use super::{
+    Answer, Backend, Commit, Failed, Fence, Found, Page, Read, Scan, Session, Step, Survey,
+};
+use crate::error::StoreError;
+
+/// None after the store is closed.
+type Shared = Arc<Mutex<Option<Connection>>>;
+
+pub(crate) struct Sqlite {
+    system: System,
+    path: Arc<Path>,
+    writer: Shared,
+    reader: Shared,
+    lock: Mutex<Option<File>>,
+}
+
+impl Sqlite {
+    /// Opens or creates the file, and joins. This blocks.
+    pub(crate) fn open(
+        system: System,
+        path: &Path,
+        now: i64,
+    ) -> Result<(Sqlite, Session), StoreError> {
+        let opened = file::open(path, now)?;
+        let sqlite = Sqlite {
+            system,
+            path: opened.path.into(),
+            writer: Arc::new(Mutex::new(Some(opened.writer))),
+            reader: Arc::new(Mutex::new(Some(opened.reader))),
+            lock: Mutex::new(Some(opened.lock)),
+        };
+        Ok((sqlite, opened.session))
+    }
+
+    fn blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Path) -> Result<T, StoreError> + Send + 'static,
+    ) -> Answer<T> {
+        let path = Arc::clone(&self.path);
+        let done = self.system.spawn_blocking(move || work(&path));
+        Box::pin(async move {
+            done.await
+                .map_err(|error| StoreError::caused("the store has stopped", error))?
+        })
+    }
+
+    fn query<T: Send + 'static>(
+        &self,
+        connection: &Shared,
+        query: impl FnOnce(&Connection, &Path) -> rusqlite::Result<T> + Send + 'static,
+    ) -> Answer<T> {
+        let connection = Arc::clone(connection);
+        self.blocking(move |path| {
+            let connection = lock(&connection);
+            let connection = connection.as_ref().ok_or_else(|| closed(path))?;
+            query(connection, path).map_err(|error| explain(path, "read", error))
+        })
+    }
+}
+
+fn closed(path: &Path) -> StoreError {
+    StoreError::new(format_args!(
+        "the store {path:?} is closed, because its system has shut down"
+    ))
+}
+
+fn commit(
+    connection: &mut Connection,
+    path: &Path,
+    step: Step,
+    batch: &Batch,
+) -> Result<Commit, Failed> {
+    let write = |error| explain(path, "write to", error);
+    // A transaction that begins as a read could not wait for the write lock later.
+    let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate);
+    let transaction = transaction.map_err(|error| Failed::Unavailable(write(error)))?;
+    let commit = writes::apply(&transaction, step, batch).map_err(|error| {
+        match error.sqlite_error_code() {
+            // A damaged page fails only the rows on it.
+            Some(
+                ErrorCode::ConstraintViolation | ErrorCode::TooBig | ErrorCode::DatabaseCorrupt,
+            ) => Failed::Refused(write(error)),
+            _ => Failed::Unavailable(write(error)),
+        }
+    })?;
+    match transaction.commit() {
+        Ok(()) => Ok(commit),
+        // The frame that commits was not written. After a failed sync it may have been.
+        Err(error) if is_unwritten(&error) => Err(Failed::Unavailable(write(error))),
+        Err(error) => Err(Failed::Unknown(write(error))),
+    }
+}
+
+fn is_unwritten(error: &rusqlite::Error) -> bool {
+    error.sqlite_error().is_some_and(|error| {
+        error.code == ErrorCode::DiskFull
+            || error.extended_code == rusqlite::ffi::SQLITE_IOERR_WRITE
+    })
+}
+
+impl Backend for Sqlite {
+    fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed> {
+        let writer = Arc::clone(&self.writer);
+        let done = self.blocking(move |path| {
+            Ok(match &mut *lock(&writer) {
+                Some(connection) => commit(connection, path, step, &batch),
+                None => Err(Failed::Unavailable(closed(path))),
+            })
+        });
+        Box::pin(async move { done.await.map_err(Failed::Unknown)? })
+    }
+
+    fn fence(&self, node: i64) -> Answer<Fence> {
+        self.query(&self.writer, move |connection, _| {
+            writes::fence(connection, node)
+        })
+    }
+
+    fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>> {
+        self.query(&self.reader, move |connection, path| {
+            // One transaction takes the file's locks once.
+            let transaction = connection.unchecked_transaction()?;
+            let read = |read| {
+                reads::read(&transaction, read).map_err(|error| explain(path, "read", error))
+            };
+            Ok(reads.iter().map(read).collect())
+        })
+    }
+
+    fn scan(&self, scan: Scan) -> Answer<Page> {
+        self.query(&self.writer, move |connection, _| {
+            reads::scan(connection, &scan)
+        })
+    }
+
+    fn survey(&self, now: i64, crowded: u64) -> Answer<Survey> {
+        self.query(&self.reader, move |connection, path| {
+            let log = std::fs::metadata(file::beside(path, "-wal"));
+            Ok(Survey {
+                log_bytes: Some(log.map_or(0, |log| log.len())),
+                ..reads::survey(connection, now, crowded)?
+            })
+        })
+    }
+
+    fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>> {
+        self.query(&self.reader, move |connection, _| {
+            reads::keys(connection, &kind, after.as_deref(), limit)
+        })
+    }
+
+    fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>> {
+        self.query(&self.reader, move |connection, _| {
+            reads::dead_letters(connection, from, limit)
+        })
+    }
+
+    fn backup(&self, target: PathBuf) -> Answer<()> {
+        self.blocking(move |path| file::backup(path, &target))
+    }
+
+    fn close(&self) -> Answer<()> {
+        let (reader, writer) = (Arc::clone(&self.reader), Arc::clone(&self.writer));
+        let file_lock = lock(&self.lock).take();
+        self.blocking(move |path| {
+            drop(lock(&reader).take());
+            // The last connection moves the write-ahead log into the file.
+            let closed = lock(&writer).take().map_or(Ok(()), Connection::close);
+            drop(file_lock);
+            closed.map_err(|(_, error)| explain(path, "close", error))
+        })
+    }
+}

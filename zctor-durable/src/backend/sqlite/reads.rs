@@ -1,0 +1,196 @@
+//! The queries. Each one ends before its function returns, because an open reader keeps SQLite from
+//! resetting its write-ahead log.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use rusqlite::{Connection, OptionalExtension, Result, Row, ToSql};
+
+use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, StateRow};
+use crate::backend::{Cursor, Found, KindSurvey, LATE, MAX_LATE, Page, Read, Scan, Survey};
+
+pub(super) fn read(connection: &Connection, read: &Read) -> Result<Found> {
+    match read {
+        Read::Actor(Address { kind, key }) => {
+            let mut state = connection.prepare_cached(
+                "SELECT version, state FROM zctor_states WHERE kind = ? AND key = ?",
+            )?;
+            let state = state.query_row((kind, key), |row| {
+                let (version, json) = row.try_into()?;
+                Ok(StateRow { version, json })
+            });
+            let mut timers = connection.prepare_cached(
+                "SELECT lane, id FROM zctor_messages WHERE kind = ? AND timer = 1 AND key = ?",
+            )?;
+            let timers = timers.query_map((kind, key), |row| row.try_into())?;
+            Ok(Found::Actor(
+                state.optional()?,
+                timers.collect::<Result<_>>()?,
+            ))
+        }
+        Read::Receipt(Address { kind, key }, id) => {
+            let mut select = connection.prepare_cached(
+                "SELECT digest, expires, reply FROM zctor_receipts WHERE kind = ? AND key = ? AND id = ?",
+            )?;
+            let receipt = select.query_row((kind, key, id), |row| {
+                Ok(Receipt {
+                    digest: row.get(0)?,
+                    expires: row.get(1)?,
+                    reply: blob(row, 2)?,
+                })
+            });
+            receipt.optional().map(Found::Receipt)
+        }
+    }
+}
+
+fn blob(row: &Row<'_>, column: usize) -> Result<Arc<[u8]>> {
+    Ok(row.get_ref(column)?.as_blob()?.into())
+}
+
+/// Reads a text that may have been edited by hand. One bad row must not end a scan.
+fn lossy(row: &Row<'_>, column: usize) -> Result<Arc<str>> {
+    Ok(String::from_utf8_lossy(row.get_ref(column)?.as_bytes()?).into())
+}
+
+fn count(row: &Row<'_>, column: usize) -> Result<u64> {
+    row.get(column).map(|count: i64| count.max(0) as u64)
+}
+
+/// Rows are read only as far as the page needs them, so the statements have no `LIMIT`.
+pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<Page> {
+    macro_rules! select {
+        ($rest:literal) => {
+            concat!(
+                "SELECT key, lane, id, due, period, attempts, body FROM zctor_messages ",
+                $rest
+            )
+        };
+    }
+    let kind = &scan.kind;
+    let (sql, parameters): (_, &[&dyn ToSql]) = match &scan.after {
+        Cursor::Tells => (select!("WHERE kind = ? AND timer = 0 ORDER BY key, lane, position"), &[kind]),
+        Cursor::Key(key) => (
+            select!("WHERE kind = ? AND timer = 0 AND key > ? ORDER BY key, lane, position"),
+            &[kind, key],
+        ),
+        Cursor::Lane(key, lane) => (
+            select!(
+                "WHERE kind = ? AND timer = 0 AND (key, lane, position) > (?, ?, 9223372036854775807)
+                 ORDER BY key, lane, position"
+            ),
+            &[kind, key, lane],
+        ),
+        Cursor::Timers { after: None, .. } => (
+            select!("INDEXED BY zctor_timers WHERE kind = ? AND timer = 1 ORDER BY due, key, lane"),
+            &[kind],
+        ),
+        Cursor::Timers { after: Some((due, key, lane)), .. } => (
+            select!(
+                "INDEXED BY zctor_timers WHERE kind = ? AND timer = 1 AND (due, key, lane) > (?, ?, ?)
+                 ORDER BY due, key, lane"
+            ),
+            &[kind, due, key, lane],
+        ),
+    };
+    let is_timer = matches!(scan.after, Cursor::Timers { .. });
+    let mut select = connection.prepare_cached(sql)?;
+    let rows = select.query_map(parameters, |row| {
+        let (kind, key, name) = (Arc::clone(kind), lossy(row, 0)?, lossy(row, 1)?);
+        let to = Address { kind, key };
+        Ok(Message {
+            lane: Lane { to, is_timer, name },
+            id: row.get(2)?,
+            due: row.get(3)?,
+            period: row.get(4)?,
+            attempts: u32::try_from(count(row, 5)?).unwrap_or(u32::MAX),
+            body: blob(row, 6)?,
+        })
+    })?;
+    Page::of(scan, rows)
+}
+
+pub(super) fn survey(connection: &Connection, now: i64, crowded: u64) -> Result<Survey> {
+    let mut survey = Survey::default();
+    let mut tells = connection
+        .prepare_cached("SELECT count(*) FROM zctor_messages WHERE kind = ? AND timer = 0")?;
+    let mut late = connection.prepare_cached(
+        "SELECT count(*) FROM (SELECT 1 FROM zctor_messages INDEXED BY zctor_timers
+         WHERE kind = ? AND timer = 1 AND due <= ? LIMIT ? + 0)",
+    )?;
+    let mut actors = connection.prepare_cached(
+        "SELECT key, count(*) FROM zctor_messages WHERE kind = ? AND timer = 0
+         GROUP BY key HAVING count(*) >= ?",
+    )?;
+    for kind in kinds(connection)? {
+        let tells = tells.query_row([&kind], |row| count(row, 0))?;
+        let late_timers =
+            late.query_row((&kind, now - LATE, MAX_LATE as i64), |row| count(row, 0))?;
+        if tells >= crowded {
+            let rows = actors.query_map((&kind, crowded as i64), |row| {
+                let (kind, key) = (Arc::clone(&kind), lossy(row, 0)?);
+                Ok((Address { kind, key }, count(row, 1)?))
+            })?;
+            survey.crowded.extend(rows.collect::<Result<Vec<_>>>()?);
+        }
+        survey.kinds.push(KindSurvey {
+            kind,
+            tells,
+            late_timers,
+        });
+    }
+    let mut dead = connection.prepare_cached("SELECT count(*) FROM zctor_dead_letters")?;
+    survey.dead_letters = dead.query_row([], |row| count(row, 0))?;
+    Ok(survey)
+}
+
+/// Jumps from one kind to the next in the primary keys. `DISTINCT` would read every row.
+fn kinds(connection: &Connection) -> Result<BTreeSet<Arc<str>>> {
+    let mut next = connection.prepare_cached(
+        "SELECT min(kind) FROM (SELECT min(kind) AS kind FROM zctor_states WHERE kind > ?1
+         UNION ALL SELECT min(kind) FROM zctor_messages WHERE kind > ?1)",
+    )?;
+    let mut kinds = BTreeSet::<Arc<str>>::new();
+    while let Some(kind) =
+        next.query_row([kinds.last().map_or("", |last| last)], |row| row.get(0))?
+    {
+        kinds.insert(kind);
+    }
+    Ok(kinds)
+}
+
+pub(super) fn keys(
+    connection: &Connection,
+    kind: &str,
+    after: Option<&str>,
+    limit: usize,
+) -> Result<Vec<Arc<str>>> {
+    let mut select = connection.prepare_cached(match after {
+        Some(_) => "SELECT key FROM zctor_states WHERE kind = ? AND key > ? ORDER BY key",
+        None => "SELECT key FROM zctor_states WHERE kind = ? AND key >= ? ORDER BY key",
+    })?;
+    let keys = select.query_map((kind, after.unwrap_or_default()), |row| lossy(row, 0))?;
+    keys.take(limit).collect()
+}
+
+pub(super) fn dead_letters(connection: &Connection, from: i64, limit: usize) -> Result<Vec<Dead>> {
+    let mut select = connection.prepare_cached(
+        "SELECT id, kind, timer, key, lane, attempts, failed_at, error, body
+         FROM zctor_dead_letters WHERE id >= ? ORDER BY id",
+    )?;
+    let rows = select.query_map([from], |row| {
+        let (kind, key, name) = (lossy(row, 1)?, lossy(row, 3)?, lossy(row, 4)?);
+        let (to, is_timer) = (Address { kind, key }, row.get(2)?);
+        let message = Message {
+            lane: Lane { to, is_timer, name },
+            id: row.get(0)?,
+            due: 0,
+            period: None,
+            attempts: row.get(5)?,
+            body: blob(row, 8)?,
+        };
+        let (at, error) = (row.get(6)?, row.get(7)?);
+        Ok(Dead { message, error, at })
+    })?;
+    rows.take(limit).collect()
+}

@@ -1,0 +1,138 @@
+//! The statements of a commit.
+
+use rusqlite::{Connection, OptionalExtension, Result, params};
+
+use crate::backend::batch::Batch;
+use crate::backend::rows::{Address, Dead, Lane};
+use crate::backend::{Commit, Fence, Step};
+use crate::json::shard_of;
+
+/// Writes a batch in the open transaction, unless the fence is not where `step` begins.
+pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Result<Commit> {
+    let mut raise = connection.prepare_cached(
+        "UPDATE zctor_nodes SET commit_number = ?, clock = ?
+         WHERE id = ? AND commit_number = ? AND revoked = 0",
+    )?;
+    if raise.execute([step.to, step.clock, step.node, step.from])? == 0 {
+        return fence(connection, step.node).map(Commit::Fenced);
+    }
+    states(connection, batch)?;
+    if !batch.messages.is_empty() {
+        messages(connection, batch)?;
+    }
+    if !batch.receipts.is_empty() {
+        receipts(connection, batch)?;
+    }
+    for (id, dead) in &batch.dead {
+        dead_letter(connection, *id, dead.as_ref())?;
+    }
+    Ok(Commit::Applied)
+}
+
+pub(super) fn fence(connection: &Connection, node: i64) -> Result<Fence> {
+    let mut select =
+        connection.prepare_cached("SELECT commit_number, revoked FROM zctor_nodes WHERE id = ?")?;
+    let found = select.query_row([node], |row| row.try_into()).optional()?;
+    Ok(found.map_or(Fence::MISSING, |(number, is_revoked)| Fence {
+        number,
+        is_revoked,
+    }))
+}
+
+fn states(connection: &Connection, batch: &Batch) -> Result<()> {
+    let mut put = connection.prepare_cached(
+        "INSERT INTO zctor_states (kind, key, version, state) VALUES (?, ?, ?, ?)
+         ON CONFLICT DO UPDATE SET version = excluded.version, state = excluded.state",
+    )?;
+    for (Address { kind, key }, state) in &batch.states {
+        match state {
+            Some(state) => put.execute((kind, key, state.version, &state.json))?,
+            None => connection
+                .prepare_cached("DELETE FROM zctor_states WHERE kind = ? AND key = ?")?
+                .execute((kind, key))?,
+        };
+    }
+    Ok(())
+}
+
+fn messages(connection: &Connection, batch: &Batch) -> Result<()> {
+    let mut put = connection.prepare_cached(
+        "INSERT OR REPLACE INTO zctor_messages
+         (kind, timer, key, lane, position, shard, id, due, period, attempts, body)
+         VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+    )?;
+    let mut delete = connection.prepare_cached(
+        "DELETE FROM zctor_messages
+         WHERE kind = ? AND timer = ? AND key = ? AND lane = ? AND position = ?",
+    )?;
+    for ((Lane { to, is_timer, name }, position), message) in &batch.messages {
+        let Some(message) = message else {
+            delete.execute((&to.kind, is_timer, &to.key, name, position))?;
+            continue;
+        };
+        put.execute(params![
+            to.kind,
+            is_timer,
+            to.key,
+            name,
+            position,
+            shard_of(&to.key),
+            message.id,
+            message.due,
+            message.period,
+            message.attempts,
+            &*message.body,
+        ])?;
+    }
+    Ok(())
+}
+
+fn receipts(connection: &Connection, batch: &Batch) -> Result<()> {
+    let mut purge = connection.prepare_cached(
+        "DELETE FROM zctor_receipts WHERE (kind, key, id) IN
+         (SELECT kind, key, id FROM zctor_receipts WHERE expires <= ? ORDER BY expires LIMIT ? + 0)",
+    )?;
+    purge.execute([batch.now, batch.receipts_to_purge() as i64])?;
+    let mut put = connection.prepare_cached(
+        "INSERT OR REPLACE INTO zctor_receipts (kind, key, id, digest, expires, reply)
+         VALUES (?, ?, ?, ?, ?, ?)",
+    )?;
+    for ((Address { kind, key }, id), receipt) in &batch.receipts {
+        put.execute((
+            kind,
+            key,
+            id,
+            receipt.digest,
+            receipt.expires,
+            &*receipt.reply,
+        ))?;
+    }
+    Ok(())
+}
+
+fn dead_letter(connection: &Connection, id: i64, dead: Option<&Dead>) -> Result<()> {
+    let Some(Dead { message, error, at }) = dead else {
+        return connection
+            .execute("DELETE FROM zctor_dead_letters WHERE id = ?", [id])
+            .map(drop);
+    };
+    let Lane { to, is_timer, name } = &message.lane;
+    let mut put = connection.prepare_cached(
+        "INSERT OR REPLACE INTO zctor_dead_letters
+         (id, kind, timer, key, lane, attempts, failed_at, error, body)
+         VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
+    )?;
+    let body = &*message.body;
+    put.execute((
+        id,
+        &to.kind,
+        is_timer,
+        &to.key,
+        name,
+        message.attempts,
+        at,
+        error,
+        body,
+    ))?;
+    Ok(())
+}

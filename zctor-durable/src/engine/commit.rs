@@ -1,0 +1,218 @@
+//! Commits a group of transactions, and gives each one its outcome.
+//!
+//! A commit of unknown outcome may still land, so no read can decide it. The same batch is sent
+//! again on the same condition, until the database either applies it or shows a fence that has
+//! moved. Meanwhile nothing else is committed.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::shared::Engine;
+use super::transaction::{Lost, Transaction};
+use crate::backend::batch::Batch;
+use crate::backend::{Commit, Failed, Fence, Step};
+use crate::error::StoreError;
+
+const MIN_PAUSE: Duration = Duration::from_millis(10);
+const MAX_PAUSE: Duration = Duration::from_secs(1);
+
+/// The outcome of a batch.
+enum Outcome {
+    Stored,
+    /// One of its rows is refused.
+    Refused(StoreError),
+    Lost(Lost),
+}
+
+pub(super) struct Committer {
+    engine: Arc<Engine>,
+    /// The number in this process's fence row.
+    number: i64,
+}
+
+impl Committer {
+    pub(super) fn new(engine: Arc<Engine>) -> Committer {
+        Committer { engine, number: 0 }
+    }
+
+    /// Settles the transactions in order, and shows `stored` each batch that was stored.
+    pub(super) async fn commit(
+        &mut self,
+        transactions: &mut [Transaction],
+        stored: &mut impl FnMut(&Batch),
+    ) {
+        let (mut rest, mut size) = (transactions, usize::MAX);
+        let mut last_error = None;
+        while !rest.is_empty() {
+            size = size.min(rest.len());
+            let (batch, needs_fence) = gather(&rest[..size], self.engine.now());
+            let outcome = match self.store(&batch, needs_fence).await {
+                Outcome::Stored => Ok(()),
+                // A batch is split only between transactions, and its first half goes first.
+                Outcome::Refused(_) if size > 1 => {
+                    size /= 2;
+                    continue;
+                }
+                Outcome::Refused(error) => Err(Lost::Aborted(error)),
+                Outcome::Lost(lost) => Err(lost),
+            };
+            match &outcome {
+                Ok(()) => stored(&batch),
+                Err(Lost::Aborted(error) | Lost::Unknown(error)) => {
+                    last_error = Some(error.clone())
+                }
+            }
+            let (done, later) = rest.split_at_mut(size);
+            for transaction in done {
+                // After an unknown outcome, a later transaction of the same state is as unknown.
+                let is_doomed = transaction.is_doomed() && outcome.is_ok();
+                transaction.settle(if is_doomed {
+                    Err(doomed(&last_error))
+                } else {
+                    outcome.clone()
+                });
+            }
+            (rest, size) = (later, size.saturating_mul(2));
+        }
+    }
+
+    async fn store(&mut self, batch: &Arc<Batch>, needs_fence: bool) -> Outcome {
+        let engine = Arc::clone(&self.engine);
+        if let Some(error) = engine.ended.get() {
+            return Outcome::Lost(Lost::Aborted(error.clone()));
+        }
+        if batch.rows() == 0 {
+            return if needs_fence {
+                self.check_fence().await
+            } else {
+                Outcome::Stored
+            };
+        }
+        let begun = engine.system.now();
+        let outcome = self.write(batch).await;
+        match &outcome {
+            Outcome::Stored => {
+                let took = engine.system.now().saturating_duration_since(begun);
+                if engine.meters.committed(took, batch.rows()) {
+                    engine.warn(format_args!("the store takes writes again"));
+                }
+            }
+            Outcome::Lost(Lost::Aborted(error)) => self.note_failure(error),
+            Outcome::Refused(_) | Outcome::Lost(_) => {}
+        }
+        outcome
+    }
+
+    /// A process that was replaced has old states in memory. If the fence is still ours after a
+    /// query has run, no other process had written before it.
+    async fn check_fence(&mut self) -> Outcome {
+        match self.engine.backend.fence(self.engine.session.node).await {
+            Ok(fence) if !fence.is_revoked && fence.number == self.number => Outcome::Stored,
+            Ok(fence) => Outcome::Lost(Lost::Aborted(self.give_up(fence))),
+            Err(error) => Outcome::Lost(Lost::Aborted(error)),
+        }
+    }
+
+    async fn write(&mut self, batch: &Arc<Batch>) -> Outcome {
+        let from = self.number;
+        let mut step = Step {
+            node: self.engine.session.node,
+            from,
+            to: from + 1,
+            clock: self.engine.ids.clock(),
+        };
+        let (mut batch, mut pause) = (Arc::clone(batch), None);
+        let mut refusal = None;
+        loop {
+            let is_in_doubt = pause.is_some();
+            let fence = match self.engine.backend.commit(step, Arc::clone(&batch)).await {
+                Ok(Commit::Applied) => Fence {
+                    number: step.to,
+                    is_revoked: false,
+                },
+                Ok(Commit::Fenced(fence)) if is_in_doubt => fence,
+                Ok(Commit::Fenced(fence)) => {
+                    return Outcome::Lost(Lost::Aborted(self.give_up(fence)));
+                }
+                Err(Failed::Unavailable(error)) if !is_in_doubt => {
+                    return Outcome::Lost(Lost::Aborted(error));
+                }
+                Err(Failed::Refused(error)) if !is_in_doubt => return Outcome::Refused(error),
+                Err(Failed::Refused(error)) if refusal.is_none() => {
+                    // This batch may never pass, but an earlier attempt might still land. An empty
+                    // batch with another number either shuts that attempt out, or finds it.
+                    (batch, step.to, refusal) = (Arc::default(), from + 2, Some(error));
+                    continue;
+                }
+                Err(
+                    Failed::Unknown(error) | Failed::Unavailable(error) | Failed::Refused(error),
+                ) => {
+                    self.note_failure(&error);
+                    let wait = pause.map_or(MIN_PAUSE, |last: Duration| MAX_PAUSE.min(2 * last));
+                    self.engine.system.sleep(*pause.insert(wait)).await;
+                    if self.engine.system.has_ended() {
+                        return Outcome::Lost(Lost::Unknown(error));
+                    }
+                    continue;
+                }
+            };
+            return self.conclude(from, fence, refusal);
+        }
+    }
+
+    /// Decides by the fence what has become of the batch that was to move it from `from`.
+    fn conclude(&mut self, from: i64, fence: Fence, refusal: Option<StoreError>) -> Outcome {
+        self.number = fence.number;
+        let outcome = match (fence.number - from, refusal) {
+            (1, _) => Outcome::Stored,
+            (2, Some(error)) => Outcome::Refused(error),
+            (0, _) if fence.is_revoked => Outcome::Lost(Lost::Aborted(self.give_up(fence))),
+            _ => Outcome::Lost(Lost::Unknown(self.give_up(fence))),
+        };
+        if fence.is_revoked {
+            self.give_up(fence);
+        }
+        outcome
+    }
+
+    /// Ends the store in this process, whose states in memory may be out of date.
+    fn give_up(&self, fence: Fence) -> StoreError {
+        let error = StoreError::new(if fence.is_revoked {
+            "another process has taken the store over; this one must be restarted, or stopped"
+        } else {
+            "the store was replaced by another copy, such as a backup; restart this process"
+        });
+        if self.engine.ended.set(error.clone()).is_ok() {
+            self.engine.warn(format_args!("{error}"));
+        }
+        error
+    }
+
+    fn note_failure(&self, error: &StoreError) {
+        if self.engine.meters.failed(error) && self.engine.ended.get().is_none() {
+            self.engine.warn(format_args!("{error}"));
+        }
+    }
+}
+
+/// Returns the batch of the transactions that may still be stored, and whether one needs the fence.
+fn gather(transactions: &[Transaction], now: i64) -> (Arc<Batch>, bool) {
+    let alive = || {
+        transactions
+            .iter()
+            .filter(|transaction| !transaction.is_doomed())
+    };
+    let batch = Batch::new(alive().flat_map(|transaction| &transaction.writes), now);
+    (
+        Arc::new(batch),
+        alive().any(|transaction| transaction.needs_fence),
+    )
+}
+
+fn doomed(cause: &Option<StoreError>) -> Lost {
+    let earlier = "an earlier change of the same key was not stored";
+    Lost::Aborted(match cause.clone() {
+        Some(cause) => StoreError::caused(earlier, cause),
+        None => StoreError::new(earlier),
+    })
+}

@@ -1,0 +1,62 @@
+//! A queue with many senders, from which one task takes all items at once.
+
+use std::sync::Mutex;
+use std::task::{Context, Poll, Waker};
+
+use zctor::extend::guard::lock;
+
+pub(crate) struct Queue<T>(Mutex<State<T>>);
+
+struct State<T> {
+    items: Vec<T>,
+    weight: usize,
+    waker: Option<Waker>,
+    is_closed: bool,
+}
+
+impl<T> Default for Queue<T> {
+    fn default() -> Self {
+        Queue(Mutex::new(State {
+            items: Vec::new(),
+            weight: 0,
+            waker: None,
+            is_closed: false,
+        }))
+    }
+}
+
+impl<T> Queue<T> {
+    /// Adds an item, and returns the weight of all items.
+    ///
+    /// # Errors
+    /// Gives the item back if the task has ended.
+    pub(crate) fn push(&self, item: T, weight: usize) -> Result<usize, T> {
+        let mut state = lock(&self.0);
+        if state.is_closed {
+            return Err(item);
+        }
+        state.items.push(item);
+        state.weight += weight;
+        let (weight, waker) = (state.weight, state.waker.take());
+        drop(state);
+        waker.into_iter().for_each(Waker::wake);
+        Ok(weight)
+    }
+
+    pub(crate) fn poll_all(&self, cx: &Context<'_>) -> Poll<Vec<T>> {
+        let mut state = lock(&self.0);
+        if state.items.is_empty() {
+            state.waker = Some(cx.waker().clone());
+            return Poll::Pending;
+        }
+        state.weight = 0;
+        Poll::Ready(std::mem::take(&mut state.items))
+    }
+
+    /// Refuses further items, and returns those that are left.
+    pub(crate) fn close(&self) -> Vec<T> {
+        let mut state = lock(&self.0);
+        state.is_closed = true;
+        std::mem::take(&mut state.items)
+    }
+}

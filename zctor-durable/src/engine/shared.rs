@@ -1,0 +1,158 @@
+//! [`Engine`]: the state that the actors and the tasks of one store share.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::{Duration, UNIX_EPOCH};
+
+use zctor::System;
+use zctor::extend::LogEntry;
+use zctor::extend::guard::lock;
+
+use super::health::Meters;
+use super::ids::Ids;
+use super::lanes::{Finished, Inbox};
+use super::queue::Queue;
+use super::survey::Findings;
+use super::transaction::{Lost, Transaction};
+use crate::backend::{Backend, Found, Read, Session};
+use crate::error::StoreError;
+
+/// An actor waits for a commit when so many bytes are queued.
+const MAX_QUEUED: usize = 32 << 20;
+
+/// The work of the writer's task.
+pub(crate) enum Work {
+    Commit(Transaction),
+    Finished(Finished),
+    Register(Arc<str>, Arc<dyn Inbox>),
+}
+
+/// The work of the reader's task.
+pub(crate) enum Request {
+    Read(Read, oneshot::Sender<Result<Found, StoreError>>),
+    Survey,
+}
+
+pub(crate) struct Engine {
+    /// The system for services.
+    pub(crate) system: System,
+    pub(crate) backend: Box<dyn Backend>,
+    pub(crate) session: Session,
+    pub(crate) ids: Ids,
+    pub(crate) work: Arc<Queue<Work>>,
+    pub(crate) requests: Queue<Request>,
+    /// The stored names of the kinds that run here, with their limits of waiting tells.
+    pub(crate) kinds: Mutex<BTreeMap<Arc<str>, u64>>,
+    pub(crate) findings: Findings,
+    pub(crate) meters: Meters,
+    /// Set when the store takes no more work.
+    pub(crate) ended: OnceLock<StoreError>,
+}
+
+/// Returns the wall-clock time in milliseconds since 1970.
+pub(crate) fn now(system: &System) -> i64 {
+    millis(system.time().duration_since(UNIX_EPOCH).unwrap_or_default())
+}
+
+/// Returns a duration in whole milliseconds, and small enough to be added to a time.
+pub(crate) fn millis(duration: Duration) -> i64 {
+    duration.as_millis().min(1 << 60) as i64
+}
+
+impl Engine {
+    pub(crate) fn new(system: &System, backend: Box<dyn Backend>, session: Session) -> Engine {
+        Engine {
+            system: system.for_services(),
+            backend,
+            ids: Ids::after(session.clock),
+            session,
+            work: Arc::default(),
+            requests: Queue::default(),
+            kinds: Mutex::default(),
+            findings: Findings::default(),
+            meters: Meters::default(),
+            ended: OnceLock::new(),
+        }
+    }
+
+    pub(crate) fn now(&self) -> i64 {
+        now(&self.system)
+    }
+
+    /// Returns the time at which a delay is over, rounded up so that no timer fires early.
+    pub(crate) fn due_after(&self, delay: Duration) -> i64 {
+        let now = self
+            .system
+            .time()
+            .duration_since(UNIX_EPOCH)
+            .unwrap_or_default();
+        millis(
+            now.saturating_add(delay)
+                .saturating_add(Duration::from_nanos(999_999)),
+        )
+    }
+
+    /// Returns the reason why the store takes no more work.
+    pub(crate) fn end(&self) -> StoreError {
+        let closed = || StoreError::new("the store is closed, because its system has shut down");
+        self.ended.get().cloned().unwrap_or_else(closed)
+    }
+
+    /// Queues a transaction. Returns false if the queue is full now, so that the caller should wait
+    /// for the [`barrier`](Engine::barrier) before it queues another one.
+    pub(crate) fn submit(&self, transaction: Transaction) -> bool {
+        let bytes = transaction.bytes();
+        match self.work.push(Work::Commit(transaction), bytes) {
+            Ok(queued) => return queued < MAX_QUEUED,
+            Err(Work::Commit(mut refused)) => refused.settle(Err(Lost::Aborted(self.end()))),
+            Err(_) => {}
+        }
+        true
+    }
+
+    /// Waits until all transactions that are queued now have their outcomes.
+    pub(crate) async fn barrier(&self) {
+        let (reached, wait) = oneshot::async_channel::<()>();
+        self.submit(Transaction::new(None, Vec::new(), |_| drop(reached)));
+        let _ = wait.await;
+    }
+
+    /// Reads a row. Reads that are called at about the same time share one call of the database.
+    pub(crate) async fn read(&self, read: Read) -> Result<Found, StoreError> {
+        if let Some(error) = self.ended.get() {
+            return Err(error.clone());
+        }
+        let (found, wait) = oneshot::async_channel();
+        drop(self.requests.push(Request::Read(read, found), 0));
+        wait.await.unwrap_or_else(|_| Err(self.end()))
+    }
+
+    /// Has the reader count the waiting work again.
+    pub(crate) fn request_survey(&self) {
+        drop(self.requests.push(Request::Survey, 0));
+    }
+
+    /// Claims a stored name for one enum. Returns false if it is taken.
+    pub(crate) fn claim(&self, kind: &Arc<str>, max_backlog: u64) -> bool {
+        let mut kinds = lock(&self.kinds);
+        !kinds.contains_key(kind) && kinds.insert(Arc::clone(kind), max_backlog).is_none()
+    }
+
+    /// Returns the limit of waiting tells for a kind. One that does not run here has the lowest.
+    pub(crate) fn max_backlog(&self, kind: &str) -> u64 {
+        lock(&self.kinds).get(kind).copied().unwrap_or(0)
+    }
+
+    /// Returns the lowest limit of waiting tells among all kinds.
+    pub(crate) fn lowest_backlog(&self) -> u64 {
+        lock(&self.kinds)
+            .values()
+            .copied()
+            .min()
+            .unwrap_or(u64::MAX >> 1)
+    }
+
+    pub(crate) fn warn(&self, text: std::fmt::Arguments<'_>) {
+        self.system.report(LogEntry::warn("durable"), text);
+    }
+}

@@ -1,0 +1,41 @@
+//! Starts the tasks of a store, and reports its health for as long as they run.
+
+use std::sync::Arc;
+
+use zctor::System;
+use zctor::extend::ShutdownPhase;
+use zctor::extend::guard::lock;
+
+use super::health::{Status, describe};
+use super::shared::Engine;
+use super::{reader, writer};
+use crate::backend::{Backend, Session};
+
+pub(crate) fn start(system: &System, backend: impl Backend, session: Session) -> Arc<Engine> {
+    let engine = Arc::new(Engine::new(system, Box::new(backend), session));
+    let work = "the commits of a durable store".to_owned();
+    let shutdown = system.shutdown_hook(ShutdownPhase::Replicas, work);
+    let reported = Arc::clone(&engine);
+    let health = zctor_health::register(system, move |report| {
+        let engine = &reported;
+        // The result is for the next report.
+        if engine.findings.take_turn(engine.now()) {
+            engine.request_survey();
+        }
+        let status = Status {
+            meters: &engine.meters,
+            survey: &engine.findings.survey(),
+            kinds: &lock(&engine.kinds).clone(),
+            unreadable: engine.findings.unreadable(),
+            ended: engine.ended.get(),
+        };
+        describe(&status, report);
+    });
+    let writer = writer::run(Arc::clone(&engine), shutdown);
+    engine.system.spawn(async move {
+        let _health = health;
+        writer.await;
+    });
+    engine.system.spawn(reader::run(Arc::clone(&engine)));
+    engine
+}

@@ -1,0 +1,77 @@
+//! The latest counts of waiting work, and the stored rows that cannot be read.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicI64};
+use std::sync::{Arc, Mutex};
+
+use zctor::extend::guard::lock;
+
+use crate::backend::Survey;
+use crate::backend::rows::Address;
+
+/// The most unreadable rows that are remembered for reports.
+const MAX_UNREADABLE: usize = 100;
+
+/// The milliseconds for which a survey counts as fresh.
+const FRESH: i64 = 1_000;
+
+#[derive(Default)]
+pub(crate) struct Findings {
+    survey: Mutex<Arc<Survey>>,
+    /// Spares each tell the lock.
+    has_crowded: AtomicBool,
+    requested_at: AtomicI64,
+    /// The errors, by actor and by whether the row is a message.
+    unreadable: Mutex<BTreeMap<(Address, bool), String>>,
+}
+
+impl Findings {
+    pub(crate) fn survey(&self) -> Arc<Survey> {
+        Arc::clone(&lock(&self.survey))
+    }
+
+    pub(super) fn update(&self, survey: Survey) {
+        self.has_crowded.store(!survey.crowded.is_empty(), Relaxed);
+        *lock(&self.survey) = Arc::new(survey);
+    }
+
+    /// Returns true about once a second. The caller then requests a survey.
+    pub(crate) fn take_turn(&self, now: i64) -> bool {
+        let is_due = now.abs_diff(self.requested_at.load(Relaxed)) >= FRESH.unsigned_abs();
+        if is_due {
+            self.requested_at.store(now, Relaxed);
+        }
+        is_due
+    }
+
+    /// Returns the number of tells that wait for an actor, if they are many.
+    pub(crate) fn backlog(&self, to: &Address) -> Option<u64> {
+        if !self.has_crowded.load(Relaxed) {
+            return None;
+        }
+        let survey = self.survey();
+        Some(survey.crowded.iter().find(|(other, _)| other == to)?.1)
+    }
+
+    /// Notes a row that cannot be read. Returns true if that is news.
+    pub(crate) fn add_unreadable(&self, of: &Address, is_message: bool, error: &str) -> bool {
+        let mut rows = lock(&self.unreadable);
+        rows.len() < MAX_UNREADABLE
+            && rows
+                .insert((of.clone(), is_message), error.to_owned())
+                .is_none()
+    }
+
+    /// Notes that the state of an actor could be read.
+    pub(crate) fn clear_unreadable(&self, of: &Address) {
+        let mut rows = lock(&self.unreadable);
+        if !rows.is_empty() {
+            rows.remove(&(of.clone(), false));
+        }
+    }
+
+    pub(crate) fn unreadable(&self) -> Vec<String> {
+        lock(&self.unreadable).values().cloned().collect()
+    }
+}

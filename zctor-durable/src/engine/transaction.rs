@@ -1,0 +1,111 @@
+//! [`Transaction`]: the writes of one message, and what follows when they are stored.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
+use std::sync::atomic::{AtomicBool, AtomicU64};
+
+use zctor::extend::guard::catch;
+
+use crate::backend::rows::Write;
+use crate::error::StoreError;
+
+/// The reason why a transaction is not known to be stored.
+#[derive(Clone, Debug)]
+pub(crate) enum Lost {
+    /// It is not stored, and never will be.
+    Aborted(StoreError),
+    Unknown(StoreError),
+}
+
+/// The transactions of one state in memory. Each builds on those before it, so they stand or fall
+/// together: after one has failed, all later ones fail, and the actor loads its state again.
+#[derive(Default)]
+pub(crate) struct Chain {
+    begun: AtomicU64,
+    settled: AtomicU64,
+    is_broken: AtomicBool,
+}
+
+impl Chain {
+    /// Returns true if a transaction has no outcome yet.
+    pub(crate) fn has_open(&self) -> bool {
+        self.settled() < self.begun()
+    }
+
+    /// Returns the number of its transactions, which is the number of the next one.
+    pub(crate) fn begun(&self) -> u64 {
+        self.begun.load(Acquire)
+    }
+
+    /// Returns the number of the first transaction without an outcome.
+    pub(crate) fn settled(&self) -> u64 {
+        self.settled.load(Acquire)
+    }
+
+    pub(crate) fn is_broken(&self) -> bool {
+        self.is_broken.load(Acquire)
+    }
+}
+
+type Then = Box<dyn FnOnce(Result<(), Lost>) + Send>;
+
+pub(crate) struct Transaction {
+    pub(crate) writes: Vec<Write>,
+    /// True if its outcome tells a caller something about a state. Then this process must still own
+    /// the store, even if nothing is written.
+    pub(crate) needs_fence: bool,
+    chain: Option<Arc<Chain>>,
+    then: Option<Then>,
+}
+
+impl Transaction {
+    /// `then` runs in the writer's task, in the order in which transactions were queued.
+    pub(crate) fn new(
+        chain: Option<&Arc<Chain>>,
+        writes: Vec<Write>,
+        then: impl FnOnce(Result<(), Lost>) + Send + 'static,
+    ) -> Transaction {
+        if let Some(chain) = chain {
+            chain.begun.fetch_add(1, AcqRel);
+        }
+        Transaction {
+            needs_fence: chain.is_some() || !writes.is_empty(),
+            writes,
+            chain: chain.cloned(),
+            then: Some(Box::new(then)),
+        }
+    }
+
+    pub(crate) fn bytes(&self) -> usize {
+        256 + self.writes.iter().map(Write::bytes).sum::<usize>()
+    }
+
+    /// Returns true if an earlier transaction of its state has failed.
+    pub(crate) fn is_doomed(&self) -> bool {
+        self.chain.as_ref().is_some_and(|chain| chain.is_broken())
+    }
+
+    pub(crate) fn settle(&mut self, outcome: Result<(), Lost>) {
+        let Some(then) = self.then.take() else {
+            return;
+        };
+        if let (Some(chain), Err(_)) = (&self.chain, &outcome) {
+            chain.is_broken.store(true, Release);
+        }
+        // It drops values of the user's.
+        let _ = catch(|| then(outcome));
+        // Last, so that an actor without open transactions has seen all of their consequences.
+        if let Some(chain) = &self.chain {
+            chain.settled.fetch_add(1, AcqRel);
+        }
+    }
+}
+
+impl Drop for Transaction {
+    fn drop(&mut self) {
+        if self.then.is_some() {
+            let error = StoreError::new("the system has shut down before the store answered");
+            self.settle(Err(Lost::Unknown(error)));
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! The traits of the enum, the key and the state of a durable actor.
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use zctor_codec::Remote;
+use zctor_keyed::KeyedActor;
+
+/// The enum of a durable actor. `#[actor(durable, key = …)]` implements this trait, so use it only
+/// as a bound.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a durable actor",
+    label = "this needs an actor whose messages and state are stored",
+    note = "write `#[actor(durable, key = String)]` on the enum, with the type of its key"
+)]
+pub trait DurableActor: KeyedActor<Key: DurableKey> + Remote {
+    /// The name under which its rows are stored: that of the enum, or its `#[tag]`.
+    const KIND: &'static str;
+}
+
+/// A key that can be stored.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be the key of a durable actor",
+    label = "the key is stored, so it must be `Serialize + DeserializeOwned`",
+    note = "add `#[derive(serde::Serialize, serde::Deserialize)]` to a type of your own"
+)]
+pub trait DurableKey: Serialize + DeserializeOwned {}
+
+#[diagnostic::do_not_recommend]
+impl<K: Serialize + DeserializeOwned> DurableKey for K {}
+
+/// A state that can be stored.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be the state of a durable actor",
+    label = "the state is stored, so it must be `Serialize + DeserializeOwned + Send`",
+    note = "add `#[derive(serde::Serialize, serde::Deserialize)]` to it",
+    note = "store the keys of other actors, not their handles; give a client or a handle to `.resource(…)` of the builder, and read it with `ctx.resource()`"
+)]
+pub trait DurableState: Serialize + DeserializeOwned + Send + 'static {}
+
+#[diagnostic::do_not_recommend]
+impl<S: Serialize + DeserializeOwned + Send + 'static> DurableState for S {}

@@ -1,0 +1,205 @@
+//! The ways to make a [`Durable`].
+
+use std::any::Any;
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::time::Duration;
+
+use serde_json::Value;
+use zctor::{Failure, HandledBy, Protocol};
+use zctor_keyed::{KeyedActor, KeyedBuilder, SpawnKeyed};
+
+use super::actor::{DurableActor, DurableState};
+use super::durable::Durable;
+use super::entity::{Entity, Factory};
+use super::inbox::KeyedInbox;
+use super::shared::{Kind, Settings};
+use crate::engine::shared::Work;
+use crate::error::{Pending, StoreError};
+use crate::store::Store;
+
+/// The functions of an enum with `#[actor(durable)]` that make its [`Durable`].
+pub trait SpawnDurable: Protocol {
+    /// Starts the actors of this enum on a store. `factory` returns the state of a key that has no
+    /// stored state. It must not block.
+    ///
+    /// From now on, the stored tells and timers of this enum are handled, including those that an
+    /// earlier process has left. The [crate](crate) has an example.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store already has actors with this enum's stored name, or is closed.
+    fn durable<S>(
+        store: &Store,
+        factory: impl Fn(<Self as KeyedActor>::Key) -> S + Send + Sync + 'static,
+    ) -> Pending<Durable<Self>>
+    where
+        Self: DurableActor + HandledBy<S>,
+        S: DurableState,
+    {
+        Self::durable_builder().build(store, factory)
+    }
+
+    /// Returns a builder, for resources, the version of the state, and limits.
+    fn durable_builder() -> DurableBuilder<Self>
+    where
+        Self: DurableActor,
+    {
+        DurableBuilder {
+            keyed: Self::keyed_builder(),
+            settings: Settings {
+                handler_timeout: Duration::from_secs(20),
+                keep_receipts: Duration::from_secs(24 * 60 * 60),
+                max_attempts: 12,
+                max_backlog: 100_000,
+                timer_rate: 10_000,
+                version: 1,
+                upgrade: None,
+                resources: Vec::new(),
+            },
+        }
+    }
+}
+
+impl<P: Protocol> SpawnDurable for P {}
+
+/// The settings of the actors of one enum. [`durable_builder`](SpawnDurable::durable_builder)
+/// returns it.
+#[must_use = "it does nothing until it is built"]
+pub struct DurableBuilder<P> {
+    keyed: KeyedBuilder<P>,
+    settings: Settings,
+}
+
+impl<P: DurableActor> DurableBuilder<P> {
+    /// Gives the handlers a value that is not stored, such as an HTTP client or the handle of an
+    /// ordinary actor. They get it by its type, with
+    /// [`ctx.resource()`](crate::DurableContext::resource).
+    #[doc(alias = "dependency")]
+    #[doc(alias = "inject")]
+    pub fn resource(mut self, value: impl Any + Send + Sync) -> Self {
+        self.settings.resources.push(Arc::new(value));
+        self
+    }
+
+    /// Sets the version of the state, which is 1 by default. Raise it for a change that serde's
+    /// defaults cannot express.
+    ///
+    /// `upgrade` gets the version and the JSON of an older row, and returns the JSON of the current
+    /// version. It runs when the key is loaded, and the row is rewritten by the key's next command.
+    /// A program with a lower version refuses to load such a row.
+    #[doc(alias = "migrate")]
+    pub fn version(
+        mut self,
+        version: u32,
+        upgrade: impl Fn(u32, Value) -> Result<Value, Failure> + Send + Sync + 'static,
+    ) -> Self {
+        self.settings.version = version;
+        self.settings.upgrade = Some(Box::new(upgrade));
+        self
+    }
+
+    /// Drops a state from memory after this long without a message. The default is the attribute's
+    /// `idle`, or else 2 minutes.
+    pub fn idle(mut self, limit: Duration) -> Self {
+        self.keyed = self.keyed.idle(limit);
+        self
+    }
+
+    /// Limits the number of states in memory: see [`KeyedBuilder::max_active`]. The default is the
+    /// attribute's `max_active`, or else 100,000.
+    pub fn max_active(mut self, limit: usize) -> Self {
+        self.keyed = self.keyed.max_active(limit);
+        self
+    }
+
+    /// Limits the time of an `async fn` handler, 20 s by default. When the timeout expires, the
+    /// handler is cancelled, and its transaction fails.
+    pub fn handler_timeout(mut self, limit: Duration) -> Self {
+        self.settings.handler_timeout = limit;
+        self
+    }
+
+    /// Sets for how long a call with [`.id(…)`](crate::DurableAsk::id) is remembered, 24 hours by
+    /// default. A later repetition is handled again.
+    pub fn keep_receipts(mut self, duration: Duration) -> Self {
+        self.settings.keep_receipts = duration;
+        self
+    }
+
+    /// Sets how often the handler of a stored tell or timer may fail before the message becomes a
+    /// [dead letter](Store::dead_letters). The delay between attempts doubles from 200 ms to 5
+    /// minutes, so the default of 12 attempts takes about 7 minutes. 0 counts as 1.
+    pub fn max_attempts(mut self, attempts: u32) -> Self {
+        self.settings.max_attempts = attempts;
+        self
+    }
+
+    /// Limits the stored tells that wait for one key, to about 100,000 by default. Beyond that, a
+    /// handler that tells the key fails as a whole: its caller gets `AskError::Unavailable`, and a
+    /// stored message waits. This is the backpressure for a receiver that is too slow.
+    pub fn max_backlog(mut self, tells: u64) -> Self {
+        self.settings.max_backlog = tells.clamp(1, u64::MAX >> 1);
+        self
+    }
+
+    /// Limits how many timers fire in a second, to 10,000 by default. After an outage, this keeps
+    /// the overdue timers from crowding out requests. The lowest rate is 10.
+    pub fn timer_rate(mut self, per_second: u32) -> Self {
+        self.settings.timer_rate = per_second.max(1);
+        self
+    }
+
+    /// Like [`SpawnDurable::durable`], with these settings.
+    pub fn build<S>(
+        self,
+        store: &Store,
+        factory: impl Fn(P::Key) -> S + Send + Sync + 'static,
+    ) -> Pending<Durable<P>>
+    where
+        P: HandledBy<S>,
+        S: DurableState,
+    {
+        let (store, DurableBuilder { keyed, settings }) = (store.clone(), self);
+        let (system, call) = (store.system.clone(), format!("starting `{}`", P::NAME));
+        Pending::named(&system, call, async move {
+            let (engine, name, timer_rate) =
+                (store.engine, Arc::from(P::KIND), settings.timer_rate);
+            if !engine.claim(&name, settings.max_backlog) {
+                return Err(StoreError::new(format_args!(
+                    "the store already has actors of the kind `{name}`; clone their `Durable`, or give \
+                     another enum of that name a `#[tag(\"…\")]`"
+                )));
+            }
+            let kind = Arc::new(Kind {
+                engine: Arc::clone(&engine),
+                name: Arc::clone(&name),
+                settings,
+                orphans: AtomicUsize::new(0),
+            });
+            let factory: Factory<P::Key, S> = Arc::new(factory);
+            let entity =
+                move |key| Entity::<P, S>::new(Arc::clone(&kind), key, Arc::clone(&factory));
+            let actors = keyed.build_handlers(&store.system, entity);
+            let inbox = Arc::new(KeyedInbox {
+                actors: actors.clone(),
+                timer_rate,
+            });
+            engine
+                .work
+                .push(Work::Register(name, inbox), 0)
+                .map_err(|_| engine.end())?;
+            engine.request_survey();
+            Ok(Durable { actors, engine })
+        })
+    }
+}
+
+impl<P> fmt::Debug for DurableBuilder<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("DurableBuilder")
+            .field("version", &self.settings.version)
+            .finish_non_exhaustive()
+    }
+}

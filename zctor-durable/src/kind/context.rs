@@ -1,0 +1,147 @@
+//! The methods that the context of a durable actor gains.
+
+use std::any::{Any, type_name};
+use std::sync::Arc;
+
+use zctor::{Context, Protocol, extend};
+use zctor_keyed::AsKey;
+
+use super::actor::DurableActor;
+use super::staged::{Origin, Staged};
+use crate::backend::rows::Address;
+use crate::json;
+
+/// The methods of a [`Context`] in the handlers of a durable actor.
+///
+/// The context's own `send`, `send_after`, `send_every` and `timer` are stored too. Like the methods
+/// here, they take effect only if the handler's transaction is committed.
+///
+/// # Panics
+///
+/// The methods panic if the handler was not called by a [`Durable`](crate::Durable).
+pub trait DurableContext<P: Protocol> {
+    /// Stores a message to the actor with this key, which may be of another durable enum in the
+    /// same store. The message is committed with this handler's changes, and is handled exactly
+    /// once. The tells from one key to another are handled in order. A reply is discarded.
+    ///
+    /// If the key or the message cannot be encoded, or if the receiver has reached its
+    /// [`max_backlog`](crate::DurableBuilder::max_backlog), this handler's transaction fails when
+    /// the handler returns.
+    #[doc(alias = "outbox")]
+    fn tell<Q: DurableActor>(&mut self, key: impl AsKey<Q::Key>, message: Q)
+    where
+        P: DurableActor;
+
+    /// Deletes the state of this key when the handler returns, and cancels the timers that are set
+    /// now. The next message finds a state from the factory. Tells from and to this key are still
+    /// handled, and receipts stay until they expire.
+    fn delete(&mut self)
+    where
+        P: DurableActor;
+
+    /// Calls `callback` when this handler's changes are stored, before the reply is sent. Use it to
+    /// publish to a topic or a socket.
+    ///
+    /// The callback runs at most once: it is lost if the process exits just after the commit. It
+    /// runs in the task that commits for all keys, so it must not block.
+    fn after_commit(&mut self, callback: impl FnOnce() + Send + 'static)
+    where
+        P: DurableActor;
+
+    /// Returns the value of this type that was given to
+    /// [`DurableBuilder::resource`](crate::DurableBuilder::resource).
+    ///
+    /// # Panics
+    ///
+    /// Panics if there is none, which fails the transaction.
+    fn resource<T: Any + Send + Sync>(&mut self) -> Arc<T>
+    where
+        P: DurableActor;
+
+    /// Returns an ID of the current message that stays the same when the message is tried again.
+    /// Pass it to another service as its idempotency key.
+    ///
+    /// Stored tells, ticks of timers, and calls with [`.id(…)`](crate::DurableAsk::id) have one.
+    /// Other calls have none, because a repetition of theirs cannot be recognized.
+    fn message_id(&mut self) -> Option<String>
+    where
+        P: DurableActor;
+}
+
+impl<P: Protocol> DurableContext<P> for Context<P> {
+    fn tell<Q: DurableActor>(&mut self, key: impl AsKey<Q::Key>, message: Q)
+    where
+        P: DurableActor,
+    {
+        let (staged, kind) = (staged(self), Q::KIND.into());
+        match json::encode_key(&key.into_key()) {
+            Ok(key) => staged.tell(Address { kind, key }, message),
+            Err(error) => staged.refuse(format!(
+                "the key of its tell to {} cannot be stored: {error}",
+                Q::NAME
+            )),
+        }
+    }
+
+    fn delete(&mut self)
+    where
+        P: DurableActor,
+    {
+        staged(self).delete();
+    }
+
+    fn after_commit(&mut self, callback: impl FnOnce() + Send + 'static)
+    where
+        P: DurableActor,
+    {
+        staged(self).changes.callbacks.push(Box::new(callback));
+    }
+
+    #[track_caller]
+    fn resource<T: Any + Send + Sync>(&mut self) -> Arc<T>
+    where
+        P: DurableActor,
+    {
+        let mut resources = staged(self).kind.settings.resources.iter().rev();
+        let Some(resource) = resources.find_map(|resource| Arc::clone(resource).downcast().ok())
+        else {
+            let (name, resource) = (P::NAME, type_name::<T>());
+            panic!(
+                "`{name}` has no resource `{resource}`: give it to `{name}::durable_builder().resource(…)`"
+            );
+        };
+        resource
+    }
+
+    fn message_id(&mut self) -> Option<String>
+    where
+        P: DurableActor,
+    {
+        let Staged {
+            kind,
+            address,
+            origin,
+            ..
+        } = staged(self);
+        let store = &kind.engine.session.store_id;
+        Some(match origin.as_ref()? {
+            Origin::Stored(id) => format!("{store}-{id:x}"),
+            // The length keeps a `/` in the key apart from one in the ID.
+            Origin::Request(id) => {
+                let Address { kind, key } = address;
+                format!("{store}/{kind}/{}/{key}/{id}", key.len())
+            }
+        })
+    }
+}
+
+#[track_caller]
+fn staged<P: DurableActor>(ctx: &mut Context<P>) -> &mut Staged {
+    let Some(staged) = extend::effects(ctx) else {
+        let name = P::NAME;
+        panic!(
+            "this `{name}` has no store: start it with `{name}::durable`, in tests on `Store::memory`"
+        );
+    };
+    staged
+}

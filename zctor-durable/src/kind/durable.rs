@@ -1,0 +1,82 @@
+//! [`Durable`]: the stored actors of one enum, by key.
+
+use std::fmt;
+use std::sync::Arc;
+
+use zctor::extend::guard::{catch, plain};
+use zctor_keyed::{AsKey, Keyed};
+
+use super::actor::DurableActor;
+use crate::engine::shared::Engine;
+use crate::error::{Pending, StoreError};
+use crate::json;
+
+/// The durable actors of the enum `P`, one for each key. [`durable`](crate::SpawnDurable::durable)
+/// returns it.
+///
+/// Cloning is cheap, so put a clone into the state of your web server. The actors keep handling
+/// their stored tells and timers until the system shuts down, even if you drop this value.
+pub struct Durable<P: DurableActor> {
+    pub(super) actors: Keyed<P>,
+    pub(super) engine: Arc<Engine>,
+}
+
+impl<P: DurableActor> Durable<P> {
+    /// Returns the handle of a key's actor. This reads and writes nothing: the first message loads
+    /// the state. The handle never goes stale.
+    ///
+    /// Each method of the handle is an ask, which returns when the handler's changes are stored.
+    /// The untyped `tell`, recipients and topics only queue a message in memory.
+    ///
+    /// A key may have 512 bytes when it is encoded. Messages to a longer one fail.
+    #[must_use = "the actor starts with its first message"]
+    pub fn get(&self, key: impl AsKey<P::Key>) -> P::Handle {
+        self.actors.get(key)
+    }
+
+    /// Returns a page of the keys that have a stored state: at most `limit`, beginning after the
+    /// key `after`. Pass the last key of a page to get the next one, until a page is empty.
+    ///
+    /// Keys are in the order of their stored text, so 10 comes before 9.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read, or has a key that is not of this enum's key type.
+    pub fn keys(&self, after: Option<&P::Key>, limit: usize) -> Pending<Vec<P::Key>> {
+        let (engine, after) = (Arc::clone(&self.engine), after.map(json::encode_key));
+        let call = format!("listing the keys of `{}`", P::NAME);
+        Pending::named(&self.engine.system, call, async move {
+            let after = after.transpose().map_err(StoreError::new)?;
+            let keys = engine.backend.keys(P::KIND.into(), after, limit).await?;
+            let decode = |key: &Arc<str>| {
+                catch(|| json::decode_key(key)).flatten().map_err(|error| {
+                    let (key, name) = (plain(key), P::NAME);
+                    StoreError::new(format_args!(
+                        "the stored key {key} of `{name}` cannot be decoded: {error}"
+                    ))
+                })
+            };
+            keys.iter().map(decode).collect()
+        })
+    }
+}
+
+impl<P: DurableActor> Clone for Durable<P> {
+    fn clone(&self) -> Self {
+        Durable {
+            actors: self.actors.clone(),
+            engine: Arc::clone(&self.engine),
+        }
+    }
+}
+
+impl<P: DurableActor> fmt::Debug for Durable<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "Durable({}, {} active)",
+            P::NAME,
+            self.actors.active_count()
+        )
+    }
+}

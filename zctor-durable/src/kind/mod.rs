@@ -1,0 +1,15 @@
+//! The actors of one enum: their handles, and the transaction around each handler.
+//!
+//! A durable actor is a keyed actor whose messages go to an `Entity`. Begin with `entity.rs`.
+
+pub(crate) mod actor;
+pub(crate) mod builder;
+pub(crate) mod context;
+pub(crate) mod durable;
+mod entity;
+mod inbox;
+mod outcome;
+mod ports;
+pub(crate) mod request_id;
+mod shared;
+mod staged;

@@ -1,0 +1,100 @@
+//! The settings and the state that all actors of one enum share.
+
+use std::any::Any;
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::time::Duration;
+
+use serde_json::Value;
+use zctor::Failure;
+use zctor::extend::guard::{catch, plain};
+
+use super::actor::DurableState;
+use crate::backend::rows::StateRow;
+use crate::engine::shared::Engine;
+use crate::json;
+
+/// The most bytes of an encoded state, message or reply.
+pub(super) const MAX_BYTES: usize = 16 << 20;
+/// The most bytes of a request's ID, and of a timer's name.
+pub(super) const MAX_NAME: usize = 255;
+
+pub(super) type Upgrade = Box<dyn Fn(u32, Value) -> Result<Value, Failure> + Send + Sync>;
+
+pub(super) struct Settings {
+    pub(super) handler_timeout: Duration,
+    pub(super) keep_receipts: Duration,
+    pub(super) max_attempts: u32,
+    pub(super) max_backlog: u64,
+    pub(super) timer_rate: u32,
+    pub(super) version: u32,
+    pub(super) upgrade: Option<Upgrade>,
+    pub(super) resources: Vec<Arc<dyn Any + Send + Sync>>,
+}
+
+pub(super) struct Kind {
+    pub(super) engine: Arc<Engine>,
+    pub(super) name: Arc<str>,
+    pub(super) settings: Settings,
+    /// The number of activations that have ended while a transaction of theirs was open.
+    pub(super) orphans: AtomicUsize,
+}
+
+impl Kind {
+    pub(super) fn encode<S: DurableState>(&self, state: &S) -> Result<StateRow, String> {
+        let json = catch(|| json::encode_state(state)).flatten();
+        let json = json.map_err(|error| format!("its new state cannot be stored: {error}"))?;
+        check_size("its new state", json.len())?;
+        Ok(StateRow {
+            version: self.settings.version,
+            json: json.into(),
+        })
+    }
+
+    pub(super) fn decode<S: DurableState>(&self, row: &StateRow) -> Result<S, String> {
+        let (stored, known) = (row.version, self.settings.version);
+        let decode = || match &self.settings.upgrade {
+            _ if stored == known => json::decode_state(&row.json),
+            Some(upgrade) if stored < known => {
+                let value = serde_json::from_str(&row.json).map_err(|error| error.to_string())?;
+                let value = upgrade(stored, value).map_err(|error| {
+                    format!(
+                        "its upgrade from version {stored} has failed: {}",
+                        plain(&error)
+                    )
+                })?;
+                json::decode_state(&value.to_string())
+            }
+            _ => Err(format!(
+                "it has version {stored}, and this program has version {known}; run the newer program"
+            )),
+        };
+        catch(decode).flatten()
+    }
+}
+
+pub(super) fn check_size(what: &str, bytes: usize) -> Result<(), String> {
+    if bytes <= MAX_BYTES {
+        return Ok(());
+    }
+    Err(format!(
+        "{what} has {bytes} bytes, and the limit is {MAX_BYTES}; keep large values elsewhere, or \
+         divide them among several keys"
+    ))
+}
+
+/// PostgreSQL stores no NUL in a text, and indexes only short ones.
+pub(super) fn check_name(what: &str, name: &str) -> Result<(), String> {
+    if name.len() > MAX_NAME {
+        return Err(format!(
+            "{what} has {} bytes, and the limit is {MAX_NAME}",
+            name.len()
+        ));
+    }
+    if name.contains('\0') {
+        return Err(format!(
+            "{what} has a NUL character, which cannot be stored"
+        ));
+    }
+    Ok(())
+}

@@ -1,0 +1,218 @@
+//! [`Staged`]: the tells and timers of the handler that is running, which its context collects.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::extend::{self, Effects, Timer};
+
+use super::actor::DurableActor;
+use super::ports;
+use super::shared::{Kind, check_name};
+use crate::backend::rows::{Address, Lane, Message, Write};
+use crate::engine::shared::millis;
+
+/// The most timers of one key. Their names are in memory while the key is active.
+const MAX_TIMERS: usize = 100_000;
+
+pub(super) type Callback = Box<dyn FnOnce() + Send>;
+
+/// The reason why a transaction fails although its handler has returned.
+pub(super) enum Refusal {
+    Invalid(String),
+    /// A receiver has too many tells. The message may succeed later.
+    Backlog(String),
+}
+
+/// The effects of one handler.
+#[derive(Default)]
+pub(super) struct Changes {
+    pub(super) writes: Vec<Write>,
+    pub(super) callbacks: Vec<Callback>,
+    pub(super) is_deleted: bool,
+    pub(super) refusal: Option<Refusal>,
+    /// The earlier ID of each timer that was changed, in the order of the changes.
+    undo: Vec<(Arc<str>, Option<i64>)>,
+}
+
+/// The origin of the current message, if it stays the same when the message is tried again.
+pub(super) enum Origin {
+    Stored(i64),
+    Request(Arc<str>),
+}
+
+pub(super) struct Staged {
+    pub(super) kind: Arc<Kind>,
+    pub(super) address: Address,
+    pub(super) origin: Option<Origin>,
+    pub(super) changes: Changes,
+    /// The timers of the key, as they will be when all its transactions are stored.
+    timers: BTreeMap<Arc<str>, i64>,
+    names: BTreeMap<i64, Arc<str>>,
+}
+
+impl Staged {
+    pub(super) fn new(kind: Arc<Kind>, address: Address, timers: Vec<(Arc<str>, i64)>) -> Staged {
+        Staged {
+            kind,
+            address,
+            origin: None,
+            changes: Changes::default(),
+            names: timers
+                .iter()
+                .map(|(name, id)| (*id, Arc::clone(name)))
+                .collect(),
+            timers: timers.into_iter().collect(),
+        }
+    }
+
+    /// Returns false if a timer was replaced or cancelled since the courier read it.
+    pub(super) fn has_timer(&self, timer: &Message) -> bool {
+        self.timers.get(&timer.lane.name) == Some(&timer.id)
+    }
+
+    /// Sets a timer, or deletes it.
+    pub(super) fn put_timer(&mut self, name: Arc<str>, timer: Option<Message>) {
+        let before = self.note_timer(&name, timer.as_ref().map(|timer| timer.id));
+        let lane = self.timer_lane(Arc::clone(&name));
+        self.changes.writes.push(Write::Message((lane, 0), timer));
+        self.changes.undo.push((name, before));
+    }
+
+    fn note_timer(&mut self, name: &Arc<str>, id: Option<i64>) -> Option<i64> {
+        let before = self.timers.remove(name);
+        if let Some(before) = before {
+            self.names.remove(&before);
+        }
+        if let Some(id) = id {
+            self.timers.insert(Arc::clone(name), id);
+            self.names.insert(id, Arc::clone(name));
+        }
+        before
+    }
+
+    fn timer_lane(&self, name: Arc<str>) -> Lane {
+        let (to, is_timer) = (self.address.clone(), true);
+        Lane { to, is_timer, name }
+    }
+
+    /// Forgets the effects of a handler that has failed.
+    pub(super) fn roll_back(&mut self) {
+        let Changes {
+            undo, callbacks, ..
+        } = std::mem::take(&mut self.changes);
+        for (name, id) in undo.into_iter().rev() {
+            self.note_timer(&name, id);
+        }
+        callbacks.into_iter().for_each(extend::guard::dispose);
+    }
+
+    pub(super) fn delete(&mut self) {
+        for name in Vec::from_iter(self.timers.keys().cloned()) {
+            self.put_timer(name, None);
+        }
+        self.changes.is_deleted = true;
+    }
+
+    /// Fails the transaction when the handler has returned. The first reason stays.
+    pub(super) fn refuse(&mut self, reason: String) {
+        self.changes.refusal.get_or_insert(Refusal::Invalid(reason));
+    }
+
+    pub(super) fn tell<P: DurableActor>(&mut self, to: Address, message: P) {
+        let engine = &self.kind.engine;
+        // An actor must be able to work its own backlog off.
+        if let Some(tells) = engine.findings.backlog(&to).filter(|_| to != self.address)
+            && tells >= engine.max_backlog(&to.kind)
+        {
+            if engine.findings.take_turn(engine.now()) {
+                engine.request_survey();
+            }
+            let reason =
+                format!("{tells} tells wait for {to}, which is its `max_backlog`; try again later");
+            self.changes.refusal.get_or_insert(Refusal::Backlog(reason));
+            return;
+        }
+        let body = match ports::encode::<P>(&extend::envelope(message)) {
+            Ok(body) => body.into(),
+            Err(error) => {
+                return self.refuse(format!("its tell to {to} cannot be stored: {error}"));
+            }
+        };
+        let Address { kind, key } = &self.address;
+        let (is_timer, name) = (false, format!("{kind}/{key}").into());
+        let tell = Message {
+            lane: Lane { to, is_timer, name },
+            id: engine.ids.next(),
+            due: 0,
+            period: None,
+            attempts: 0,
+            body,
+        };
+        self.changes
+            .writes
+            .push(Write::Message(tell.slot(), Some(tell)));
+    }
+
+    fn try_timer<P: DurableActor>(
+        &mut self,
+        timer: &Timer,
+        id: i64,
+        message: P,
+    ) -> Result<(), String> {
+        let name = match &timer.name {
+            Some(name) => check_name("its name", name).map(|()| stored_name(name))?,
+            None => format!("#{id}").into(),
+        };
+        if self.timers.len() >= MAX_TIMERS && !self.timers.contains_key(&name) {
+            return Err(format!(
+                "the key has {MAX_TIMERS} timers, which is the limit"
+            ));
+        }
+        let delay = millis(timer.delay.saturating_add(Duration::from_nanos(999_999)));
+        let stored = Message {
+            lane: self.timer_lane(Arc::clone(&name)),
+            id,
+            due: self.kind.engine.due_after(timer.delay),
+            period: timer.repeats.then_some(delay),
+            attempts: 0,
+            body: ports::encode::<P>(&extend::envelope(message))?.into(),
+        };
+        self.put_timer(name, Some(stored));
+        Ok(())
+    }
+}
+
+/// A timer without a name is stored as `#` and its ID, so a name that begins with `#` gets another.
+fn stored_name(name: &str) -> Arc<str> {
+    if name.starts_with('#') {
+        format!("#{name}").into()
+    } else {
+        name.into()
+    }
+}
+
+impl<P: DurableActor> Effects<P> for Staged {
+    fn send(&mut self, message: P) {
+        self.tell(self.address.clone(), message);
+    }
+
+    fn set_timer(&mut self, timer: Timer, message: P) -> u64 {
+        let id = self.kind.engine.ids.next();
+        if let Err(error) = self.try_timer(&timer, id, message) {
+            self.refuse(format!("its timer cannot be stored: {error}"));
+        }
+        id.unsigned_abs()
+    }
+
+    fn find_timer(&mut self, name: &str) -> Option<u64> {
+        Some(self.timers.get(&stored_name(name))?.unsigned_abs())
+    }
+
+    fn cancel_timer(&mut self, number: u64) -> bool {
+        let name = i64::try_from(number)
+            .ok()
+            .and_then(|id| self.names.get(&id).cloned());
+        name.map(|name| self.put_timer(name, None)).is_some()
+    }
+}

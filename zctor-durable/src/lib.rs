@@ -1,0 +1,100 @@
+//! Actors whose state survives the process, with one actor for each key.
+//!
+//! **Handling a message is a transaction.** The new state, the tells, the timers and the fact that
+//! the message was handled are committed together, and no reply leaves before that. There is no
+//! call to save.
+//!
+//! ```
+//! use serde::{Deserialize, Serialize};
+//! use zctor::prelude::*;
+//! use zctor_durable::prelude::*;
+//!
+//! #[actor(durable, key = String)]
+//! enum Wallet {
+//!     #[reply(u64)]
+//!     Deposit { cents: u64 },
+//!     #[reply(u64, error = Overdrawn)]
+//!     Transfer { to: String, cents: u64 },
+//! }
+//!
+//! #[derive(Debug, Serialize, Deserialize)]
+//! struct Overdrawn;
+//!
+//! #[derive(Default, Serialize, Deserialize)]
+//! struct WalletState {
+//!     cents: u64,
+//! }
+//!
+//! #[handlers]
+//! impl WalletActor for WalletState {
+//!     fn deposit(&mut self, cents: u64) -> u64 {
+//!         self.cents += cents;
+//!         self.cents
+//!     }
+//!     fn transfer(&mut self, to: String, cents: u64, ctx: &mut Context<Wallet>) -> Result<u64, Overdrawn> {
+//!         self.cents = self.cents.checked_sub(cents).ok_or(Overdrawn)?;
+//!         // Committed with the debit, and handled exactly once.
+//!         ctx.tell(to, Wallet::Deposit { cents });
+//!         Ok(self.cents)
+//!     }
+//! }
+//!
+//! #[tokio::main]
+//! async fn main() -> zctor::Result<()> {
+//!     let system = System::on_tokio()?;
+//!     // In production: `Store::open(&system, "wallets.db").await?`
+//!     let store = Store::memory(&system);
+//!     let wallets = Wallet::durable(&store, |_key| WalletState::default()).await?;
+//!
+//!     let alice = wallets.get("alice");
+//!     alice.deposit(100).await?;
+//!     for _retry in 0..2 {
+//!         assert_eq!(alice.transfer("bob".to_owned(), 30).id("request-1").await?, 70);
+//!     }
+//!     system.shutdown().await
+//! }
+//! ```
+//!
+//! [`Store`] is the database, [`Durable`] has the actors of one enum, and [`DurableContext`] has the
+//! methods that handlers gain.
+
+// From the lowest layer: `json/` encodes states and keys, `backend/` is the database, `engine/`
+// commits in groups and delivers stored messages, and `kind/` runs the handlers of one enum. Begin
+// with `kind/entity.rs`, which turns one message into one transaction.
+
+#![forbid(unsafe_code)]
+#![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
+
+// Generated code names the crate, also inside it.
+extern crate self as zctor_durable;
+
+#[doc(hidden)]
+#[path = "private.rs"]
+pub mod __private;
+mod backend;
+mod dead_letters;
+mod engine;
+mod error;
+mod json;
+mod kind;
+pub mod sim;
+mod store;
+
+pub use dead_letters::DeadLetter;
+pub use error::{Pending, StoreError};
+pub use kind::actor::{DurableActor, DurableKey, DurableState};
+pub use kind::builder::{DurableBuilder, SpawnDurable};
+pub use kind::context::DurableContext;
+pub use kind::durable::Durable;
+pub use kind::request_id::DurableAsk;
+/// The JSON library whose `Value` an [upgrade](DurableBuilder::version) gets.
+pub use serde_json;
+pub use store::Store;
+pub use zctor_keyed::{AsKey, KeyedActor, KeyedContext};
+
+/// The names that a program with durable actors imports.
+pub mod prelude {
+    pub use crate::{
+        Durable, DurableAsk as _, DurableContext as _, KeyedContext as _, SpawnDurable as _, Store,
+    };
+}

@@ -1,0 +1,69 @@
+//! A database for tests, which outlives the process and fails on purpose.
+
+use std::fmt;
+use std::sync::{Arc, Mutex};
+
+use zctor::System;
+use zctor::extend::guard::lock;
+
+use crate::backend::memory::Tables;
+use crate::store::Store;
+
+/// A database in memory that several systems can open in turn, as processes open a file.
+///
+/// It takes its delays and random numbers from the system that opens it. So in `zctor::sim`, the
+/// seed decides its faults, and a failure can be repeated. Cloning is cheap.
+#[derive(Clone, Default)]
+pub struct Database(Arc<Mutex<Tables>>);
+
+impl Database {
+    /// Returns an empty database without faults.
+    #[must_use]
+    pub fn new() -> Database {
+        Database::default()
+    }
+
+    /// Opens the database, as a new process would. A store that was opened earlier can write nothing
+    /// more.
+    #[must_use]
+    pub fn open(&self, system: &System) -> Store {
+        Store::on_tables(system, Arc::clone(&self.0))
+    }
+
+    /// Sets the share of calls that meet a fault, from 0.0 to 1.0. A commit then fails, lands without
+    /// an answer, or lands long after it was given up. Reads fail too. With any rate above zero,
+    /// calls take a few milliseconds, and some hang for seconds.
+    pub fn set_fault_rate(&self, rate: f64) {
+        lock(&self.0).fault_rate = rate;
+    }
+
+    /// Makes every call fail, or ends that.
+    pub fn set_down(&self, is_down: bool) {
+        lock(&self.0).is_down = is_down;
+    }
+
+    /// Returns the number of stored tells that are not handled yet. Wait for 0 before you check an
+    /// invariant across keys, such as the sum of all balances.
+    #[must_use]
+    pub fn waiting_tells(&self) -> usize {
+        lock(&self.0).tells.len()
+    }
+
+    /// Returns the stored JSON of a state. `kind` is the enum's name, and `key` is a string key as
+    /// it is, or any other key as JSON.
+    #[must_use]
+    pub fn state(&self, kind: &str, key: &str) -> Option<String> {
+        let (kind, key) = (kind.into(), key.into());
+        let tables = lock(&self.0);
+        let row = tables
+            .states
+            .get(&crate::backend::rows::Address { kind, key })?;
+        Some(row.json.to_string())
+    }
+}
+
+impl fmt::Debug for Database {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Database")
+    }
+}
