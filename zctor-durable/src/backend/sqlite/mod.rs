@@ -115,7 +115,7 @@ fn commit(
 fn is_unwritten(error: &rusqlite::Error) -> bool {
     error.sqlite_error().is_some_and(|error| {
         error.code == ErrorCode::DiskFull
-            || error.extended_code == rusqlite::ffi::SQLITE_IOERR_WRITE
+            || error.extended_code.get() == rusqlite::ffi::SQLITE_IOERR_WRITE
     })
 }
 
