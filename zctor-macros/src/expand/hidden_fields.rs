@@ -1,5 +1,5 @@
 //! The fields of an envelope that the runtime fills: the sender's span with the feature `tracing`,
-//! and the deadline of an ask to a remote actor.
+//! the deadline of an ask to a remote actor, and the attachment of a durable actor's message.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;
@@ -11,7 +11,15 @@ use crate::tokens;
 const TRACING: bool = cfg!(feature = "tracing");
 
 fn has_deadline(actor: &Actor, variant: &Variant) -> bool {
-    actor.remote.is_some() && variant.ask.is_some()
+    is_remote(actor) && variant.ask.is_some()
+}
+
+fn is_remote(actor: &Actor) -> bool {
+    actor.remote.is_some() && !actor.is_durable()
+}
+
+fn attachment(actor: &Actor) -> Option<Ident> {
+    actor.is_durable().then(|| local("attachment"))
 }
 
 /// Returns the declarations of the fields, each with a comma.
@@ -19,7 +27,8 @@ pub(super) fn declarations(actor: &Actor, variant: &Variant) -> TokenStream {
     let (zp, trace, deadline) = (&actor.names.private, local("trace"), local("deadline"));
     let trace = TRACING.then(|| quote!(#trace: #zp::Trace,));
     let deadline = has_deadline(actor, variant).then(|| quote!(#deadline: #zp::AskDeadline,));
-    quote!(#trace #deadline)
+    let attachment = attachment(actor).map(|name| quote!(#name: #zp::Attachment,));
+    quote!(#trace #deadline #attachment)
 }
 
 /// Returns the fields of a new envelope, each with a comma.
@@ -27,22 +36,24 @@ pub(super) fn values(actor: &Actor, variant: &Variant) -> TokenStream {
     let (zp, trace, deadline) = (&actor.names.private, local("trace"), local("deadline"));
     let trace = TRACING.then(|| quote!(#trace: #zp::Trace::NONE,));
     let deadline = has_deadline(actor, variant).then(|| quote!(#deadline: #zp::None,));
-    quote!(#trace #deadline)
+    let attachment = attachment(actor).map(|name| quote!(#name: #zp::None,));
+    quote!(#trace #deadline #attachment)
 }
 
 /// Returns the end of a pattern that binds all other fields. The port has no comma behind it.
 pub(super) fn rest(actor: &Actor, variant: &Variant) -> Option<TokenStream> {
     let comma = variant.ask.as_ref().map(|_| quote!(,));
-    (TRACING || has_deadline(actor, variant)).then(|| quote!(#comma ..))
+    (TRACING || has_deadline(actor, variant) || actor.is_durable()).then(|| quote!(#comma ..))
 }
 
 /// Returns the methods of `impl Protocol` that find the fields.
 pub(super) fn accessors(actor: &Actor) -> TokenStream {
     let trace = TRACING.then(|| accessor(actor, "trace", &quote!(Trace), |_, _| true));
-    let deadline = actor.remote.as_ref();
     let deadline =
-        deadline.map(|_| accessor(actor, "deadline", &quote!(AskDeadline), has_deadline));
-    quote!(#trace #deadline)
+        is_remote(actor).then(|| accessor(actor, "deadline", &quote!(AskDeadline), has_deadline));
+    let attachment =
+        attachment(actor).map(|_| accessor(actor, "attachment", &quote!(Attachment), |_, _| true));
+    quote!(#trace #deadline #attachment)
 }
 
 fn accessor(

@@ -10,6 +10,7 @@ mod content;
 mod dispatch;
 mod documented;
 mod double;
+mod durable;
 mod envelope;
 mod flow;
 mod handle;

@@ -6,6 +6,7 @@
 use proc_macro2::{Literal, Span, TokenStream, TokenTree};
 use quote::{quote, quote_spanned};
 
+use super::durable::durable;
 use super::locals::{local, phantom_arm, slots};
 use super::replicated::replicated;
 use super::vouch::{Vouching, and};
@@ -14,12 +15,12 @@ use crate::tokens;
 
 pub(super) fn remote(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStream> {
     let remote = actor.remote.as_ref()?;
-    let (cluster, errors) = (&remote.cluster, &remote.conditional_errors);
+    let (cluster, errors) = (&remote.codec, &remote.conditional_errors);
     let at = cluster.clone().into_iter().last();
     let at = at.as_ref().map_or_else(Span::call_site, TokenTree::span);
     let private = quote_spanned!(at=> #cluster::__private);
     let format = match remote.evolvable {
-        _ if remote.raft.is_some() => quote!(Logged),
+        _ if remote.is_logged() => quote!(Logged),
         true => quote!(Evolvable),
         false => quote!(Compact),
     };
@@ -45,11 +46,12 @@ pub(super) fn remote(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStre
         let (cfg, text, tag) = (&variant.cfg, &variant.text, variant.tag.as_ref()?);
         Some(quote!(#cfg (#text, #tag),))
     });
-    let handle = handle(actor, &clause);
+    let handle = (!remote.durable).then(|| handle(actor, &clause));
     let replicated = remote
         .raft
         .as_ref()
         .map(|raft| replicated(actor, raft, &clause));
+    let durable = durable(actor, remote, &clause);
     Some(quote! {
         #errors
         use #private as __zctor_cluster;
@@ -60,6 +62,7 @@ pub(super) fn remote(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStre
         }
         #handle
         #replicated
+        #durable
     })
 }
 
@@ -175,9 +178,9 @@ fn decode(actor: &Actor) -> Method {
     );
     let (bytes, ports, reader) = (local("bytes"), local("ports"), local("reader"));
     let arms = tokens::each(&actor.variants, |variant| decode_variant(actor, variant));
-    let raft = actor.remote.as_ref().and_then(|it| it.raft.as_ref());
+    let logged = actor.remote.as_ref().is_some_and(Remote::is_logged);
     let committed =
-        raft.map(|_| quote!(#reader.set_committed(__ZctorPorts::is_committed(#ports));));
+        logged.then(|| quote!(#reader.set_committed(__ZctorPorts::is_committed(#ports));));
     Method {
         signature: quote! {
             fn decode<__ZctorPorts: __zctor_cluster::PortSource>(
@@ -196,7 +199,7 @@ fn decode(actor: &Actor) -> Method {
     }
 }
 
-/// Returns the match arm for the variant's tag. An internal variant has none.
+/// Returns the match arm for the variant's tag, if it has one.
 fn decode_variant(actor: &Actor, variant: &Variant) -> Option<TokenStream> {
     let tag = Literal::byte_string(variant.tag.as_ref()?.as_bytes());
     let (zp, envelope) = (&actor.names.private, &actor.names.envelope);

@@ -32,7 +32,7 @@ pub(crate) struct Actor {
     pub(crate) deprecated: bool,
     /// Set for a supervisor.
     pub(crate) supervisor: Option<Supervisor>,
-    /// Set for a remote actor.
+    /// Set if the messages are encoded: for a remote, replicated or durable actor.
     pub(crate) remote: Option<Remote>,
     /// Set for a keyed actor.
     pub(crate) keyed: Option<Keyed>,
@@ -45,13 +45,21 @@ pub(crate) struct Actor {
     pub(crate) left_out: Vec<(Ident, Attributes)>,
 }
 
+impl Actor {
+    pub(crate) fn is_durable(&self) -> bool {
+        self.remote.as_ref().is_some_and(|remote| remote.durable)
+    }
+}
+
 pub(crate) struct Remote {
-    /// `::zctor_cluster`.
-    pub(crate) cluster: TokenStream,
+    /// The crate that has the codec: `::zctor_cluster`, or `::zctor_durable`.
+    pub(crate) codec: TokenStream,
+    /// True if the messages are stored, and not sent to other nodes.
+    pub(crate) durable: bool,
     /// `::zctor_raft`, for a replicated actor.
     pub(crate) raft: Option<TokenStream>,
     pub(crate) evolvable: bool,
-    /// The name of the enum for other nodes.
+    /// The name of the enum for other nodes, or in the store.
     pub(crate) tag: String,
     /// The type parameters, and associated types of them, that need serde.
     pub(crate) bounded: Vec<TokenStream>,
@@ -59,6 +67,13 @@ pub(crate) struct Remote {
     pub(crate) conditional_errors: TokenStream,
     /// True if a reference was reported. The compiler would report each use of its codec again.
     pub(crate) has_references: bool,
+}
+
+impl Remote {
+    /// Returns true if encoded messages outlive the program that wrote them.
+    pub(crate) fn is_logged(&self) -> bool {
+        self.durable || self.raft.is_some()
+    }
 }
 
 pub(crate) struct Keyed {
@@ -90,7 +105,7 @@ pub(crate) struct Names {
 pub(crate) struct Variant {
     pub(crate) ident: Ident,
     pub(crate) text: String,
-    /// Its name for other nodes, `None` with `#[internal]`.
+    /// Its encoded name. An `#[internal]` variant has one only in a durable actor.
     pub(crate) tag: Option<String>,
     pub(crate) style: Style,
     pub(crate) method: Ident,
@@ -111,7 +126,7 @@ pub(crate) struct Variant {
     pub(crate) every: Option<Duration>,
     /// True for `#[idempotent]`: the ask may be retried.
     pub(crate) idempotent: bool,
-    /// Set if the message only reads a replicated state.
+    /// Set if the message only reads a replicated or durable state.
     pub(crate) query: Option<Query>,
     /// True if the handle has a method for it.
     pub(crate) on_handle: bool,

@@ -41,6 +41,8 @@ pub(crate) struct Options {
     pub(crate) evolvable: Option<Given<()>>,
     /// Set for a replicated actor, with the path to zctor-raft if one is given.
     pub(crate) replicated: Option<Given<Path>>,
+    /// Set for a durable actor, with the path to zctor-durable if one is given.
+    pub(crate) durable: Option<Given<Path>>,
     /// The `#[tag]` of the enum.
     pub(crate) tag: Option<Given<LitStr>>,
     pub(crate) keying: Keying,
@@ -133,7 +135,7 @@ pub(crate) struct Marks {
     pub(crate) latest: Option<Given<LatestMark>>,
     pub(crate) child: Option<Given<ChildMark>>,
     pub(crate) tag: Option<Given<LitStr>>,
-    /// Our attributes of each field. Empty unless the actor is remote.
+    /// Our attributes of each field. Empty unless the actor is remote or durable.
     pub(crate) fields: Vec<FieldMarks>,
     /// True if an attribute could not be parsed. Checks for missing attributes are then skipped.
     pub(crate) uncertain: bool,

@@ -8,7 +8,7 @@ use super::value;
 use crate::diag::{Message, Report};
 use crate::model::declared::{Given, Options};
 use crate::tokens;
-use crate::wording::{keyed, options as say, remote, replicated};
+use crate::wording::{durable, keyed, options as say, remote, replicated};
 
 /// Reads all options. Invalid ones are reported, and have no value.
 pub(crate) fn options(tokens: TokenStream, report: &mut Report) -> Options {
@@ -62,6 +62,11 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
             report,
             read,
         );
+    }
+    if key == "durable" {
+        let read =
+            |whole: &_, report: &mut _| crate_path(entry.form, whole, durable::with_value, report);
+        return set(&mut options.durable, &key, Some(entry.tokens), report, read);
     }
     if key == "evolvable" {
         if !matches!(entry.form, Form::Word) {

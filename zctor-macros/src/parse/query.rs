@@ -1,4 +1,4 @@
-//! The attribute `#[query]` of a replicated actor's variants.
+//! The attribute `#[query]` of a replicated or durable actor's variants.
 
 use syn::{Attribute, Meta};
 
@@ -14,7 +14,7 @@ pub(super) fn query(
     report: &mut Report,
 ) -> Option<Given<Query>> {
     // An unknown option may be a misspelled `replicated`.
-    if options.replicated.is_none() && !options.uncertain {
+    if options.replicated.is_none() && options.durable.is_none() && !options.uncertain {
         return None;
     }
     take(attrs, "query", consistency, report)

@@ -1,6 +1,7 @@
 //! The attributes `#[tag]` and `#[default]`.
 //!
-//! The attributes are ours only in a remote enum. In any other they may belong to a derive macro.
+//! The attributes are ours only in a remote or durable enum. In any other they may belong to a
+//! derive macro.
 
 use proc_macro2::{Ident, TokenStream};
 use quote::ToTokens;
@@ -22,8 +23,10 @@ pub(super) fn attributes(
     report: &mut Report,
 ) {
     // An unknown option may be a misspelled `remote`.
-    let is_remote =
-        options.remote.is_some() || options.evolvable.is_some() || options.replicated.is_some();
+    let is_remote = options.remote.is_some()
+        || options.evolvable.is_some()
+        || options.replicated.is_some()
+        || options.durable.is_some();
     if !is_remote && !options.uncertain {
         return;
     }

@@ -1,13 +1,20 @@
 //! Validation of a keyed actor: its options, and the type of its key.
 
+use quote::quote;
+
 use crate::diag::Report;
-use crate::model::actor::Keyed;
+use crate::model::actor::{Keyed, Remote};
 use crate::model::declared::Options;
 use crate::model::generics::Generics;
 use crate::wording::keyed as say;
 
 /// Returns the facts of a keyed actor, and `None` for any other.
-pub(super) fn keyed(options: &Options, generics: &Generics, report: &mut Report) -> Option<Keyed> {
+pub(super) fn keyed(
+    options: &Options,
+    remote: Option<&Remote>,
+    generics: &Generics,
+    report: &mut Report,
+) -> Option<Keyed> {
     let own = &options.keying;
     let Some(key) = &own.key else {
         let idle = own.idle.as_ref().map(|given| (given.at, "idle"));
@@ -23,7 +30,12 @@ pub(super) fn keyed(options: &Options, generics: &Generics, report: &mut Report)
     } else if options.remote.is_some() {
         report.at(key.at, say::on_other_nodes("remote"));
     }
-    let path = super::remote::path_to("zctor-keyed", None, key.at, say::no_dependency, report)?;
+    let path = if options.durable.is_some() {
+        let durable = &remote?.codec;
+        quote!(#durable::__private::keyed)
+    } else {
+        super::remote::path_to("zctor-keyed", None, key.at, say::no_dependency, report)?
+    };
     Some(Keyed {
         path,
         key: generics.resolve_self(key.value.as_ref()?),

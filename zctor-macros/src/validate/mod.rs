@@ -5,6 +5,7 @@
 
 mod attributes;
 mod children;
+mod durable;
 mod flow;
 mod generics;
 mod given_names;
@@ -127,10 +128,11 @@ fn add_phantom_variant(actor: &mut Actor) {
 
 fn messages(declaration: Declaration, report: &mut Report) -> Actor {
     let Declaration {
-        options,
+        mut options,
         mut item,
         mut marks,
     } = declaration;
+    durable::prepare(&item, &mut options, &mut marks, report);
     let names = names(&item, &options);
     generics::check(&item.generics, report);
     generics::borrows(&mut item, &mut marks, report);
@@ -152,7 +154,7 @@ fn messages(declaration: Declaration, report: &mut Report) -> Actor {
     }
     replicated::check(&item, &options, &marks, report);
     let remote = remote::remote(&item, &options, &marks, &variants, &names, report);
-    let keyed = keyed::keyed(&options, &generics, report);
+    let keyed = keyed::keyed(&options, remote.as_ref(), &generics, report);
     let deprecated = attributes::any_deprecated(&item);
     generics.remove_lifetimes(&mut item);
     Actor {

@@ -12,7 +12,7 @@ use crate::model::attributes::Attributes;
 use crate::model::declared::{Given, Marks, Options};
 use crate::model::names::{diagnostic_span, unraw};
 use crate::syntax::ItemEnum;
-use crate::wording::{remote as say, replicated};
+use crate::wording::{durable, remote as say, replicated};
 use crate::{manifest, tokens};
 
 /// Returns the tag of an enum, a variant or a field: the given one, or else its name.
@@ -21,7 +21,7 @@ pub(super) fn tag(given: Option<&Given<LitStr>>, name: &str) -> String {
     given.map_or_else(|| name.to_owned(), LitStr::value)
 }
 
-/// Returns the facts of a remote actor, and `None` for a local one.
+/// Returns the facts of an actor whose messages are encoded, and `None` for any other.
 pub(super) fn remote(
     item: &ItemEnum,
     options: &Options,
@@ -31,6 +31,10 @@ pub(super) fn remote(
     report: &mut Report,
 ) -> Option<Remote> {
     let given = options.replicated.as_ref().or(options.remote.as_ref());
+    let (given, durable) = (
+        options.durable.as_ref().or(given),
+        options.durable.is_some(),
+    );
     let at = match (given, &options.evolvable) {
         (Some(remote), _) => remote.at,
         (None, Some(evolvable)) if !options.uncertain => {
@@ -39,7 +43,9 @@ pub(super) fn remote(
         }
         (None, _) => return None,
     };
-    useless_marks(item, options, marks, report);
+    if !durable {
+        useless_marks(item, options, marks, report);
+    }
     let conditional_errors = check_tags(item, options, marks, report);
     let mut parameters = Parameters {
         item,
@@ -59,11 +65,23 @@ pub(super) fn remote(
             references.visit_type_mut(&mut ty.clone());
             for reference in references.0 {
                 has_references = true;
-                report.on(reference, say::reference());
+                report.on(
+                    reference,
+                    if durable {
+                        durable::reference()
+                    } else {
+                        say::reference()
+                    },
+                );
             }
         }
     }
-    let (cluster, raft) = if options.replicated.is_some() {
+    let (codec, raft) = if durable {
+        (
+            path_to("zctor-durable", given, at, durable::no_dependency, report)?,
+            None,
+        )
+    } else if options.replicated.is_some() {
         let raft = path_to("zctor-raft", given, at, replicated::no_dependency, report)?;
         (quote!(#raft::__cluster), Some(raft))
     } else {
@@ -73,7 +91,8 @@ pub(super) fn remote(
         )
     };
     Some(Remote {
-        cluster,
+        codec,
+        durable,
         raft,
         evolvable: options.evolvable.is_some(),
         tag: tag(options.tag.as_ref(), &names.text),
@@ -155,7 +174,7 @@ fn check_tags(
     let mut conditional = check_siblings(&[own], report);
     let mut variants = Vec::new();
     for (variant, marks) in item.variants.iter().zip(marks) {
-        if marks.internal.is_some() {
+        if marks.internal.is_some() && options.durable.is_none() {
             continue;
         }
         let (at, cfg) = (variant.ident.span(), attributes::cfg(&variant.attrs));

@@ -38,9 +38,7 @@ pub(super) fn variant(
     let documentation = attributes::documentation(&variant.attrs, &generics.actor);
     Variant {
         ident: with_span(&variant.ident, definition_span(variant.ident.span())),
-        tag: marks
-            .internal
-            .is_none()
+        tag: (marks.internal.is_none() || options.durable.is_some())
             .then(|| tag(marks.tag.as_ref(), &text)),
         text,
         style,

@@ -4,6 +4,7 @@
 //! then a fix that can be pasted, then the reason if it is not obvious.
 
 pub(crate) mod checks;
+pub(crate) mod durable;
 pub(crate) mod flow;
 pub(crate) mod handlers;
 pub(crate) mod item;
