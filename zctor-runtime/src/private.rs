@@ -74,7 +74,9 @@ pub use crate::supervision::supervisor::Supervisor;
 pub use crate::system::System;
 pub use crate::testing::doubles::{Double, Script, Verify};
 pub use crate::trace::Trace;
-pub use crate::util::ready::{Holds, Inspect, Ready, inspect_by_debug, ready, ready_with};
+pub use crate::util::ready::{
+    Awaiting, Holds, Inspect, Ready, inspect_by_debug, ready, ready_with,
+};
 
 /// The paths that the unit tests of the first release name.
 #[cfg(feature = "extend")]

@@ -56,29 +56,50 @@ fn inherent_impl(handlers: &Handlers) -> Option<TokenStream> {
 
 /// Sets the trait's constant to "never holds messages" if there is no hook `ready`, so that the
 /// actor need not call it. A macro call among the items may expand to one. The constant also has
-/// the function of `inspect`, and the `check` of a generic impl.
-fn constant(handlers: &Handlers, check: Option<TokenStream>) -> Option<TokenStream> {
-    let mut items = handlers.items.iter();
-    let may_hold = items.any(|item| match item {
-        Item::Ready(_) => true,
-        Item::Other(item) => matches!(item, ImplItem::Verbatim(_)),
-        _ => false,
-    });
+/// the function of `inspect`, the handlers that can await, and the `check` of a generic impl.
+fn constant(handlers: &Handlers, check: Option<TokenStream>) -> TokenStream {
+    let items = || handlers.items.iter();
+    let has_macro = items().any(|item| matches!(item, Item::Other(ImplItem::Verbatim(_))));
+    let may_hold = has_macro || items().any(|item| matches!(item, Item::Ready(_)));
     let (zp, holds) = (&handlers.private, holds());
     let inspect = handlers
         .inspect
         .as_ref()
         .map(|how| inspect::expand(how, zp));
-    let base = match (may_hold, &inspect) {
-        (true, None) if check.is_none() => return None,
-        (true, _) => quote!(MAYBE),
-        (false, _) => quote!(NEVER),
+    let base = if may_hold {
+        quote!(MAYBE)
+    } else {
+        quote!(NEVER)
     };
-    let mut value = quote!(#zp::Holds::<Self>::#base #inspect);
+    // A macro call may expand to handlers that await, so then the plain ones are listed.
+    let names = handler_names(handlers, !has_macro);
+    let list = if has_macro {
+        quote!(Except)
+    } else {
+        quote!(Only)
+    };
+    let awaiting =
+        (may_hold || !names.is_empty()).then(|| quote!(.awaiting(#zp::Awaiting::#list(&[#names]))));
+    let mut value = quote!(#zp::Holds::<Self>::#base #inspect #awaiting);
     if let Some(check) = check {
         value = quote!({ #check; #value });
     }
-    Some(quote!(const #holds: #zp::Holds<Self> = #value;))
+    quote!(const #holds: #zp::Holds<Self> = #value;)
+}
+
+/// Returns the names of the async handlers, or of the plain ones, each with a comma.
+fn handler_names(handlers: &Handlers, is_async: bool) -> TokenStream {
+    tokens::each(&handlers.items, |item| {
+        let Item::Handler(handler) = item else {
+            return None;
+        };
+        let ImplItemFn { attrs, sig, .. } = &handler.function;
+        if sig.asyncness.is_some() != is_async {
+            return None;
+        }
+        let (cfg, name) = (conditions(attrs), unraw(&sig.ident));
+        (!HOOKS.contains(&name.as_str())).then(|| quote!(#cfg #name,))
+    })
 }
 
 fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> TokenStream {

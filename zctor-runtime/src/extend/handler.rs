@@ -55,11 +55,11 @@ pub async fn call_handler<P: HandledBy<S>, S>(
     dispatch(state, envelope, ctx).await
 }
 
-/// Returns true if the state's handler for this variant is an `async fn`.
+/// Returns true if the state's handler for this variant can await: it is an `async fn`, or it was
+/// written without `#[handlers]` and returns a future of its own.
 #[must_use]
 pub fn is_async<P: HandledBy<S>, S>(variant: &Variant) -> bool {
-    let _ = variant;
-    false
+    const { P::HOLDS }.awaits(variant.method())
 }
 
 /// Writes a state as the inspector shows it. Returns `None` without `#[handlers(inspect)]`.

@@ -29,10 +29,19 @@ pub fn ready_with<T>(body: impl FnOnce() -> T) -> Ready<T> {
     Ready::Given(body())
 }
 
-/// Tells if a state may implement the hook `ready`, and how it is inspected. Generated code also
-/// gets the unchanged state from it.
+/// Tells if a state may implement the hook `ready`, how it is inspected, and which of its handlers
+/// can await. Generated code also gets the unchanged state from it.
 #[derive(Debug)]
-pub struct Holds<S>(bool, Option<Inspect<S>>);
+pub struct Holds<S>(bool, Option<Inspect<S>>, Awaiting);
+
+/// The handlers that can await, by their names.
+#[derive(Debug, Clone, Copy)]
+pub enum Awaiting {
+    /// These are `async fn`s, and all others are plain.
+    Only(&'static [&'static str]),
+    /// These are plain. `#[handlers]` has not seen the others, which return any future.
+    Except(&'static [&'static str]),
+}
 
 /// A function that writes a state as text.
 pub type Inspect<S> = fn(&S, &mut dyn fmt::Write) -> fmt::Result;
@@ -46,10 +55,10 @@ pub fn inspect_by_debug<S: fmt::Debug>(state: &S, out: &mut dyn fmt::Write) -> f
 }
 
 impl<S> Holds<S> {
-    /// The hook has to be called.
-    pub const MAYBE: Holds<S> = Holds(true, None);
-    /// The state has the default hook, which takes all messages.
-    pub const NEVER: Holds<S> = Holds(false, None);
+    /// The hook has to be called, and each handler can await.
+    pub const MAYBE: Holds<S> = Holds(true, None, Awaiting::Except(&[]));
+    /// The state has the default hook, which takes all messages, and no handler can await.
+    pub const NEVER: Holds<S> = Holds(false, None, Awaiting::Only(&[]));
 
     /// Returns true if the state may postpone messages.
     #[must_use]
@@ -60,7 +69,22 @@ impl<S> Holds<S> {
     /// Sets the function of `#[handlers(inspect)]`.
     #[must_use]
     pub const fn inspect(self, function: Inspect<S>) -> Holds<S> {
-        Holds(self.0, Some(function))
+        Holds(self.0, Some(function), self.2)
+    }
+
+    /// Sets the handlers that can await.
+    #[must_use]
+    pub const fn awaiting(self, handlers: Awaiting) -> Holds<S> {
+        Holds(self.0, self.1, handlers)
+    }
+
+    /// Returns true if the handler with this name can await.
+    #[must_use]
+    pub fn awaits(self, handler: &str) -> bool {
+        match self.2 {
+            Awaiting::Only(names) => names.contains(&handler),
+            Awaiting::Except(names) => !names.contains(&handler),
+        }
     }
 
     /// Returns the function of `#[handlers(inspect)]`.
