@@ -1,28 +1,28 @@
 //! States and keys as text.
+//!
+//! Each error completes a sentence such as "its new state cannot be stored: …". The functions call
+//! users' `Serialize` and `Deserialize`, which may panic.
+//!
+//! # Writing a state
+//!
+//! [`encode_state`] decodes what it has written, so that no key is left with a state that it cannot
+//! load, and compares the shapes of the two states (`shape.rs`). It cannot notice a difference that
+//! `Serialize` hides: a field with `#[serde(skip)]`, or two variants of an untagged enum with the
+//! same content. It does not compare numbers and strings, which JSON keeps exactly.
+//!
+//! # Reading a state
+//!
+//! An unknown field would be lost with the next write, so it is an error unless it is `null`.
+//! [`decode_state`] finds the fields that a struct skips. It cannot see into `#[serde(flatten)]`
+//! and internally tagged or untagged enums, which serde reads from its own buffer. [`load_state`]
+//! also searches there, within the limits that `dropped.rs` lists. Neither function notices an
+//! unknown variant that `#[serde(other)]` accepts.
 
-use std::sync::Arc;
+mod dropped;
+mod key;
+mod path;
+mod shape;
+mod state;
 
-use serde::Serialize;
-use serde::de::DeserializeOwned;
-
-pub(crate) fn encode_state<S: Serialize + DeserializeOwned>(state: &S) -> Result<String, String> {
-    serde_json::to_string(state).map_err(|error| error.to_string())
-}
-
-pub(crate) fn decode_state<S: DeserializeOwned>(json: &str) -> Result<S, String> {
-    serde_json::from_str(json).map_err(|error| error.to_string())
-}
-
-pub(crate) fn encode_key<K: Serialize + DeserializeOwned + Eq>(
-    key: &K,
-) -> Result<Arc<str>, String> {
-    encode_state(key).map(Arc::from)
-}
-
-pub(crate) fn decode_key<K: Serialize + DeserializeOwned>(text: &str) -> Result<K, String> {
-    decode_state(text)
-}
-
-pub(crate) fn shard_of(key: &str) -> u16 {
-    key.len() as u16
-}
+pub(crate) use key::{decode_key, encode_key, shard_of};
+pub(crate) use state::{decode_state, encode_state, load_state};

@@ -1,0 +1,45 @@
+//! The place of a value in a state, for errors.
+
+use std::fmt::{self, Display};
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use zctor::extend::guard::plain;
+
+pub(super) enum Step {
+    /// A field, a variant or the key of a map.
+    Name(String),
+    Index(usize),
+}
+
+/// Returns `reason` after a path such as `orders[2].price`. The caller escapes `reason`.
+pub(super) fn at(path: &[Step], reason: impl Display) -> String {
+    if path.is_empty() {
+        return reason.to_string();
+    }
+    let path = fmt::from_fn(|out| {
+        for (index, step) in path.iter().enumerate() {
+            match step {
+                Step::Name(name) if index == 0 => write!(out, "{name}")?,
+                Step::Name(name) => write!(out, ".{name}")?,
+                Step::Index(index) => write!(out, "[{index}]")?,
+            }
+        }
+        Ok(())
+    });
+    format!("field `{}`: {reason}", plain(&path))
+}
+
+/// Returns the names of a path. Indexes do not identify a value, since a set changes its order.
+pub(super) fn names(path: &[Step]) -> impl Iterator<Item = &str> {
+    path.iter().filter_map(|step| match step {
+        Step::Name(name) => Some(&**name),
+        Step::Index(_) => None,
+    })
+}
+
+/// Returns a hash of the names of a path, which is valid in this process only.
+pub(super) fn place(path: &[Step]) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    names(path).for_each(|name| name.hash(&mut hasher));
+    hasher.finish()
+}

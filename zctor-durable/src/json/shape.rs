@@ -1,0 +1,442 @@
+//! A serializer that refuses what JSON cannot keep, and hashes the shape of all else.
+//!
+//! The shape of a value is the names of its fields and variants, the number of its elements, and
+//! the type of each leaf, such as integer or string. Order is ignored, because a `HashSet` comes
+//! back in another one. Paths need allocations, so they are kept only in a second pass, after a
+//! failure.
+
+use std::collections::HashMap;
+use std::fmt::{self, Display};
+
+use serde::ser::{self, Serialize, Serializer};
+use zctor::extend::guard::plain;
+
+use super::path::{Step, at, place};
+
+/// The number of nested arrays and objects that serde_json reads.
+const MAX_DEPTH: usize = 127;
+/// The limit for nested `Some`s and newtypes, which take stack but leave no trace in JSON.
+const MAX_WRAPPERS: usize = 4 * MAX_DEPTH;
+
+const TOO_DEEP: &str = "it is nested more than 127 levels deep; use a flat list with indexes";
+const NOT_FINITE: &str = "JSON has no NaN and no infinity; use an `Option`, or check the number";
+const NESTED_NULL: &str =
+    "`Some(None)`, `Some(())` and the like would be loaded as `None`; use an enum or a `bool`";
+const BAD_MAP_KEY: &str = "the key of a map must be a string, an integer, a `bool` or a unit \
+    variant in JSON; use a `Vec` of pairs";
+const FLOAT_IN_KEY: &str = "equal floats can have different texts; use an integer or a string";
+const MAP_IN_KEY: &str =
+    "equal maps can have different texts; use a tuple, or a struct without `#[serde(flatten)]`";
+const CHANGED: &str = "it would be loaded as another value; look for an untagged enum whose \
+    variants or map keys look alike in JSON, or a skipped value that is not the default";
+
+/// Checks a state, and returns the hash of its shape.
+pub(super) fn of_state<S: Serialize>(state: &S) -> Result<u64, String> {
+    let shape = state.serialize(&mut Walk::default());
+    shape.map_err(|refusal| Walk::default().explain(state, refusal))
+}
+
+/// Checks a key. Returns false as soon as its text is known to be longer than `max_bytes`.
+pub(super) fn key_may_fit<K: Serialize>(key: &K, max_bytes: usize) -> Result<bool, String> {
+    let start = || Walk {
+        key_budget: Some(max_bytes),
+        ..Walk::default()
+    };
+    match key.serialize(&mut start()) {
+        Ok(_) => Ok(true),
+        Err(Refusal::TooLong) => Ok(false),
+        Err(refusal) => Err(start().explain(key, refusal)),
+    }
+}
+
+/// Returns the error for a state that has come back in another shape.
+#[cold]
+pub(super) fn difference<S: Serialize>(state: &S, decoded: &S) -> String {
+    let mut walk = Walk {
+        path: Some(Vec::new()),
+        census: Census::Count(HashMap::new()),
+        ..Walk::default()
+    };
+    let census = match (decoded.serialize(&mut walk), walk.census) {
+        (Ok(_), Census::Count(parts)) => Census::Expect(parts),
+        _ => Census::Off,
+    };
+    let walk = Walk {
+        census,
+        ..Walk::default()
+    };
+    walk.explain(state, Refusal::Rule(CHANGED))
+}
+
+#[derive(Debug)]
+enum Refusal {
+    Rule(&'static str),
+    Custom(String),
+    TooLong,
+}
+
+impl Display for Refusal {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(match self {
+            Refusal::Rule(reason) => reason,
+            Refusal::Custom(reason) => reason,
+            Refusal::TooLong => "it is too long",
+        })
+    }
+}
+
+impl std::error::Error for Refusal {}
+
+impl ser::Error for Refusal {
+    fn custom<T: Display>(reason: T) -> Self {
+        Refusal::Custom(plain(&reason))
+    }
+}
+
+type Shape = Result<u64, Refusal>;
+type Name = &'static str;
+
+/// How often each shape occurs at each place of a decoded state.
+#[derive(Default)]
+enum Census {
+    #[default]
+    Off,
+    Count(HashMap<(u64, u64), usize>),
+    /// The first part that is not among these is refused.
+    Expect(HashMap<(u64, u64), usize>),
+}
+
+#[derive(Default)]
+struct Walk {
+    depth: usize,
+    wrappers: usize,
+    in_map_key: bool,
+    /// In an actor's key, the bytes of text that are left at most.
+    key_budget: Option<usize>,
+    /// In the second pass, the present path. A refusal leaves it in place.
+    path: Option<Vec<Step>>,
+    census: Census,
+}
+
+// The shapes of leaves, and the seeds of other shapes.
+const NULL: u64 = 1;
+const BOOL: u64 = 2;
+const INTEGER: u64 = 3;
+const FLOAT: u64 = 4;
+const STRING: u64 = 5;
+const BYTES: u64 = 6;
+const SOME: u64 = 7;
+const LIST: u64 = 8;
+const OBJECT: u64 = 9;
+
+#[inline]
+fn join(first: u64, second: u64) -> u64 {
+    let hash =
+        (first.wrapping_mul(0x9e37_79b9_7f4a_7c15) ^ second).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    hash ^ (hash >> 31)
+}
+
+#[inline]
+fn hash_name(name: &str) -> u64 {
+    name.bytes().fold(STRING, |hash, byte| {
+        hash.wrapping_mul(0x100_0000_01b3) ^ u64::from(byte)
+    })
+}
+
+#[inline]
+fn refuse_if(is_refused: bool, reason: &'static str) -> Result<(), Refusal> {
+    match is_refused {
+        true => Err(Refusal::Rule(reason)),
+        false => Ok(()),
+    }
+}
+
+impl Walk {
+    /// Runs the second pass. If that succeeds, `refusal` is reported without a path.
+    #[cold]
+    fn explain<T: Serialize>(mut self, value: &T, refusal: Refusal) -> String {
+        self.path = Some(Vec::new());
+        let refusal = value.serialize(&mut self).err().unwrap_or(refusal);
+        at(&self.path.unwrap_or_default(), refusal)
+    }
+
+    #[inline]
+    fn spend(&mut self, bytes: usize) -> Result<(), Refusal> {
+        if let Some(budget) = &mut self.key_budget {
+            *budget = budget.checked_sub(bytes).ok_or(Refusal::TooLong)?;
+        }
+        Ok(())
+    }
+
+    #[inline]
+    fn float(&self, is_finite: bool) -> Shape {
+        refuse_if(self.key_budget.is_some(), FLOAT_IN_KEY)?;
+        refuse_if(!is_finite, NOT_FINITE)?;
+        refuse_if(self.in_map_key, BAD_MAP_KEY).map(|()| FLOAT)
+    }
+
+    #[inline]
+    fn wrapped<T: Serialize + ?Sized>(&mut self, value: &T) -> Shape {
+        self.wrappers += 1;
+        refuse_if(self.wrappers > MAX_WRAPPERS, TOO_DEEP)?;
+        let shape = value.serialize(&mut *self)?;
+        self.wrappers -= 1;
+        Ok(shape)
+    }
+
+    /// Begins an array or an object. That of a variant is inside a second object.
+    #[inline]
+    fn open(&mut self, seed: u64, variant: Option<Name>) -> Result<Parts<'_>, Refusal> {
+        refuse_if(self.in_map_key, BAD_MAP_KEY)?;
+        self.depth += 1 + usize::from(variant.is_some());
+        refuse_if(self.depth > MAX_DEPTH, TOO_DEEP)?;
+        if let (Some(path), Some(variant)) = (&mut self.path, variant) {
+            path.push(Step::Name(variant.to_owned()));
+        }
+        Ok(Parts {
+            walk: self,
+            variant,
+            sum: seed,
+            index: 0,
+            key: (0, None),
+        })
+    }
+}
+
+macro_rules! leaves {
+    ($($shape:ident: $($method:ident($type:ty))*;)*) => {$($(
+        #[inline]
+        fn $method(self, _: $type) -> Shape {
+            Ok($shape)
+        }
+    )*)*};
+}
+
+macro_rules! compounds {
+    ($($method:ident($($name:tt: $type:ty),*) -> $parts:ident($seed:ident, $variant:expr))*) => {$(
+        type $parts = Parts<'a>;
+
+        #[inline]
+        fn $method(self, $($name: $type),*) -> Result<Parts<'a>, Refusal> {
+            self.open($seed, $variant)
+        }
+    )*};
+}
+
+impl<'a> Serializer for &'a mut Walk {
+    type Ok = u64;
+    type Error = Refusal;
+    type SerializeMap = Parts<'a>;
+
+    leaves! {
+        BOOL: serialize_bool(bool);
+        STRING: serialize_char(char);
+        INTEGER: serialize_i8(i8) serialize_i16(i16) serialize_i32(i32) serialize_i64(i64)
+            serialize_u8(u8) serialize_u16(u16) serialize_u32(u32) serialize_u64(u64)
+            serialize_i128(i128) serialize_u128(u128);
+    }
+
+    compounds! {
+        serialize_seq(_: Option<usize>) -> SerializeSeq(LIST, None)
+        serialize_tuple(_: usize) -> SerializeTuple(LIST, None)
+        serialize_tuple_struct(_: Name, _: usize) -> SerializeTupleStruct(LIST, None)
+        serialize_struct(_: Name, _: usize) -> SerializeStruct(OBJECT, None)
+        serialize_tuple_variant(_: Name, _: u32, variant: Name, _: usize)
+            -> SerializeTupleVariant(LIST, Some(variant))
+        serialize_struct_variant(_: Name, _: u32, variant: Name, _: usize)
+            -> SerializeStructVariant(OBJECT, Some(variant))
+    }
+
+    fn serialize_map(self, _: Option<usize>) -> Result<Parts<'a>, Refusal> {
+        refuse_if(self.key_budget.is_some(), MAP_IN_KEY)?;
+        self.open(OBJECT, None)
+    }
+
+    #[inline]
+    fn serialize_f32(self, value: f32) -> Shape {
+        self.float(value.is_finite())
+    }
+
+    #[inline]
+    fn serialize_f64(self, value: f64) -> Shape {
+        self.float(value.is_finite())
+    }
+
+    #[inline]
+    fn serialize_str(self, value: &str) -> Shape {
+        self.spend(value.len()).map(|()| STRING)
+    }
+
+    /// In a state, this saves formatting each date and ID, which the shape does not depend on.
+    fn collect_str<T: Display + ?Sized>(self, value: &T) -> Shape {
+        match self.key_budget {
+            Some(_) => self.serialize_str(&value.to_string()),
+            None => Ok(STRING),
+        }
+    }
+
+    fn serialize_bytes(self, value: &[u8]) -> Shape {
+        self.spend(value.len())?;
+        refuse_if(self.in_map_key, BAD_MAP_KEY).map(|()| BYTES)
+    }
+
+    #[inline]
+    fn serialize_unit(self) -> Shape {
+        refuse_if(self.in_map_key, BAD_MAP_KEY).map(|()| NULL)
+    }
+
+    #[inline]
+    fn serialize_none(self) -> Shape {
+        self.serialize_unit()
+    }
+
+    fn serialize_unit_struct(self, _: Name) -> Shape {
+        self.serialize_unit()
+    }
+
+    #[inline]
+    fn serialize_unit_variant(self, _: Name, _: u32, variant: Name) -> Shape {
+        Ok(join(STRING, hash_name(variant)))
+    }
+
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Shape {
+        let shape = self.wrapped(value)?;
+        refuse_if(shape == NULL, NESTED_NULL).map(|()| join(SOME, shape))
+    }
+
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, _: Name, value: &T) -> Shape {
+        self.wrapped(value)
+    }
+
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        _: Name,
+        _: u32,
+        variant: Name,
+        value: &T,
+    ) -> Shape {
+        let mut parts = self.open(OBJECT, None)?;
+        parts.field(variant, value)?;
+        parts.close()
+    }
+}
+
+/// An open array or object.
+struct Parts<'a> {
+    walk: &'a mut Walk,
+    variant: Option<Name>,
+    sum: u64,
+    index: usize,
+    /// The shape of the last key of a map, and in the second pass its text.
+    key: (u64, Option<String>),
+}
+
+impl Parts<'_> {
+    fn add<T: Serialize + ?Sized>(
+        &mut self,
+        label: u64,
+        step: impl FnOnce() -> Step,
+        value: &T,
+    ) -> Result<(), Refusal> {
+        let walk = &mut *self.walk;
+        walk.spend(1)?;
+        if let Some(path) = &mut walk.path {
+            path.push(step());
+        }
+        let shape = join(label, value.serialize(&mut *walk)?);
+        self.sum = self.sum.wrapping_add(shape);
+        if let Some(path) = &mut walk.path {
+            walk.census.note(path, shape)?;
+            path.pop();
+        }
+        Ok(())
+    }
+
+    fn element<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Refusal> {
+        let index = self.index;
+        self.index += 1;
+        self.add(LIST, || Step::Index(index), value)
+    }
+
+    fn field<T: Serialize + ?Sized>(&mut self, name: Name, value: &T) -> Result<(), Refusal> {
+        self.add(hash_name(name), || Step::Name(name.to_owned()), value)
+    }
+
+    #[inline]
+    fn close(self) -> Shape {
+        self.walk.depth -= 1 + usize::from(self.variant.is_some());
+        if let (Some(path), Some(_)) = (&mut self.walk.path, self.variant) {
+            path.pop();
+        }
+        Ok(join(self.variant.map_or(OBJECT, hash_name), self.sum))
+    }
+}
+
+impl Census {
+    #[cold]
+    fn note(&mut self, path: &[Step], shape: u64) -> Result<(), Refusal> {
+        match self {
+            Census::Off => {}
+            Census::Count(parts) => *parts.entry((place(path), shape)).or_default() += 1,
+            Census::Expect(parts) => {
+                let count = parts.entry((place(path), shape)).or_default();
+                *count = count.checked_sub(1).ok_or(Refusal::Rule(CHANGED))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+macro_rules! parts {
+    ($($parts:ident: $method:ident => $add:ident($($name:ident)?))*) => {$(
+        impl ser::$parts for Parts<'_> {
+            type Ok = u64;
+            type Error = Refusal;
+
+            fn $method<T: Serialize + ?Sized>(&mut self, $($name: Name,)? value: &T) -> Result<(), Refusal> {
+                self.$add($($name,)? value)
+            }
+
+            #[inline]
+            fn end(self) -> Shape {
+                self.close()
+            }
+        }
+    )*};
+}
+
+parts! {
+    SerializeSeq: serialize_element => element()
+    SerializeTuple: serialize_element => element()
+    SerializeTupleStruct: serialize_field => element()
+    SerializeTupleVariant: serialize_field => element()
+    SerializeStruct: serialize_field => field(name)
+    SerializeStructVariant: serialize_field => field(name)
+}
+
+impl ser::SerializeMap for Parts<'_> {
+    type Ok = u64;
+    type Error = Refusal;
+
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), Refusal> {
+        self.walk.in_map_key = true;
+        let shape = key.serialize(&mut *self.walk)?;
+        self.walk.in_map_key = false;
+        let text = self.walk.path.as_ref().and_then(|_| {
+            let json = serde_json::to_string(key).ok()?;
+            Some(serde_json::from_str(&json).unwrap_or(json))
+        });
+        self.key = (shape, text);
+        Ok(())
+    }
+
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Refusal> {
+        let (label, text) = std::mem::take(&mut self.key);
+        self.add(label, || Step::Name(text.unwrap_or_default()), value)
+    }
+
+    #[inline]
+    fn end(self) -> Shape {
+        self.close()
+    }
+}
