@@ -158,3 +158,117 @@ fn mix(number: u64) -> u64 {
     let number = (number ^ (number >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
     number ^ (number >> 31)
 }
+
+#[cfg(test)]
+mod tests {
+    use std::collections::{BTreeMap, HashMap, HashSet};
+
+    use serde::Serialize;
+
+    use super::digest;
+
+    fn packed(value: impl Serialize) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        crate::encode_value(&value, &mut bytes).unwrap();
+        bytes
+    }
+
+    fn of(tag: &str, fields: &[(&str, &[u8])]) -> u64 {
+        let mut bytes = [&[tag.len() as u8], tag.as_bytes()].concat();
+        for (name, value) in fields {
+            let length = (value.len() as u32).to_le_bytes();
+            bytes.extend([&[name.len() as u8], name.as_bytes(), &length, value].concat());
+        }
+        digest(&bytes)
+    }
+
+    fn of_value(value: impl Serialize) -> u64 {
+        of("Set", &[("value", &packed(value))])
+    }
+
+    #[test]
+    fn known_messages_keep_their_digests() {
+        let map = BTreeMap::from([("a", Some(1)), ("b", None)]);
+        let value = (-200, u64::MAX, u128::MAX, 0.5, true, "a longer string", map);
+        let digests = [of("Get", &[]), of_value(7), of_value(value), digest(b"")];
+        assert_eq!(
+            digests,
+            [
+                0x3012_63cf_4494_eae0,
+                0x4f3f_67ee_94e6_d2a4,
+                0x1031_30f2_52fe_b2ba,
+                0x5e41_ab08_7439_611e
+            ]
+        );
+    }
+
+    #[test]
+    fn other_order_of_fields_or_entries_has_same_digest() {
+        assert_eq!(
+            of("Pay", &[("a", &[1]), ("b", &[2])]),
+            of("Pay", &[("b", &[2]), ("a", &[1])])
+        );
+        let entries = || (0..100).map(|number| (number, number.to_string()));
+        assert_eq!(
+            of_value([entries().collect::<HashMap<_, _>>()]),
+            of_value([entries().collect::<BTreeMap<_, _>>()])
+        );
+    }
+
+    #[test]
+    fn added_none_field_has_same_digest() {
+        #[derive(Serialize)]
+        struct Old {
+            a: u8,
+        }
+        #[derive(Serialize)]
+        struct New {
+            b: Option<u8>,
+            a: u8,
+        }
+        assert_eq!(of("Pay", &[]), of("Pay", &[("note", &packed(None::<u8>))]));
+        assert_eq!(of_value(Old { a: 1 }), of_value(New { a: 1, b: None }));
+        assert_ne!(of_value(Old { a: 1 }), of_value(New { a: 1, b: Some(0) }));
+    }
+
+    #[test]
+    fn different_messages_have_different_digests() {
+        let digests = [
+            of("Pay", &[("a", &[1]), ("b", &[2])]),
+            of("Pay", &[("a", &[2]), ("b", &[1])]),
+            of("Get", &[("a", &[1]), ("b", &[2])]),
+            of_value([1, 2]),
+            of_value([2, 1]),
+            of_value([Some(1), None]),
+            of_value([None, Some(1)]),
+            of_value((vec![1], vec![2, 3])),
+            of_value((vec![1, 2], vec![3])),
+            of_value(BTreeMap::from([(1, 2), (3, 4)])),
+            of_value(BTreeMap::from([(1, 4), (3, 2)])),
+            of_value(BTreeMap::from([(2, 1), (4, 3)])),
+            of_value(BTreeMap::<u8, u8>::new()),
+            of_value([0; 0]),
+            of_value(""),
+            of_value("\0"),
+            of_value(-1),
+            of_value(u64::MAX),
+            of_value(true),
+            of_value(false),
+        ];
+        assert_eq!(HashSet::from(digests).len(), digests.len());
+    }
+
+    #[test]
+    fn truncated_or_deep_bytes_have_a_digest() {
+        for marker in 0..=255 {
+            for length in 0..20 {
+                for filler in [0, 1, 0xff] {
+                    let value = [vec![marker], vec![filler; length]].concat();
+                    assert_ne!(of("A", &[("a", &value)]), digest(&value));
+                }
+            }
+        }
+        let deep = |end| of("A", &[("a", &[vec![0x91; 100_000], vec![end]].concat())]);
+        assert_ne!(deep(1), deep(2));
+    }
+}
