@@ -7,6 +7,9 @@
 //! The search misses a field if another element of the same list has a known field of that name,
 //! because the elements of a set cannot be matched by their index. Each probe decodes the whole
 //! state, so only the first suspect of each name is probed, and at most [`MAX_PROBES`] in all.
+//!
+//! A known field is reported too if it accepts any value and is not written again, for example a
+//! `serde_json::Value` with `#[serde(skip_serializing)]`. Its content would also be lost.
 
 use std::collections::HashSet;
 

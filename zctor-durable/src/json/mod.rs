@@ -23,6 +23,8 @@ mod key;
 mod path;
 mod shape;
 mod state;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use key::{decode_key, encode_key, shard_of};
 pub(crate) use state::{decode_state, encode_state, load_state};
