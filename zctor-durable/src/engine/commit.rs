@@ -63,7 +63,22 @@ impl Committer {
                 }
             }
             let (done, later) = rest.split_at_mut(size);
+            let mut fence = None;
             for transaction in done {
+                // A query does not fail with the writes of other keys, for example on a full disk.
+                if matches!(outcome, Err(Lost::Aborted(_)))
+                    && batch.rows() > 0
+                    && transaction.writes.is_empty()
+                    && !transaction.is_doomed()
+                {
+                    if fence.is_none() {
+                        fence = Some(self.store(&Arc::default(), true).await);
+                    }
+                    if matches!(fence, Some(Outcome::Stored)) {
+                        transaction.settle(Ok(()));
+                        continue;
+                    }
+                }
                 // After an unknown outcome, a later transaction of the same state is as unknown.
                 let is_doomed = transaction.is_doomed() && outcome.is_ok();
                 transaction.settle(if is_doomed {
