@@ -42,7 +42,6 @@ impl Committer {
         stored: &mut impl FnMut(&Batch),
     ) {
         let (mut rest, mut size) = (transactions, usize::MAX);
-        let mut last_error = None;
         while !rest.is_empty() {
             size = size.min(rest.len());
             let (batch, needs_fence) = gather(&rest[..size], self.engine.now());
@@ -56,11 +55,8 @@ impl Committer {
                 Outcome::Refused(error) => Err(Lost::Aborted(error)),
                 Outcome::Lost(lost) => Err(lost),
             };
-            match &outcome {
-                Ok(()) => stored(&batch),
-                Err(Lost::Aborted(error) | Lost::Unknown(error)) => {
-                    last_error = Some(error.clone())
-                }
+            if outcome.is_ok() {
+                stored(&batch);
             }
             let (done, later) = rest.split_at_mut(size);
             let mut fence = None;
@@ -80,12 +76,9 @@ impl Committer {
                     }
                 }
                 // After an unknown outcome, a later transaction of the same state is as unknown.
-                let is_doomed = transaction.is_doomed() && outcome.is_ok();
-                transaction.settle(if is_doomed {
-                    Err(doomed(&last_error))
-                } else {
-                    outcome.clone()
-                });
+                let cause = transaction.doomed_by().filter(|_| outcome.is_ok());
+                transaction
+                    .settle(cause.map_or_else(|| outcome.clone(), |cause| Err(doomed(cause))));
             }
             (rest, size) = (later, size.saturating_mul(2));
         }
@@ -224,10 +217,7 @@ fn gather(transactions: &[Transaction], now: i64) -> (Arc<Batch>, bool) {
     )
 }
 
-fn doomed(cause: &Option<StoreError>) -> Lost {
+fn doomed(cause: &StoreError) -> Lost {
     let earlier = "an earlier change of the same key was not stored";
-    Lost::Aborted(match cause.clone() {
-        Some(cause) => StoreError::caused(earlier, cause),
-        None => StoreError::new(earlier),
-    })
+    Lost::Aborted(StoreError::caused(earlier, cause.clone()))
 }

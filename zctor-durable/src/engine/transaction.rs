@@ -1,8 +1,8 @@
 //! [`Transaction`]: the writes of one message, and what follows when they are stored.
 
-use std::sync::Arc;
-use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
-use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::{AcqRel, Acquire};
+use std::sync::{Arc, OnceLock};
 
 use zctor::extend::guard::catch;
 
@@ -23,7 +23,8 @@ pub(crate) enum Lost {
 pub(crate) struct Chain {
     begun: AtomicU64,
     settled: AtomicU64,
-    is_broken: AtomicBool,
+    /// The error of the first transaction that has failed.
+    broken_by: OnceLock<StoreError>,
 }
 
 impl Chain {
@@ -43,7 +44,7 @@ impl Chain {
     }
 
     pub(crate) fn is_broken(&self) -> bool {
-        self.is_broken.load(Acquire)
+        self.broken_by.get().is_some()
     }
 }
 
@@ -82,15 +83,22 @@ impl Transaction {
 
     /// Returns true if an earlier transaction of its state has failed.
     pub(crate) fn is_doomed(&self) -> bool {
-        self.chain.as_ref().is_some_and(|chain| chain.is_broken())
+        self.doomed_by().is_some()
+    }
+
+    /// Returns the error of that earlier transaction.
+    pub(crate) fn doomed_by(&self) -> Option<&StoreError> {
+        self.chain.as_ref()?.broken_by.get()
     }
 
     pub(crate) fn settle(&mut self, outcome: Result<(), Lost>) {
         let Some(then) = self.then.take() else {
             return;
         };
-        if let (Some(chain), Err(_)) = (&self.chain, &outcome) {
-            chain.is_broken.store(true, Release);
+        if let (Some(chain), Err(Lost::Aborted(error) | Lost::Unknown(error))) =
+            (&self.chain, &outcome)
+        {
+            chain.broken_by.get_or_init(|| error.clone());
         }
         // It drops values of the user's.
         let _ = catch(|| then(outcome));
