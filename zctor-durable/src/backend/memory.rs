@@ -19,6 +19,9 @@ use super::{
 };
 use crate::error::StoreError;
 
+/// The kind, the time, the key and the name of a timer.
+type DueEntry = (Arc<str>, i64, Arc<str>, Arc<str>);
+
 /// The rows, which outlive the processes of a simulation.
 #[derive(Default)]
 pub(crate) struct Tables {
@@ -28,7 +31,7 @@ pub(crate) struct Tables {
     pub(crate) tells: BTreeMap<Slot, Message>,
     pub(crate) timers: BTreeMap<Lane, Message>,
     /// The timers by kind and time.
-    due: BTreeSet<(Arc<str>, i64, Arc<str>, Arc<str>)>,
+    due: BTreeSet<DueEntry>,
     receipts: BTreeMap<(Address, Arc<str>), Receipt>,
     expiries: BTreeSet<(i64, Address, Arc<str>)>,
     dead: BTreeMap<i64, Dead>,

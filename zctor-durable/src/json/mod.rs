@@ -13,7 +13,7 @@
 //! # Reading a state
 //!
 //! An unknown field would be lost with the next write, so it is an error unless it is `null`.
-//! [`decode_state`] finds the fields that a struct skips. It cannot see into `#[serde(flatten)]`
+//! `decode_state` finds the fields that a struct skips. It cannot see into `#[serde(flatten)]`
 //! and internally tagged or untagged enums, which serde reads from its own buffer. [`load_state`]
 //! also searches there, within the limits that `dropped.rs` lists. Neither function notices an
 //! unknown variant that `#[serde(other)]` accepts.
@@ -27,4 +27,4 @@ mod state;
 mod tests;
 
 pub(crate) use key::{decode_key, encode_key, shard_of};
-pub(crate) use state::{decode_state, encode_state, load_state};
+pub(crate) use state::{encode_state, load_state};

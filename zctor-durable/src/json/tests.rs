@@ -6,7 +6,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{decode_key, decode_state, encode_key, encode_state, load_state, shard_of};
+use super::state::decode_state;
+use super::{decode_key, encode_key, encode_state, load_state, shard_of};
 
 macro_rules! types {
     ($($item:item)*) => {$(

@@ -88,7 +88,8 @@ impl<P: DurableActor> DurableBuilder<P> {
     ///
     /// `upgrade` gets the version and the JSON of an older row, and returns the JSON of the current
     /// version. It runs when the key is loaded, and the row is rewritten by the key's next command.
-    /// A program with a lower version refuses to load such a row.
+    /// A program with a lower version refuses to load such a row. In the JSON that `upgrade` gets,
+    /// an integer beyond 64 bits has become a float.
     #[doc(alias = "migrate")]
     pub fn version(
         mut self,

@@ -54,7 +54,7 @@ impl Kind {
     pub(super) fn decode<S: DurableState>(&self, row: &StateRow) -> Result<S, String> {
         let (stored, known) = (row.version, self.settings.version);
         let decode = || match &self.settings.upgrade {
-            _ if stored == known => json::decode_state(&row.json),
+            _ if stored == known => json::load_state(&row.json),
             Some(upgrade) if stored < known => {
                 let value = serde_json::from_str(&row.json).map_err(|error| error.to_string())?;
                 let value = upgrade(stored, value).map_err(|error| {
@@ -63,7 +63,7 @@ impl Kind {
                         plain(&error)
                     )
                 })?;
-                json::decode_state(&value.to_string())
+                json::load_state(&value.to_string())
             }
             _ => Err(format!(
                 "it has version {stored}, and this program has version {known}; run the newer program"
