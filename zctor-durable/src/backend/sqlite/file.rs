@@ -62,6 +62,12 @@ pub(super) fn connect(path: &Path, may_create: bool) -> rusqlite::Result<Connect
 pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
     let path = resolve(path)?;
     let failed = |error| explain(&path, "open", error);
+    // SQLite takes a file of one byte for an empty database, and would overwrite it.
+    if fs::metadata(&path).is_ok_and(|file| file.len() == 1) {
+        return Err(StoreError::new(format_args!(
+            "{path:?} is not a store; choose another path"
+        )));
+    }
     let mut writer = connect(&path, true).map_err(failed)?;
     // Before anything is written, so that a file which is refused stays as it is.
     is_new(&writer, &path)?;
