@@ -182,9 +182,12 @@ impl Courier {
         });
         let (kind, after) = (Arc::clone(kind), after.clone());
         match self.engine.backend.scan(Scan { kind, after, limit }).await {
-            Ok(page) => self.deliver_page(sweep, &page, now),
+            Ok(page) => {
+                self.engine.meters.scanned(None);
+                self.deliver_page(sweep, &page, now);
+            }
             Err(error) => {
-                if self.engine.meters.failed(&error) {
+                if self.engine.meters.scanned(Some(&error)) {
                     self.engine.warn(format_args!("{error}"));
                 }
                 sweep.paused_until = now + RETRY;

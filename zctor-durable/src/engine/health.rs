@@ -100,6 +100,8 @@ struct Counts {
     recent_rows: f64,
     /// The last error, until a commit succeeds.
     error: Option<StoreError>,
+    /// The last error of a scan, until a scan succeeds.
+    scan_error: Option<StoreError>,
 }
 
 impl Meters {
@@ -120,6 +122,14 @@ impl Meters {
         let counts = &mut *lock(&self.0);
         counts.failures += 1;
         counts.error.replace(error.clone()).is_none()
+    }
+
+    /// Notes the end of a scan. Returns true if this begins a failure.
+    pub(super) fn scanned(&self, error: Option<&StoreError>) -> bool {
+        let counts = &mut *lock(&self.0);
+        counts.failures += u64::from(error.is_some());
+        let before = std::mem::replace(&mut counts.scan_error, error.cloned());
+        error.is_some() && before.is_none() && counts.error.is_none()
     }
 }
 
@@ -151,7 +161,8 @@ fn describe_store(status: &Status<'_>, report: &mut Report) {
         report.sample(LOG, &[], bytes as f64);
     }
     let commit_time = format!("{:.1} ms", counts.recent_seconds * 1e3);
-    let problem = if let Some(error) = status.ended.or(counts.error.as_ref()) {
+    let error = counts.error.as_ref().or(counts.scan_error.as_ref());
+    let problem = if let Some(error) = status.ended.or(error) {
         Some(
             Problem::critical("the durable store fails")
                 .detail(error.to_string())
