@@ -62,7 +62,7 @@ pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<Page> {
     macro_rules! select {
         ($rest:literal) => {
             concat!(
-                "SELECT key, lane, id, due, period, attempts, body FROM zctor_messages ",
+                "SELECT key, lane, id, due, period, attempts, body, position FROM zctor_messages ",
                 $rest
             )
         };
@@ -98,14 +98,23 @@ pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<Page> {
     let rows = select.query_map(parameters, |row| {
         let (kind, key, name) = (Arc::clone(kind), lossy(row, 0)?, lossy(row, 1)?);
         let to = Address { kind, key };
-        Ok(Message {
+        let mut message = Message {
             lane: Lane { to, is_timer, name },
             id: row.get(2)?,
             due: row.get(3)?,
             period: row.get(4)?,
             attempts: u32::try_from(count(row, 5)?).unwrap_or(u32::MAX),
             body: blob(row, 6)?,
-        })
+        };
+        // After an edit by hand, the message's slot may differ from its row's primary key. No commit
+        // would delete the row, so it would be handled forever. Without a body, it waits as unreadable.
+        let is_intact = row.get_ref(0)?.as_bytes()? == message.lane.to.key.as_bytes()
+            && row.get_ref(1)?.as_bytes()? == message.lane.name.as_bytes()
+            && row.get::<_, i64>(7)? == if is_timer { 0 } else { message.id };
+        if !is_intact {
+            message.body = Arc::default();
+        }
+        Ok(message)
     })?;
     Page::of(scan, rows)
 }
