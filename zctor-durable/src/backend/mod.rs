@@ -114,6 +114,8 @@ pub(crate) enum Read {
 pub(crate) enum Found {
     /// The state, and the name and ID of each timer.
     Actor(Option<StateRow>, Vec<(Arc<str>, i64)>),
+    /// The actor's row has a version or a text that no commit writes.
+    Unreadable(String),
     Receipt(Option<Receipt>),
 }
 

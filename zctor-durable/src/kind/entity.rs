@@ -288,17 +288,21 @@ where
         }
         self.chain = Arc::default();
         let found = engine.read(Read::Actor(address.clone())).await;
-        let Found::Actor(row, timers) =
-            found.map_err(|error| RouteError::Unavailable(error.to_string()))?
-        else {
-            unreachable!("a read finds what it asks for");
+        let restored = match found.map_err(|error| RouteError::Unavailable(error.to_string()))? {
+            Found::Actor(row, timers) => match self.restore(row.as_ref()) {
+                Ok(state) => Ok((state, row, timers)),
+                Err(error) => Err((row.is_some(), error)),
+            },
+            Found::Unreadable(error) => {
+                Err((true, format!("its version or text is invalid: {error}")))
+            }
+            Found::Receipt(_) => unreachable!("a read finds what it asks for"),
         };
-        let state = self.restore(row.as_ref()).map_err(|error| {
-            let text = format!(
-                "the stored state of {address} cannot be read, and is left as it is: {error}"
-            );
-            let text = if row.is_some() {
-                text
+        let (state, row, timers) = restored.map_err(|(has_row, error)| {
+            let text = if has_row {
+                format!(
+                    "the stored state of {address} cannot be read, and is left as it is: {error}"
+                )
             } else {
                 format!("the factory of {address} {error}")
             };
@@ -351,7 +355,7 @@ where
             Ok(Found::Receipt(receipt)) => {
                 Ok(receipt.filter(|receipt| receipt.expires > engine.now()))
             }
-            Ok(Found::Actor(..)) => unreachable!("a read finds what it asks for"),
+            Ok(_) => unreachable!("a read finds what it asks for"),
             Err(error) => Err(RouteError::Unavailable(error.to_string())),
         }
     }

@@ -23,10 +23,13 @@ pub(super) fn read(connection: &Connection, read: &Read) -> Result<Found> {
                 "SELECT lane, id FROM zctor_messages WHERE kind = ? AND timer = 1 AND key = ?",
             )?;
             let timers = timers.query_map((kind, key), |row| row.try_into())?;
-            Ok(Found::Actor(
-                state.optional()?,
-                timers.collect::<Result<_>>()?,
-            ))
+            let state = match state.optional() {
+                Ok(state) => state,
+                Err(error) if error.sqlite_error().is_some() => return Err(error),
+                // The row was read, and one of its values does not fit.
+                Err(error) => return Ok(Found::Unreadable(error.to_string())),
+            };
+            Ok(Found::Actor(state, timers.collect::<Result<_>>()?))
         }
         Read::Receipt(Address { kind, key }, id) => {
             let mut select = connection.prepare_cached(
