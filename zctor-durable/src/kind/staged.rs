@@ -213,6 +213,11 @@ impl<P: DurableActor> Effects<P> for Staged {
         let name = i64::try_from(number)
             .ok()
             .and_then(|id| self.names.get(&id).cloned());
+        // Each tick of a periodic timer has a new ID, but its name keeps the first one.
+        let name = name.or_else(|| {
+            let (name, _) = self.timers.get_key_value(&*format!("#{number}"))?;
+            Some(Arc::clone(name))
+        });
         name.map(|name| self.put_timer(name, None)).is_some()
     }
 }
