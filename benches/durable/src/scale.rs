@@ -54,7 +54,7 @@ pub fn curve(folder: &Path) {
     };
     start(0);
     let mut before = 0;
-    for keys in [10_000, 100_000, 1_000_000, 10_000_000] {
+    for keys in [10_000_i64, 100_000, 1_000_000, 10_000_000] {
         let numbers =
             "WITH RECURSIVE n(i) AS (SELECT ?1 UNION ALL SELECT i + 1 FROM n WHERE i + 1 < ?2)";
         let states = "INSERT INTO zctor_states SELECT kind, printf('k%08d', i), version, state

@@ -56,7 +56,7 @@ impl WalletActor for WalletState {
     ) -> Result<u64, Overdrawn> {
         self.cents = self.cents.checked_sub(cents).ok_or(Overdrawn)?;
         // Committed with the debit, and handled exactly once. If the tell cannot be stored, for
-        // example because `to` is empty, the debit is rolled back.
+        // example because `to` is too long, the debit is rolled back.
         ctx.tell(to, Wallet::Credit { cents });
         Ok(self.cents)
     }

@@ -179,7 +179,7 @@ impl Page {
 pub(crate) struct Survey {
     /// Each kind that has a state or a message.
     pub(crate) kinds: Vec<KindSurvey>,
-    /// The actors with many tells, and their numbers.
+    /// The actors with many tells, in order, and their numbers.
     pub(crate) crowded: Vec<(Address, u64)>,
     pub(crate) dead_letters: u64,
     /// The size of the write-ahead log, if the database has one that can grow.

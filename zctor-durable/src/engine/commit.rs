@@ -52,7 +52,10 @@ impl Committer {
                     size /= 2;
                     continue;
                 }
-                Outcome::Refused(error) => Err(Lost::Aborted(error)),
+                Outcome::Refused(error) => {
+                    self.note_failure(&error);
+                    Err(Lost::Aborted(error))
+                }
                 Outcome::Lost(lost) => Err(lost),
             };
             if outcome.is_ok() {

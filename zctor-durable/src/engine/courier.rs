@@ -1,7 +1,8 @@
 //! Finds the stored tells and timers that are due, and delivers them to their actors.
 //!
-//! The table is read in *sweeps*, a page at a time, so memory does not follow its size. A sweep
-//! jumps over a lane or an actor that can take no more, and so a long backlog delays no other key.
+//! The table is read in *sweeps*, a page at a time, so memory does not follow its size. A sweep over
+//! tells jumps over the rest of a lane, and over an actor that can take no more, so one long backlog
+//! costs it one page. It does read the first tells of every lane, and every timer that is due.
 //! Whatever may have changed a sweep's result causes another one after it.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,8 +53,13 @@ impl Sweep {
         } else {
             self.due?
         };
-        // A pause is never longer than that, even if the clock was set back.
-        Some(at.max(self.paused_until.min(now + RETRY)))
+        // A pause that seems longer than any is from before the clock was set back.
+        let is_paused = self.paused_until <= now + RETRY;
+        Some(if is_paused {
+            at.max(self.paused_until)
+        } else {
+            at
+        })
     }
 }
 
@@ -103,7 +109,9 @@ impl Courier {
     }
 
     pub(super) fn finished(&mut self, finished: Finished) {
-        let lane = self.lanes.finish(finished, self.engine.now());
+        let Some(lane) = self.lanes.finish(finished, self.engine.now()) else {
+            return;
+        };
         for is_timer in [false, true] {
             if let Some(sweep) = self.sweep_of(&lane, is_timer)
                 && (is_timer == lane.is_timer || sweep.has_skipped)
@@ -119,7 +127,7 @@ impl Courier {
 
     /// Returns the time until [`deliver`](Courier::deliver) has work, unless something happens.
     pub(super) fn pause(&self) -> Option<Duration> {
-        if self.is_stopped() || self.lanes.room() == 0 {
+        if self.is_stopped() || self.lanes.is_full() {
             return None;
         }
         let now = self.engine.now();
@@ -146,7 +154,7 @@ impl Courier {
         let first = self.engine.system.random() as usize % names.len().max(1);
         names.rotate_left(first);
         for name in names {
-            if self.is_stopped() || self.lanes.room() == 0 {
+            if self.is_stopped() || self.lanes.is_full() {
                 return;
             }
             if let Some(mut sweep) = self.sweeps.remove(&name) {
@@ -190,7 +198,9 @@ impl Courier {
                 if self.engine.meters.scanned(Some(&error)) {
                     self.engine.warn(format_args!("{error}"));
                 }
-                sweep.paused_until = now + RETRY;
+                // From the start, so that a damaged page holds up only the keys behind it.
+                (sweep.cursor, sweep.paused_until) = (None, now + RETRY);
+                sweep.due_by(0);
             }
         }
     }
@@ -213,11 +223,15 @@ impl Courier {
             let at_end = move |finished| drop(work.push(Work::Finished(finished), 0));
             let tickets = self.lanes.begin(ready, at_end);
             sweep.has_skipped |= tickets.len() < ready.len();
-            sweep.fired.1 += tickets.len();
-            if !tickets.is_empty()
-                && let Err(error) = sweep.inbox.deliver(tickets)
-            {
-                self.set_aside(&ready[0], &error);
+            let delivered = tickets.len();
+            match sweep.inbox.deliver(tickets) {
+                Ok(()) => sweep.fired.1 += delivered,
+                // The next sweep passes it over, and may then reach messages that it had crowded out.
+                Err(error) => {
+                    if self.set_aside(&ready[0], &error) {
+                        sweep.due_by(0);
+                    }
+                }
             }
         }
         if let Some(due) = page.next_due {
@@ -240,15 +254,16 @@ impl Courier {
         });
     }
 
-    fn set_aside(&mut self, message: &Message, error: &str) {
-        if self.unreadable.len() < MAX_UNREADABLE {
-            self.unreadable.insert(message.id);
-        }
+    /// Reports a message that cannot be read. Returns false if there is no room to remember it.
+    fn set_aside(&mut self, message: &Message, error: &str) -> bool {
+        let is_remembered =
+            self.unreadable.len() < MAX_UNREADABLE && self.unreadable.insert(message.id);
         let to = &message.lane.to;
         let text =
             format!("a stored message to {to} waits for a version that can read it: {error}");
         if self.engine.findings.add_unreadable(to, true, &text) {
             self.engine.warn(format_args!("{text}"));
         }
+        is_remembered
     }
 }

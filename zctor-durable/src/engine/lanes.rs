@@ -11,9 +11,26 @@ use std::sync::atomic::Ordering::{Acquire, Release};
 
 use crate::backend::rows::{Address, Lane, Message};
 
-/// The most messages that are with all actors, and with one.
-const MAX_ALL: usize = 4_096;
-const MAX_EACH: usize = 512;
+/// The most messages that are with all actors, and their bytes.
+const MAX_ALL: Load = Load {
+    messages: 16_384,
+    bytes: 256 << 20,
+};
+
+/// The most that is with one actor. Its share shrinks to `MIN_EACH` messages while others hold many,
+/// so that it takes about a thousand slow actors to hold up the rest.
+const MAX_EACH: Load = Load {
+    messages: 512,
+    bytes: 4 << 20,
+};
+const MIN_EACH: usize = 16;
+const SHARED: usize = 4_096;
+
+#[derive(Clone, Copy, Default)]
+struct Load {
+    messages: usize,
+    bytes: usize,
+}
 
 /// The milliseconds for which an actor gets nothing after it has dropped a message unhandled. Its
 /// mailbox was full, for example, or its state could not be loaded.
@@ -34,23 +51,26 @@ pub(crate) trait Inbox: Send + Sync {
 /// The end of a run.
 pub(crate) struct Finished {
     lane: Lane,
-    len: usize,
+    load: Load,
+    is_unreadable: bool,
     /// The outcome of each message is stored: it is gone, or has a time for its next attempt.
     is_settled: bool,
 }
 
 struct Run {
     lane: Lane,
-    len: usize,
+    load: Load,
     /// The position of the message that may be handled next, or one of the constants below.
     next: AtomicUsize,
     at_end: Option<Box<dyn FnOnce(Finished) + Send + Sync>>,
 }
 
-/// The rest of the run waits behind a message that has failed, or cannot be read.
+/// The rest of the run waits behind a message that has failed.
 const HELD: usize = usize::MAX;
 /// A commit has failed, so a message that was handled is still stored.
 const BROKEN: usize = usize::MAX - 1;
+/// The first message cannot be read.
+const UNREADABLE: usize = usize::MAX - 2;
 
 impl Drop for Run {
     fn drop(&mut self) {
@@ -58,8 +78,9 @@ impl Drop for Run {
         if let Some(at_end) = self.at_end.take() {
             at_end(Finished {
                 lane: self.lane.clone(),
-                len: self.len,
-                is_settled: next == self.len || next == HELD,
+                load: self.load,
+                is_unreadable: next == UNREADABLE,
+                is_settled: [self.load.messages, HELD, UNREADABLE].contains(&next),
             });
         }
     }
@@ -88,6 +109,11 @@ impl Ticket {
         self.move_to(HELD);
     }
 
+    /// Ends a run whose first message cannot be read.
+    pub(crate) fn set_aside(&self) {
+        self.move_to(UNREADABLE);
+    }
+
     /// The writer may have broken the run meanwhile, which must stay so.
     fn move_to(&self, next: usize) {
         let _ = self
@@ -105,22 +131,27 @@ impl Ticket {
 #[derive(Default)]
 pub(super) struct Lanes {
     running: BTreeSet<Lane>,
-    each: BTreeMap<Address, usize>,
-    all: usize,
+    each: BTreeMap<Address, Load>,
+    all: Load,
     /// The times until which actors get nothing.
     resting: BTreeMap<Address, i64>,
 }
 
 impl Lanes {
-    pub(super) fn room(&self) -> usize {
-        MAX_ALL.saturating_sub(self.all)
+    pub(super) fn is_full(&self) -> bool {
+        self.all.messages >= MAX_ALL.messages || self.all.bytes >= MAX_ALL.bytes
     }
 
+    /// Returns how many more messages an actor may get.
     pub(super) fn room_of(&self, actor: &Address) -> usize {
-        if self.resting.contains_key(actor) {
+        let each = self.each.get(actor).copied().unwrap_or_default();
+        if self.resting.contains_key(actor) || each.bytes >= MAX_EACH.bytes {
             return 0;
         }
-        MAX_EACH.saturating_sub(self.each.get(actor).copied().unwrap_or(0))
+        let share = SHARED.saturating_sub(self.all.messages) / 8;
+        share
+            .clamp(MIN_EACH, MAX_EACH.messages)
+            .saturating_sub(each.messages)
     }
 
     /// Returns the tickets of as many of `messages` as may be delivered now. They are the first
@@ -137,11 +168,21 @@ impl Lanes {
         if len == 0 || !self.running.insert(lane.clone()) {
             return Vec::new();
         }
-        self.all += len;
-        *self.each.entry(lane.to.clone()).or_default() += len;
+        // A page has few bytes, so the limits are not exceeded by much.
+        let bytes = messages[..len]
+            .iter()
+            .map(|message| message.body.len())
+            .sum();
+        for load in [&mut self.all, self.each.entry(lane.to.clone()).or_default()] {
+            load.messages += len;
+            load.bytes += bytes;
+        }
         let run = Arc::new(Run {
             lane: lane.clone(),
-            len,
+            load: Load {
+                messages: len,
+                bytes,
+            },
             next: AtomicUsize::new(0),
             at_end: Some(Box::new(at_end)),
         });
@@ -153,21 +194,22 @@ impl Lanes {
         messages[..len].iter().enumerate().map(ticket).collect()
     }
 
-    /// Ends a run, and returns its lane.
-    pub(super) fn finish(&mut self, finished: Finished, now: i64) -> Lane {
-        let Finished { lane, len, .. } = finished;
+    /// Ends a run. Returns its lane, unless another look at the table would find nothing new.
+    pub(super) fn finish(&mut self, finished: Finished, now: i64) -> Option<Lane> {
+        let Finished { lane, load, .. } = finished;
         self.running.remove(&lane);
-        self.all -= len;
-        if let Some(each) = self.each.get_mut(&lane.to) {
-            *each -= len;
-            if *each == 0 {
-                self.each.remove(&lane.to);
-            }
+        let each = self.each.entry(lane.to.clone()).or_insert(load);
+        for total in [&mut self.all, &mut *each] {
+            total.messages -= load.messages;
+            total.bytes -= load.bytes;
+        }
+        if each.messages == 0 {
+            self.each.remove(&lane.to);
         }
         if !finished.is_settled {
             self.resting.insert(lane.to.clone(), now + REST);
         }
-        lane
+        (!finished.is_unreadable).then_some(lane)
     }
 
     /// Returns the time at which the first rest ends.

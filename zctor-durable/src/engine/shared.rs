@@ -27,11 +27,8 @@ pub(crate) enum Work {
     Register(Arc<str>, Arc<dyn Inbox>),
 }
 
-/// The work of the reader's task.
-pub(crate) enum Request {
-    Read(Read, oneshot::Sender<Result<Found, StoreError>>),
-    Survey,
-}
+/// A read, and its caller.
+type Request = (Read, oneshot::Sender<Result<Found, StoreError>>);
 
 pub(crate) struct Engine {
     /// The system for services.
@@ -40,7 +37,8 @@ pub(crate) struct Engine {
     pub(crate) session: Session,
     pub(crate) ids: Ids,
     pub(crate) work: Arc<Queue<Work>>,
-    pub(crate) requests: Queue<Request>,
+    pub(crate) reads: Queue<Request>,
+    pub(crate) surveys: Queue<()>,
     /// The stored names of the kinds that run here, with their limits of waiting tells.
     pub(crate) kinds: Mutex<BTreeMap<Arc<str>, u64>>,
     pub(crate) findings: Findings,
@@ -67,7 +65,8 @@ impl Engine {
             ids: Ids::after(session.clock),
             session,
             work: Arc::default(),
-            requests: Queue::default(),
+            reads: Queue::default(),
+            surveys: Queue::default(),
             kinds: Mutex::default(),
             findings: Findings::default(),
             meters: Meters::default(),
@@ -123,13 +122,13 @@ impl Engine {
             return Err(error.clone());
         }
         let (found, wait) = oneshot::async_channel();
-        drop(self.requests.push(Request::Read(read, found), 0));
+        drop(self.reads.push((read, found), 0));
         wait.await.unwrap_or_else(|_| Err(self.end()))
     }
 
-    /// Has the reader count the waiting work again.
+    /// Has the waiting work counted again.
     pub(crate) fn request_survey(&self) {
-        drop(self.requests.push(Request::Survey, 0));
+        let _ = self.surveys.push((), 0);
     }
 
     /// Claims a stored name for one enum. Returns false if it is taken.

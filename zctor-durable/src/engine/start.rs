@@ -36,6 +36,7 @@ pub(crate) fn start(system: &System, backend: impl Backend, session: Session) ->
         let _health = health;
         writer.await;
     });
-    engine.system.spawn(reader::run(Arc::clone(&engine)));
+    engine.system.spawn(reader::read(Arc::clone(&engine)));
+    engine.system.spawn(reader::survey(Arc::clone(&engine)));
     engine
 }

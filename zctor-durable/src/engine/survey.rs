@@ -51,7 +51,8 @@ impl Findings {
             return None;
         }
         let survey = self.survey();
-        Some(survey.crowded.iter().find(|(other, _)| other == to)?.1)
+        let place = survey.crowded.binary_search_by(|(other, _)| other.cmp(to));
+        Some(survey.crowded[place.ok()?].1)
     }
 
     /// Notes a row that cannot be read. Returns true if that is news.

@@ -88,6 +88,6 @@ struct Closes(Arc<Engine>);
 impl Drop for Closes {
     fn drop(&mut self) {
         drop(self.0.work.close());
-        drop(self.0.requests.close());
+        drop(self.0.reads.close());
     }
 }

@@ -113,7 +113,11 @@ where
 
     async fn handle_stored(&mut self, ticket: Ticket, envelope: Envelope<P>, ctx: &mut Context<P>) {
         let variant = extend::variant::<P>(&envelope);
-        // A ticket that is dropped here comes again.
+        // A ticket that is dropped here comes again, after a shutdown in the next process. So stored
+        // messages do not use up the time that the shutdown has for the queued calls.
+        if self.kind.engine.system.is_shutting_down() {
+            return dispose(envelope);
+        }
         if !ticket.is_next() || self.prepare(variant, ctx).await.is_err() || !ticket.is_next() {
             return dispose(envelope);
         }

@@ -24,12 +24,13 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
         };
         let actor = catch(find)
             .flatten()
+            .inspect_err(|_| first.set_aside())
             .map_err(|error| format!("its key cannot be decoded: {error}"))?;
         for (position, ticket) in tickets.into_iter().enumerate() {
             let mut envelope = match ports::decode::<P>(&ticket.message.body, None) {
                 Ok((envelope, _)) => envelope,
                 Err(error) if position == 0 => {
-                    ticket.hold();
+                    ticket.set_aside();
                     return Err(error);
                 }
                 // It is the first one of the next run.
@@ -38,7 +39,8 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
             if let Some(attachment) = extend::attachment::<P>(&mut envelope) {
                 *attachment = Some(Box::new(ticket));
             }
-            if !extend::deliver(&actor, envelope) {
+            // A message that is refused is dropped here, which is the user's code.
+            if catch(|| extend::deliver(&actor, envelope)) != Ok(true) {
                 break;
             }
         }

@@ -121,9 +121,15 @@ impl Staged {
 
     pub(super) fn tell<P: DurableActor>(&mut self, to: Address, message: P) {
         let engine = &self.kind.engine;
-        // An actor must be able to work its own backlog off.
-        if let Some(tells) = engine.findings.backlog(&to).filter(|_| to != self.address)
-            && tells >= engine.max_backlog(&to.kind)
+        let excess = |actor: &Address| {
+            let tells = engine.findings.backlog(actor);
+            tells.filter(|tells| *tells >= engine.max_backlog(&actor.kind))
+        };
+        // An actor must be able to work its own backlog off, or two that tell each other would wait
+        // for ever.
+        let is_stored = matches!(self.origin, Some(Origin::Stored(_)));
+        if let Some(tells) = excess(&to)
+            && !(is_stored && excess(&self.address).is_some())
         {
             if engine.findings.take_turn(engine.now()) {
                 engine.request_survey();

@@ -4,6 +4,7 @@ use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use rusqlite::config::DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE as NO_CHECKPOINT;
 use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior};
 
 use crate::backend::{Session, first_clock};
@@ -20,6 +21,7 @@ pub(super) struct Opened {
     pub(super) path: PathBuf,
     pub(super) writer: Connection,
     pub(super) reader: Connection,
+    pub(super) surveyor: Connection,
     pub(super) lock: File,
     pub(super) session: Session,
 }
@@ -69,9 +71,12 @@ pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
         )));
     }
     let mut writer = connect(&path, true).map_err(failed)?;
-    // Before anything is written, so that a file which is refused stays as it is.
+    // Before anything is written, so that a file which is refused stays as it is. Even closing
+    // the connection would move a write-ahead log into it.
+    writer.set_db_config(NO_CHECKPOINT, true).map_err(failed)?;
     is_new(&writer, &path)?;
     let lock = lock(&path)?;
+    writer.set_db_config(NO_CHECKPOINT, false).map_err(failed)?;
     let mode: String = writer
         .pragma_update_and_check(None, "journal_mode", "WAL", |row| row.get(0))
         .map_err(failed)?;
@@ -87,10 +92,12 @@ pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
     let is_new = is_new(&writer, &path)?;
     let session = join(&mut writer, is_new, now).map_err(failed)?;
     let reader = connect(&path, false).map_err(failed)?;
+    let surveyor = connect(&path, false).map_err(failed)?;
     Ok(Opened {
         path,
         writer,
         reader,
+        surveyor,
         lock,
         session,
     })

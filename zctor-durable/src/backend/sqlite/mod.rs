@@ -1,7 +1,8 @@
 //! A store in a SQLite file, for one process.
 //!
-//! One connection commits and scans, and another one serves the other reads, so that loading a state
-//! does not wait for a sync. Each call runs on a thread for blocking work.
+//! One connection commits and scans. A second one loads states, so that a load does not wait for a
+//! sync, and a third one serves the reads that may take long. Each call runs on a thread for blocking
+//! work.
 
 mod file;
 pub(crate) mod location;
@@ -32,6 +33,7 @@ pub(crate) struct Sqlite {
     path: Arc<Path>,
     writer: Shared,
     reader: Shared,
+    surveyor: Shared,
     lock: Mutex<Option<File>>,
 }
 
@@ -48,6 +50,7 @@ impl Sqlite {
             path: opened.path.into(),
             writer: Arc::new(Mutex::new(Some(opened.writer))),
             reader: Arc::new(Mutex::new(Some(opened.reader))),
+            surveyor: Arc::new(Mutex::new(Some(opened.surveyor))),
             lock: Mutex::new(Some(opened.lock)),
         };
         Ok((sqlite, opened.session))
@@ -155,7 +158,7 @@ impl Backend for Sqlite {
     }
 
     fn survey(&self, now: i64, crowded: u64) -> Answer<Survey> {
-        self.query(&self.reader, move |connection, path| {
+        self.query(&self.surveyor, move |connection, path| {
             let log = std::fs::metadata(file::beside(path, "-wal"));
             Ok(Survey {
                 log_bytes: Some(log.map_or(0, |log| log.len())),
@@ -165,13 +168,13 @@ impl Backend for Sqlite {
     }
 
     fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>> {
-        self.query(&self.reader, move |connection, _| {
+        self.query(&self.surveyor, move |connection, _| {
             reads::keys(connection, &kind, after.as_deref(), limit)
         })
     }
 
     fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>> {
-        self.query(&self.reader, move |connection, _| {
+        self.query(&self.surveyor, move |connection, _| {
             reads::dead_letters(connection, from, limit)
         })
     }
@@ -182,9 +185,11 @@ impl Backend for Sqlite {
 
     fn close(&self) -> Answer<()> {
         let (reader, writer) = (Arc::clone(&self.reader), Arc::clone(&self.writer));
+        let surveyor = Arc::clone(&self.surveyor);
         let file_lock = lock(&self.lock).take();
         self.blocking(move |path| {
             drop(lock(&reader).take());
+            drop(lock(&surveyor).take());
             // The last connection moves the write-ahead log into the file.
             let closed = lock(&writer).take().map_or(Ok(()), Connection::close);
             drop(file_lock);

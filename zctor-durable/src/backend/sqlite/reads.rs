@@ -132,7 +132,7 @@ pub(super) fn survey(connection: &Connection, now: i64, crowded: u64) -> Result<
     )?;
     let mut actors = connection.prepare_cached(
         "SELECT key, count(*) FROM zctor_messages WHERE kind = ? AND timer = 0
-         GROUP BY key HAVING count(*) >= ?",
+         GROUP BY key HAVING count(*) >= ? ORDER BY key",
     )?;
     for kind in kinds(connection)? {
         let tells = tells.query_row([&kind], |row| count(row, 0))?;
