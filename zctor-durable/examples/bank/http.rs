@@ -81,7 +81,7 @@ where
 fn failure<E: Debug>(error: AskError<E>) -> Error {
     let status = match error {
         // The wallet has refused: `Overdrawn` or `Overflow`.
-        AskError::Failed(_) => StatusCode::CONFLICT,
+        AskError::Failed(refusal) => return (StatusCode::CONFLICT, format!("{refusal:?}\n")),
         // Nothing was applied, for example because the ID was used for another message.
         AskError::Rejected { .. } => StatusCode::UNPROCESSABLE_ENTITY,
         // The request cannot be stored, for example because its ID is too long.

@@ -20,6 +20,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use tokio::net::TcpListener;
+use zctor::Metrics;
 use zctor::prelude::*;
 use zctor_durable::prelude::*;
 
@@ -57,7 +58,14 @@ async fn serve(options: Options) -> zctor::Result<()> {
     let listener =
         listener.map_err(|error| format!("cannot listen on {}: {error}", options.listen))?;
 
-    let system = System::on_tokio()?;
+    let system = match options.inspect {
+        // With metrics, the inspector also shows handler times and failed requests.
+        Some(_) => System::builder()
+            .on_tokio()
+            .metrics(Metrics::Sampled)
+            .build()?,
+        None => System::on_tokio()?,
+    };
     if let Some(address) = &options.inspect {
         let inspector = zctor_inspector::serve(&system, address)?;
         println!("inspector: {}", inspector.url());
