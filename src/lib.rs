@@ -17,17 +17,17 @@
 //!     Get,
 //! }
 //!
-//! struct Tally(i64);
+//! struct CounterState(i64);
 //!
 //! #[handlers]
-//! impl CounterActor for Tally {
+//! impl CounterActor for CounterState {
 //!     fn add(&mut self, by: i64) { self.0 += by }
 //!     fn get(&self) -> i64 { self.0 }
 //! }
 //!
 //! fn main() -> zctor::Result<()> {
 //!     let system = System::new()?;
-//!     let counter = Counter::spawn(&system, Tally(0));
+//!     let counter = Counter::spawn(&system, CounterState(0));
 //!     counter.add(5)?;
 //!     assert_eq!(counter.get().wait()?, 5);
 //!     system.shutdown().wait()
@@ -64,6 +64,7 @@
 //! | start and stop actors | [`Spawn`], [`System`], [`SystemBuilder`], [`spawning`], [`stopping`] | [lifecycle](guide::lifecycle) |
 //! | restart actors that crash | [`#[supervisor]`](macro@supervisor), [`Supervisor`], [`Child`], [`supervising`] | [supervision](guide::supervision) |
 //! | have an actor for each customer, session or room | `#[actor(key = …)]`, with the crate [zctor-keyed](https://docs.rs/zctor-keyed) | [keyed actors](https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html) |
+//! | keep states, messages and timers across a restart of the process | `#[actor(durable, key = …)]`, with the crate [zctor-durable](https://docs.rs/zctor-durable) | [durable actors](https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html) |
 //! | share a load among actors, or publish to subscribers | [`ActorPool`] and [`Topic`] in [`pools_and_topics`] | [routing](guide::routing) |
 //! | protect a busy or failing actor | [`CircuitBreaker`], [`RateLimiter`], [`Retry`] and [`Batch`] in [`flow_control`] | [flow control](guide::flow_control) |
 //! | see a running system | [`events_and_stats`], [`observe`]; the crate `zctor-inspector` | [metrics](guide::metrics), [snapshots](guide::snapshots) |
@@ -186,10 +187,10 @@ pub mod prelude {
 ///     Add(i64),
 /// }
 ///
-/// struct Tally(i64);
+/// struct CounterState(i64);
 ///
 /// #[handlers]
-/// impl CounterActor for Tally {
+/// impl CounterActor for CounterState {
 ///     fn add(&mut self, by: i64) {
 ///         self.0 += by;
 ///     }
@@ -270,6 +271,8 @@ pub mod guide {
     #[cfg_attr(any(not(doctest), feature = "tracing"), doc = include_str!("../docs/tracing.md"))]
     pub mod tracing {}
 
+    #[doc = "[durable]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html"]
+    #[doc = "[durable#errors-of-a-durable-actor]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html#errors-of-a-durable-actor"]
     #[doc = "[flow control]: crate::guide::flow_control"]
     #[doc = "[Common mistakes]: crate::guide::common_mistakes"]
     #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
@@ -288,6 +291,7 @@ pub mod guide {
 
     #[doc = "[speed]: crate::guide::speed"]
     #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
+    #[doc = "[durable]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html"]
     #[doc = include_str!("../docs/comparison.md")]
     pub mod comparison {}
 

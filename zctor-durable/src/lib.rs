@@ -56,7 +56,7 @@
 //! ```
 //!
 //! [`Store`] is the database, [`Durable`] has the actors of one enum, and [`DurableContext`] has the
-//! methods that handlers gain.
+//! methods that handlers gain. The [guide](guide::durable) has the guarantees and the limits.
 
 // From the lowest layer: `json/` encodes states and keys, `backend/` is the database, `engine/`
 // commits in groups and delivers stored messages, and `kind/` runs the handlers of one enum. Begin
@@ -75,6 +75,8 @@ mod backend;
 mod dead_letters;
 mod engine;
 mod error;
+#[cfg(any(doc, doctest))]
+pub mod guide;
 mod json;
 mod kind;
 pub mod sim;

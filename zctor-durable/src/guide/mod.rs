@@ -1,0 +1,16 @@
+//! The pages of the manual about durable actors.
+
+// The pages are symbolic links into `docs/`, and `cargo package` copies their contents. `links.md`
+// goes before each, because the first definition of a reference wins and a page's own lead to files.
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("durable.md")]
+pub mod durable {}
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("durable-storage.md")]
+pub mod durable_storage {}
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("durable-testing.md")]
+pub mod durable_testing {}
