@@ -7,10 +7,11 @@
 
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
+use std::path::Path;
 use std::process::{self, Child, Command};
 use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
-use std::{env, io, thread};
+use std::{env, fs, io, thread};
 
 include!(concat!(env!("OUT_DIR"), "/pages.rs"));
 
@@ -21,7 +22,7 @@ const PORTS: [u16; 8] = [3000, 3001, 3002, 3003, 7070, 7401, 7402, 7403];
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 enum Step {
-    /// `cargo run`, with the variables before it. It first ends an earlier run of that command.
+    /// `cargo run`, with the variables before it. It first kills an earlier run of that command.
     Run(&'static str, fn() -> zctor::Result<()>),
     Test(fn()),
     Shell(&'static str),
@@ -164,12 +165,16 @@ fn follow(test: &str, steps: &[(&str, Step, &[&str])]) {
         return run(&steps[number.parse::<usize>().unwrap()].1);
     }
     let addresses = Addresses::new();
+    // The programs keep their stores in the current folder, and each page begins without one.
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test);
+    _ = fs::remove_dir_all(&folder);
+    fs::create_dir_all(&folder).unwrap();
     let mut programs: Vec<(&str, Program)> = Vec::new();
     for (number, (place, step, shown)) in steps.iter().enumerate() {
         let shown: Vec<_> = shown.iter().map(|line| addresses.replace(line)).collect();
         let mut child = Command::new(env::current_exe().unwrap());
         child.args([test, "--exact", "--ignored", "--nocapture", "--quiet"]);
-        child.env(STEP, number.to_string());
+        child.env(STEP, number.to_string()).current_dir(&folder);
         child.envs(addresses.0.clone());
         match step {
             Step::Run(command, _) => {
