@@ -171,7 +171,7 @@ impl Committer {
         }
     }
 
-    /// Decides by the fence what has become of the batch that was to move it from `from`.
+    /// Decides by the fence the outcome of the batch that was to move it from `from`.
     fn conclude(&mut self, from: i64, fence: Fence, refusal: Option<StoreError>) -> Outcome {
         self.number = fence.number;
         let outcome = match (fence.number - from, refusal) {

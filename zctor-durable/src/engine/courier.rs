@@ -198,7 +198,7 @@ impl Courier {
                 if self.engine.meters.scanned(Some(&error)) {
                     self.engine.warn(format_args!("{error}"));
                 }
-                // From the start, so that a damaged page holds up only the keys behind it.
+                // From the start, so that a damaged page blocks only the keys behind it.
                 (sweep.cursor, sweep.paused_until) = (None, now + RETRY);
                 sweep.due_by(0);
             }

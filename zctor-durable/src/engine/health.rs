@@ -146,6 +146,10 @@ pub(super) fn describe(status: &Status<'_>, report: &mut Report) {
     for check in [WRITES, BACKLOG, TIMERS, DEAD, ROWS] {
         report.check(check);
     }
+    if status.ended.is_some() {
+        // It will answer no request again, so `/readyz` must fail.
+        report.starting();
+    }
     describe_store(status, report);
     describe_kinds(status, report);
 }

@@ -18,7 +18,7 @@ const MAX_ALL: Load = Load {
 };
 
 /// The most that is with one actor. Its share shrinks to `MIN_EACH` messages while others hold many,
-/// so that it takes about a thousand slow actors to hold up the rest.
+/// so that it takes about a thousand slow actors to delay the rest.
 const MAX_EACH: Load = Load {
     messages: 512,
     bytes: 4 << 20,

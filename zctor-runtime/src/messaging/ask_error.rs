@@ -176,8 +176,8 @@ pub enum AskError<E = Infallible> {
         /// The name of the node.
         node: Arc<str>,
     },
-    /// The actor is on another node, and the message or its reply could not be encoded or decoded,
-    /// or is too large. If the problem was the reply, the message has been handled:
+    /// The actor is remote, replicated or durable, and the message or its reply could not be encoded
+    /// or decoded, or is too large. If the problem was the reply, the message has been handled:
     /// [`may_have_been_handled`](AskError::may_have_been_handled) tells the two cases apart.
     #[non_exhaustive]
     Encoding {
@@ -188,8 +188,8 @@ pub enum AskError<E = Infallible> {
         /// The description of the failure.
         problem: Arc<str>,
     },
-    /// The actor is replicated, and has no leader that accepts the message. The message was not
-    /// applied and never will be, so it is safe to retry.
+    /// The message was not applied and never will be, so it is safe to retry. A replicated actor has
+    /// no leader, the store of a durable actor fails, or too many keyed actors wait to start.
     #[non_exhaustive]
     Unavailable {
         /// The actor that was asked.
@@ -199,8 +199,9 @@ pub enum AskError<E = Infallible> {
         /// The description of the failure.
         reason: Arc<str>,
     },
-    /// The actor is replicated, and the command may be in its log. The command is applied at most
-    /// once, but a retry is a new command, so both could be applied.
+    /// The actor is replicated or durable, and the command may be stored. The command is applied at
+    /// most once, but a retry is a new command, so both could be applied. A durable actor recognizes
+    /// a retry by its `.id(…)`.
     #[non_exhaustive]
     OutcomeUnknown {
         /// The actor that was asked.
@@ -213,6 +214,8 @@ pub enum AskError<E = Infallible> {
     /// The actor is replicated, and its handler returned an error that `#[reply]` does not declare,
     /// or the handler of a query panicked. Unlike a local actor, the actor does not crash, and
     /// keeps its state.
+    ///
+    /// Or the actor is durable, and has rolled the message back or refused its request ID.
     #[non_exhaustive]
     Rejected {
         /// The actor that was asked.

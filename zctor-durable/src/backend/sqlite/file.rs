@@ -70,6 +70,8 @@ pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
             "{path:?} is not a store; choose another path"
         )));
     }
+    // SQLite gives its other files the permissions of this one. It also reports any error better.
+    let _ = private().create_new(true).open(&path);
     let mut writer = connect(&path, true).map_err(failed)?;
     // Before anything is written, so that a file which is refused stays as it is. Even closing
     // the connection would move a write-ahead log into it.
@@ -101,6 +103,15 @@ pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
         lock,
         session,
     })
+}
+
+/// Returns the options for a new file that only its owner can read.
+fn private() -> fs::OpenOptions {
+    let mut options = File::options();
+    options.write(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options
 }
 
 /// Returns the real path, so that two names of one file have one lock.
@@ -218,7 +229,13 @@ pub(super) fn backup(path: &Path, target: &Path) -> Result<(), StoreError> {
         )));
     };
     // SQLite fills an empty file. This also empties the remains of a backup that was interrupted.
-    drop(File::create(&partial).map_err(failed)?);
+    drop(
+        private()
+            .create(true)
+            .truncate(true)
+            .open(&partial)
+            .map_err(failed)?,
+    );
     let copied = connect(path, false).and_then(|source| source.execute("VACUUM INTO ?", [name]));
     let finish = || {
         File::options().write(true).open(&partial)?.sync_all()?;
