@@ -1,4 +1,4 @@
-//! Messages of the compiler for remote and keyed actors.
+//! Messages of the compiler for remote, keyed and durable actors.
 //!
 //! `TRYBUILD=overwrite cargo test -p ui-tests-remote` writes the `.stderr` files again.
 

@@ -1,4 +1,4 @@
-//! Remote and keyed actors under strict lints, and among names that shadow ours.
+//! Remote, keyed and durable actors under strict lints, and among names that shadow ours.
 
 #![deny(
     warnings,
@@ -118,4 +118,98 @@ pub mod keyed {
     pub fn get(rooms: &zctor_keyed::Keyed<Room>, name: String) -> [RoomHandle; 3] {
         [rooms.get("lobby"), rooms.get(&name), rooms.get(name)]
     }
+}
+
+/// Durable actors.
+///
+/// Only a build reports the functions that they refuse, and the cases in `fail/` are not built. So
+/// this program compiles, and each of the others differs from it in one call.
+///
+/// ```no_run
+/// # use {zctor::prelude::*, zctor_durable::prelude::*, zctor_keyed::prelude::*};
+/// #[actor(durable, key = u8)]
+/// enum Wallet { Pay }
+/// #[handlers]
+/// impl WalletActor for u8 { fn pay(&mut self, ctx: &mut Context<Wallet>) { ctx.stop(); } }
+/// let system = System::new().unwrap();
+/// let _ = Wallet::durable(&Store::memory(&system), |_| 0);
+/// ```
+///
+/// ```compile_fail,E0080
+/// # use {zctor::prelude::*, zctor_durable::prelude::*, zctor_keyed::prelude::*};
+/// #[actor(durable, key = u8)]
+/// enum Wallet { Pay }
+/// #[handlers]
+/// impl WalletActor for u8 { fn pay(&mut self, ctx: &mut Context<Wallet>) { ctx.shut_down(); } }
+/// let system = System::new().unwrap();
+/// let _ = Wallet::durable(&Store::memory(&system), |_| 0);
+/// ```
+///
+/// ```compile_fail,E0080
+/// # use {zctor::prelude::*, zctor_durable::prelude::*, zctor_keyed::prelude::*};
+/// #[actor(durable, key = u8)]
+/// enum Wallet { Pay }
+/// #[handlers]
+/// impl WalletActor for u8 { fn pay(&mut self, ctx: &mut Context<Wallet>) { ctx.stop(); } }
+/// let system = System::new().unwrap();
+/// let _ = Wallet::spawn(&system, 0);
+/// ```
+///
+/// ```compile_fail,E0080
+/// # use {zctor::prelude::*, zctor_durable::prelude::*, zctor_keyed::prelude::*};
+/// #[actor(durable, key = u8)]
+/// enum Wallet { Pay }
+/// #[handlers]
+/// impl WalletActor for u8 { fn pay(&mut self, ctx: &mut Context<Wallet>) { ctx.stop(); } }
+/// let system = System::new().unwrap();
+/// let _ = Wallet::keyed(&system, |_| 0);
+/// ```
+pub mod durable {
+    use zctor::prelude::*;
+    use zctor_durable::{DurableActor, KeyedActor};
+
+    /// An actor with all that `durable` allows.
+    #[actor(durable, key = String, overflow = reject, thread = dedicated, double)]
+    #[tag("Purse")]
+    pub enum Wallet {
+        /// A tell, with attributes that need an ask.
+        #[timeout("1s")]
+        #[breaker(failures = 3)]
+        Deposit(u64, #[default] Option<String>),
+        /// A query.
+        #[query]
+        #[reply(u64, error = String)]
+        Balance,
+        /// An internal message is stored too.
+        #[internal]
+        #[tag("Sleep")]
+        FallDormant(#[default(1)] u8),
+        /// Exists in no build.
+        #[cfg(any())]
+        Absent(Unknown),
+    }
+
+    /// Parameters in the key and in a field.
+    #[actor(durable(crate = ::zctor_durable), key = K, idle = "1s", max_active = 8)]
+    pub enum Entry<K, V> {
+        /// Copies a value to another key.
+        Copy(K, V, u8),
+    }
+
+    /// Looks for timers by each form of name.
+    pub fn find_timers(ctx: &mut Context<Wallet>, name: impl Into<zctor::TimerName>) -> [bool; 5] {
+        [
+            ctx.timer("a").is_set(),
+            ctx.timer("a".to_owned()).is_set(),
+            ctx.timer(7).is_set(),
+            ctx.timer(("a", 7)).is_set(),
+            ctx.timer(name).is_set(),
+        ]
+    }
+
+    const _: () = {
+        assert!(matches!(Wallet::KIND.as_bytes(), b"Purse"));
+        assert!(matches!(Wallet::MAX_ACTIVE, Some(100_000)));
+        assert!(matches!(Entry::<u8, f64>::KIND.as_bytes(), b"Entry"));
+    };
 }

@@ -13,6 +13,21 @@ use crate::health;
 use crate::key::KeyedActor;
 use crate::keyed::Keyed;
 
+/// Fails the build if the actors of a durable enum are started without their store.
+macro_rules! needs_no_store {
+    ($protocol:ty, $function:literal) => {
+        const {
+            assert!(
+                !<$protocol>::ZCTOR_DURABLE,
+                concat!(
+                    "a durable actor cannot be started with `", $function, "`: it needs a store. ",
+                    "Call `durable(&store, factory)` on its enum, in tests with `Store::memory(&system)`"
+                )
+            )
+        }
+    };
+}
+
 /// The functions of an enum with `#[actor(key = …)]` that make its [`Keyed`].
 pub trait SpawnKeyed: Protocol {
     /// Returns the actors of this enum, one for each key. `factory` gets a key and returns its
@@ -28,7 +43,8 @@ pub trait SpawnKeyed: Protocol {
         Self: KeyedActor + HandledBy<S>,
         S: Send + 'static,
     {
-        Self::keyed_builder().build(system, factory)
+        needs_no_store!(Self, "keyed");
+        Self::keyed_builder().finish(system, now(factory))
     }
 
     /// Like [`keyed`](SpawnKeyed::keyed), but the factory is async and can fail. Use it to load a
@@ -80,7 +96,8 @@ pub trait SpawnKeyed: Protocol {
         S: Send + 'static,
         E: Into<Failure>,
     {
-        Self::keyed_builder().build_from(system, factory)
+        needs_no_store!(Self, "keyed_from");
+        Self::keyed_builder().finish(system, later(factory))
     }
 
     /// Returns a builder, for settings that are known only when the program runs.
@@ -174,8 +191,8 @@ impl<P: KeyedActor> KeyedBuilder<P> {
         P: HandledBy<S>,
         S: Send + 'static,
     {
-        let make = move |actor: &Actor<P>| actor.run(factory(actor.activator().key.clone()));
-        self.finish(system, Factory::Now(Box::new(make)))
+        needs_no_store!(P, "keyed_builder");
+        self.finish(system, now(factory))
     }
 
     /// Like [`SpawnKeyed::keyed_from`], with these settings.
@@ -191,11 +208,8 @@ impl<P: KeyedActor> KeyedBuilder<P> {
         S: Send + 'static,
         E: Into<Failure>,
     {
-        let make = move |actor: Actor<P>| {
-            let state = factory(actor.activator().key.clone());
-            Box::pin(async move { Ok(actor.run(state.await.map_err(Into::into)?)) }) as _
-        };
-        self.finish(system, Factory::Later(Box::new(make)))
+        needs_no_store!(P, "keyed_builder");
+        self.finish(system, later(factory))
     }
 
     /// Like [`build`](KeyedBuilder::build), but the factory returns a [`Handler`]. This is for
@@ -222,4 +236,27 @@ impl<P> fmt::Debug for KeyedBuilder<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("KeyedBuilder").field(&self.settings).finish()
     }
+}
+
+fn now<P, S>(factory: impl Fn(P::Key) -> S + Send + Sync + 'static) -> Factory<P>
+where
+    P: KeyedActor + HandledBy<S>,
+    S: Send + 'static,
+{
+    let make = move |actor: &Actor<P>| actor.run(factory(actor.activator().key.clone()));
+    Factory::Now(Box::new(make))
+}
+
+fn later<P, S, E, F>(factory: impl Fn(P::Key) -> F + Send + Sync + 'static) -> Factory<P>
+where
+    P: KeyedActor + HandledBy<S>,
+    F: Future<Output = Result<S, E>> + Send + 'static,
+    S: Send + 'static,
+    E: Into<Failure>,
+{
+    let make = move |actor: Actor<P>| {
+        let state = factory(actor.activator().key.clone());
+        Box::pin(async move { Ok(actor.run(state.await.map_err(Into::into)?)) }) as _
+    };
+    Factory::Later(Box::new(make))
 }

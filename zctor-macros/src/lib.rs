@@ -38,6 +38,8 @@ mod tests;
 #[cfg(test)]
 mod tests_catalogue;
 #[cfg(test)]
+mod tests_durable;
+#[cfg(test)]
 mod tests_editor;
 #[cfg(test)]
 mod tests_keyed;
@@ -88,6 +90,7 @@ use proc_macro::TokenStream;
 /// | `key = Type` | an actor for each key of this type, through the crate `zctor-keyed`: see [below](#an-actor-for-each-key) |
 /// | `idle = "2m"` | with `key`: an actor stops after this time without a message. By default it keeps running |
 /// | `max_active = 10_000` | with `key`: the most keys that have a state at the same time: a number or a constant expression, not zero. By default there is no limit |
+/// | `durable` | with `key`: the state survives the process, through the crate `zctor-durable`: see [below](#durable-actors). `durable(crate = path)` gives the path to that crate, if it is re-exported |
 /// | `remote` | other nodes can reach the actor, through the crate `zctor-cluster`. Fields and replies are serde types. `remote(crate = path)` gives the path to that crate, if it is re-exported |
 /// | `remote, evolvable` | fields are sent with their names, so that old and new nodes understand each other. A field that was not sent is `None`, or the value of its `#[default]` or `#[default(value)]` |
 /// | `replicated` | the state is replicated on several nodes, through the crate `zctor-raft`: see [below](#replication). `replicated(crate = path)` gives the path to that crate, if it is re-exported |
@@ -109,9 +112,9 @@ use proc_macro::TokenStream;
 /// | `#[every("1s")]` | a message without fields that the actor sends to itself with this period. The handle also has a method for it, unless it is `#[internal]` |
 /// | `#[internal]` | a message that the actor sends to itself: the handle has no method for it (`handle.tell(Enum::Variant)` still sends it) |
 /// | `#[method(name)]` | another name for the variant's handler and handle method |
-/// | `#[query]` | with `replicated`: an ask that reads the latest state, and is not written to the log. Its handler takes `&self` |
-/// | `#[query(stale)]` | a query that the local replica answers, even without a quorum. It may see an old state |
-/// | `#[tag("Name")]` | with `remote`: the name by which other nodes know the variant, so that you can rename it. Also allowed on fields and on the enum |
+/// | `#[query]` | with `durable` or `replicated`: an ask that reads the latest state, and writes nothing. Its handler takes `&self` |
+/// | `#[query(stale)]` | with `replicated`: a query that the local replica answers, even without a quorum. It may see an old state |
+/// | `#[tag("Name")]` | with `remote` or `durable`: the name by which other nodes or the store know the variant, so that you can rename it. Also allowed on fields and on the enum |
 ///
 /// High-priority messages have a separate queue. They are handled before all ordinary messages and
 /// in order among themselves, and no overflow policy drops them. Their methods return immediately,
@@ -131,6 +134,38 @@ use proc_macro::TokenStream;
 ///
 /// Keyed actors live in one process, so `key` cannot be combined with `remote` or `replicated`. The
 /// manual is in [zctor-keyed](https://docs.rs/zctor-keyed).
+///
+/// # Durable actors
+///
+/// With `#[actor(durable, key = String)] enum Wallet`, handling a message is a transaction: the new
+/// state, the tells and the timers are committed together, and no reply leaves before that.
+/// `Wallet::durable(&store, factory)` returns all wallets. Add the crate `zctor-durable`, and import
+/// `zctor_durable::prelude::*`.
+///
+/// A variant without `#[reply]` becomes an ask with the reply `()`, so that its caller learns when
+/// the change is stored. The defaults are `idle = "2m"`, `max_active = 100_000`, `mailbox = 1024` and
+/// `timeout = "30s"`.
+///
+/// The key, the state, the replies and all fields are serde types, including the fields of
+/// `#[internal]` variants. A stored message may be read by a later version of your program. So keep
+/// the old name of a renamed enum, variant or field with `#[tag("Name")]`, and make an added field an
+/// `Option` or give it a `#[default]`.
+///
+/// What cannot be a part of a transaction does not compile:
+///
+/// | in place of | use |
+/// |---|---|
+/// | `spawn`, `child`, `keyed` and their other forms | `durable`, in tests with `Store::memory` |
+/// | hooks | the factory, and `ctx.resource()` |
+/// | `#[every]`, `ctx.set_receive_timeout` | `ctx.timer(name)` |
+/// | `#[idempotent]` | `.id(…)` on the ask |
+/// | `deferred`, `ctx.pipe`, `ctx.spawn`, `ctx.spawn_blocking` | an `async fn` handler |
+/// | streams, children, monitors and links | an ordinary actor that calls the durable one |
+/// | `ctx.fail`, `ctx.shut_down` | an undeclared `Err`, `ctx.stop()` or `ctx.delete()` |
+/// | `#[batch]`, `#[latest]`, `#[priority]`, the policies that drop messages | nothing: each message is handled, in order |
+///
+/// `cargo build` reports the refused functions and methods, but `cargo check` does not. The manual is
+/// in [zctor-durable](https://docs.rs/zctor-durable).
 ///
 /// # Replication
 ///

@@ -110,6 +110,10 @@ pub(crate) const ACTOR: &[Word] = &[
         "With `key`: the most keys that have a state at the same time: `max_active = 10_000`.",
     ),
     word(
+        "durable",
+        "With `key`: the state, tells and timers are stored, through zctor-durable. Handling a message is a transaction.",
+    ),
+    word(
         "remote",
         "Other nodes can reach the actor, through zctor-cluster. Fields and replies are serde types.",
     ),
@@ -203,10 +207,10 @@ pub(crate) const MARKS: &[Word] = &[
     word("method", "Another name for its methods: `#[method(name)]`."),
     word("idempotent", "An ask that may be handled twice: its method returns an `IdempotentAsk`, which has `.retry(…)`."),
     word("internal", "A message that the actor sends to itself: the handle has no method for it."),
-    word("query", "An ask of a replicated actor that reads the latest state, and is not written to the log.").options(&[
+    word("query", "An ask of a durable or replicated actor that reads the latest state, and writes nothing.").options(&[
         word("stale", "The local replica answers, also without a quorum. Its state may be behind."),
     ]),
-    word("tag", "The name of a remote actor's variant for other nodes, to keep it after a rename: `#[tag(\"Add\")]`."),
+    word("tag", "The name of a variant for other nodes or in the store, to keep it after a rename: `#[tag(\"Add\")]`."),
     word("child", "A child of the supervisor: its first field is the enum of an actor or of another supervisor.").options(&[
         word("restart", "The condition for a restart.").values(&[
             word("permanent", "It is always restarted; the default."),

@@ -1,7 +1,12 @@
-//! `impl DurableActor for Wallet`.
+//! `impl DurableActor for Wallet`, and the checks that its key, fields and replies can be stored.
+//!
+//! The compiler checks a bound with `for<'a>` where the impl is used, and takes it for granted inside.
+//! So a type without serde is reported in the words of that bound, and not in those of serde or of
+//! the codec, which speaks of other nodes.
 
 use proc_macro2::TokenStream;
-use quote::quote;
+use quote::{ToTokens, quote};
+use syn::Type;
 
 use super::vouch::{and, names_any};
 use crate::model::actor::{Actor, Remote};
@@ -12,16 +17,43 @@ pub(super) fn durable(actor: &Actor, remote: &Remote, clause: &TokenStream) -> O
     let (parameters, protocol) = (generics.parameters(), &generics.actor);
     let (durable, kind, key, path) = (&remote.codec, &remote.tag, &keyed.key, &keyed.path);
     // A generic enum is durable for those arguments that make a valid key.
-    let clause = match names_any(key, &generics.names) {
-        true => and(
-            clause.clone(),
-            quote!(#key: #path::Key + #durable::DurableKey,),
+    let (bound, check) = match names_any(key, &generics.names) {
+        true => (quote!(#key: #path::Key + #durable::DurableKey,), None),
+        false => (
+            quote!(for<'__zctor> #key: #durable::DurableKey,),
+            Some(quote!(const _: () = __zctor_cluster::assert_key::<#key>();)),
         ),
-        false => clause.clone(),
     };
+    let clause = and(clause.clone(), bound);
     Some(quote! {
+        #check
         impl #parameters #durable::DurableActor for #protocol #clause {
             const KIND: &'static #zp::str = #kind;
         }
     })
+}
+
+/// Returns the bounds of `impl Remote`, which `impl DurableActor` has to prove. Generic types are left
+/// to the codec, and so are conditional ones, since a bound cannot have a `#[cfg]`.
+pub(super) fn stored(actor: &Actor, remote: &Remote) -> TokenStream {
+    let (mut bounds, mut seen) = (TokenStream::new(), Vec::new());
+    if !remote.durable || remote.has_references {
+        return bounds;
+    }
+    let mut add = |ty: &Type, bound: TokenStream| {
+        let text = ty.to_token_stream().to_string();
+        if !names_any(ty, &actor.generics.names) && !seen.contains(&text) {
+            bounds.extend(quote!(for<'__zctor> #ty: __zctor_cluster::#bound,));
+            seen.push(text);
+        }
+    };
+    for variant in actor.variants.iter().filter(|it| it.cfg.is_empty()) {
+        for field in variant.fields.iter().filter(|it| it.cfg.is_empty()) {
+            add(&field.ty, quote!(StoredField));
+        }
+        for ty in variant.answers() {
+            add(ty, quote!(StoredReply));
+        }
+    }
+    bounds
 }

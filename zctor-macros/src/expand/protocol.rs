@@ -108,6 +108,12 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     let raft = actor.remote.as_ref().and_then(|it| it.raft.as_ref());
     let replicated_table = raft.map(|_| quote!(const REPLICATED: #zp::bool = true;));
     let replicated = raft.map(|_| quote!(const ZCTOR_REPLICATED: #zp::bool = true;));
+    let durable_table = actor
+        .is_durable()
+        .then(|| quote!(const DURABLE: #zp::bool = true;));
+    let durable = actor
+        .is_durable()
+        .then(|| quote!(const ZCTOR_DURABLE: #zp::bool = true;));
     quote! {
         #room
         #constants
@@ -117,6 +123,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
             const FINGERPRINTS: &'static [#zp::u64] = &[#fingerprints];
             #is_supervisor
             #replicated_table
+            #durable_table
         }
         impl #parameters #zp::Protocol for #protocol #clause {
             const NAME: &'static #zp::str = #text;
@@ -124,6 +131,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
             #mailbox
             #thread
             #replicated
+            #durable
             #ticks
             #supervises
             type Envelope = #envelope #arguments;

@@ -6,7 +6,7 @@
 use proc_macro2::{Literal, Span, TokenStream, TokenTree};
 use quote::{quote, quote_spanned};
 
-use super::durable::durable;
+use super::durable::{durable, stored};
 use super::locals::{local, phantom_arm, slots};
 use super::replicated::replicated;
 use super::vouch::{Vouching, and};
@@ -52,6 +52,7 @@ pub(super) fn remote(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStre
         .as_ref()
         .map(|raft| replicated(actor, raft, &clause));
     let durable = durable(actor, remote, &clause);
+    let clause = and(clause, stored(actor, remote));
     Some(quote! {
         #errors
         use #private as __zctor_cluster;

@@ -32,12 +32,12 @@ pub(crate) fn expand(handlers: &Handlers) -> TokenStream {
         Item::Broken(broken) => stub(handlers, broken),
         Item::Other(item) => item.to_token_stream(),
     });
-    let mut replicated = super::replicated::check(handlers);
-    if let Some(check) = replicated.take_if(|_| handlers.concrete) {
+    let mut refusals = super::refusals::check(handlers);
+    if let Some(check) = refusals.take_if(|_| handlers.concrete) {
         let cfg = conditions(&handlers.head.attrs);
         checks.extend(quote!(#cfg const _: () = #check;));
     }
-    let constant = constant(handlers, replicated);
+    let constant = constant(handlers, refusals);
     let head = handlers.head.head();
     let mut body = Group::new(Delimiter::Brace, quote!(#items #constant));
     body.set_span(handlers.head.brace_token.span.join());

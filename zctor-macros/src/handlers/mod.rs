@@ -23,7 +23,7 @@ mod panics;
 mod parse;
 mod reading;
 mod ready;
-mod replicated;
+mod refusals;
 mod unread;
 
 pub(crate) use check::{check, makes_children};

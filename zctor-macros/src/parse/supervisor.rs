@@ -37,6 +37,10 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
         report.at(key.span(), crate::wording::replicated::supervisor());
         return;
     }
+    if name == "durable" {
+        report.at(key.span(), crate::wording::durable::supervisor());
+        return;
+    }
     if name == "remote" {
         report.at(key.span(), crate::wording::remote::supervisor());
         return;

@@ -2,6 +2,9 @@
 
 use crate::diag::Message;
 
+/// The options of `#[actor]` for durable actors.
+pub(crate) const OPTIONS: &[&str] = &["durable"];
+
 pub(crate) fn with_value() -> Message {
     Message::new("`durable` takes no value")
         .help("write `durable, key = String`; the database is named in `Store::open`")
@@ -87,4 +90,31 @@ pub(crate) fn stale() -> Message {
     refused("#[query(stale)]")
         .help("write `#[query]`")
         .note("a key has one state, and a query reads it in memory")
+}
+
+pub(crate) fn supervisor() -> Message {
+    Message::new("a supervisor cannot be durable")
+        .help("keep the state that must survive in an `#[actor(durable, key = String)]`")
+        .note("durable actors need no supervisor: a handler that fails is rolled back")
+}
+
+pub(crate) fn mutable_query(method: &str) -> Message {
+    Message::new(format!("the query `{method}` must take `&self`"))
+        .help("write `&self`, or remove `#[query]` to change the state")
+        .note("a query is not committed, so its changes would be lost")
+}
+
+pub(crate) fn hook(name: &str) -> Message {
+    let help = match name {
+        "ready" => {
+            "reply with a declared error, or keep the request in the state until it can be done"
+        }
+        "on_stop" => "remove it; the state is stored after each message",
+        _ => {
+            "make the first state in the factory, and get clients and handles from `ctx.resource()`"
+        }
+    };
+    refused(name)
+        .help(help)
+        .note("a hook is outside of any transaction, and a key may leave memory at any time")
 }

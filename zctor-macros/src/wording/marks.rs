@@ -49,7 +49,7 @@ const FOREIGN: &[(&[&str], &str, Option<&str>)] = &[
     ),
     (
         &["query"],
-        "`#[query]` needs `#[actor(replicated)]`; in other actors `#[reply(T)]` is enough",
+        "`#[query]` needs a `durable` or `replicated` actor; in other actors `#[reply(T)]` is enough",
         None,
     ),
     (

@@ -161,9 +161,15 @@ fn all() -> String {
     format!("the options of `#[actor]` are {}", list(&names()))
 }
 
-/// Returns all options, with those of keyed and remote actors.
+/// Returns all options, with those of keyed, durable and remote actors.
 pub(crate) fn names() -> Vec<&'static str> {
-    [OPTIONS, super::keyed::OPTIONS, super::remote::OPTIONS].concat()
+    [
+        OPTIONS,
+        super::keyed::OPTIONS,
+        super::durable::OPTIONS,
+        super::remote::OPTIONS,
+    ]
+    .concat()
 }
 
 pub(crate) fn unknown(name: &str) -> Message {

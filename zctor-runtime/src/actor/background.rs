@@ -8,6 +8,7 @@ use std::sync::Arc;
 use futures_core::Stream;
 
 use crate::actor::context::Context;
+use crate::actor::durable::not_durable;
 use crate::actor::pipes::Pipes;
 use crate::actor::replicated::not_replicated;
 use crate::cell::Cell;
@@ -75,6 +76,7 @@ impl<P: Protocol> Context<P> {
         F: Future + Send + 'static,
     {
         not_replicated!("pipe", effect);
+        not_durable!("pipe", task);
         self.add_pipe(|pipes, cell, tag| pipes.pipe(cell, tag, future, done))
     }
 
@@ -126,6 +128,7 @@ impl<P: Protocol> Context<P> {
     #[doc(alias = "JoinSet")]
     pub fn spawn(&mut self, future: impl Future<Output = ()> + Send + 'static) -> PipeKey {
         not_replicated!("spawn", effect);
+        not_durable!("spawn", task);
         self.add_pipe(|pipes, cell, tag| pipes.spawn(cell, tag, future))
     }
 
@@ -172,6 +175,7 @@ impl<P: Protocol> Context<P> {
         done: impl FnOnce(Result<T, BlockingError>) -> P + Send + 'static,
     ) -> PipeKey {
         not_replicated!("spawn_blocking", effect);
+        not_durable!("spawn_blocking", task);
         #[cfg(feature = "tracing")]
         let work = {
             let mut scope = crate::trace::scope::Scope::current();
@@ -237,6 +241,7 @@ impl<P: Protocol> Context<P> {
         S: Stream + Send + 'static,
     {
         not_replicated!("attach", effect);
+        not_durable!("attach", stream);
         self.add_pipe(|pipes, cell, tag| pipes.attach(cell, tag, stream, each, None))
     }
 
@@ -251,6 +256,7 @@ impl<P: Protocol> Context<P> {
         S: Stream + Send + 'static,
     {
         not_replicated!("attach_then", effect);
+        not_durable!("attach_then", stream);
         self.add_pipe(|pipes, cell, tag| pipes.attach(cell, tag, stream, each, Some(end)))
     }
 
@@ -271,6 +277,7 @@ impl<P: Protocol> Context<P> {
     #[doc(alias = "AbortHandle")]
     pub fn abort(&mut self, pipe: PipeKey) -> bool {
         not_replicated!("abort", effect);
+        not_durable!("abort", task);
         self.parts_if_any()
             .is_some_and(|(_, own)| own.pipes.abort(pipe.0))
     }

@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Instant, SystemTime};
 
+use crate::actor::durable::not_durable;
 use crate::actor::local_events::{AnyLocalEvents, LocalEvents};
 use crate::actor::own_messages::Ready;
 use crate::actor::replicated::not_replicated;
@@ -177,6 +178,7 @@ impl<P: Protocol> Context<P> {
     #[doc(alias = "stop_with_reason")]
     pub fn shut_down(&mut self, reason: impl Into<Arc<str>>) {
         not_replicated!("shut_down", end);
+        not_durable!("shut_down", end);
         let (_, own) = self.parts();
         own.shutdown_reason.get_or_insert_with(|| reason.into());
         self.cell.any().stop();
@@ -220,6 +222,7 @@ impl<P: Protocol> Context<P> {
     /// ```
     pub fn fail(&mut self, error: impl Into<Failure>) {
         not_replicated!("fail", end);
+        not_durable!("fail", fail);
         let error = error.into();
         self.parts().1.failure.get_or_insert(error);
         self.cell.set_failed();

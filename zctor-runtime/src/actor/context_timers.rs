@@ -4,8 +4,10 @@ use std::fmt;
 use std::time::Duration;
 
 use crate::actor::context::Context;
+use crate::actor::durable::not_durable;
 use crate::actor::replicated::not_replicated;
-use crate::actor::timers::{TimerKey, TimerName};
+use crate::actor::timer_name::{AnyTimerName, IntoTimerName};
+use crate::actor::timers::TimerKey;
 use crate::protocol::Protocol;
 use crate::system::System;
 use crate::system::clock::Timeout;
@@ -163,6 +165,9 @@ impl<P: Protocol> Context<P> {
     /// timer, so setting it again cancels the earlier timer, even if that timer's message was
     /// already pending. Use it to debounce, for example.
     ///
+    /// A name is a `String`, or anything that converts to a [`TimerName`](crate::TimerName): a
+    /// `&'static str`, a `u64`, or both. `"save"` and `"save".to_owned()` are the same name.
+    ///
     /// ```
     /// use std::time::Duration;
     /// use zctor::prelude::*;
@@ -191,10 +196,10 @@ impl<P: Protocol> Context<P> {
     /// assert!(editor.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }
     /// ```
-    pub fn timer(&mut self, name: impl Into<TimerName>) -> NamedTimer<'_, P> {
+    pub fn timer(&mut self, name: impl IntoTimerName) -> NamedTimer<'_, P> {
         not_replicated!("timer", timer);
         NamedTimer {
-            name: name.into(),
+            name: name.into_any(),
             ctx: self,
         }
     }
@@ -241,6 +246,7 @@ impl<P: Protocol> Context<P> {
         make: impl FnMut() -> P + Send + 'static,
     ) {
         not_replicated!("set_receive_timeout", timer);
+        not_durable!("set_receive_timeout", idle);
         assert!(
             !limit.is_zero(),
             "the limit of `set_receive_timeout` is zero"
@@ -253,6 +259,7 @@ impl<P: Protocol> Context<P> {
     /// false if there was none.
     pub fn clear_receive_timeout(&mut self) -> bool {
         not_replicated!("clear_receive_timeout", timer);
+        not_durable!("clear_receive_timeout", idle);
         self.parts_if_any()
             .is_some_and(|(cell, own)| own.timers.clear_receive_timeout(cell))
     }
@@ -261,7 +268,7 @@ impl<P: Protocol> Context<P> {
 /// A named timer of an actor: see [`Context::timer`].
 #[must_use = "it does nothing until it is set or cancelled"]
 pub struct NamedTimer<'a, P: Protocol> {
-    name: TimerName,
+    name: AnyTimerName,
     ctx: &'a mut Context<P>,
 }
 
@@ -305,7 +312,7 @@ impl<P: Protocol> NamedTimer<'_, P> {
         }
         self.ctx
             .parts_if_any()
-            .is_some_and(|(cell, own)| own.timers.cancel_named(cell, self.name))
+            .is_some_and(|(cell, own)| own.timers.cancel_named(cell, &self.name))
     }
 
     /// Returns whether the timer is set, and has not fired for the last time.
@@ -317,7 +324,7 @@ impl<P: Protocol> NamedTimer<'_, P> {
         }
         self.ctx
             .parts_if_any()
-            .is_some_and(|(_, own)| own.timers.is_set(self.name))
+            .is_some_and(|(_, own)| own.timers.is_set(&self.name))
     }
 }
 

@@ -4,7 +4,8 @@ use std::any::Any;
 use std::time::Duration;
 
 use crate::actor::context::Context;
-use crate::actor::timers::{TimerKey, TimerName};
+use crate::actor::timer_name::AnyTimerName;
+use crate::actor::timers::TimerKey;
 use crate::protocol::Protocol;
 
 /// Receives the messages that handlers send to their own actor, now or by a timer, in place of the
@@ -48,7 +49,7 @@ impl<P: Protocol> Context<P> {
     /// Passes a timer to the hook, which must be installed.
     pub(super) fn redirect_timer(
         &mut self,
-        name: Option<TimerName>,
+        name: Option<AnyTimerName>,
         delay: Duration,
         repeats: bool,
         message: P,

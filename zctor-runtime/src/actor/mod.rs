@@ -17,6 +17,7 @@ pub(crate) mod builder;
 pub(crate) mod child;
 pub(crate) mod context;
 pub(crate) mod context_timers;
+pub(crate) mod durable;
 #[cfg(feature = "extend")]
 pub(crate) mod effects;
 pub(crate) mod handler;
@@ -35,5 +36,6 @@ pub(crate) mod spawn_error;
 pub(crate) mod state_source;
 mod stop_order;
 pub(crate) mod task;
+pub(crate) mod timer_name;
 pub(crate) mod timers;
 mod turn;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::actor::context::Context;
+use crate::actor::durable::not_durable;
 use crate::actor::local_events::Monitoring;
 use crate::actor::replicated::not_replicated;
 use crate::cell::links::{link, unlink};
@@ -71,6 +72,7 @@ impl<P: Protocol> Context<P> {
         gone: impl FnOnce(Exit) -> P + Send + 'static,
     ) -> MonitorKey {
         not_replicated!("monitor", local);
+        not_durable!("monitor", watch);
         self.monitor_within(other, gone, Scope::Actor)
     }
 
@@ -82,6 +84,7 @@ impl<P: Protocol> Context<P> {
         gone: impl FnOnce(Exit) -> P + Send + 'static,
     ) -> MonitorKey {
         not_replicated!("monitor_incarnation", local);
+        not_durable!("monitor_incarnation", watch);
         self.monitor_within(other, gone, Scope::Incarnation)
     }
 
@@ -113,6 +116,7 @@ impl<P: Protocol> Context<P> {
     /// removed.
     pub fn demonitor(&mut self, monitor: MonitorKey) -> bool {
         not_replicated!("demonitor", local);
+        not_durable!("demonitor", watch);
         self.parts_if_any()
             .and_then(|(_, own)| own.monitors.remove(&monitor.0))
             .map(Monitoring::remove)
@@ -154,6 +158,7 @@ impl<P: Protocol> Context<P> {
     /// ```
     pub fn link<Q: Protocol>(&mut self, other: &Handle<Q>) {
         not_replicated!("link", local);
+        not_durable!("link", watch);
         // From now on a trapped exit can arrive.
         self.parts();
         let me: Arc<dyn AnyActor> = Arc::clone(self.cell()) as _;
@@ -166,6 +171,7 @@ impl<P: Protocol> Context<P> {
     /// Returns false if the actors were not linked.
     pub fn unlink<Q: Protocol>(&mut self, other: &Handle<Q>) -> bool {
         not_replicated!("unlink", local);
+        not_durable!("unlink", watch);
         let (cell, own) = self.parts();
         let unlinked = unlink(cell, other.cell());
         let ended = other.label();
@@ -212,6 +218,7 @@ impl<P: Protocol> Context<P> {
     /// ```
     pub fn trap_exits(&mut self, exited: impl FnMut(Exit) -> P + Send + 'static) {
         not_replicated!("trap_exits", local);
+        not_durable!("trap_exits", watch);
         let (cell, own) = self.parts();
         let before = own.trap.replace(Box::new(exited));
         catch_panic::dispose(before);

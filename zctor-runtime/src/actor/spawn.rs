@@ -8,6 +8,7 @@ use std::future::Future;
 use crate::actor::behavior::Plain;
 use crate::actor::builder::ActorBuilder;
 use crate::actor::child::Child;
+use crate::actor::durable::needs_no_store;
 use crate::actor::handler::{HandledBy, HandlerError};
 use crate::actor::launch::{spawn, spawn_with};
 use crate::actor::message_loop::boxed;
@@ -44,6 +45,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
         Self: HandledBy<S>,
         S: Send + 'static,
     {
+        needs_no_store!("spawn");
         Self::Handle::from(spawn(system, Plain(state)))
     }
 
@@ -65,6 +67,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
         Self: HandledBy<S>,
         S: Send + 'static,
     {
+        needs_no_store!("builder");
         ActorBuilder::new(state, Box::new(|cell, state| boxed(cell, Plain(state))))
     }
 
@@ -132,6 +135,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
         S: Send + 'static,
         E: HandlerError + 'static,
     {
+        needs_no_store!("spawn_from");
         Self::Handle::from(spawn_with(system, |cell| opening(cell, state)))
     }
 
@@ -178,6 +182,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
         S: Send + 'static,
         E: HandlerError + 'static,
     {
+        needs_no_store!("builder_from");
         ActorBuilder::new(state, Box::new(|cell, state| opening(cell, state)))
     }
 
@@ -211,6 +216,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
         Self: HandledBy<S>,
         S: Send + 'static,
     {
+        needs_no_store!("child");
         Child::once(Plain(state), boxed)
     }
 
@@ -244,6 +250,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
         Self: HandledBy<S>,
         S: Send + 'static,
     {
+        needs_no_store!("child_with");
         Child::again(move || Plain(state()), boxed)
     }
 
@@ -300,6 +307,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
         S: Send + 'static,
         E: HandlerError + 'static,
     {
+        needs_no_store!("child_from");
         match state.futures() {
             Futures::Once(state) => Child::once(state, opening),
             Futures::Again(state) => Child::again(state, opening),

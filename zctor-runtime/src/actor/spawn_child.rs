@@ -5,6 +5,7 @@ use std::task::{Context as TaskContext, Wake, Waker};
 
 use crate::actor::child::Child;
 use crate::actor::context::Context;
+use crate::actor::durable::not_durable;
 use crate::actor::replicated::not_replicated;
 use crate::actor::spawn_error::SpawnError;
 use crate::actor::task;
@@ -102,6 +103,7 @@ impl<P: Protocol> Context<P> {
         Q: Protocol<Handle: From<Handle<Q>>>,
     {
         not_replicated!("spawn_child", effect);
+        not_durable!("spawn_child", child);
         let mailbox = child.own_mailbox();
         let mut child = child.any;
         let settings = std::mem::take(&mut child.settings);

@@ -8,10 +8,10 @@
 //! incarnation is unknown.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use crate::actor::timer_name::AnyTimerName;
 use crate::cell::Cell;
 use crate::executor::timer_queue::{TimerId, never};
 use crate::protocol::{Fault, Protocol, with_kind};
@@ -40,49 +40,6 @@ impl TimerKey {
     }
 }
 
-/// The name of a timer, which identifies at most one timer of an actor: a string, a number, or
-/// both, such as `("retry", order)`. See [`Context::timer`](crate::Context::timer).
-///
-/// ```
-/// use zctor::TimerName;
-///
-/// assert_eq!(TimerName::from(("retry", 7)).to_string(), "retry 7");
-/// ```
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct TimerName {
-    text: &'static str,
-    number: Option<u64>,
-}
-
-impl From<&'static str> for TimerName {
-    fn from(text: &'static str) -> Self {
-        TimerName { text, number: None }
-    }
-}
-
-impl From<u64> for TimerName {
-    fn from(number: u64) -> Self {
-        TimerName::from(("", number))
-    }
-}
-
-impl From<(&'static str, u64)> for TimerName {
-    fn from((text, number): (&'static str, u64)) -> Self {
-        let number = Some(number);
-        TimerName { text, number }
-    }
-}
-
-impl fmt::Display for TimerName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self.text, self.number) {
-            (text, None) => f.write_str(text),
-            ("", Some(number)) => write!(f, "{number}"),
-            (text, Some(number)) => write!(f, "{text} {number}"),
-        }
-    }
-}
-
 /// The timers of one incarnation. The maps are ordered, so that their values are dropped in the
 /// same order in each run.
 pub(crate) struct Timers<P> {
@@ -90,12 +47,12 @@ pub(crate) struct Timers<P> {
     set: OrderedMap<TimerId, Timer<P>>,
     /// The present numbers of repeating timers that have fired, by their first numbers.
     current: OrderedMap<TimerId, TimerId>,
-    named: BTreeMap<TimerName, TimerKey>,
+    named: BTreeMap<AnyTimerName, TimerKey>,
     receive_timeout: Option<ReceiveTimeout<P>>,
 }
 
 struct Timer<P> {
-    name: Option<TimerName>,
+    name: Option<AnyTimerName>,
     /// None until a repeating timer is due. If its message is not ready it is kept here, and the
     /// next time is set when it is handled.
     message: Option<P>,
@@ -147,7 +104,7 @@ impl<P: Protocol> Timers<P> {
         cell: &Arc<Cell<P>>,
         delay: Duration,
         message: P,
-        name: Option<TimerName>,
+        name: Option<AnyTimerName>,
     ) -> TimerKey {
         let id = cell.set_timer(later(cell.system.executor.now(), delay));
         let timer = Timer {
@@ -165,7 +122,7 @@ impl<P: Protocol> Timers<P> {
         cell: &Arc<Cell<P>>,
         period: Duration,
         make: Box<dyn FnMut() -> P + Send>,
-        name: Option<TimerName>,
+        name: Option<AnyTimerName>,
     ) -> TimerKey {
         let next = later(cell.system.executor.now(), period);
         let id = cell.set_timer(next);
@@ -187,9 +144,9 @@ impl<P: Protocol> Timers<P> {
     /// Adds a timer, in place of one with the same name.
     fn insert(&mut self, cell: &Cell<P>, id: TimerId, timer: Timer<P>) -> TimerKey {
         let key = TimerKey(id);
-        if let Some(name) = timer.name {
+        if let Some(name) = &timer.name {
             self.cancel_named(cell, name);
-            self.named.insert(name, key);
+            self.named.insert(name.clone(), key);
         }
         self.set.insert(id, timer);
         key
@@ -201,19 +158,19 @@ impl<P: Protocol> Timers<P> {
         let Some(timer) = self.set.remove(&id) else {
             return false;
         };
-        timer.name.map(|name| self.named.remove(&name));
+        timer.name.as_ref().map(|name| self.named.remove(name));
         cell.system.executor.cancel_timer(id);
         catch_panic::dispose(timer);
         true
     }
 
-    pub(crate) fn cancel_named(&mut self, cell: &Cell<P>, name: TimerName) -> bool {
-        let key = self.named.get(&name).copied();
+    pub(crate) fn cancel_named(&mut self, cell: &Cell<P>, name: &AnyTimerName) -> bool {
+        let key = self.named.get(name).copied();
         key.is_some_and(|key| self.cancel(cell, key))
     }
 
-    pub(crate) fn is_set(&self, name: TimerName) -> bool {
-        self.named.contains_key(&name)
+    pub(crate) fn is_set(&self, name: &AnyTimerName) -> bool {
+        self.named.contains_key(name)
     }
 
     /// Returns the cause of the messages of a timer.
@@ -233,7 +190,7 @@ impl<P: Protocol> Timers<P> {
         let message = timer.take_message(cell);
         match &mut timer.repeat {
             None => {
-                timer.name.map(|name| self.named.remove(&name));
+                timer.name.as_ref().map(|name| self.named.remove(name));
             }
             Some(repeat) => {
                 let now = cell.system.executor.now();
@@ -312,7 +269,7 @@ impl<P: Protocol> Timers<P> {
     pub(crate) fn take_all<T>(
         &mut self,
         cell: &Cell<P>,
-        make: impl Fn(Instant, Option<Duration>, Option<TimerName>, P) -> T,
+        make: impl Fn(Instant, Option<Duration>, Option<AnyTimerName>, P) -> T,
     ) -> Vec<T> {
         let mut all = Vec::new();
         for (id, mut timer) in self.set.take_all() {

@@ -69,6 +69,9 @@ pub trait Protocol: Sized + Send + 'static {
     /// True for `#[actor(replicated)]`.
     #[doc(hidden)]
     const ZCTOR_REPLICATED: bool = false;
+    /// True for `#[actor(durable)]`.
+    #[doc(hidden)]
+    const ZCTOR_DURABLE: bool = false;
     /// Messages that the actor sends to itself by the clock.
     #[doc(hidden)]
     const EVERY: &'static [Every<Self>] = &[];

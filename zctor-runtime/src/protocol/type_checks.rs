@@ -99,6 +99,8 @@ pub trait Table {
     const SUPERVISES: bool = false;
     /// True for `#[actor(replicated)]`.
     const REPLICATED: bool = false;
+    /// True for `#[actor(durable)]`.
+    const DURABLE: bool = false;
 }
 
 /// Returns the rows of an enum's table.

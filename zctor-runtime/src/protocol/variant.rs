@@ -268,7 +268,8 @@ impl Variant {
         self.idempotent
     }
 
-    /// Returns true for `#[query]` and `#[query(stale)]`: the message only reads a replicated state.
+    /// Returns true for `#[query]` and `#[query(stale)]`: the message only reads a replicated or
+    /// durable state.
     #[must_use]
     pub const fn is_query(&self) -> bool {
         self.query

@@ -4,7 +4,7 @@ use std::any::{Any, type_name};
 use std::fmt;
 use std::time::Duration;
 
-use crate::actor::timers::TimerName;
+use crate::actor::timer_name::TimerName;
 use crate::failure::Failure;
 use crate::protocol::any_reply::{AnswerSlot, AnyAnswer, Received};
 use crate::protocol::{Fault, Kind, Protocol};

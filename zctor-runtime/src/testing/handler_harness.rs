@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use crate::actor::context::Context;
 use crate::actor::handler::{HandledBy, dispatch};
+use crate::actor::timer_name::AnyTimerName;
 use crate::cell::Cell;
 use crate::executor::Executor as _;
 use crate::executor::block_on::as_worker;
@@ -104,7 +105,7 @@ impl<P: Protocol> HandlerHarness<P> {
             .take_all(&cell, |at, every, name, message| SetTimer {
                 after: at.saturating_duration_since(called),
                 every,
-                name,
+                name: name.map(AnyTimerName::leak),
                 message,
             })
     }

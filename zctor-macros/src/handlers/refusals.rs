@@ -1,0 +1,91 @@
+//! Checks of the handlers of replicated and durable actors.
+//!
+//! The macro does not see the enum, so the compiler evaluates them. All are in one constant and
+//! behind one condition for each kind, so that other actors compile fast. It reports the first
+//! mistake. Programs without `zctor-raft` and `zctor-durable` have no such constant.
+
+use proc_macro2::{Ident, Span, TokenStream};
+use quote::quote;
+use syn::Type;
+
+use super::check::conditions;
+use super::hooks::HOOKS;
+use super::model::{Handlers, Item};
+use super::panics::call;
+use crate::diag::Message;
+use crate::editor::rust_analyzer;
+use crate::model::names::{call_site_at, unraw};
+use crate::tokens;
+use crate::wording::{durable, replicated};
+
+/// What one kind of actor refuses.
+struct Rules {
+    /// True if the program may have such actors.
+    needed: bool,
+    /// The constant of `Table` that is true for them.
+    constant: &'static str,
+    hook: fn(&str) -> Message,
+    async_handler: Option<fn() -> Message>,
+    mutable_query: fn(&str) -> Message,
+}
+
+const RULES: [Rules; 2] = [
+    Rules {
+        needed: cfg!(any(test, feature = "replicated")),
+        constant: "REPLICATED",
+        hook: replicated::hook,
+        async_handler: Some(replicated::async_handler),
+        mutable_query: replicated::mutable_query,
+    },
+    Rules {
+        needed: cfg!(any(test, feature = "durable")),
+        constant: "DURABLE",
+        hook: durable::hook,
+        async_handler: None,
+        mutable_query: durable::mutable_query,
+    },
+];
+
+/// Returns an expression that panics for a hook, an async handler, or a query with `&mut self`.
+pub(super) fn check(handlers: &Handlers) -> Option<TokenStream> {
+    let (zp, protocol) = (&handlers.private, &handlers.protocol);
+    if matches!(protocol, Type::Verbatim(_)) || rust_analyzer::is_expanding() {
+        return None;
+    }
+    let mut all = Vec::new();
+    for rules in RULES.iter().filter(|rules| rules.needed) {
+        let checks = tokens::each(&handlers.items, |item| check_item(handlers, item, rules));
+        let constant = Ident::new(rules.constant, Span::call_site());
+        if !checks.is_empty() {
+            all.push(quote!(if <#protocol as #zp::Table>::#constant { #checks }));
+        }
+    }
+    (!all.is_empty()).then(|| quote!(#(#all)else*))
+}
+
+fn check_item(handlers: &Handlers, item: &Item, rules: &Rules) -> Option<TokenStream> {
+    let (function, handler) = match item {
+        Item::Handler(handler) => (&handler.function, Some(handler)),
+        Item::Ready(function) => (&**function, None),
+        Item::Broken(_) | Item::Other(_) => return None,
+    };
+    let (name, at) = (unraw(&function.sig.ident), function.sig.ident.span());
+    let handler = handler.filter(|_| !HOOKS.contains(&name.as_str()));
+    let (check, arguments, message, at) = match (
+        handler,
+        function.sig.asyncness.as_ref().zip(rules.async_handler),
+    ) {
+        (None, _) => (quote!(refuse), None, (rules.hook)(&name), at),
+        (Some(_), Some((word, say))) => (quote!(refuse), None, say(), word.span),
+        (Some(handler), None) if handler.reads.is_none() => {
+            let (place, protocol) = (handler.place, &handlers.protocol);
+            let (check, arguments) = (quote!(refuse_query::<#protocol>), quote!(#place, #name,));
+            (check, Some(arguments), (rules.mutable_query)(&name), at)
+        }
+        (Some(_), None) => return None,
+    };
+    let (message, at) = (message.to_string(), call_site_at(at));
+    let call = call(handlers, at, &check, quote!(#arguments #message), at);
+    let cfg = conditions(&function.attrs);
+    Some(quote!(#cfg #call;))
+}

@@ -1,0 +1,80 @@
+//! The code that `durable` generates, and the handlers that can await.
+
+use proc_macro2::TokenStream;
+use quote::quote;
+
+use crate::pipeline;
+
+/// Returns the tokens without spaces.
+fn text(tokens: TokenStream) -> String {
+    tokens.to_string().replace(' ', "")
+}
+
+fn wallet(options: TokenStream) -> String {
+    let item = quote! { #[tag("Purse")] enum Wallet { Pay(u8), #[internal] Expire } };
+    text(pipeline::actor(
+        quote!(durable(crate = stored), key = u8, #options),
+        item,
+    ))
+}
+
+#[test]
+fn tell_becomes_an_ask_unless_it_is_internal() {
+    let output = wallet(quote!());
+    assert!(!output.contains("compile_error"), "{output}");
+    assert!(output.contains("Style::Tuple,true)"), "{output}");
+    assert!(output.contains("Style::Unit,false)"), "{output}");
+}
+
+#[test]
+fn internal_variant_is_decoded_and_handle_has_no_serde() {
+    let output = wallet(quote!());
+    assert!(output.contains("b\"Expire\"=>"), "{output}");
+    assert!(output.contains("str=\"Purse\""), "{output}");
+    assert!(!output.contains("serialize_handle"), "{output}");
+}
+
+#[test]
+fn defaults_apply_only_without_their_options() {
+    let plain = wallet(quote!());
+    let given = wallet(quote!(
+        idle = "1s",
+        max_active = 5,
+        mailbox = unbounded,
+        timeout = "2s"
+    ));
+    for default in ["new(120u64", "100_000", "bounded(1024", "new(30u64"] {
+        assert!(plain.contains(default), "{default}");
+        assert!(!given.contains(default), "{default}");
+    }
+}
+
+#[test]
+fn other_enum_has_no_attachment() {
+    let output = text(pipeline::actor(
+        quote!(),
+        quote! { enum Room { Say(String) } },
+    ));
+    assert!(!output.contains("ttachment"), "{output}");
+}
+
+#[test]
+fn handlers_are_listed_only_if_one_can_await() {
+    let handlers = |more: TokenStream| {
+        let item = quote! { impl WalletActor for State { fn pay(&mut self) {} #more } };
+        text(pipeline::handlers(quote!(), item))
+    };
+    assert!(
+        !handlers(quote!(
+            async fn on_start(&mut self) {}
+        ))
+        .contains("Awaiting")
+    );
+    assert!(
+        handlers(quote!(
+            async fn r#try(&mut self) {}
+        ))
+        .contains("Only(&[\"try\",])")
+    );
+    assert!(handlers(quote!(more!();)).contains("Except(&[\"pay\",])"));
+}
