@@ -18,7 +18,7 @@ use crate::model::names::{call_site_at, unraw};
 use crate::tokens;
 use crate::wording::{durable, replicated};
 
-/// What one kind of actor refuses.
+/// The handlers that one kind of actor refuses, with their messages.
 struct Rules {
     /// True if the program may have such actors.
     needed: bool,
