@@ -664,8 +664,7 @@ fn impl_without_ready_hook_never_holds_messages() {
     ] {
         let item = quote!(impl BActor for S { #functions });
         let output = pipeline::handlers(quote!(), item).to_string();
-        let constant = crate::expand::holds().to_string();
-        assert_eq!(output.contains(&constant), !holds, "{output}");
+        assert_eq!(output.contains("NEVER"), !holds, "{output}");
         assert_eq!(mistakes(&output), 0, "{output}");
     }
 }
