@@ -140,7 +140,7 @@ pub mod keyed {
 /// #[actor(durable, key = u8)]
 /// enum Wallet { Pay }
 /// #[handlers]
-/// impl WalletActor for u8 { fn pay(&mut self, ctx: &mut Context<Wallet>) { ctx.shut_down(); } }
+/// impl WalletActor for u8 { fn pay(&mut self, ctx: &mut Context<Wallet>) { ctx.clear_receive_timeout(); } }
 /// let system = System::new().unwrap();
 /// let _ = Wallet::durable(&Store::memory(&system), |_| 0);
 /// ```
