@@ -1,0 +1,34 @@
+//! The promises of durable actors. Most tests run in a simulation, also those on a SQLite file, so
+//! their times are exact.
+//!
+//! `scripts/put-bugs-back` checks that the explorations of `faults` find the bugs in `tests/bugs`.
+
+mod account;
+mod async_handlers;
+mod backups;
+mod bad_files;
+mod dead_letters;
+mod faults;
+mod format;
+mod health;
+mod history;
+mod notebook;
+mod outages;
+mod receipts;
+mod rig;
+mod sql;
+#[path = "../../../tests/support/mod.rs"]
+mod support;
+mod tells;
+mod timers;
+mod transactions;
+mod upgrades;
+mod wallet;
+
+use std::time::Duration;
+
+const MS: Duration = Duration::from_millis(1);
+const SECOND: Duration = Duration::from_secs(1);
+const MINUTE: Duration = Duration::from_secs(60);
+const HOUR: Duration = Duration::from_secs(60 * 60);
+const YEAR: Duration = Duration::from_secs(365 * 24 * 60 * 60);
