@@ -9,6 +9,8 @@ pub(crate) mod batch;
 pub(crate) mod memory;
 pub(crate) mod rows;
 pub(crate) mod sqlite;
+#[cfg(test)]
+mod tests;
 
 use std::path::PathBuf;
 use std::pin::Pin;
