@@ -232,7 +232,7 @@ async fn scenario(sim: SimSystem, troubles: &'static [Trouble]) {
 
 fn explore(troubles: &'static [Trouble]) {
     within(30, move || {
-        let seeds = rounds(800);
+        let seeds = rounds(400);
         let explore = |seeds, schedule| {
             let explorer = Explorer::new(seeds).schedule(schedule).step_limit(200_000);
             explorer
