@@ -12,7 +12,7 @@ use zctor_durable::prelude::*;
 
 use crate::wallet::Wallet;
 
-/// What handlers reach outside of their transactions.
+/// The resource through which handlers act outside of their transactions.
 #[derive(Default)]
 pub struct World {
     is_broken: AtomicBool,

@@ -141,6 +141,7 @@ type Test<'a> = &'a dyn Fn(Rig) -> Pin<Box<dyn Future<Output = ()> + 'a>>;
 fn run(seed: u64, folder: Option<Folder>, test: Test<'_>) {
     println!("seed {seed}, on a file: {}", folder.is_some());
     let sim = Sim::builder(seed)
+        .quiet()
         .time_limit(5 * YEAR)
         .step_limit(3_000_000)
         .build();
