@@ -22,10 +22,11 @@ use std::time::Duration;
 
 use tokio::runtime::{Builder, Runtime};
 
-use crate::load::{Bank, KEYS, Row};
+use crate::load::{Bank, Figures, KEYS, Row};
 use crate::servers::Server;
 
-const TIME: Duration = Duration::from_millis(1500);
+const ROUNDS: usize = 5;
+const TIME: Duration = Duration::from_millis(500);
 
 fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -80,37 +81,67 @@ async fn compare(wanted: &[&str], folder: &Path) {
     let mut names = vec!["zctor", "transaction", "group commit"];
     names.extend(restate.is_some().then_some("restate"));
     names.retain(|name| wanted.is_empty() || wanted.contains(name));
-    let rows = rows();
-    let (mut table, mut first) = (vec![String::new(); rows.len()], vec![None; rows.len()]);
-    for name in &names {
-        let folder = folder.join(name);
-        std::fs::create_dir_all(&folder).unwrap();
-        let server = Server::start(name, &folder, restate.as_deref()).await;
-        let mut bank = Bank::fill(server.address).await;
-        for ((row, line), first) in rows.iter().zip(&mut table).zip(&mut first) {
-            if row.has_id && !matches!(*name, "zctor" | "restate") {
-                *line += " |";
-                continue;
-            }
-            let figures = bank.measure(*row, TIME).await;
-            let ratio = *first.get_or_insert(figures.per_second) / figures.per_second;
-            let [p50, p99] = [figures.p50, figures.p99].map(|time| time.as_secs_f64() * 1e3);
-            *line += &format!(
-                " {:.0} ({ratio:.2}); {p50:.2}, {p99:.1} |",
-                figures.per_second
-            );
-        }
-        let (memory, readings) = (server.memory(), bank.audit().await);
-        println!("{name}: {memory} MiB; all money found in reading {readings}");
+    // Restate goes on working after its last answer, so it has the machine to itself.
+    let mut columns = Vec::new();
+    for names in names.chunk_by(|_, next| *next != "restate") {
+        columns.extend(take_turns(names, folder, restate.as_deref()).await);
     }
     println!("\nrequests/s (the first server's divided by it); p50, p99 in ms\n");
     println!("| request | keys | clients | {} |", names.join(" | "));
-    for (row, line) in rows.iter().zip(table) {
+    for (index, row) in rows().into_iter().enumerate() {
         let request = match (row.is_transfer, row.has_id) {
             (true, _) => "transfer",
             (false, true) => "deposit with an ID",
             (false, false) => "deposit",
         };
-        println!("| {request} | {} | {} |{line}", row.keys, row.clients);
+        print!("| {request} | {} | {} |", row.keys, row.clients);
+        let mut first = None;
+        for column in &columns {
+            if let Some(figures) = &column[index] {
+                let ratio = *first.get_or_insert(figures.per_second) / figures.per_second;
+                let [p50, p99] = [figures.p50, figures.p99].map(|time| time.as_secs_f64() * 1e3);
+                print!(
+                    " {:.0} ({ratio:.2}); {p50:.1}, {p99:.1}",
+                    figures.per_second
+                );
+            }
+            print!(" |");
+        }
+        println!();
     }
+}
+
+/// Returns the median round of each server in each row, or None if it has no such request.
+async fn take_turns(
+    names: &[&str],
+    folder: &Path,
+    restate: Option<&str>,
+) -> Vec<Vec<Option<Figures>>> {
+    let mut banks = Vec::new();
+    for name in names {
+        let folder = folder.join(name);
+        std::fs::create_dir_all(&folder).unwrap();
+        let server = Server::start(name, &folder, restate).await;
+        banks.push((*name, Bank::fill(server.address).await, server));
+    }
+    let mut columns = Vec::from_iter(names.iter().map(|_| Vec::new()));
+    for row in rows() {
+        let mut rounds = Vec::from_iter(names.iter().map(|_| Vec::new()));
+        for _ in 0..ROUNDS {
+            for ((name, bank, _), rounds) in banks.iter_mut().zip(&mut rounds) {
+                if !row.has_id || matches!(*name, "zctor" | "restate") {
+                    rounds.push(bank.measure(row, TIME).await);
+                }
+            }
+        }
+        for (column, mut rounds) in columns.iter_mut().zip(rounds) {
+            rounds.sort_by(|a, b| a.per_second.total_cmp(&b.per_second));
+            column.push(rounds.into_iter().nth(ROUNDS / 2));
+        }
+    }
+    for (name, bank, server) in banks {
+        let (memory, readings) = (server.memory(), bank.audit().await);
+        println!("{name}: {memory} MiB; all money found in reading {readings}");
+    }
+    columns
 }
