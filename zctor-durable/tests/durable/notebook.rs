@@ -112,15 +112,11 @@ impl NotebookState {
             Step::Pay(key, cents) => ctx.tell(key, Wallet::Deposit { cents }),
             Step::ToSelf(steps) => _ = ctx.send(run(steps)),
             Step::Later(delay, steps) => _ = ctx.send_after(delay, run(steps)),
-            Step::Timer(name, delay, steps) => {
-                _ = ctx.timer(&*name.leak()).after(delay, run(steps))
-            }
+            Step::Timer(name, delay, steps) => _ = ctx.timer(name).after(delay, run(steps)),
             Step::Every(name, period, steps) => {
-                _ = ctx
-                    .timer(&*name.leak())
-                    .every(period, move || run(steps.clone()))
+                _ = ctx.timer(name).every(period, move || run(steps.clone()))
             }
-            Step::Cancel(name) => _ = ctx.timer(&*name.leak()).cancel(),
+            Step::Cancel(name) => _ = ctx.timer(name).cancel(),
             Step::Tick(period) => {
                 let key = ctx.send_every(period, || Notebook::Append { line: 0 });
                 *world.timer.lock().unwrap() = Some(key);
