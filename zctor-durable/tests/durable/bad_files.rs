@@ -54,6 +54,51 @@ fn damaged_or_newer_file_is_refused_untouched() {
 }
 
 #[test]
+fn log_of_another_database_is_refused_untouched() {
+    on_file(async |rig| {
+        let (store, notebooks) = rig.start_with(|builder| builder).await;
+        run(&notebooks, "a", &[Write(1)]).await;
+        store.backup(rig.beside("backup.db")).await.unwrap();
+        run(&notebooks, "a", &[Write(2)]).await;
+        // The log that a crash would leave.
+        let (path, log) = (rig.beside("actors.db-wal"), rig.beside("log"));
+        fs::copy(&path, &log).unwrap();
+        rig.stop().await;
+        fs::copy(&log, &path).unwrap();
+
+        fs::remove_file(rig.path()).unwrap();
+        let opened = Store::open(&rig.node.system(), rig.path()).await;
+        fails_with(opened, &["missing", "actors.db-wal"]);
+        assert!(!rig.path().exists());
+        fs::write(rig.path(), "").unwrap();
+        is_refused_untouched(&rig, &["empty", "actors.db-wal"]).await;
+        fs::copy(rig.beside("backup.db"), rig.path()).unwrap();
+        is_refused_untouched(&rig, &["another database", "move the log away"]).await;
+        assert!(fs::read(&path).unwrap() == fs::read(&log).unwrap());
+
+        fs::remove_file(&path).unwrap();
+        assert_eq!(lines(&rig.start().await, "a").await, [1]);
+    });
+}
+
+#[cfg(unix)]
+#[test]
+fn nothing_is_acknowledged_while_a_file_of_the_store_is_moved() {
+    on_file(async |rig| {
+        let notebooks = rig.start().await;
+        for name in ["actors.db", "actors.db-wal"] {
+            fs::rename(rig.beside(name), rig.beside("moved")).unwrap();
+            let refused = notebooks.get("a").run(vec![Write(0)]).await;
+            let error = fails_with(refused, &[name, "moved"]);
+            assert!(matches!(error, AskError::Unavailable { .. }), "{error}");
+            fs::rename(rig.beside("moved"), rig.beside(name)).unwrap();
+            run(&notebooks, "a", &[Write(1)]).await;
+        }
+        assert_eq!(lines(&rig.restart().await, "a").await, [1, 1]);
+    });
+}
+
+#[test]
 fn missing_folder_is_not_created_and_a_folder_is_no_store() {
     on_file(async |rig| {
         let open = |name| Store::open(&rig.node.system(), rig.beside(name));

@@ -7,6 +7,7 @@ use std::time::Duration;
 use rusqlite::config::DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE as NO_CHECKPOINT;
 use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior};
 
+use super::mistakes;
 use crate::backend::{Session, first_clock};
 use crate::error::StoreError;
 
@@ -70,6 +71,11 @@ pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
             "{path:?} is not a store; choose another path"
         )));
     }
+    let log = beside(&path, "-wal");
+    if fs::metadata(&log).is_ok_and(|log| log.len() > 0) {
+        let _lock = lock(&path)?;
+        mistakes::check_owner_of_log(&path, &log)?;
+    }
     // SQLite gives its other files the permissions of this one. It also reports any error better.
     let _ = private().create_new(true).open(&path);
     let mut writer = connect(&path, true).map_err(failed)?;
@@ -95,6 +101,10 @@ pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
     let session = join(&mut writer, is_new, now).map_err(failed)?;
     let reader = connect(&path, false).map_err(failed)?;
     let surveyor = connect(&path, false).map_err(failed)?;
+    // A connection opens the log by its name at its first read, when it may have been moved.
+    for connection in [&reader, &surveyor] {
+        self::is_new(connection, &path)?;
+    }
     Ok(Opened {
         path,
         writer,
@@ -218,7 +228,7 @@ pub(super) fn backup(path: &Path, target: &Path) -> Result<(), StoreError> {
         |error| StoreError::caused(format_args!("cannot write the backup {target:?}"), error);
     if target.symlink_metadata().is_ok() {
         return Err(StoreError::new(format_args!(
-            "the backup {target:?} exists already; remove it, or choose another name"
+            "the backup {target:?} exists already; choose another name"
         )));
     }
     // An absolute path, because SQLite would read a name that begins with `file:` as a URI.

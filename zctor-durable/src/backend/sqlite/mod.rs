@@ -6,6 +6,7 @@
 
 mod file;
 pub(crate) mod location;
+mod mistakes;
 mod reads;
 mod writes;
 
@@ -18,6 +19,7 @@ use zctor::System;
 use zctor::extend::guard::lock;
 
 use self::file::explain;
+use self::mistakes::OpenFiles;
 use super::batch::Batch;
 use super::rows::Dead;
 use super::{
@@ -31,6 +33,7 @@ type Shared = Arc<Mutex<Option<Connection>>>;
 pub(crate) struct Sqlite {
     system: System,
     path: Arc<Path>,
+    files: Arc<OpenFiles>,
     writer: Shared,
     reader: Shared,
     surveyor: Shared,
@@ -45,8 +48,10 @@ impl Sqlite {
         now: i64,
     ) -> Result<(Sqlite, Session), StoreError> {
         let opened = file::open(path, now)?;
+        let files = OpenFiles::new([opened.path.clone(), file::beside(&opened.path, "-wal")]);
         let sqlite = Sqlite {
             system,
+            files: Arc::new(files),
             path: opened.path.into(),
             writer: Arc::new(Mutex::new(Some(opened.writer))),
             reader: Arc::new(Mutex::new(Some(opened.reader))),
@@ -124,8 +129,11 @@ fn is_unwritten(error: &rusqlite::Error) -> bool {
 
 impl Backend for Sqlite {
     fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed> {
-        let writer = Arc::clone(&self.writer);
+        let (writer, files) = (Arc::clone(&self.writer), Arc::clone(&self.files));
         let done = self.blocking(move |path| {
+            if let Err(error) = files.check() {
+                return Ok(Err(Failed::Unavailable(error)));
+            }
             Ok(match &mut *lock(&writer) {
                 Some(connection) => commit(connection, path, step, &batch),
                 None => Err(Failed::Unavailable(closed(path))),
