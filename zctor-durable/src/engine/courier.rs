@@ -258,9 +258,11 @@ impl Courier {
     fn set_aside(&mut self, message: &Message, error: &str) -> bool {
         let is_remembered =
             self.unreadable.len() < MAX_UNREADABLE && self.unreadable.insert(message.id);
-        let to = &message.lane.to;
-        let text =
-            format!("a stored message to {to} waits for a version that can read it: {error}");
+        let Lane { to, is_timer, name } = &message.lane;
+        let what = if *is_timer { "timer" } else { "tell from" };
+        let text = format!(
+            "a stored message to {to} waits for a version that can read it: {error} (the {what} {name:?})"
+        );
         if self.engine.findings.add_unreadable(to, true, &text) {
             self.engine.warn(format_args!("{text}"));
         }

@@ -57,11 +57,9 @@ impl Kind {
             _ if stored == known => json::load_state(&row.json),
             Some(upgrade) if stored < known => {
                 let value = serde_json::from_str(&row.json).map_err(|error| error.to_string())?;
-                let value = upgrade(stored, value).map_err(|error| {
-                    format!(
-                        "its upgrade from version {stored} has failed: {}",
-                        plain(&error)
-                    )
+                let value = catch(|| upgrade(stored, value).map_err(|error| plain(&error)));
+                let value = value.flatten().map_err(|error| {
+                    format!("its upgrade from version {stored} has failed: {error}")
                 })?;
                 json::load_state(&value.to_string())
             }
