@@ -3,8 +3,8 @@
 use proc_macro2::{Ident, TokenStream};
 use syn::{Attribute, Lit, Meta};
 
+use super::assignment::set;
 use super::list::{Entry, Form, entries, report_duplicate};
-use super::options::set;
 use super::supervisor::{assigned_value, number, word};
 use super::value::{self, compact};
 use crate::diag::{Message, Report};

@@ -6,8 +6,8 @@ use proc_macro2::{Ident, TokenStream};
 use quote::ToTokens;
 use syn::{Lit, Type};
 
+use super::assignment::{assigned, set};
 use super::list::Form;
-use super::options::{assigned, set};
 use super::value::{self, DurationErrors, compact};
 use crate::diag::{Message, Report};
 use crate::model::declared::Keying;

@@ -5,6 +5,7 @@
 //! The folder uses `syntax`, `model` and `wording`.
 
 mod argument;
+mod assignment;
 mod child;
 mod duration;
 mod flow;

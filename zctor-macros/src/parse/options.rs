@@ -3,11 +3,11 @@
 use proc_macro2::{Ident, TokenStream};
 use syn::{Lit, Path};
 
-use super::list::{Entry, Form, entries, report_duplicate, split_missing_comma};
+use super::assignment::{after_key, assigned, set};
+use super::list::{Entry, Form, entries, split_missing_comma};
 use super::value;
 use crate::diag::{Message, Report};
-use crate::model::declared::{Given, Options};
-use crate::tokens;
+use crate::model::declared::Options;
 use crate::wording::{durable, keyed, options as say, remote, replicated};
 
 /// Reads all options. Invalid ones are reported, and have no value.
@@ -155,42 +155,6 @@ fn double(key: &Ident, form: Form, whole: TokenStream, options: &mut Options, re
     set(&mut options.double, key, Some(tokens), report, read);
 }
 
-/// Returns the tokens after the name of an option that has no `=`.
-pub(super) fn after_key(whole: TokenStream) -> TokenStream {
-    let mut trees = whole.into_iter();
-    trees.next();
-    tokens::concat(trees)
-}
-
-/// Returns the tokens after the `=` of an option. Reports any other form.
-pub(super) fn assigned(
-    key: &Ident,
-    form: Form,
-    whole: TokenStream,
-    report: &mut Report,
-) -> Option<TokenStream> {
-    let name = key.to_string();
-    match form {
-        Form::Value(tokens) => Some(tokens),
-        Form::Word | Form::Missing => {
-            report.at(key.span(), say::missing_value(&name));
-            None
-        }
-        Form::List(inner) => {
-            report.on(whole, say::in_parentheses(&name, &value::compact(&inner)));
-            None
-        }
-        Form::Other => {
-            let value = after_key(whole);
-            report.at(
-                key.span(),
-                say::missing_equals(&name, &value::compact(&value)),
-            );
-            None
-        }
-    }
-}
-
 /// Reads an option that actors and supervisors share.
 pub(super) fn shared_option(
     key: Ident,
@@ -232,23 +196,4 @@ pub(super) fn shared_option(
         ),
         _ => set(&mut options.root, &key, tokens, report, value::path),
     }
-}
-
-/// Reads the value of an option into its place. Reports an option that is given twice.
-pub(super) fn set<T>(
-    place: &mut Option<Given<T>>,
-    key: &Ident,
-    tokens: Option<TokenStream>,
-    report: &mut Report,
-    read: impl FnOnce(&TokenStream, &mut Report) -> Option<T>,
-) {
-    let at = key.span();
-    if place.is_some() {
-        return report_duplicate(at, &key.to_string(), report);
-    }
-    let value = match tokens {
-        Some(tokens) => read(&tokens, report),
-        None => None,
-    };
-    *place = Some(Given { at, value });
 }

@@ -6,8 +6,9 @@ use proc_macro2::{Ident, TokenStream};
 use quote::ToTokens;
 use syn::{Lit, Path};
 
+use super::assignment::{after_key, set};
 use super::list::{Entry, Form, entries, report_duplicate};
-use super::options::{after_key, each_option, set, shared_option};
+use super::options::{each_option, shared_option};
 use super::value::{self, compact};
 use crate::diag::Report;
 use crate::model::declared::{AutoShutdown, Backoff, Given, Options, Strategy};
