@@ -3,17 +3,18 @@
 use std::any::Any;
 use std::time::Duration;
 
-use crate::actor::context::Context;
-use crate::actor::timer_name::AnyTimerName;
-use crate::actor::timers::TimerKey;
-use crate::protocol::Protocol;
-
 /// Receives the messages that handlers send to their own actor, now or by a timer, in place of the
 /// runtime. For example, a durable actor stores them. Install it with
 /// [`set_effects`](crate::extend::set_effects).
 ///
 /// It covers [`Context::send`], [`Context::send_after`], [`Context::send_every`],
 /// [`Context::timer`] and [`Context::cancel`].
+///
+/// [`Context::send`]: crate::Context::send
+/// [`Context::send_after`]: crate::Context::send_after
+/// [`Context::send_every`]: crate::Context::send_every
+/// [`Context::timer`]: crate::Context::timer
+/// [`Context::cancel`]: crate::Context::cancel
 pub trait Effects<P>: Any + Send {
     /// Takes a message that the actor sends to itself.
     fn send(&mut self, message: P);
@@ -33,34 +34,10 @@ pub trait Effects<P>: Any + Send {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Timer {
-    /// The name that was given to [`Context::timer`], as text.
+    /// The name that was given to [`Context::timer`](crate::Context::timer), as text.
     pub name: Option<String>,
     /// The time until the timer fires.
     pub delay: Duration,
     /// True if the timer fires again after each further `delay`. Its message is made only once.
     pub repeats: bool,
-}
-
-impl<P: Protocol> Context<P> {
-    pub(crate) fn effects(&mut self) -> Option<&mut dyn Effects<P>> {
-        Some(&mut **self.parts_if_any()?.1.effects.as_mut()?)
-    }
-
-    /// Passes a timer to the hook, which must be installed.
-    pub(super) fn redirect_timer(
-        &mut self,
-        name: Option<AnyTimerName>,
-        delay: Duration,
-        repeats: bool,
-        message: P,
-    ) -> TimerKey {
-        let timer = Timer {
-            name: name.map(|name| name.to_string()),
-            delay,
-            repeats,
-        };
-        let now = self.cell().system.executor.now();
-        let effects = self.effects().expect("the caller has checked");
-        TimerKey::numbered(now, effects.set_timer(timer, message))
-    }
 }

@@ -8,15 +8,16 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire, Release, SeqCst};
 use std::task::Poll;
 
 use crate::actor::batching::Batched;
-use crate::actor::behavior::{Behavior, HookFuture};
+use crate::actor::behavior::{Behavior, HookFuture, Plain};
 use crate::actor::context::Context;
-use crate::actor::handler::Counters;
+use crate::actor::handler::{Counters, HandledBy};
 use crate::actor::message_loop::boxed;
 use crate::actor::state_source::is_cancelled;
 use crate::actor::task;
 use crate::cell::demand::{ASKED, AWAKE, AnyActivator, IDLE, Parked};
 use crate::cell::{Cell, Core};
 use crate::exit::{Exit, ExitReason, Place};
+use crate::extend::handler::{Custom, Handler};
 use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
 use crate::lifecycle::state::{End, MessageLoop};
 use crate::mailbox::refused::Refused;
@@ -30,6 +31,23 @@ const ONE_PROTOCOL: &str = "an actor and its activator have one protocol";
 
 fn typed<A: Activator>(actor: Arc<dyn AnyActor>) -> OnDemand<A> {
     OnDemand::of(actor.into_any().downcast().expect(ONE_PROTOCOL))
+}
+
+impl<A: Activator> OnDemand<A> {
+    /// Returns the activation that runs the handlers and hooks of `state`, as the result of
+    /// [`Activator::activate`] for this actor.
+    pub fn run<S>(&self, state: S) -> Activation
+    where
+        A::Protocol: HandledBy<S>,
+        S: Send + 'static,
+    {
+        Activation(message_loop(self.clone(), Plain(state)))
+    }
+
+    /// Like [`run`](OnDemand::run), but `handler` receives the messages.
+    pub fn run_handler(&self, handler: impl Handler<A::Protocol>) -> Activation {
+        Activation(message_loop(self.clone(), Custom(handler)))
+    }
 }
 
 impl<A: Activator> AnyActivator for A {
@@ -108,7 +126,7 @@ async fn activation<A: Activator>(actor: OnDemand<A>) -> End {
     .await
 }
 
-pub(super) fn message_loop<A, B>(actor: OnDemand<A>, state: B) -> MessageLoop
+fn message_loop<A, B>(actor: OnDemand<A>, state: B) -> MessageLoop
 where
     A: Activator,
     B: Behavior<A::Protocol>,

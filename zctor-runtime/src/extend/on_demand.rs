@@ -8,13 +8,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 use std::task::Waker;
 
-use crate::actor::behavior::Plain;
-use crate::actor::handler::HandledBy;
 use crate::cell::demand::{ASKED, Demand, IDLE};
 use crate::cell::{Cell, Core};
 use crate::exit::ExitReason;
-use crate::extend::activation;
-use crate::extend::handler::{Custom, Handler};
 use crate::failure::Failure;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::state::MessageLoop;
@@ -196,21 +192,6 @@ impl<A: Activator> OnDemand<A> {
     #[must_use]
     pub fn label(&self) -> ActorLabel {
         self.cell.label()
-    }
-
-    /// Returns the activation that runs the handlers and hooks of `state`, as the result of
-    /// [`Activator::activate`] for this actor.
-    pub fn run<S>(&self, state: S) -> Activation
-    where
-        A::Protocol: HandledBy<S>,
-        S: Send + 'static,
-    {
-        Activation(activation::message_loop(self.clone(), Plain(state)))
-    }
-
-    /// Like [`run`](OnDemand::run), but `handler` receives the messages.
-    pub fn run_handler(&self, handler: impl Handler<A::Protocol>) -> Activation {
-        Activation(activation::message_loop(self.clone(), Custom(handler)))
     }
 
     /// Returns true from the first message of an activation until the actor has no state and no
