@@ -1,9 +1,17 @@
 //! The tasks that only read: one for states and receipts, and one for surveys, which take longer.
 
+use std::collections::BTreeSet;
 use std::future::poll_fn;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use zctor::extend::guard::lock;
 
 use super::shared::Engine;
+use crate::backend::Survey;
+
+/// The time in which a program is expected to start all its durable enums.
+const GRACE: Duration = Duration::from_secs(30);
 
 /// Reads all that was requested meanwhile in one call.
 pub(super) async fn read(engine: Arc<Engine>) {
@@ -19,19 +27,41 @@ pub(super) async fn read(engine: Arc<Engine>) {
     }
 }
 
-pub(super) async fn survey(engine: Arc<Engine>) {
+/// Requests a survey, so that an enum that was renamed is reported even without an inspector.
+pub(super) async fn survey_after_grace(engine: Arc<Engine>) {
+    engine.system.sleep(GRACE).await;
+    engine.request_survey();
+}
+
+pub(super) async fn survey(engine: Arc<Engine>, opened: Instant) {
+    let mut reported = BTreeSet::new();
     loop {
         poll_fn(|cx| engine.surveys.poll_all(cx)).await;
         let begun = engine.system.now();
         let survey = engine.backend.survey(engine.now(), engine.lowest_backlog());
         // After an error, the next sender that is refused asks again.
         if let Ok(survey) = survey.await {
+            if begun.saturating_duration_since(opened) >= GRACE {
+                report_unclaimed(&engine, &survey, &mut reported);
+            }
             engine.findings.update(survey);
         }
         // A survey reads every waiting tell, so surveys get at most a fifth of the time.
         let took = engine.system.now().saturating_duration_since(begun);
         if !took.is_zero() {
             engine.system.sleep(4 * took).await;
+        }
+    }
+}
+
+fn report_unclaimed(engine: &Engine, survey: &Survey, reported: &mut BTreeSet<Arc<str>>) {
+    for name in survey.kinds.iter().map(|kind| &kind.kind) {
+        let is_claimed = lock(&engine.kinds).contains_key(name);
+        if !is_claimed && reported.insert(Arc::clone(name)) {
+            engine.warn(format_args!(
+                "no enum claims the stored kind {name:?}, so its tells and timers wait; start its \
+                 actors, or give a renamed enum `#[tag({name:?})]`"
+            ));
         }
     }
 }

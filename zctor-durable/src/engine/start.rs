@@ -37,6 +37,12 @@ pub(crate) fn start(system: &System, backend: impl Backend, session: Session) ->
         writer.await;
     });
     engine.system.spawn(reader::read(Arc::clone(&engine)));
-    engine.system.spawn(reader::survey(Arc::clone(&engine)));
+    let opened = engine.system.now();
+    engine
+        .system
+        .spawn(reader::survey(Arc::clone(&engine), opened));
+    engine
+        .system
+        .spawn(reader::survey_after_grace(Arc::clone(&engine)));
     engine
 }

@@ -1,10 +1,14 @@
 //! The series and checks of a store. Each problem is tested with its cause, in the other files.
 
+use zctor::sim::Sim;
+use zctor_durable::sim::Database;
 use zctor_health::Report;
 
+use crate::SECOND;
 use crate::notebook::Step::*;
 use crate::notebook::{run, tell};
-use crate::rig::on_both;
+use crate::rig::{on_both, wallets};
+use crate::support::child_process;
 
 /// Returns the sum of a series.
 pub fn sample(report: &Report, name: &str) -> f64 {
@@ -51,4 +55,28 @@ fn report_counts_commits_rows_tells_and_dead_letters() {
             .filter(|check| check.id.starts_with("store_"));
         assert_eq!(checks.count(), 5);
     });
+}
+
+#[test]
+fn kind_that_no_enum_claims_is_logged_once() {
+    let mut program = child_process(|| {
+        let (sim, database) = (Sim::new(0), Database::new());
+        let run = sim.run(async |sim| {
+            let node = sim.node("server");
+            let wallets = wallets(&database.open(&node.system())).await;
+            wallets.get("alice").deposit(1).await.unwrap();
+            sim.sleep(60 * SECOND).await;
+            node.system().shutdown().await.unwrap();
+            node.restart();
+            let _store = database.open(&node.system());
+            eprintln!("without wallets");
+            sim.sleep(60 * SECOND).await;
+        });
+        run.unwrap();
+    });
+    let log = String::from_utf8(program.output().unwrap().stderr).unwrap();
+    let line = "no enum claims the stored kind \"Wallet\"";
+    let (before, after) = log.split_once("without wallets").expect(&log);
+    assert!(!before.contains(line), "{log}");
+    assert_eq!(after.matches(line).count(), 1, "{log}");
 }
