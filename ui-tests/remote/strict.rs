@@ -109,7 +109,7 @@ pub mod keyed {
         assert!(matches!(Room::IDLE, Some(idle) if idle.as_secs() == 120));
         assert!(matches!(Room::MAX_ACTIVE, Some(10_000)));
         assert!(matches!(Seat::MAX_ACTIVE, Some(4096)));
-        assert!(matches!(Client::IDLE, None::<Duration>));
+        assert!(Option::<Duration>::is_none(&Client::IDLE));
         assert!(matches!(Entry::<u8, f64, 3>::MAX_ACTIVE, Some(6)));
     };
 
