@@ -1,5 +1,7 @@
 //! The series and checks of a store. Each problem is tested with its cause, in the other files.
 
+use std::collections::BTreeSet;
+
 use zctor::sim::Sim;
 use zctor_durable::sim::Database;
 use zctor_health::Report;
@@ -7,7 +9,7 @@ use zctor_health::Report;
 use crate::SECOND;
 use crate::notebook::Step::*;
 use crate::notebook::{run, tell};
-use crate::rig::{on_both, wallets};
+use crate::rig::{on_both, on_file, wallets};
 use crate::support::child_process;
 
 /// Returns the sum of a series.
@@ -79,4 +81,19 @@ fn kind_that_no_enum_claims_is_logged_once() {
     let (before, after) = log.split_once("without wallets").expect(&log);
     assert!(!before.contains(line), "{log}");
     assert_eq!(after.matches(line).count(), 1, "{log}");
+}
+
+#[test]
+fn manual_names_all_series_and_no_others() {
+    on_file(async |rig| {
+        run(&rig.start().await, "a", &[Write(1)]).await;
+        let samples = rig.report().await.samples;
+        let exported = samples.iter().map(|sample| sample.series.name);
+        let documented = include_str!("../../../docs/prometheus.md").split('`');
+        let is_ours = |name: &&str| name.starts_with("zctor_durable_");
+        assert_eq!(
+            BTreeSet::from_iter(documented.filter(is_ours)),
+            BTreeSet::from_iter(exported.filter(is_ours))
+        );
+    });
 }
