@@ -1,9 +1,13 @@
 //! Evictions, and keys that wait because of `max_active`.
 
+use std::time::Duration;
+
 use zctor::prelude::*;
+use zctor::sim::Sim;
 use zctor_keyed::prelude::*;
 
 use crate::room::{Log, Room, active, simulate};
+use crate::support::rounds;
 use crate::{MS, SECOND};
 
 pub fn at_most(limit: usize, system: &System) -> (Keyed<Room>, Log) {
@@ -32,14 +36,17 @@ fn least_recently_used_key_is_evicted() {
 
 #[test]
 fn order_of_use_holds_while_the_clock_stands_still() {
-    simulate(|system| async move {
-        let (rooms, _) = at_most(2, &system);
+    for seed in 0..rounds(80) {
+        let sim = Sim::new(seed);
+        let (rooms, _) = at_most(2, sim.system());
         for key in ["a", "b", "a", "c"] {
-            rooms.get(key).name().await.unwrap();
+            sim.block_on(rooms.get(key).name()).unwrap().unwrap();
+            // A use counts when the actor has nothing more to do, which is after its reply.
+            sim.run_until_idle();
         }
-        system.sleep(MS).await;
-        assert_eq!(active(&rooms), ["a", "c"]);
-    });
+        assert_eq!(sim.elapsed(), Duration::ZERO, "seed {seed}");
+        assert_eq!(active(&rooms), ["a", "c"], "seed {seed}");
+    }
 }
 
 #[test]
