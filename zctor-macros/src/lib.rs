@@ -151,7 +151,7 @@ use proc_macro::TokenStream;
 /// the old name of a renamed enum, variant or field with `#[tag("Name")]`, and make an added field an
 /// `Option` or give it a `#[default]`.
 ///
-/// What cannot be a part of a transaction does not compile:
+/// Work that cannot be part of a transaction does not compile:
 ///
 /// | in place of | use |
 /// |---|---|

@@ -217,7 +217,7 @@ impl Lanes {
         self.resting.values().copied().min()
     }
 
-    /// Ends the rests that are over, also if the clock was set back. Returns true if there was one.
+    /// Ends the rests that have expired, also if the clock was set back. Returns true if there was one.
     pub(super) fn end_rests(&mut self, now: i64) -> bool {
         let before = self.resting.len();
         self.resting

@@ -78,7 +78,7 @@ impl Engine {
         now(&self.system)
     }
 
-    /// Returns the time at which a delay is over, rounded up so that no timer fires early.
+    /// Returns the time at which a delay expires, rounded up so that no timer fires early.
     pub(crate) fn due_after(&self, delay: Duration) -> i64 {
         let now = self
             .system
