@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::roster::Change;
 use super::rows::{Address, Dead, Message, Receipt, Slot, StateRow, Write};
 
 /// Each row occurs once, with its last value, so a hot key costs one write. The rows are sorted,
@@ -13,6 +14,10 @@ pub(crate) struct Batch {
     pub(crate) messages: BTreeMap<Slot, Option<Message>>,
     pub(crate) receipts: BTreeMap<(Address, Arc<str>), Receipt>,
     pub(crate) dead: BTreeMap<i64, Option<Dead>>,
+    /// By their IDs. They are applied before the messages and the dead letters.
+    pub(crate) revived: BTreeMap<i64, Message>,
+    /// Applied after all other writes. No two concern the same row.
+    pub(crate) changes: Vec<Change>,
     /// The present time, by which receipts expire.
     pub(crate) now: i64,
 }
@@ -31,13 +36,26 @@ impl Batch {
                     _ = batch.receipts.insert((address, id), receipt)
                 }
                 Write::Dead(id, dead) => _ = batch.dead.insert(id, dead),
+                Write::Revive(message) => _ = batch.revived.insert(message.id, message),
+                Write::Change(change) => batch.changes.push(change),
             }
         }
         batch
     }
 
     pub(crate) fn rows(&self) -> usize {
-        self.states.len() + self.messages.len() + self.receipts.len() + self.dead.len()
+        let messages = self.messages.len() + self.dead.len() + self.revived.len();
+        self.states.len() + messages + self.receipts.len()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.rows() == 0 && self.changes.is_empty()
+    }
+
+    /// Returns the tells and timers that it adds or changes.
+    pub(crate) fn new_messages(&self) -> impl Iterator<Item = &Message> {
+        let messages = self.messages.values().flatten();
+        messages.chain(self.revived.values())
     }
 
     /// Returns how many expired receipts the commit deletes at most, before it adds its own. It is

@@ -60,6 +60,7 @@ impl Tables {
         self.clock = first_clock(self.clock, now);
         Session {
             node: self.nodes.len() as i64 - 1,
+            slot: 0,
             clock: self.clock,
             store_id: "memory".to_owned(),
         }

@@ -1,4 +1,4 @@
-//! The database behind a store: [`Backend`], in memory and on SQLite.
+//! The database behind a store: [`Backend`], in memory, on SQLite and on PostgreSQL.
 //!
 //! Each start of a process *joins*, and gets a fence row with a commit number. A batch raises that
 //! number in its own transaction, on the condition that the row still has the old number and is not
@@ -7,6 +7,8 @@
 
 pub(crate) mod batch;
 pub(crate) mod memory;
+#[cfg_attr(not(feature = "postgres"), allow(dead_code))]
+pub(crate) mod roster;
 pub(crate) mod rows;
 pub(crate) mod sqlite;
 #[cfg(test)]
@@ -18,6 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use self::batch::Batch;
+use self::roster::Shards;
 use self::rows::{Address, Dead, Message, Receipt, StateRow};
 use crate::error::StoreError;
 
@@ -33,6 +36,7 @@ pub(crate) type Answer<T, E = StoreError> = Pin<Box<dyn Future<Output = Result<T
 /// A database. A read sees every commit that has been answered before the read is called.
 pub(crate) trait Backend: Send + Sync + 'static {
     /// Applies the batch and moves the fence in one transaction, if the fence is at `step.from`.
+    /// The answer `Fenced` is as durable as a commit, so a fail-over cannot take back what it shows.
     fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed>;
     /// Reads a fence row, which shows whether the states in memory are still current.
     fn fence(&self, node: i64) -> Answer<Fence>;
@@ -59,6 +63,8 @@ pub(crate) trait Backend: Send + Sync + 'static {
 pub(crate) struct Session {
     /// The fence row, whose commit number begins at 0.
     pub(crate) node: i64,
+    /// The lowest bits of its IDs, which no other live node has.
+    pub(crate) slot: u16,
     /// Higher than the clock of each earlier node: see `engine/ids.rs`.
     pub(crate) clock: i64,
     /// Tells this database from all others.
@@ -125,6 +131,8 @@ pub(crate) enum Found {
 #[derive(Clone, Debug)]
 pub(crate) struct Scan {
     pub(crate) kind: Arc<str>,
+    /// Messages to the keys of other shards are passed over, as if they did not exist.
+    pub(crate) shards: Shards,
     pub(crate) after: Cursor,
     pub(crate) limit: usize,
 }

@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use zctor::extend::guard::plain;
 
+use super::roster::Change;
+
 /// One actor: the stored name of its enum, and its encoded key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Address {
@@ -81,6 +83,11 @@ pub(crate) enum Write {
     Message(Slot, Option<Message>),
     Receipt(Address, Arc<str>, Receipt),
     Dead(i64, Option<Dead>),
+    /// Deletes the dead letter with this message's ID, and stores the message if there was one. So a
+    /// letter that two nodes retry at once is handled once.
+    Revive(Message),
+    #[cfg_attr(not(feature = "postgres"), allow(dead_code))]
+    Change(Change),
 }
 
 impl Write {
@@ -88,7 +95,7 @@ impl Write {
     pub(crate) fn bytes(&self) -> usize {
         128 + match self {
             Write::State(_, Some(state)) => state.json.len(),
-            Write::Message(_, Some(message)) => message.body.len(),
+            Write::Message(_, Some(message)) | Write::Revive(message) => message.body.len(),
             Write::Receipt(_, _, receipt) => receipt.reply.len(),
             Write::Dead(_, Some(dead)) => dead.message.body.len(),
             _ => 0,

@@ -9,6 +9,7 @@ use zctor::sim::Sim;
 
 use super::batch::Batch;
 use super::memory::{Memory, Tables};
+use super::roster::Shards;
 use super::rows::{Address, Dead, Lane, Message, Receipt, StateRow, Write};
 use super::sqlite::Sqlite;
 use super::{
@@ -61,7 +62,12 @@ impl Node<'_> {
 
     fn scan(&self, after: Cursor, limit: usize) -> Page {
         let kind = "K".into();
-        self.wait(self.backend.scan(Scan { kind, after, limit }))
+        self.wait(self.backend.scan(Scan {
+            kind,
+            shards: Shards::ALL,
+            after,
+            limit,
+        }))
     }
 }
 

@@ -189,7 +189,17 @@ impl Courier {
             }
         });
         let (kind, after) = (Arc::clone(kind), after.clone());
-        match self.engine.backend.scan(Scan { kind, after, limit }).await {
+        match self
+            .engine
+            .backend
+            .scan(Scan {
+                kind,
+                shards: crate::backend::roster::Shards::ALL,
+                after,
+                limit,
+            })
+            .await
+        {
             Ok(page) => {
                 self.engine.meters.scanned(None);
                 self.deliver_page(sweep, &page, now);

@@ -216,6 +216,7 @@ fn join(connection: &mut Connection, is_new: bool, now: i64) -> rusqlite::Result
     transaction.execute("DELETE FROM zctor_nodes WHERE id < ? - 100", [node])?;
     transaction.commit()?;
     Ok(Session {
+        slot: 0,
         node,
         clock,
         store_id,

@@ -60,7 +60,8 @@ fn count(row: &Row<'_>, column: usize) -> Result<u64> {
     row.get(column).map(|count: i64| count.max(0) as u64)
 }
 
-/// Rows are read only as far as the page needs them, so the statements have no `LIMIT`.
+/// Rows are read only as far as the page needs them, so the statements have no `LIMIT`. The one
+/// process of a file has all shards.
 pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<Page> {
     macro_rules! select {
         ($rest:literal) => {

@@ -1,9 +1,11 @@
 //! The statements of a commit.
 
+use std::collections::BTreeMap;
+
 use rusqlite::{Connection, OptionalExtension, Result, params};
 
 use crate::backend::batch::Batch;
-use crate::backend::rows::{Address, Dead, Lane};
+use crate::backend::rows::{Address, Dead, Lane, Message, Slot};
 use crate::backend::{Commit, Fence, Step};
 use crate::json::shard_of;
 
@@ -17,8 +19,16 @@ pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Resul
         return fence(connection, step.node).map(Commit::Fenced);
     }
     states(connection, batch)?;
+    for (id, message) in &batch.revived {
+        if connection.execute("DELETE FROM zctor_dead_letters WHERE id = ?", [id])? > 0 {
+            messages(
+                connection,
+                &[(message.slot(), Some(message.clone()))].into(),
+            )?;
+        }
+    }
     if !batch.messages.is_empty() {
-        messages(connection, batch)?;
+        messages(connection, &batch.messages)?;
     }
     if !batch.receipts.is_empty() {
         receipts(connection, batch)?;
@@ -55,7 +65,7 @@ fn states(connection: &Connection, batch: &Batch) -> Result<()> {
     Ok(())
 }
 
-fn messages(connection: &Connection, batch: &Batch) -> Result<()> {
+fn messages(connection: &Connection, messages: &BTreeMap<Slot, Option<Message>>) -> Result<()> {
     let mut put = connection.prepare_cached(
         "INSERT OR REPLACE INTO zctor_messages
          (kind, timer, key, lane, position, shard, id, due, period, attempts, body)
@@ -65,7 +75,7 @@ fn messages(connection: &Connection, batch: &Batch) -> Result<()> {
         "DELETE FROM zctor_messages
          WHERE kind = ? AND timer = ? AND key = ? AND lane = ? AND position = ?",
     )?;
-    for ((Lane { to, is_timer, name }, position), message) in &batch.messages {
+    for ((Lane { to, is_timer, name }, position), message) in messages {
         let Some(message) = message else {
             delete.execute((&to.kind, is_timer, &to.key, name, position))?;
             continue;

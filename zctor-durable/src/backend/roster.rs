@@ -1,0 +1,126 @@
+//! The nodes of a store that many processes share, and the owners of its shards.
+//!
+//! The keys of each kind fall into 256 shards. A node gains a shard only by a commit of its own, and
+//! loses it only by a commit of its own or by the revocation of its fence. So the fence that guards
+//! each commit also guards each shard, and a commit needs no check for each key.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::{Answer, Session};
+
+pub(crate) const SHARDS: usize = 256;
+
+/// The most live nodes, because an ID has ten bits for its node.
+pub(crate) const MAX_NODES: usize = 1_024;
+
+/// The part of a database that only a shared store has.
+pub(crate) trait Registry: Send + Sync + 'static {
+    /// Adds a fence row with the number 0 and the lowest free slot. In the same transaction, revokes
+    /// the earlier rows of the same process, and may delete rows that were revoked long ago.
+    fn join(&self, node: i64, contact: Contact, now: i64) -> Answer<Session>;
+    /// Reads one moment of the live nodes, and of the shards if `with_shards` is true.
+    fn roster(&self, with_shards: bool) -> Answer<Roster>;
+}
+
+/// The way to a process.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Contact {
+    /// A random number, which stays the same when the process joins again.
+    pub(crate) process: i64,
+    /// Its name in the cluster.
+    pub(crate) name: String,
+    pub(crate) address: String,
+    /// The name of its machine.
+    pub(crate) host: String,
+}
+
+/// A node whose fence is not revoked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Member {
+    /// A random number above 0, so that none is used again after a backup was restored.
+    pub(crate) node: i64,
+    pub(crate) contact: Contact,
+    /// Its commit number, which is also its heartbeat.
+    pub(crate) number: i64,
+    /// The number of its last commit with a [`Change::Claim`] or a [`Change::Release`], or 0.
+    pub(crate) moved_at: i64,
+    /// Rises with each commit that stores a message.
+    pub(crate) clock: i64,
+    /// The kinds whose shards it takes.
+    pub(crate) kinds: Vec<Arc<str>>,
+}
+
+/// The row of a shard. One that has no row yet has the default.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Holder {
+    /// 0 after a release. The shard is also free if this node is not a member.
+    pub(crate) node: i64,
+    /// The number of claims so far.
+    pub(crate) epoch: i64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Roster {
+    /// In the order of `node`.
+    pub(crate) members: Vec<Member>,
+    /// All `SHARDS` holders of each kind that has a row, if they were asked for.
+    pub(crate) shards: BTreeMap<Arc<str>, Vec<Holder>>,
+    /// The highest clock of any node, including the revoked ones.
+    pub(crate) clock: i64,
+    /// The time of the database's server, if it has one.
+    pub(crate) now: Option<i64>,
+}
+
+/// A write of the node that commits. A change whose condition fails is skipped, and fails nothing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Change {
+    /// Only moves the fence.
+    Beat,
+    /// Replaces the node's kinds.
+    Host(Vec<Arc<str>>),
+    /// Takes a shard and raises its epoch, if it has this epoch and is free.
+    Claim {
+        kind: Arc<str>,
+        shard: u8,
+        epoch: i64,
+    },
+    /// Frees a shard, if the node has it.
+    Release { kind: Arc<str>, shard: u8 },
+    /// Revokes another fence, if it still has this number and is in no commit.
+    Revoke { node: i64, number: i64 },
+    /// Revokes the node's own fence.
+    Leave,
+}
+
+/// A set of shards.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Shards([u64; SHARDS / 64]);
+
+impl Shards {
+    pub(crate) const ALL: Shards = Shards([u64::MAX; SHARDS / 64]);
+
+    pub(crate) fn insert(&mut self, shard: u8) {
+        self.0[usize::from(shard / 64)] |= 1 << (shard % 64);
+    }
+
+    pub(crate) fn contains(self, shard: u8) -> bool {
+        self.0[usize::from(shard / 64)] >> (shard % 64) & 1 == 1
+    }
+
+    pub(crate) fn iter(self) -> impl Iterator<Item = u8> {
+        (0..=u8::MAX).filter(move |shard| self.contains(*shard))
+    }
+
+    pub(crate) fn is_empty(self) -> bool {
+        self == Shards::default()
+    }
+}
+
+impl FromIterator<u8> for Shards {
+    fn from_iter<I: IntoIterator<Item = u8>>(shards: I) -> Shards {
+        let mut set = Shards::default();
+        shards.into_iter().for_each(|shard| set.insert(shard));
+        set
+    }
+}
