@@ -6,7 +6,12 @@
 //! replaced can write nothing more.
 
 pub(crate) mod batch;
+#[allow(dead_code)]
+pub(crate) mod location;
 pub(crate) mod memory;
+#[cfg(feature = "postgres")]
+#[allow(dead_code)]
+pub(crate) mod postgres;
 #[cfg_attr(not(feature = "postgres"), allow(dead_code))]
 pub(crate) mod roster;
 pub(crate) mod rows;
