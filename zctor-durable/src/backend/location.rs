@@ -1,12 +1,17 @@
 //! [`Location`]: where a store is, from the text that people type or put into a variable.
+//!
+//! Almost any text is a valid file name. So text that was meant for PostgreSQL must be recognized
+//! even if it is malformed, or it would become a file with the password in its name.
 
 use std::ffi::OsStr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 #[cfg(feature = "postgres")]
 use super::postgres::Target;
-use super::sqlite::location::path_of;
+use super::sqlite::location::{SCHEMES, path_of};
 use crate::error::StoreError;
+
+const QUOTES: [(char, char); 5] = [('"', '"'), ('\'', '\''), ('`', '`'), ('“', '”'), ('‘', '’')];
 
 #[derive(Clone, Debug)]
 pub(crate) enum Location {
@@ -17,13 +22,208 @@ pub(crate) enum Location {
 
 impl Location {
     pub(crate) fn parse(location: &OsStr) -> Result<Location, StoreError> {
-        #[cfg(feature = "postgres")]
-        if let Some(url) = location
-            .to_str()
-            .filter(|url| url.starts_with("postgres://"))
-        {
-            return Target::parse(url).map(Location::Postgres);
+        let lossy = location.to_string_lossy();
+        let (text, path) = (unwrapped(&lossy), path_of(location));
+        let is_for_postgres = match scheme(text) {
+            Some(scheme) => is_postgres(scheme),
+            None if path.as_deref().is_ok_and(is_in_use) || has_file_scheme(text) => false,
+            None if has_settings(text) => true,
+            None if has_login(text) => {
+                return Err(StoreError::new(
+                    "the store looks like a URL with a password, but does not begin with \
+                     `postgres://`; if it is a file, put `./` before its name",
+                ));
+            }
+            None => false,
+        };
+        match is_for_postgres {
+            false => path.map(Location::File),
+            true if location.to_str().is_none() => Err(StoreError::new(
+                "the PostgreSQL URL is not UTF-8; save the file that sets it as UTF-8",
+            )),
+            #[cfg(feature = "postgres")]
+            true => match scheme(text).and_then(|_| text.split_once("://")) {
+                Some((_, rest)) => Target::from_url(rest).map(Location::Postgres),
+                None => Target::from_settings(text).map(Location::Postgres),
+            },
+            #[cfg(not(feature = "postgres"))]
+            true => Err(StoreError::new(
+                "a store in PostgreSQL needs the feature `postgres` of zctor-durable; run \
+                 `cargo add zctor-durable --features postgres`",
+            )),
         }
-        path_of(location).map(Location::File)
+    }
+}
+
+/// Removes what is copied along with a location, as in `export DATABASE_URL="…"` or `psql '…'`.
+fn unwrapped(mut text: &str) -> &str {
+    loop {
+        text = text.trim_matches(|c: char| c.is_whitespace() || c == '\u{feff}');
+        let mut quotes = QUOTES.iter();
+        let inside =
+            quotes.find_map(|(open, close)| text.strip_prefix(*open)?.strip_suffix(*close));
+        let argument = text.strip_prefix("export ").or(text.strip_prefix("psql "));
+        let value = text.split_once('=').filter(|(name, _)| {
+            let name = name.trim_end().to_ascii_lowercase();
+            let endings = ["url", "uri", "dsn", "store", "string"];
+            name.chars().all(is_in_word) && endings.iter().any(|ending| name.ends_with(ending))
+        });
+        match inside.or(argument).or(value.map(|(_, value)| value)) {
+            Some(rest) => text = rest,
+            None => return text,
+        }
+    }
+}
+
+fn is_in_word(letter: char) -> bool {
+    letter.is_ascii_alphanumeric() || letter == '_'
+}
+
+/// Returns the text before `://`, if it is a scheme such as `mysql` or `jdbc:postgresql`.
+fn scheme(text: &str) -> Option<&str> {
+    let (scheme, _) = text.split_once("://")?;
+    let name = match scheme.split_once(':') {
+        Some((prefix, name)) if prefix.eq_ignore_ascii_case("jdbc") => name,
+        _ => scheme,
+    };
+    (name.chars().all(|c| is_in_word(c) || "+-.".contains(c))).then_some(scheme)
+}
+
+/// SQLAlchemy adds its driver to the scheme, as in `postgresql+asyncpg`.
+fn is_postgres(scheme: &str) -> bool {
+    let scheme = scheme.to_ascii_lowercase();
+    let name = scheme.trim_start_matches("jdbc:").split('+').next();
+    matches!(name, Some("postgres" | "postgresql"))
+}
+
+fn has_file_scheme(text: &str) -> bool {
+    let prefix = text.split_once(':').map(|(prefix, _)| prefix);
+    prefix.is_some_and(|prefix| SCHEMES.iter().any(|s| prefix.eq_ignore_ascii_case(s)))
+}
+
+/// Returns true if the file exists, or if its path names a folder that exists.
+fn is_in_use(path: &Path) -> bool {
+    let folder = path.parent().filter(|folder| *folder != Path::new("/"));
+    path.exists() || folder.is_some_and(Path::is_dir)
+}
+
+fn has_file_extension(text: &str) -> bool {
+    let extension = text.rsplit_once('.').map(|(_, extension)| extension);
+    matches!(extension, Some("db" | "db3" | "sqlite" | "sqlite3"))
+}
+
+/// Returns true for libpq's `host=db user=shop`, and for attempts at it such as `Host=db;User=shop`.
+fn has_settings(text: &str) -> bool {
+    let text = text.to_ascii_lowercase();
+    let before_each_sign = text.rsplit('=').skip(1);
+    let names: Vec<_> = before_each_sign
+        .filter_map(|before| before.trim_end().rsplit(|c| !is_in_word(c)).next())
+        .collect();
+    let has = |wanted: &[&str]| names.iter().any(|name| wanted.contains(name));
+    if has(&["password", "pgpassword", "passwd", "pwd"]) {
+        return true;
+    }
+    let first = text.split('=').next().unwrap_or_default();
+    let is_path = first.contains(['/', '\\']);
+    if is_path || (has_file_extension(&text) && !text.contains(char::is_whitespace)) {
+        return false;
+    }
+    has(&["host", "hostaddr", "dbname"])
+        || (names.len() > 1 && has(&["user", "port", "sslmode", "server", "database"]))
+}
+
+/// Returns true for `user:password@host`, after a misspelled scheme or none.
+fn has_login(text: &str) -> bool {
+    let login = text.rsplit_once('@').map(|(login, _)| login);
+    let is_url = text.starts_with("postgres") || text.contains("://");
+    // The colon of `C:\` is not a password's.
+    login.is_some_and(|login| login.replacen(":\\", "", 1).contains(':'))
+        && (is_url || !has_file_extension(text))
+}
+
+#[cfg(all(test, feature = "postgres"))]
+mod tests {
+    use super::*;
+
+    fn parse(text: &str) -> Result<Location, StoreError> {
+        Location::parse(text.as_ref())
+    }
+
+    #[test]
+    fn url_is_found_in_what_people_paste() {
+        for typed in [
+            "URL",
+            " URL\r\n",
+            "\u{feff}\"URL\"\n",
+            "'URL'",
+            "“URL”",
+            "DATABASE_URL=URL",
+            "export DATABASE_URL = \"URL\"",
+            "psql 'URL'",
+        ] {
+            for url in [
+                "postgres://ada:secret@db:1/shop",
+                "PostgreSQL://ada:secret@db:1/shop",
+                "postgresql+asyncpg://ada:secret@db:1/shop",
+                "jdbc:postgresql://db:1/shop?user=ada&password=secret",
+                "password=secret host=db port=1 user=ada dbname=shop",
+                "host = db\nport=1 user=ada dbname=shop",
+            ] {
+                let typed = typed.rsplit_once("URL").unwrap();
+                let typed = format!("{}{url}{}", typed.0, typed.1);
+                let Ok(Location::Postgres(target)) = parse(&typed) else {
+                    panic!("{typed}: {:?}", parse(&typed));
+                };
+                assert_eq!(target.to_string(), "postgres://ada@db:1/shop?schema=zctor");
+            }
+        }
+    }
+
+    #[test]
+    fn file_names_stay_files() {
+        for name in [
+            "actors.db",
+            "postgres",
+            "postgres.db",
+            "user=42",
+            "host=web1.db",
+            "tenant=7 region=eu.db",
+            "data/host=web1/actors",
+            "DATABASE_URL=actors.db",
+            "backup-12:00@eu.db",
+            r"C:\Users\ada@home\actors",
+            "./host=db password=x",
+            "src/password=x",
+        ] {
+            let location = parse(name);
+            let is_same = matches!(&location, Ok(Location::File(path)) if path == name);
+            assert!(is_same, "{name}: {location:?}");
+        }
+        for url in ["sqlite://host=db user=a", "file:a.db?password=x"] {
+            assert!(matches!(parse(url), Ok(Location::File(_))), "{url}");
+        }
+    }
+
+    #[test]
+    fn malformed_locations_are_neither_files_nor_shown() {
+        for typed in [
+            "Host=db;Username=ada;Password=secret",
+            "Server=db; User Id=ada; Pwd=secret",
+            "\"host=db password=secret",
+            "host=db,password=secret.db",
+            "PGPASSWORD=secret psql -h db",
+            "ada:secret@db",
+            "ada:secret@db/shop",
+            "//ada:secret@db/shop",
+            "postgres:/ada:secret@db/shop",
+            "postgres//ada:secret@db/shop.db",
+            "postgress://ada:secret@db/shop",
+            "\"postgres://ada:secret@db/shop",
+            "ada:secret@postgres://db/shop",
+            "mysql://db/shop?password=secret",
+        ] {
+            let error = parse(typed).expect_err(typed);
+            assert!(!format!("{error:?}").contains("secret"), "{error}");
+        }
     }
 }

@@ -7,6 +7,8 @@ use zctor::extend::guard::plain;
 
 use crate::error::StoreError;
 
+pub(crate) const SCHEMES: [&str; 3] = ["sqlite", "sqlite3", "file"];
+
 pub(crate) fn path_of(location: &OsStr) -> Result<PathBuf, StoreError> {
     let Some(text) = location.to_str() else {
         return Ok(location.into());
@@ -19,8 +21,9 @@ pub(crate) fn path_of(location: &OsStr) -> Result<PathBuf, StoreError> {
         text = inside.unwrap_or(text);
     }
     let url = text.split_once(':').filter(|(scheme, _)| {
-        let known = ["sqlite", "sqlite3", "file"];
-        known.iter().any(|known| scheme.eq_ignore_ascii_case(known))
+        SCHEMES
+            .iter()
+            .any(|known| scheme.eq_ignore_ascii_case(known))
     });
     let path = match (url, text.split_once("://")) {
         (Some((_, rest)), _) => {
@@ -31,7 +34,8 @@ pub(crate) fn path_of(location: &OsStr) -> Result<PathBuf, StoreError> {
         // The rest of the URL may have a password, so it is not shown.
         (None, Some((scheme, _))) => {
             return Err(StoreError::new(format_args!(
-                "a store cannot be a `{}://` URL; give the path of a file, or `sqlite://PATH`",
+                "a store cannot be a `{}://` URL; give the path of a file, `sqlite://PATH` or \
+                 a `postgres://` URL",
                 plain(scheme)
             )));
         }
@@ -52,7 +56,8 @@ pub(crate) fn path_of(location: &OsStr) -> Result<PathBuf, StoreError> {
     }
 }
 
-fn percent_decoded(text: &str) -> String {
+/// A `%` without two hexadecimal digits stays as it is.
+pub(crate) fn percent_decoded(text: &str) -> String {
     let mut pieces = text.split('%');
     let mut bytes = Vec::from(pieces.next().unwrap_or_default());
     for piece in pieces {

@@ -1,0 +1,174 @@
+//! [`Target`]: a PostgreSQL database, and the way to connect to it.
+//!
+//! tokio-postgres has a parser and a loop over hosts too. They are not used, because they lack half
+//! of libpq's `sslmode`s, limit only the TCP handshake in time, and report only the last host.
+
+mod connect;
+mod failure;
+mod parameters;
+mod server;
+mod syntax;
+#[cfg(test)]
+mod tests;
+mod tls;
+mod verifier;
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::time::Duration;
+use std::{env, fmt};
+
+use tokio_postgres::config::{ChannelBinding, SslNegotiation, TargetSessionAttrs};
+use tokio_postgres::error::DbError;
+use tokio_postgres::{Client, Config};
+use zctor::extend::guard::plain;
+
+use self::connect::Route;
+use self::parameters::{Environment, Pairs, Parameters};
+use self::server::Server;
+use self::tls::Tls;
+use crate::error::StoreError;
+
+pub(crate) const DEFAULT_SCHEMA: &str = "zctor";
+
+/// `Display` and `Debug` do not show the password.
+#[derive(Clone)]
+pub(crate) struct Target {
+    route: Arc<Route>,
+    schema: Arc<str>,
+}
+
+impl Target {
+    /// Reads what follows the `://` of a URL.
+    pub(crate) fn from_url(text: &str) -> Result<Target, StoreError> {
+        let target = syntax::url(text).and_then(|pairs| Target::new(pairs, &variable));
+        target.map_err(|why| StoreError::new(format_args!("invalid PostgreSQL URL: {why}")))
+    }
+
+    /// Reads libpq's `key=value` form.
+    pub(crate) fn from_settings(text: &str) -> Result<Target, StoreError> {
+        let target = syntax::settings(text).and_then(|pairs| Target::new(pairs, &variable));
+        target.map_err(|why| StoreError::new(format_args!("invalid PostgreSQL settings: {why}")))
+    }
+
+    fn new(pairs: Pairs, environment: Environment<'_>) -> Result<Target, String> {
+        let parameters = Parameters::new(pairs, environment)?;
+        let schema = parameters.get("schema").unwrap_or(DEFAULT_SCHEMA);
+        check_schema(schema)?;
+        let route = Route {
+            servers: Server::list(&parameters)?,
+            tls: Tls::new(&parameters)?,
+            config: config(&parameters)?,
+            timeout: seconds(parameters.number("connect_timeout", 10, 86_400)?),
+            latest: AtomicUsize::new(0),
+        };
+        let is_direct = route.config.get_ssl_negotiation() == SslNegotiation::Direct;
+        if is_direct && !route.tls.is_required() {
+            return Err("`sslnegotiation=direct` needs `sslmode=require` or stronger".into());
+        }
+        let (route, schema) = (Arc::new(route), schema.into());
+        Ok(Target { route, schema })
+    }
+
+    pub(crate) fn schema(&self) -> &str {
+        &self.schema
+    }
+
+    /// Connects to a writable server, and spawns the connection's task on the current tokio runtime.
+    pub(crate) async fn connect(
+        &self,
+        on_notice: impl Fn(DbError) + Send + 'static,
+    ) -> Result<Client, StoreError> {
+        let connected = self.route.connect(on_notice).await;
+        connected.map_err(|why| StoreError::caused(format_args!("cannot connect to {self}"), why))
+    }
+}
+
+fn variable(name: &str) -> Option<String> {
+    // A Kubernetes secret that was made with `echo` ends with a line break.
+    let value = env::var(name).ok()?;
+    Some(value.trim_end_matches(['\r', '\n']).to_owned())
+}
+
+fn seconds(number: u32) -> Duration {
+    Duration::from_secs(number.into())
+}
+
+/// Returns the settings that are the same for all servers.
+fn config(parameters: &Parameters) -> Result<Config, String> {
+    let bindings = [
+        ("disable", ChannelBinding::Disable),
+        ("prefer", ChannelBinding::Prefer),
+        ("require", ChannelBinding::Require),
+    ];
+    let binding = parameters.choice("channel_binding", &bindings)?;
+    let negotiations = [
+        ("postgres", SslNegotiation::Postgres),
+        ("direct", SslNegotiation::Direct),
+    ];
+    let negotiation = parameters.choice("sslnegotiation", &negotiations)?;
+    let has_keepalives = parameters.choice("keepalives", &[("0", false), ("1", true)])?;
+    // The limits are those of Linux.
+    let idle = parameters.number("keepalives_idle", 10, 32_767)?;
+    let interval = parameters.number("keepalives_interval", 5, 32_767)?;
+    let unacknowledged = parameters.number("tcp_user_timeout", 30_000, 86_400_000)?;
+    let user = match parameters.get("user") {
+        Some(user) => user.to_owned(),
+        None => whoami::username().map_err(|_| "the user name is missing")?,
+    };
+    let mut config = Config::new();
+    config
+        .dbname(parameters.get("dbname").unwrap_or(&user))
+        .user(user)
+        .application_name(parameters.get("application_name").unwrap_or("zctor"))
+        .target_session_attrs(TargetSessionAttrs::ReadWrite)
+        .channel_binding(binding.unwrap_or(ChannelBinding::Prefer))
+        .ssl_negotiation(negotiation.unwrap_or(SslNegotiation::Postgres))
+        .keepalives(has_keepalives.unwrap_or(true))
+        .keepalives_idle(seconds(idle))
+        .keepalives_interval(seconds(interval))
+        .keepalives_retries(parameters.number("keepalives_count", 4, 127)?)
+        .tcp_user_timeout(Duration::from_millis(unacknowledged.into()));
+    if let Some(password) = parameters.get("password") {
+        config.password(password);
+    }
+    if let Some(options) = parameters.get("options") {
+        config.options(options);
+    }
+    Ok(config)
+}
+
+/// The error does not show the name, because it may be a URL that was given by mistake.
+pub(crate) fn check_schema(name: &str) -> Result<(), &'static str> {
+    // PostgreSQL cuts a longer name off, so two stores could end up in one schema.
+    if name.is_empty() || name.len() > 63 {
+        Err("the name of a schema must have 1 to 63 bytes")
+    } else if name.contains(char::is_control) || name.contains("://") {
+        Err("the name of a schema cannot be a URL, or have control characters")
+    } else if name.starts_with("pg_") {
+        Err("the name of a schema cannot begin with `pg_`, which PostgreSQL reserves")
+    } else {
+        Ok(())
+    }
+}
+
+impl fmt::Display for Target {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let config = &self.route.config;
+        let servers: Vec<_> = self.route.servers.iter().map(Server::to_string).collect();
+        write!(
+            f,
+            "postgres://{}@{}/{}?schema={}",
+            plain(config.get_user().unwrap_or_default()),
+            servers.join(","),
+            plain(config.get_dbname().unwrap_or_default()),
+            self.schema
+        )
+    }
+}
+
+impl fmt::Debug for Target {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Target({self})")
+    }
+}
