@@ -1,5 +1,240 @@
 //! A store in PostgreSQL, for any number of processes.
+//!
+//! Each call is one statement, and so one transaction and one round trip. It leaves nothing in the
+//! session, so a pooler may run the next one on another connection. The statements call the functions
+//! in `sql/`, whose plans the server keeps.
 
+mod connection;
+mod errors;
+mod io_thread;
+mod nodes;
+mod pool;
+mod reads;
+pub(crate) mod schema;
+mod statement;
 mod target;
+mod writes;
 
+use std::future::ready;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+
+use futures_util::future::{BoxFuture, Either, select};
+use futures_util::{FutureExt, TryFutureExt};
+use tokio::sync::oneshot;
+use zctor::System;
+use zctor::extend::LogEntry;
+use zctor::extend::guard::lock;
+
+use self::connection::Connection;
+use self::errors::Fault;
+use self::io_thread::IoThread;
+use self::pool::{Pool, Purpose};
+use self::reads::Seen;
 pub(crate) use self::target::Target;
+use self::writes::Purge;
+use super::batch::Batch;
+use super::roster::{Contact, Registry, Roster};
+use super::rows::Dead;
+use super::{
+    Answer, Backend, Commit, Failed, Fence, Found, Page, Read, Scan, Session, Step, Survey,
+};
+use crate::error::StoreError;
+
+#[derive(Clone)]
+pub(crate) struct Postgres {
+    thread: IoThread,
+    shared: Arc<Shared>,
+}
+
+/// What the tasks on the thread need. They must not keep the thread itself alive.
+struct Shared {
+    pool: Pool,
+    /// Quoted for SQL.
+    schema: String,
+    seen: Mutex<Seen>,
+    purge: Mutex<Purge>,
+}
+
+/// The statements of one call.
+type Work<'a, T> = BoxFuture<'a, Result<T, Fault>>;
+
+impl Postgres {
+    /// Connects, checks the database, and creates the store if the schema has none.
+    pub(crate) async fn connect(system: &System, target: Target) -> Result<Postgres, StoreError> {
+        let shared = Arc::new(Shared {
+            schema: schema::identifier(target.schema()),
+            pool: Pool::new(target),
+            seen: Mutex::default(),
+            purge: Mutex::default(),
+        });
+        let thread = IoThread::start().await?;
+        let postgres = Postgres { thread, shared };
+        let prepared = postgres.ask(Purpose::Write, "open", |connection, shared| {
+            schema::prepare(connection, shared.pool.target.schema()).boxed()
+        });
+        for setting in prepared.await? {
+            let target = &postgres.shared.pool.target;
+            system.report(
+                LogEntry::warn("durable"),
+                format_args!(
+                    "`{setting}` is off for the store {target}, so a crash of the server can lose \
+                     commits that were acknowledged; turn it on"
+                ),
+            );
+        }
+        Ok(postgres)
+    }
+
+    /// Runs `work` on the thread, when its connection is free. The outer error is a panic.
+    fn run<T: Send + 'static>(
+        &self,
+        purpose: Purpose,
+        work: impl for<'a> FnOnce(&'a Connection, &'a Shared) -> Work<'a, T> + Send + 'static,
+    ) -> Answer<Result<T, Fault>> {
+        let shared = Arc::clone(&self.shared);
+        let (mut wanted, caller) = oneshot::channel::<()>();
+        let done = self.thread.run(async move {
+            // While the server is away, calls that were given up must not pile up.
+            let mut turn = {
+                let (turn, given_up) = (shared.pool.turn(purpose).boxed(), wanted.closed().boxed());
+                match select(given_up, turn).await {
+                    Either::Left(_) => {
+                        return Err(Fault::Unfit("the call was given up".into()));
+                    }
+                    Either::Right((turn, _)) => turn,
+                }
+            };
+            let result = match turn.connection().await {
+                Ok(connection) => work(connection, &shared).await,
+                Err(fault) => Err(fault),
+            };
+            turn.end(&result);
+            result
+        });
+        done.inspect(move |_| drop(caller)).boxed()
+    }
+
+    fn ask<T: Send + 'static>(
+        &self,
+        purpose: Purpose,
+        verb: &'static str,
+        work: impl for<'a> FnOnce(&'a Connection, &'a Shared) -> Work<'a, T> + Send + 'static,
+    ) -> Answer<T> {
+        let (done, shared) = (self.run(purpose, work), Arc::clone(&self.shared));
+        Box::pin(async move {
+            let result = done.await?;
+            result.map_err(|fault| fault.explain(verb, &shared.pool.target))
+        })
+    }
+}
+
+impl Shared {
+    async fn commit(
+        &self,
+        on: &Connection,
+        step: Step,
+        batch: Arc<Batch>,
+    ) -> Result<Commit, Fault> {
+        let purge = *lock(&self.purge);
+        let (commit, purge) = writes::commit(on, &self.schema, step, &batch, purge).await?;
+        *lock(&self.purge) = purge;
+        *lock(&self.seen) = match commit {
+            Commit::Applied => Some((step.node, step.to)),
+            Commit::Fenced(Fence::MISSING) => None,
+            Commit::Fenced(fence) => Some((step.node, fence.number)),
+        };
+        Ok(commit)
+    }
+}
+
+impl Backend for Postgres {
+    fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed> {
+        let shared = Arc::clone(&self.shared);
+        if writes::bytes(&batch) > writes::MAX_BYTES {
+            let limit = writes::MAX_BYTES >> 20;
+            let fault = Fault::Unfit(format!("a transaction has more than {limit} MiB"));
+            let error = fault.explain("write to", &shared.pool.target);
+            return Box::pin(ready(Err(Failed::Refused(error))));
+        }
+        let done = self.run(Purpose::Write, move |connection, shared| {
+            shared.commit(connection, step, batch).boxed()
+        });
+        Box::pin(async move {
+            let result = done.await.map_err(Failed::Unknown)?;
+            result.map_err(|fault| fault.into_failed(&shared.pool.target))
+        })
+    }
+
+    fn fence(&self, node: i64) -> Answer<Fence> {
+        self.ask(Purpose::Write, "read", move |connection, shared| {
+            nodes::fence(connection, &shared.schema, node).boxed()
+        })
+    }
+
+    fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>> {
+        let found = self.ask(Purpose::Load, "read", move |connection, shared| {
+            let seen = *lock(&shared.seen);
+            Box::pin(async move { reads::read(connection, &shared.schema, seen, &reads).await })
+        });
+        Box::pin(found.map_ok(|found| found.into_iter().map(Ok).collect()))
+    }
+
+    fn scan(&self, scan: Scan) -> Answer<Page> {
+        if scan.shards.is_empty() {
+            return Box::pin(ready(Ok(Page::default())));
+        }
+        self.ask(Purpose::Write, "read", move |connection, shared| {
+            Box::pin(async move { reads::scan(connection, &shared.schema, &scan).await })
+        })
+    }
+
+    fn survey(&self, now: i64, crowded: u64) -> Answer<Survey> {
+        self.ask(Purpose::Survey, "read", move |connection, shared| {
+            reads::survey(connection, &shared.schema, now, crowded).boxed()
+        })
+    }
+
+    fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>> {
+        self.ask(Purpose::Survey, "read", move |connection, shared| {
+            Box::pin(async move {
+                reads::keys(connection, &shared.schema, &kind, after.as_deref(), limit).await
+            })
+        })
+    }
+
+    fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>> {
+        self.ask(Purpose::Survey, "read", move |connection, shared| {
+            reads::dead_letters(connection, &shared.schema, from, limit).boxed()
+        })
+    }
+
+    fn backup(&self, _: PathBuf) -> Answer<()> {
+        let fault = Fault::Unfit("use `pg_dump`, or the backups of the server".into());
+        let error = fault.explain("back up", &self.shared.pool.target);
+        Box::pin(ready(Err(error)))
+    }
+
+    fn close(&self) -> Answer<()> {
+        let shared = Arc::clone(&self.shared);
+        Box::pin(self.thread.run(async move { shared.pool.close().await }))
+    }
+}
+
+impl Registry for Postgres {
+    fn join(&self, node: i64, contact: Contact, now: i64) -> Answer<Session> {
+        self.ask(Purpose::Write, "join", move |connection, shared| {
+            Box::pin(async move {
+                let session = nodes::join(connection, &shared.schema, node, &contact, now).await?;
+                *lock(&shared.seen) = Some((node, 0));
+                Ok(session)
+            })
+        })
+    }
+
+    fn roster(&self, with_shards: bool) -> Answer<Roster> {
+        self.ask(Purpose::Load, "read", move |connection, shared| {
+            nodes::roster(connection, &shared.schema, with_shards).boxed()
+        })
+    }
+}

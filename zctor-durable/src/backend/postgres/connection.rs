@@ -1,0 +1,77 @@
+//! [`Connection`]: runs statements, and gives up on a server that is silent.
+//!
+//! It never sends a cancel request. A cancelled wait for a standby counts as success on the server.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use futures_util::TryStreamExt;
+use tokio::time::timeout;
+use tokio_postgres::{Client, Error, Row};
+
+use super::Target;
+use super::errors::{Fault, is_about_cancelled_wait};
+use super::statement::Statement;
+
+pub(super) struct Connection {
+    client: Client,
+    /// The server has warned of a cancelled wait during the current statement.
+    is_unreplicated: Arc<AtomicBool>,
+}
+
+async fn within<T>(
+    limit: Duration,
+    step: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Fault> {
+    Ok(timeout(limit, step)
+        .await
+        .map_err(|_| Fault::Silent(limit))??)
+}
+
+impl Connection {
+    pub(super) async fn open(target: &Target) -> Result<Connection, Fault> {
+        let is_unreplicated = Arc::new(AtomicBool::new(false));
+        let flag = Arc::clone(&is_unreplicated);
+        let on_notice = move |notice| _ = flag.fetch_or(is_about_cancelled_wait(&notice), Relaxed);
+        let client = target.connect(on_notice).await.map_err(Fault::Unsent)?;
+        Ok(Connection {
+            client,
+            is_unreplicated,
+        })
+    }
+
+    pub(super) fn is_closed(&self) -> bool {
+        self.client.is_closed()
+    }
+
+    /// Runs a statement as one transaction. The rows arrive before its commit, so this waits until
+    /// the server is ready for the next one.
+    pub(super) async fn query(&self, statement: &Statement<'_>) -> Result<Vec<Row>, Fault> {
+        self.is_unreplicated.store(false, Relaxed);
+        let (sql, patience) = (statement.sql(), statement.patience);
+        let sent = self.client.query_typed_raw(&sql, statement.parameters());
+        let mut stream = pin!(within(patience, sent).await?);
+        let mut rows = Vec::new();
+        while let Some(row) = within(patience, stream.try_next()).await? {
+            rows.push(row);
+        }
+        if self.is_unreplicated.load(Relaxed) {
+            return Err(Fault::Unreplicated);
+        }
+        Ok(rows)
+    }
+
+    pub(super) async fn query_one(&self, statement: &Statement<'_>) -> Result<Row, Fault> {
+        let row = self.query(statement).await?.pop();
+        row.ok_or_else(|| {
+            Fault::Unfit("a row of its own tables is missing; restore a backup".into())
+        })
+    }
+
+    pub(super) async fn run_script(&self, sql: &str, patience: Duration) -> Result<(), Fault> {
+        within(patience, self.client.batch_execute(sql)).await
+    }
+}

@@ -1,0 +1,149 @@
+//! [`Fault`]: why a statement has failed, whether it may have been applied, and the remedy.
+
+use std::error::Error as _;
+use std::time::Duration;
+
+use tokio_postgres::Error;
+use tokio_postgres::error::{DbError, Severity};
+use zctor::extend::guard::plain;
+
+use super::Target;
+use crate::backend::Failed;
+use crate::error::StoreError;
+
+pub(super) const ISOLATION_REMEDY: &str = "a store needs read committed, so run `ALTER ROLE … SET \
+     default_transaction_isolation = 'read committed'` for its role, and restart a pooler";
+
+/// The codes that the store's own functions raise.
+const WRONG_ISOLATION: &str = "ZC001";
+const BEHIND: &str = "ZC002";
+
+const READ_ONLY: &str = "25006";
+const NO_RIGHT: &str = "42501";
+const LOCKED: &str = "55P03";
+
+pub(super) enum Fault {
+    /// There is no connection, so nothing was sent.
+    Unsent(StoreError),
+    /// The database cannot do what was asked, and is unchanged.
+    Unfit(String),
+    Driver(Error),
+    /// The server has sent nothing for so long.
+    Silent(Duration),
+    /// The server has committed, but has not waited for its synchronous standby.
+    Unreplicated,
+}
+
+impl From<Error> for Fault {
+    fn from(error: Error) -> Fault {
+        Fault::Driver(error)
+    }
+}
+
+/// Returns true for the warnings about a cancelled wait for a standby. Their text may be translated,
+/// and one has no code of its own, so this goes by the place in the server's source.
+pub(super) fn is_about_cancelled_wait(notice: &DbError) -> bool {
+    notice.parsed_severity() == Some(Severity::Warning)
+        && (notice.routine() == Some("SyncRepWaitForLSN") || notice.file() == Some("syncrep.c"))
+}
+
+impl Fault {
+    /// Returns the code of an error after which the server has certainly rolled back. A pooler that
+    /// has lost its server reports that as an error of class 08, or without a parsed severity.
+    fn rollback_code(&self) -> Option<&str> {
+        let Fault::Driver(error) = self else {
+            return None;
+        };
+        let error = error.as_db_error()?;
+        let code = error.code().code();
+        let is_in_doubt = code.starts_with("08") || code == "40003";
+        (error.parsed_severity() == Some(Severity::Error) && !is_in_doubt).then_some(code)
+    }
+
+    pub(super) fn is_lock_timeout(&self) -> bool {
+        self.rollback_code() == Some(LOCKED)
+    }
+
+    /// Returns true if the connection is broken, or a new one may reach a better server or get
+    /// corrected settings.
+    pub(super) fn needs_new_connection(&self) -> bool {
+        match self {
+            Fault::Unsent(_) | Fault::Unfit(_) | Fault::Unreplicated => false,
+            Fault::Driver(_) | Fault::Silent(_) => matches!(
+                self.rollback_code(),
+                None | Some(READ_ONLY | BEHIND | WRONG_ISOLATION)
+            ),
+        }
+    }
+
+    /// Returns the outcome of a commit that has met this fault.
+    pub(super) fn into_failed(self, target: &Target) -> Failed {
+        let outcome = match (&self, self.rollback_code()) {
+            (Fault::Unsent(_) | Fault::Unfit(_), _) => Failed::Unavailable,
+            (_, Some(code)) if is_about_a_row(code) => Failed::Refused,
+            (_, Some(_)) => Failed::Unavailable,
+            (_, None) => Failed::Unknown,
+        };
+        outcome(self.explain("write to", target))
+    }
+
+    pub(super) fn explain(self, verb: &str, target: &Target) -> StoreError {
+        let failed = |cause: &str| {
+            StoreError::new(format_args!("cannot {verb} the store {target}: {cause}"))
+        };
+        match self {
+            Fault::Unsent(error) => error,
+            Fault::Unfit(cause) => failed(&cause),
+            Fault::Silent(time) => failed(&format!("the server has not answered for {time:?}"))
+                .with_remedy("check the network, the server's load and its synchronous standbys"),
+            Fault::Unreplicated => failed("the wait for a synchronous standby was cancelled")
+                .with_remedy("check the standbys in `pg_stat_replication`"),
+            Fault::Driver(error) => match (error.as_db_error(), error.source()) {
+                // The error's detail may quote a whole row, so it stays out of the log.
+                (Some(error), _) => {
+                    let code = error.code().code();
+                    let failed = failed(&plain(&format_args!("{} ({code})", error.message())));
+                    match remedy(code) {
+                        Some(remedy) => failed.with_remedy(remedy),
+                        None => failed,
+                    }
+                }
+                (None, Some(cause)) => failed(&plain(&format_args!("{error}: {cause}"))),
+                (None, None) => failed(&error.to_string()),
+            },
+        }
+    }
+}
+
+/// Bad data, a violated constraint, an exceeded limit, or a damaged page.
+fn is_about_a_row(code: &str) -> bool {
+    ["21", "22", "23", "54", "XX001", "XX002"]
+        .iter()
+        .any(|class| code.starts_with(class))
+}
+
+fn remedy(code: &str) -> Option<&'static str> {
+    Some(match code {
+        "53100" => "the server's disk is full, so free some space or enlarge it",
+        "53200" => "the server is out of memory",
+        "53300" => "the server is out of connections, so raise `max_connections` or use PgBouncer",
+        READ_ONLY => {
+            "the server is read-only, so name the primary in the URL, and check \
+             `default_transaction_read_only` and the provider's disk quota"
+        }
+        NO_RIGHT => {
+            "the role lacks a right: `zctor-durable schema` prints the SQL that creates the tables \
+             and the GRANTs, for an administrator to run"
+        }
+        "3F000" | "42P01" | "42883" | "42703" => {
+            "the store's tables or functions are missing or changed; restore them, or run the \
+             version that has migrated them"
+        }
+        LOCKED => "another session holds a lock on the store's tables; see `pg_stat_activity`",
+        "57014" => "if the cause is `statement_timeout`, raise it for the store's role",
+        "XX001" | "XX002" => "the database is damaged, so restore a backup",
+        WRONG_ISOLATION => ISOLATION_REMEDY,
+        BEHIND => "it is a standby or a former primary, or a backup was restored",
+        _ => return None,
+    })
+}

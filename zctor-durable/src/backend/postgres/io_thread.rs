@@ -1,0 +1,58 @@
+//! The thread on which tokio waits for the sockets of one store, whatever executor the system has.
+
+use std::sync::Arc;
+
+use tokio::runtime::{Builder, Handle};
+use tokio::sync::oneshot;
+
+use crate::error::StoreError;
+
+/// A tokio runtime on a dedicated thread, which ends when the last clone is dropped.
+#[derive(Clone)]
+pub(super) struct IoThread {
+    handle: Handle,
+    _running: Arc<oneshot::Sender<()>>,
+}
+
+impl IoThread {
+    pub(super) async fn start() -> Result<IoThread, StoreError> {
+        const FAILED: &str = "cannot start the thread of the store's connections";
+        let (running, stopped) = oneshot::channel();
+        let (report, started) = oneshot::channel();
+        // The caller may be a task of tokio, where dropping a runtime panics.
+        let run = move || match Builder::new_current_thread().enable_all().build() {
+            Ok(runtime) => {
+                let _ = report.send(Ok(runtime.handle().clone()));
+                let _ = runtime.block_on(stopped);
+                runtime.shutdown_background();
+            }
+            Err(error) => drop(report.send(Err(error))),
+        };
+        let thread = std::thread::Builder::new().name("zctor-postgres".into());
+        let failed = |error| StoreError::caused(FAILED, error);
+        thread.spawn(run).map_err(failed)?;
+        let handle = started.await.map_err(|_| StoreError::new(FAILED))?;
+        Ok(IoThread {
+            handle: handle.map_err(failed)?,
+            _running: Arc::new(running),
+        })
+    }
+
+    /// Starts `work` on the thread. Dropping the returned future does not cancel the work, because
+    /// that would leave a connection in the middle of a statement.
+    pub(super) fn run<T, F>(
+        &self,
+        work: F,
+    ) -> impl Future<Output = Result<T, StoreError>> + use<T, F>
+    where
+        T: Send + 'static,
+        F: Future<Output = T> + Send + 'static,
+    {
+        let (thread, task) = (self.clone(), self.handle.spawn(work));
+        async move {
+            let result = task.await;
+            drop(thread);
+            result.map_err(|error| StoreError::caused("a call of the store has failed", error))
+        }
+    }
+}

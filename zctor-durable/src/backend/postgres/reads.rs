@@ -1,0 +1,213 @@
+//! The queries of states, messages and dead letters. Most call a function of `sql/reads.sql`.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio_postgres::{Error, Row};
+
+use super::connection::Connection;
+use super::errors::Fault;
+use super::statement::{Statement, bigint, escape, unescape};
+use crate::backend::roster::SHARDS;
+use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, StateRow};
+use crate::backend::{
+    Cursor, Found, KindSurvey, LATE, MAX_LATE, Page, Read, SCAN_BYTES, Scan, Survey,
+};
+
+/// A survey counts every waiting tell before it answers.
+const SURVEY_PATIENCE: Duration = Duration::from_secs(60);
+
+/// A node and the number of its last commit that was answered.
+pub(super) type Seen = Option<(i64, i64)>;
+
+fn text(row: &Row, column: usize) -> Result<Arc<str>, Error> {
+    row.try_get::<_, &str>(column).map(Arc::from)
+}
+
+fn bytes(row: &Row, column: usize) -> Result<Arc<[u8]>, Error> {
+    row.try_get::<_, &[u8]>(column).map(Arc::from)
+}
+
+fn count(row: &Row, column: usize) -> Result<u64, Error> {
+    row.try_get(column).map(|count: i64| count.max(0) as u64)
+}
+
+fn attempts(row: &Row, column: usize) -> Result<u32, Error> {
+    count(row, column).map(|count| u32::try_from(count).unwrap_or(u32::MAX))
+}
+
+/// Returns the lowest text that a column can hold and that is above `text`.
+fn successor(text: &str) -> Cow<'static, str> {
+    let before_nul = text.split('\0').next().unwrap_or_default();
+    format!("{before_nul}\x01").into()
+}
+
+pub(super) async fn read(
+    connection: &Connection,
+    schema: &str,
+    seen: Seen,
+    reads: &[Read],
+) -> Result<Vec<Found>, Fault> {
+    let (mut actors, mut receipts) = (Vec::new(), Vec::new());
+    for read in reads {
+        match read {
+            Read::Actor(address) => actors.push(address),
+            Read::Receipt(address, id) => receipts.push((address, id)),
+        }
+    }
+    let mut call = Statement::call(schema, "zctor_read_1");
+    call.bind(seen.map(|(node, _)| node))
+        .bind(seen.map(|(_, number)| number))
+        .column(&actors, |address| &*address.kind)
+        .column(&actors, |address| &*address.key)
+        .column(&receipts, |(address, _)| &*address.kind)
+        .column(&receipts, |(address, _)| &*address.key)
+        .column(&receipts, |(_, id)| escape(id));
+    let rows = connection.query(&call).await?;
+    let mut actors_rows = rows.iter();
+    let mut receipts_rows = rows.iter().skip(actors.len());
+    let found = reads.iter().map(|read| match read {
+        Read::Actor(_) => actors_rows.next().map(actor),
+        Read::Receipt(..) => receipts_rows.next().map(receipt),
+    });
+    let found = found.collect::<Option<Result<_, _>>>();
+    Ok(found.ok_or_else(|| Fault::Unfit("its function `zctor_read_1` was changed".into()))??)
+}
+
+fn actor(row: &Row) -> Result<Found, Error> {
+    let state = match row.try_get::<_, Option<i64>>(0)? {
+        None => None,
+        Some(version) => {
+            let Ok(version) = u32::try_from(version) else {
+                let cause = format!("its version {version} is out of range");
+                return Ok(Found::Unreadable(cause));
+            };
+            let json = text(row, 1)?;
+            Some(StateRow { version, json })
+        }
+    };
+    let names: Option<Vec<&str>> = row.try_get(2)?;
+    let ids: Option<Vec<i64>> = row.try_get(3)?;
+    let names = names.into_iter().flatten().map(unescape);
+    let timers = names.zip(ids.into_iter().flatten());
+    Ok(Found::Actor(state, timers.collect()))
+}
+
+fn receipt(row: &Row) -> Result<Found, Error> {
+    let Some(digest) = row.try_get(4)? else {
+        return Ok(Found::Receipt(None));
+    };
+    Ok(Found::Receipt(Some(Receipt {
+        digest,
+        expires: row.try_get(5)?,
+        reply: bytes(row, 6)?,
+    })))
+}
+
+pub(super) async fn scan(
+    connection: &Connection,
+    schema: &str,
+    scan: &Scan,
+) -> Result<Page, Fault> {
+    let mut shards = [0u8; SHARDS / 8];
+    for shard in scan.shards.iter() {
+        shards[usize::from(shard / 8)] |= 1 << (shard % 8);
+    }
+    let (until, key, lane, number): (_, Cow<'_, str>, &str, _) = match &scan.after {
+        Cursor::Tells => (None, "".into(), "", i64::MIN),
+        Cursor::Key(key) => (None, successor(key), "", i64::MIN),
+        Cursor::Lane(key, lane) => (None, Cow::Borrowed(key), lane, i64::MAX),
+        Cursor::Timers { until, after } => match after {
+            Some((due, key, lane)) => (Some(*until), Cow::Borrowed(key), lane, *due),
+            None => (Some(*until), "".into(), "", i64::MIN),
+        },
+    };
+    let mut call = Statement::call(schema, "zctor_scan_1");
+    call.bind(&*scan.kind).bind(&shards[..]).bind(until);
+    call.bind(key).bind(escape(lane)).bind(number);
+    call.bind(bigint(scan.limit)).bind(bigint(SCAN_BYTES));
+    let rows = connection.query(&call).await?;
+    let messages = rows.iter().map(|row| {
+        let (kind, key) = (Arc::clone(&scan.kind), text(row, 0)?);
+        let (to, is_timer) = (Address { kind, key }, until.is_some());
+        let name = unescape(row.try_get(1)?);
+        Ok(Message {
+            lane: Lane { to, is_timer, name },
+            id: row.try_get(2)?,
+            due: row.try_get(3)?,
+            period: row.try_get(4)?,
+            attempts: attempts(row, 5)?,
+            body: bytes(row, 6)?,
+        })
+    });
+    Page::of(scan, messages)
+}
+
+pub(super) async fn survey(
+    connection: &Connection,
+    schema: &str,
+    now: i64,
+    crowded: u64,
+) -> Result<Survey, Fault> {
+    let mut call = Statement::call(schema, "zctor_survey_1");
+    call.patience = SURVEY_PATIENCE;
+    call.bind(now - LATE).bind(bigint(MAX_LATE));
+    let mut survey = Survey::default();
+    for row in connection.query(call.bind(bigint(crowded))).await? {
+        let (kind, key): (Option<&str>, Option<&str>) = (row.try_get(0)?, row.try_get(1)?);
+        let total = count(&row, 2)?;
+        match (kind.map(Arc::from), key.map(Arc::from)) {
+            (Some(kind), Some(key)) => survey.crowded.push((Address { kind, key }, total)),
+            (Some(kind), None) => survey.kinds.push(KindSurvey {
+                kind,
+                tells: total,
+                late_timers: count(&row, 3)?,
+            }),
+            (None, _) => survey.dead_letters = total,
+        }
+    }
+    Ok(survey)
+}
+
+pub(super) async fn keys(
+    connection: &Connection,
+    schema: &str,
+    kind: &str,
+    after: Option<&str>,
+    limit: usize,
+) -> Result<Vec<Arc<str>>, Fault> {
+    let mut call = Statement::call(schema, "zctor_keys_1");
+    call.bind(kind).bind(after.map_or("".into(), successor));
+    let rows = connection.query(call.bind(bigint(limit))).await?;
+    rows.iter().map(|row| Ok(text(row, 0)?)).collect()
+}
+
+pub(super) async fn dead_letters(
+    connection: &Connection,
+    schema: &str,
+    from: i64,
+    limit: usize,
+) -> Result<Vec<Dead>, Fault> {
+    let mut select = Statement::new(format!(
+        "SELECT id, kind, timer, key, lane, attempts, failed_at, error, body
+         FROM {schema}.zctor_dead_letters WHERE id >= $1 ORDER BY id LIMIT $2"
+    ));
+    select.bind(from).bind(bigint(limit));
+    let rows = connection.query(&select).await?;
+    let letters = rows.iter().map(|row| {
+        let (kind, key, name) = (text(row, 1)?, text(row, 3)?, unescape(row.try_get(4)?));
+        let (to, is_timer) = (Address { kind, key }, row.try_get(2)?);
+        let message = Message {
+            lane: Lane { to, is_timer, name },
+            id: row.try_get(0)?,
+            due: 0,
+            period: None,
+            attempts: attempts(row, 5)?,
+            body: bytes(row, 8)?,
+        };
+        let (at, error) = (row.try_get(6)?, unescape(row.try_get(7)?).to_string());
+        Ok(Dead { message, error, at })
+    });
+    letters.collect()
+}

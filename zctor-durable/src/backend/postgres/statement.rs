@@ -1,0 +1,121 @@
+//! [`Statement`]: SQL and its typed parameters, which take one round trip and no prepared statement.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio_postgres::types::{ToSql, Type};
+
+/// The time for which a server may be silent before its connection is dropped.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+/// A Rust type that has one type in SQL.
+pub(super) trait Value: ToSql + Send + Sync {
+    const TYPE: Type;
+    const ARRAY: Type;
+}
+
+macro_rules! values {
+    ($($rust:ty => $single:ident, $array:ident;)*) => {$(
+        impl Value for $rust {
+            const TYPE: Type = Type::$single;
+            const ARRAY: Type = Type::$array;
+        }
+    )*};
+}
+
+values! {
+    bool => BOOL, BOOL_ARRAY;
+    i16 => INT2, INT2_ARRAY;
+    i32 => INT4, INT4_ARRAY;
+    i64 => INT8, INT8_ARRAY;
+    &str => TEXT, TEXT_ARRAY;
+    Cow<'_, str> => TEXT, TEXT_ARRAY;
+    &[u8] => BYTEA, BYTEA_ARRAY;
+}
+
+impl<T: Value> Value for Option<T> {
+    const TYPE: Type = T::TYPE;
+    const ARRAY: Type = T::ARRAY;
+}
+
+pub(super) struct Statement<'a> {
+    /// The SQL, or the name of the function that gets all parameters.
+    text: String,
+    is_call: bool,
+    parameters: Vec<(Box<dyn ToSql + Send + Sync + 'a>, Type)>,
+    pub(super) patience: Duration,
+}
+
+impl<'a> Statement<'a> {
+    pub(super) fn new(sql: impl Into<String>) -> Self {
+        Statement {
+            text: sql.into(),
+            is_call: false,
+            parameters: Vec::new(),
+            patience: PATIENCE,
+        }
+    }
+
+    /// Returns a call of one of the store's functions. The schema is quoted.
+    pub(super) fn call(schema: &str, function: &str) -> Self {
+        Statement {
+            is_call: true,
+            ..Statement::new(format!("{schema}.{function}"))
+        }
+    }
+
+    pub(super) fn bind<T: Value + 'a>(&mut self, value: T) -> &mut Self {
+        self.parameters.push((Box::new(value), T::TYPE));
+        self
+    }
+
+    pub(super) fn bind_array<T: Value + 'a>(&mut self, values: Option<Vec<T>>) -> &mut Self {
+        self.parameters.push((Box::new(values), T::ARRAY));
+        self
+    }
+
+    /// Binds one column of the rows as an array, or null if there are no rows.
+    pub(super) fn column<R, T: Value + 'a>(
+        &mut self,
+        rows: &[R],
+        value: impl FnMut(&R) -> T,
+    ) -> &mut Self {
+        self.bind_array((!rows.is_empty()).then(|| rows.iter().map(value).collect()))
+    }
+
+    pub(super) fn sql(&self) -> Cow<'_, str> {
+        if !self.is_call {
+            return Cow::Borrowed(&self.text);
+        }
+        let places = Vec::from_iter((1..=self.parameters.len()).map(|place| format!("${place}")));
+        format!("SELECT * FROM {}({})", self.text, places.join(",")).into()
+    }
+
+    pub(super) fn parameters(&self) -> Vec<(&(dyn ToSql + Sync), Type)> {
+        let parameters = self.parameters.iter();
+        Vec::from_iter(parameters.map(|(value, of)| (&**value as _, of.clone())))
+    }
+}
+
+/// Returns a limit or a count as a `bigint`.
+pub(super) fn bigint(number: impl TryInto<i64>) -> i64 {
+    number.try_into().unwrap_or(i64::MAX)
+}
+
+/// Replaces NUL, which a text column cannot hold. The order of texts stays the same.
+pub(super) fn escape(text: &str) -> Cow<'_, str> {
+    if text.bytes().all(|byte| byte > 1) {
+        return Cow::Borrowed(text);
+    }
+    let escaped = text.replace('\x01', "\x01\x02");
+    escaped.replace('\0', "\x01\x01").into()
+}
+
+pub(super) fn unescape(text: &str) -> Arc<str> {
+    if !text.contains('\x01') {
+        return text.into();
+    }
+    let unescaped = text.replace("\x01\x01", "\0");
+    unescaped.replace("\x01\x02", "\x01").into()
+}

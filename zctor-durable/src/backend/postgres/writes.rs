@@ -1,0 +1,196 @@
+//! A commit: its batch as the parameters of one call, in the order of `sql/commit.sql`.
+
+use std::time::Duration;
+
+use super::connection::Connection;
+use super::errors::Fault;
+use super::statement::{Statement, bigint, escape};
+use crate::backend::batch::Batch;
+use crate::backend::roster::Change;
+use crate::backend::{Commit, Fence, Step};
+use crate::json::shard_of;
+
+/// The server takes no message and no array of 1 GiB.
+pub(super) const MAX_BYTES: usize = 512 << 20;
+
+/// The milliseconds after which a purge begins with the oldest receipt again.
+const PURGE_ROUND: u64 = 10_000;
+
+/// The place at which the next purge of receipts begins. The index entries of purged receipts stay
+/// until a vacuum, and a purge that always began with the oldest would walk over all of them.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Purge {
+    from: i64,
+    /// The time of the last purge from the start, which finds the receipts that were skipped.
+    round_began: Option<i64>,
+}
+
+impl Purge {
+    fn before(self, batch: &Batch) -> Purge {
+        let is_recent = |began: i64| began.abs_diff(batch.now) < PURGE_ROUND;
+        if !self.round_began.is_some_and(is_recent) {
+            let (from, round_began) = (i64::MIN, Some(batch.now));
+            return Purge { from, round_began };
+        }
+        let expiries = batch.receipts.values().map(|receipt| receipt.expires);
+        let from = expiries.fold(self.from, i64::min);
+        Purge { from, ..self }
+    }
+}
+
+/// Returns roughly the size of the batch's statement.
+pub(super) fn bytes(batch: &Batch) -> usize {
+    const KEYS_OF_A_ROW: usize = 256;
+    let states = batch.states.values().flatten().map(|row| row.json.len());
+    let messages = batch.new_messages().map(|message| message.body.len());
+    let replies = batch.receipts.values().map(|receipt| receipt.reply.len());
+    let dead = batch.dead.values().flatten();
+    let dead = dead.map(|dead| dead.message.body.len() + dead.error.len());
+    let values = states.chain(messages).chain(replies).chain(dead);
+    values.sum::<usize>() + batch.rows() * KEYS_OF_A_ROW
+}
+
+/// Returns the outcome, and the place of the next purge.
+pub(super) async fn commit(
+    connection: &Connection,
+    schema: &str,
+    step: Step,
+    batch: &Batch,
+    purge: Purge,
+) -> Result<(Commit, Purge), Fault> {
+    let mut call = Statement::call(schema, "zctor_commit_1");
+    // The server is silent while it receives and writes the rows.
+    call.patience += Duration::from_secs(bytes(batch) as u64 >> 20);
+    call.bind(step.node).bind(step.from).bind(step.to);
+    call.bind(step.clock);
+    let purge = purge.before(batch);
+    states(&mut call, batch);
+    messages(&mut call, batch);
+    receipts(&mut call, batch, purge);
+    dead_letters(&mut call, batch);
+    changes(&mut call, &batch.changes);
+    let row = match connection.query_one(&call).await {
+        Err(fault) if fault.is_lock_timeout() => {
+            end_stalled_attempt(connection, schema, step.node).await?;
+            return Err(fault);
+        }
+        row => row?,
+    };
+    let commit = match (row.try_get(0)?, row.try_get(1)?, row.try_get(2)?) {
+        (true, ..) => Commit::Applied,
+        (false, Some(number), Some(is_revoked)) => Commit::Fenced(Fence { number, is_revoked }),
+        (false, ..) => Commit::Fenced(Fence::MISSING),
+    };
+    let from = row.try_get::<_, Option<i64>>(3)?.unwrap_or(purge.from);
+    Ok((commit, Purge { from, ..purge }))
+}
+
+/// An earlier attempt, whose connection was lost before its last byte, may hold the fence. The server
+/// could take hours to notice that, and a node that is alone has no peer to end the attempt.
+async fn end_stalled_attempt(
+    connection: &Connection,
+    schema: &str,
+    node: i64,
+) -> Result<(), Fault> {
+    let mut end = Statement::new(format!(
+        "SELECT {schema}.zctor_end_stalled_1(xmax) FROM {schema}.zctor_nodes WHERE id = $1"
+    ));
+    connection.query(end.bind(node)).await.map(drop)
+}
+
+fn states<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
+    let (mut put, mut deleted) = (Vec::new(), Vec::new());
+    for (address, state) in &batch.states {
+        match state {
+            Some(state) => put.push((address, state)),
+            None => deleted.push(address),
+        }
+    }
+    call.column(&put, |(address, _)| &*address.kind)
+        .column(&put, |(address, _)| &*address.key)
+        .column(&put, |(_, state)| i64::from(state.version))
+        .column(&put, |(_, state)| &*state.json)
+        .column(&deleted, |address| &*address.kind)
+        .column(&deleted, |address| &*address.key);
+}
+
+fn messages<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
+    let stored = batch.messages.values().flatten();
+    let put = Vec::from_iter(batch.revived.values().chain(stored));
+    let handled = batch.messages.iter().filter(|(_, row)| row.is_none());
+    let handled = Vec::from_iter(handled.map(|(slot, _)| slot));
+    call.bind(i32::try_from(batch.revived.len()).unwrap_or(i32::MAX))
+        .column(&put, |message| &*message.lane.to.kind)
+        .column(&put, |message| message.lane.is_timer)
+        .column(&put, |message| &*message.lane.to.key)
+        .column(&put, |message| escape(&message.lane.name))
+        .column(&put, |message| message.slot().1)
+        .column(&put, |message| i16::from(shard_of(&message.lane.to.key)))
+        .column(&put, |message| message.id)
+        .column(&put, |message| message.due)
+        .column(&put, |message| message.period)
+        .column(&put, |message| i64::from(message.attempts))
+        .column(&put, |message| &*message.body)
+        .column(&handled, |(lane, _)| &*lane.to.kind)
+        .column(&handled, |(lane, _)| lane.is_timer)
+        .column(&handled, |(lane, _)| &*lane.to.key)
+        .column(&handled, |(lane, _)| escape(&lane.name))
+        .column(&handled, |(_, position)| *position);
+}
+
+fn receipts<'a>(call: &mut Statement<'a>, batch: &'a Batch, purge: Purge) {
+    let put = Vec::from_iter(&batch.receipts);
+    call.column(&put, |((address, _), _)| &*address.kind)
+        .column(&put, |((address, _), _)| &*address.key)
+        .column(&put, |((_, id), _)| escape(id))
+        .column(&put, |(_, receipt)| receipt.digest)
+        .column(&put, |(_, receipt)| receipt.expires)
+        .column(&put, |(_, receipt)| &*receipt.reply)
+        .bind(purge.from)
+        .bind(batch.now)
+        .bind(bigint(batch.receipts_to_purge()));
+}
+
+fn dead_letters<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
+    let (mut put, mut discarded) = (Vec::new(), Vec::new());
+    for (id, dead) in &batch.dead {
+        match dead {
+            Some(dead) => put.push((*id, dead)),
+            None => discarded.push(*id),
+        }
+    }
+    call.column(&put, |(id, _)| *id)
+        .column(&put, |(_, dead)| &*dead.message.lane.to.kind)
+        .column(&put, |(_, dead)| dead.message.lane.is_timer)
+        .column(&put, |(_, dead)| &*dead.message.lane.to.key)
+        .column(&put, |(_, dead)| escape(&dead.message.lane.name))
+        .column(&put, |(_, dead)| i64::from(dead.message.attempts))
+        .column(&put, |(_, dead)| dead.at)
+        .column(&put, |(_, dead)| escape(&dead.error))
+        .column(&put, |(_, dead)| &*dead.message.body)
+        .column(&discarded, |id| *id);
+}
+
+fn changes<'a>(call: &mut Statement<'a>, changes: &'a [Change]) {
+    let (mut hosted, mut leaves) = (None, false);
+    let (mut victims, mut released, mut claimed) = (Vec::new(), Vec::new(), Vec::new());
+    for change in changes {
+        match change {
+            Change::Beat => {}
+            Change::Host(kinds) => hosted = Some(kinds.iter().map(|kind| &**kind).collect()),
+            Change::Claim { kind, shard, epoch } => claimed.push((&**kind, *shard, *epoch)),
+            Change::Release { kind, shard } => released.push((&**kind, *shard)),
+            Change::Revoke { node, number } => victims.push((*node, *number)),
+            Change::Leave => leaves = true,
+        }
+    }
+    call.bind_array::<&str>(hosted)
+        .bind(leaves)
+        .column(&victims, |(node, _)| *node)
+        .column(&victims, |(_, number)| *number)
+        .column(&released, |(kind, _)| *kind)
+        .column(&released, |(_, shard)| i16::from(*shard))
+        .column(&claimed, |(kind, ..)| *kind)
+        .column(&claimed, |(_, shard, _)| i16::from(*shard))
+        .column(&claimed, |(.., epoch)| *epoch);
+}

@@ -1,0 +1,98 @@
+//! Dumps of stores that earlier releases have written. Never change one; add a file for a new format.
+
+use std::fs;
+use std::process::Command;
+
+use super::rig::{SERVER, join};
+use super::support::program;
+use crate::backend::roster::Change;
+use crate::backend::rows::{Message, Write};
+use crate::backend::tests::rig::{at, claim, dead, ids, put, receipt, state, tell, timer};
+use crate::backend::{Backend, Cursor, Found, Read};
+use crate::json::shard_of;
+
+const FORMAT_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/postgres/format-1.sql");
+
+fn url() -> String {
+    format!("{}?schema=format_1", SERVER.url())
+}
+
+fn messages() -> [Message; 3] {
+    [
+        tell("K", "é", "K/a", 1),
+        timer("K", "a", "t\0\u{1}", 2, 20),
+        tell("K", "b", "K/a", 3),
+    ]
+}
+
+fn write_dump() {
+    let (node, [pending, timer, failed]) = (join(&url(), 1), messages());
+    node.write(&[state("K", "a", r#"{"cents":70}"#), receipt("a", "r\0", 9)]);
+    node.write(&[
+        put(pending),
+        put(timer),
+        dead(failed),
+        Write::Change(claim(7, 0)),
+    ]);
+    let mut dump = Command::new(program("pg_dump"));
+    dump.env_clear()
+        .args(["--no-owner", "--schema=format_1", &SERVER.url()]);
+    let dump = String::from_utf8(dump.output().unwrap().stdout).unwrap();
+    // Older versions of psql do not know these commands.
+    let is_portable =
+        |line: &&str| !line.starts_with("\\restrict") && !line.starts_with("\\unrestrict");
+    fs::write(
+        FORMAT_1,
+        String::from_iter(dump.split_inclusive('\n').filter(is_portable)),
+    )
+    .unwrap();
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn dump_of_format_1_keeps_opening() {
+    if !fs::exists(FORMAT_1).unwrap() {
+        write_dump();
+        panic!("the dump was missing and has been written; commit it");
+    }
+    SERVER.sql(&fs::read_to_string(FORMAT_1).unwrap());
+    let (node, [pending, timer, failed]) = (join(&url(), 2), messages());
+    let Found::Actor(Some(row), timers) = node.read(Read::Actor(at("K", "a"))) else {
+        panic!("no state");
+    };
+    assert_eq!((row.version, &*row.json), (3, r#"{"cents":70}"#));
+    assert_eq!(timers, [(timer.lane.name.clone(), 2)]);
+    assert!(node.has_receipt("a", "r\0"));
+    let shards = [shard_of("é")].into_iter().collect();
+    assert_eq!(node.scan_of(shards, Cursor::Tells, 9).messages, [pending]);
+    assert_eq!(
+        node.scan(
+            Cursor::Timers {
+                until: 20,
+                after: None
+            },
+            9
+        )
+        .messages,
+        [timer]
+    );
+    assert_eq!(
+        node.wait(node.backend.dead_letters(0, 9))[0].message,
+        failed
+    );
+
+    let mut members = node.roster().members.into_iter();
+    let old = members.find(|member| member.contact.process == 1).unwrap();
+    assert!(node.session.clock > old.clock);
+    let revoke = Change::Revoke {
+        node: old.node,
+        number: old.number,
+    };
+    node.write(&[
+        Write::Change(revoke),
+        Write::Change(claim(7, 1)),
+        Write::Revive(failed),
+    ]);
+    assert_eq!(node.holder(7), (node.session.node, 2));
+    assert_eq!(ids(&node.scan(Cursor::Tells, 9)), [3, 1]);
+}

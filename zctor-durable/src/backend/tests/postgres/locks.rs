@@ -1,0 +1,115 @@
+//! Nodes that freeze in the middle of a transaction.
+
+use std::thread;
+
+use super::rig::{Frozen, SERVER, assert_says, eventually, join, new_store};
+use crate::backend::roster::Change;
+use crate::backend::tests::rig::{block_on, claim, receipt};
+use crate::backend::{Commit, Failed};
+
+fn lock_fence(schema: &str, node: i64) -> Frozen {
+    let raise = format!("UPDATE {schema}.zctor_nodes SET commit_number = 1 WHERE id = {node}");
+    Frozen::after(&SERVER, &raise)
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn revoke_ends_the_transaction_of_a_frozen_victim() {
+    let (schema, url) = new_store();
+    let (victim, other) = (join(&url, 1), join(&url, 2));
+    let frozen = lock_fence(&schema, victim.session.node);
+    other.change([victim.revoke(0)]);
+    assert!(!victim.fence().is_revoked);
+    eventually(|| {
+        other.change([victim.revoke(0)]);
+        victim.fence().is_revoked
+    });
+    assert!(!frozen.runs("COMMIT"));
+    assert_eq!(victim.fence().number, 0);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn revoke_skips_a_victim_whose_commit_is_at_work() {
+    let (schema, url) = new_store();
+    let (victim, other) = (join(&url, 1), join(&url, 2));
+    let gate = Frozen::after(&SERVER, "SELECT pg_advisory_xact_lock(1)");
+    let busy = lock_fence(&schema, victim.session.node);
+    thread::scope(|scope| {
+        let commit = scope.spawn(|| busy.runs("SELECT pg_advisory_xact_lock(1); COMMIT"));
+        let waits = "SELECT count(*) FROM pg_stat_activity
+            WHERE query LIKE 'SELECT pg_advisory_xact_lock(1)%' AND wait_event = 'advisory'
+            AND xact_start < now() - interval '600 ms'";
+        eventually(|| SERVER.sql(waits) == "1");
+        other.change([victim.revoke(0)]);
+        drop(gate);
+        assert!(commit.join().unwrap());
+    });
+    other.change([victim.revoke(0)]);
+    assert!(!victim.fence().is_revoked);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn node_ends_its_own_attempt_that_was_cut_off() {
+    let (schema, url) = new_store();
+    let node = join(&url, 1);
+    let frozen = lock_fence(&schema, node.session.node);
+    let Err(Failed::Unavailable(error)) = block_on(node.send(0, 0, &[])) else {
+        panic!("the commit has not failed");
+    };
+    assert_says(&error, &["holds a lock"]);
+    assert_eq!(node.commit(0, 0, &[]), Commit::Applied);
+    assert!(!frozen.runs("COMMIT"));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn join_ends_a_frozen_join() {
+    let (schema, url) = new_store();
+    join(&url, 1);
+    let lock = format!("SELECT FROM {schema}.zctor_store FOR UPDATE; SELECT pg_sleep(0.6)");
+    let frozen = Frozen::after(&SERVER, &lock);
+    assert_eq!(join(&url, 2).session.slot, 1);
+    assert!(!frozen.runs("COMMIT"));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn claim_skips_what_a_frozen_node_is_claiming() {
+    let (schema, url) = new_store();
+    let node = join(&url, 1);
+    let freeze = |shard| {
+        let arguments = format!("1, NULL, NULL, NULL, NULL, '{{K}}', '{{{shard}}}', '{{0}}'");
+        Frozen::after(
+            &SERVER,
+            &format!("SELECT {schema}.zctor_move_1({arguments})"),
+        )
+    };
+    let first_of_its_kind = freeze(0);
+    node.change([claim(1, 0)]);
+    assert_eq!(node.holder(1), (0, 0));
+    assert!(first_of_its_kind.runs("COMMIT"));
+    let _later = freeze(1);
+    node.change([claim(1, 0), claim(2, 0), Change::Beat]);
+    assert_eq!(
+        [node.holder(1), node.holder(2)],
+        [(0, 0), (node.session.node, 1)]
+    );
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn purge_skips_locked_receipts_and_finds_them_in_its_next_round() {
+    let (schema, url) = new_store();
+    let node = join(&url, 1);
+    node.write(&[receipt("a", "locked", 1), receipt("a", "free", 2)]);
+    let purge = format!("DELETE FROM {schema}.zctor_receipts WHERE id = 'locked'");
+    let frozen = Frozen::after(&SERVER, &purge);
+    node.commit(1, 5, &[receipt("a", "new", i64::MAX)]);
+    assert!(frozen.runs("ROLLBACK"));
+    node.commit(2, 6, &[receipt("a", "new", i64::MAX)]);
+    assert!(node.has_receipt("a", "locked") && !node.has_receipt("a", "free"));
+    node.commit(3, 60_000, &[receipt("a", "new", i64::MAX)]);
+    assert!(!node.has_receipt("a", "locked"));
+}

@@ -1,0 +1,10 @@
+//! The tests that only concern PostgreSQL.
+
+mod faults;
+mod format;
+mod locks;
+mod opening;
+mod plans;
+pub(super) mod rig;
+#[path = "../../../../tests/support/postgres.rs"]
+mod support;

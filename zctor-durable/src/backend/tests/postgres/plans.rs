@@ -1,0 +1,100 @@
+//! The work of the server, counted in rows so that the machine's speed does not matter.
+
+use super::rig::{SERVER, eventually, join, new_store};
+use crate::backend::postgres::Postgres;
+use crate::backend::rows::Write;
+use crate::backend::tests::rig::{Node, at, dead, put, receipt, state, tell, timer};
+use crate::backend::{Cursor, Read};
+
+/// More than the calls after which the server keeps a plan.
+const ROUNDS: i64 = 8;
+
+/// Runs each statement on the large tables.
+fn use_each_statement(node: &Node<'_, Postgres>) {
+    for id in 1..=ROUNDS {
+        let messages = [tell("K", "z", "s", id), timer("K", "z", "t", -id, 0)];
+        let letters = [tell("K", "z", "s", 100 + id), tell("K", "z", "s", 200 + id)];
+        node.write(&messages.clone().map(put));
+        node.write(&letters.clone().map(dead));
+        node.write(&[state("K", "z", "1"), receipt("z", "r", 9)]);
+        node.read(Read::Actor(at("K", "z")));
+        assert!(node.has_receipt("z", "r"));
+        node.scan(Cursor::Key("5".into()), 2);
+        node.scan(
+            Cursor::Timers {
+                until: 9,
+                after: None,
+            },
+            2,
+        );
+        node.keys(Some("5"), 2);
+        node.write(&[
+            Write::Revive(letters[0].clone()),
+            Write::Dead(200 + id, None),
+        ]);
+        node.write(&messages.map(|message| Write::Message(message.slot(), None)));
+        node.write(&[
+            Write::State(at("K", "z"), None),
+            Write::Message(letters[0].slot(), None),
+        ]);
+    }
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn plans_for_tiny_tables_stay_right_when_the_tables_are_large() {
+    let rows_in = |schema: &str, rows: u32| {
+        format!(
+            "CREATE TEMP VIEW numbers AS SELECT n::text AS key, n FROM generate_series(1000, 999 + {rows}) n;
+             INSERT INTO {schema}.zctor_states SELECT 'K', key, 0, '1' FROM numbers ON CONFLICT DO NOTHING;
+             INSERT INTO {schema}.zctor_messages
+             SELECT 'K', timer, key, 's', CASE WHEN timer THEN 0 ELSE n END, 0, n, n, NULL, 0, ''
+             FROM numbers, unnest(ARRAY[false, true]) timer ON CONFLICT DO NOTHING;
+             INSERT INTO {schema}.zctor_receipts SELECT 'K', key, 'r', 0, n, '' FROM numbers ON CONFLICT DO NOTHING;
+             INSERT INTO {schema}.zctor_dead_letters SELECT n, 'K', false, key, 's', 0, 0, '', ''
+             FROM numbers ON CONFLICT DO NOTHING;"
+        )
+    };
+    for analyzed_rows in [None, Some(0), Some(1)] {
+        let (schema, url) = new_store();
+        let node = join(&format!("{url}&application_name={schema}"), 1);
+        let tables = ["states", "messages", "receipts", "dead_letters"];
+        let each = |sql: &str| {
+            String::from_iter(
+                tables.map(|name| sql.replace('?', &format!("{schema}.zctor_{name}"))),
+            )
+        };
+        SERVER.sql(&each("ALTER TABLE ? SET (autovacuum_enabled = false);"));
+        if let Some(rows) = analyzed_rows {
+            SERVER.sql(&(rows_in(&schema, rows) + &each("VACUUM ANALYZE ?;")));
+        }
+        use_each_statement(&node);
+        SERVER.sql(&rows_in(&schema, 5_000));
+        use_each_statement(&node);
+
+        // A session reports its counts when it ends.
+        drop(node);
+        let sessions =
+            format!("SELECT count(*) FROM pg_stat_activity WHERE application_name = '{schema}'");
+        eventually(|| SERVER.sql(&sessions) == "0");
+        let sum = |column: &str, view: &str| -> u64 {
+            let sum = format!("SELECT sum({column}) FROM {view} WHERE schemaname = '{schema}'");
+            SERVER.sql(&sum).parse().unwrap()
+        };
+        eventually(|| sum("idx_scan", "pg_stat_user_tables") > 500);
+        let rows = sum("seq_tup_read", "pg_stat_user_tables")
+            + sum("idx_tup_read", "pg_stat_user_indexes");
+        assert!(
+            rows < 5_000,
+            "{rows} rows were read, after an analysis of {analyzed_rows:?}"
+        );
+        let moved = format!(
+            "SELECT n_tup_upd - n_tup_hot_upd FROM pg_stat_user_tables WHERE relid = '{schema}.zctor_nodes'::regclass"
+        );
+        // The open transaction of another test can keep the page from being pruned.
+        assert!(
+            SERVER.sql(&moved).parse::<u32>().unwrap() < 5,
+            "the fence's updates are HOT"
+        );
+    }
+}

@@ -1,0 +1,122 @@
+//! Stores on a real server, and sessions that get in their way.
+
+use std::sync::LazyLock;
+use std::sync::atomic::AtomicU32;
+use std::sync::atomic::Ordering::Relaxed;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use tokio::runtime::{Builder, Runtime};
+use tokio_postgres::{Client, NoTls};
+use zctor::sim::Sim;
+
+use super::support::Server;
+use crate::backend::postgres::{Postgres, Target};
+use crate::backend::roster::Registry;
+use crate::backend::tests::rig::{Join, JoinAs, Node, block_on, contact, new_node};
+use crate::error::StoreError;
+
+/// For the tests that leave the server as it is. Each has its own schema.
+pub(super) static SERVER: LazyLock<Server> = LazyLock::new(Server::start);
+
+/// Returns the name of a schema that no other test has.
+pub(super) fn new_schema() -> String {
+    static NEXT: AtomicU32 = AtomicU32::new(0);
+    format!("test_{}", NEXT.fetch_add(1, Relaxed))
+}
+
+/// Returns a new schema on the shared server, and its URL.
+pub(super) fn new_store() -> (String, String) {
+    let schema = new_schema();
+    let url = format!("{}?schema={schema}", SERVER.url());
+    (schema, url)
+}
+
+pub(super) fn connect(url: &str) -> Result<Postgres, StoreError> {
+    let sim = Sim::new(0);
+    block_on(Postgres::connect(sim.system(), Target::parse(url)?))
+}
+
+pub(super) fn join(url: &str, process: i64) -> Node<'static, Postgres> {
+    let backend = Box::new(connect(url).unwrap());
+    let session = block_on(backend.join(new_node(), contact(process), 0)).unwrap();
+    Node {
+        sim: None,
+        backend,
+        session,
+    }
+}
+
+pub(in crate::backend::tests) fn on_postgres(case: fn(Join)) {
+    let (_, url) = new_store();
+    case(&|| {
+        let Node {
+            sim,
+            backend,
+            session,
+        } = join(&url, 1);
+        Node {
+            sim,
+            backend,
+            session,
+        }
+    });
+}
+
+pub(in crate::backend::tests) fn shared_on_postgres(case: fn(JoinAs)) {
+    let (_, url) = new_store();
+    case(&|process| {
+        let Node {
+            sim,
+            backend,
+            session,
+        } = join(&url, process);
+        Node {
+            sim,
+            backend,
+            session,
+        }
+    });
+}
+
+pub(super) fn eventually(mut is_done: impl FnMut() -> bool) {
+    let start = Instant::now();
+    while !is_done() {
+        assert!(start.elapsed() < Duration::from_secs(120), "no progress");
+        thread::sleep(Duration::from_millis(50));
+    }
+}
+
+#[track_caller]
+pub(super) fn assert_says(error: &StoreError, parts: &[&str]) {
+    let text = error.to_string();
+    assert!(parts.iter().all(|part| text.contains(part)), "{text}");
+    assert!(text.contains("127.0.0.1"), "{text}");
+    assert!(!text.contains(SERVER.password()), "{text}");
+}
+
+/// A transaction whose client does nothing more, as if it were frozen.
+pub(super) struct Frozen {
+    client: Client,
+    runtime: Runtime,
+}
+
+impl Frozen {
+    pub(super) fn after(server: &Server, sql: &str) -> Frozen {
+        let runtime = Builder::new_current_thread().enable_all().build().unwrap();
+        let url = server.url();
+        let (client, connection) = runtime
+            .block_on(tokio_postgres::connect(&url, NoTls))
+            .unwrap();
+        runtime.spawn(connection);
+        let frozen = Frozen { client, runtime };
+        assert!(frozen.runs(&format!("BEGIN; {sql}")), "{sql}");
+        frozen
+    }
+
+    pub(super) fn runs(&self, sql: &str) -> bool {
+        self.runtime
+            .block_on(self.client.batch_execute(sql))
+            .is_ok()
+    }
+}

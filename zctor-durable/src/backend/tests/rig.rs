@@ -1,0 +1,263 @@
+//! A node on each backend, and rows to write.
+
+use std::fmt::Debug;
+use std::hash::{BuildHasher, RandomState};
+use std::pin::pin;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicI64, AtomicU32};
+use std::sync::{Arc, LazyLock, Mutex};
+use std::task::{Context, Poll, Wake, Waker};
+use std::thread::{self, Thread};
+
+use zctor::extend::guard::lock;
+use zctor::sim::Sim;
+
+use crate::backend::batch::Batch;
+use crate::backend::memory::{Memory, Tables};
+use crate::backend::roster::{Change, Contact, Holder, Registry, Roster, Shards};
+use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, StateRow, Write};
+use crate::backend::sqlite::Sqlite;
+use crate::backend::{
+    Answer, Backend, Commit, Cursor, Failed, Fence, Found, Page, Read, Scan, Session, Step,
+};
+
+/// A process that has joined.
+pub(super) struct Node<'a, B: ?Sized = dyn Backend> {
+    /// None if the backend has a thread of its own.
+    pub(super) sim: Option<&'a Sim>,
+    pub(super) backend: Box<B>,
+    pub(super) session: Session,
+}
+
+/// Lets another process join, which replaces the one before it.
+pub(super) type Join<'a> = &'a dyn Fn() -> Node<'a>;
+
+/// Runs a future without tokio, as the threads of a system do.
+pub(super) fn block_on<F: Future>(future: F) -> F::Output {
+    struct Unpark(Thread);
+    impl Wake for Unpark {
+        fn wake(self: Arc<Self>) {
+            self.0.unpark();
+        }
+    }
+    let (waker, mut future) = (
+        Waker::from(Arc::new(Unpark(thread::current()))),
+        pin!(future),
+    );
+    loop {
+        match future.as_mut().poll(&mut Context::from_waker(&waker)) {
+            Poll::Ready(output) => return output,
+            Poll::Pending => thread::park(),
+        }
+    }
+}
+
+impl<B: Backend + ?Sized> Node<'_, B> {
+    pub(super) fn wait<T, E: Debug>(&self, answer: Answer<T, E>) -> T {
+        match self.sim {
+            Some(sim) => sim.block_on(answer).unwrap().unwrap(),
+            None => block_on(answer).unwrap(),
+        }
+    }
+
+    pub(super) fn fence(&self) -> Fence {
+        self.wait(self.backend.fence(self.session.node))
+    }
+
+    pub(super) fn send(&self, from: i64, now: i64, writes: &[Write]) -> Answer<Commit, Failed> {
+        let (node, to, clock) = (self.session.node, from + 1, self.session.clock + 1_000);
+        let batch = Arc::new(Batch::new(writes.iter(), now));
+        self.backend.commit(
+            Step {
+                node,
+                from,
+                to,
+                clock,
+            },
+            batch,
+        )
+    }
+
+    pub(super) fn commit(&self, from: i64, now: i64, writes: &[Write]) -> Commit {
+        self.wait(self.send(from, now, writes))
+    }
+
+    pub(super) fn write(&self, writes: &[Write]) {
+        assert_eq!(self.commit(self.fence().number, 0, writes), Commit::Applied);
+    }
+
+    pub(super) fn read(&self, read: Read) -> Found {
+        self.wait(self.backend.read(vec![read])).remove(0).unwrap()
+    }
+
+    pub(super) fn has_receipt(&self, key: &str, id: &str) -> bool {
+        matches!(
+            self.read(Read::Receipt(at("K", key), id.into())),
+            Found::Receipt(Some(_))
+        )
+    }
+
+    pub(super) fn keys(&self, after: Option<&str>, limit: usize) -> String {
+        self.wait(self.backend.keys("K".into(), after.map(Arc::from), limit))
+            .join(",")
+    }
+
+    pub(super) fn scan(&self, after: Cursor, limit: usize) -> Page {
+        self.scan_of(Shards::ALL, after, limit)
+    }
+
+    pub(super) fn scan_of(&self, shards: Shards, after: Cursor, limit: usize) -> Page {
+        let kind = "K".into();
+        self.wait(self.backend.scan(Scan {
+            kind,
+            shards,
+            after,
+            limit,
+        }))
+    }
+}
+
+pub(super) fn on_memory_and_sqlite(case: fn(Join)) {
+    static NEXT: AtomicU32 = AtomicU32::new(0);
+    let simulation = Sim::new(0);
+    let (sim, system) = (Some(&simulation), || simulation.system().for_services());
+    let tables = Arc::<Mutex<Tables>>::default();
+    case(&|| {
+        let (system, tables) = (system(), Arc::clone(&tables));
+        let session = lock(&tables).join(0);
+        let backend = Box::new(Memory { system, tables });
+        Node {
+            sim,
+            backend,
+            session,
+        }
+    });
+    let (process, number) = (std::process::id(), NEXT.fetch_add(1, Relaxed));
+    let folder = std::env::temp_dir().join(format!("zctor-backend-{process}-{number}"));
+    let _ = std::fs::remove_dir_all(&folder);
+    std::fs::create_dir(&folder).unwrap();
+    case(&|| {
+        // Without its lock file, only the fence protects the store.
+        let _ = std::fs::remove_file(folder.join("db-lock"));
+        let (sqlite, session) = Sqlite::open(system(), &folder.join("db"), 0).unwrap();
+        let backend = Box::new(sqlite);
+        Node {
+            sim,
+            backend,
+            session,
+        }
+    });
+    std::fs::remove_dir_all(&folder).unwrap();
+}
+
+pub(super) fn at(kind: &str, key: &str) -> Address {
+    let (kind, key) = (kind.into(), key.into());
+    Address { kind, key }
+}
+
+pub(super) fn state(kind: &str, key: &str, json: &str) -> Write {
+    let (version, json) = (3, json.into());
+    Write::State(at(kind, key), Some(StateRow { version, json }))
+}
+
+pub(super) fn tell(kind: &str, key: &str, name: &str, id: i64) -> Message {
+    let (to, is_timer, name) = (at(kind, key), false, name.into());
+    let (lane, body) = (Lane { to, is_timer, name }, [0, 255].into());
+    Message {
+        lane,
+        id,
+        due: 0,
+        period: None,
+        attempts: 2,
+        body,
+    }
+}
+
+pub(super) fn timer(kind: &str, key: &str, name: &str, id: i64, due: i64) -> Message {
+    let mut timer = tell(kind, key, name, id);
+    (timer.lane.is_timer, timer.due, timer.period) = (true, due, Some(7));
+    timer
+}
+
+pub(super) fn put(message: Message) -> Write {
+    Write::Message(message.slot(), Some(message))
+}
+
+pub(super) fn ids(page: &Page) -> Vec<i64> {
+    page.messages.iter().map(|message| message.id).collect()
+}
+
+pub(super) fn dead(message: Message) -> Write {
+    let (error, at) = ("why".to_owned(), 5);
+    Write::Dead(message.id, Some(Dead { message, error, at }))
+}
+
+pub(super) fn receipt(key: &str, id: &str, expires: i64) -> Write {
+    let (digest, reply) = (-1, [0, 255].into());
+    Write::Receipt(
+        at("K", key),
+        id.into(),
+        Receipt {
+            digest,
+            reply,
+            expires,
+        },
+    )
+}
+
+/// A backend that many nodes share.
+pub(super) trait Shared: Backend + Registry {}
+
+impl<B: Backend + Registry> Shared for B {}
+
+/// Lets the process with this number join.
+pub(super) type JoinAs<'a> = &'a dyn Fn(i64) -> Node<'a, dyn Shared>;
+
+pub(super) fn contact(process: i64) -> Contact {
+    Contact {
+        process,
+        name: format!("node-{process}"),
+        address: format!("127.0.0.1:{process}"),
+        host: "host".to_owned(),
+    }
+}
+
+/// Returns IDs of nodes that fall, so that their order is not the order of joining.
+pub(super) fn new_node() -> i64 {
+    // Another range in each run, because a stored dump has the IDs of an earlier one.
+    static NEXT: LazyLock<AtomicI64> =
+        LazyLock::new(|| AtomicI64::new(i64::MAX - (RandomState::new().hash_one(0) >> 2) as i64));
+    NEXT.fetch_sub(1, Relaxed)
+}
+
+impl<B: Shared + ?Sized> Node<'_, B> {
+    pub(super) fn change(&self, changes: impl IntoIterator<Item = Change>) {
+        self.write(&Vec::from_iter(changes.into_iter().map(Write::Change)));
+    }
+
+    pub(super) fn roster(&self) -> Roster {
+        self.wait(self.backend.roster(true))
+    }
+
+    /// Returns the node and the epoch of a shard of the kind `K`.
+    pub(super) fn holder(&self, shard: u8) -> (i64, i64) {
+        let holders = self.roster().shards.remove("K");
+        let holder = holders.map_or_else(Holder::default, |all| all[usize::from(shard)]);
+        (holder.node, holder.epoch)
+    }
+
+    /// Returns the change that revokes this node at a commit number.
+    pub(super) fn revoke(&self, number: i64) -> Change {
+        let node = self.session.node;
+        Change::Revoke { node, number }
+    }
+}
+
+pub(super) fn claim(shard: u8, epoch: i64) -> Change {
+    let kind = "K".into();
+    Change::Claim { kind, shard, epoch }
+}
+
+pub(super) fn on_memory(case: fn(JoinAs)) {
+    let _ = case; // MEMORY
+}

@@ -1,0 +1,165 @@
+//! The cases that each backend for many nodes must pass.
+
+use super::rig::{JoinAs, claim, contact, ids, new_node, put, state, tell, timer};
+use crate::backend::roster::{Change, Holder, Member, SHARDS, Shards};
+use crate::backend::rows::Write;
+use crate::backend::{Commit, Cursor, Fence, first_clock};
+use crate::json::shard_of;
+
+suite!(on_memory, shared_on_postgres:
+    join_takes_the_lowest_free_slot_and_revokes_only_its_own_process,
+    join_begins_above_the_clock_of_each_node_and_the_time,
+    roster_shows_the_live_nodes_in_order,
+    claim_needs_the_epoch_and_a_shard_without_a_live_holder,
+    revoke_needs_the_number_and_shuts_the_victim_out,
+    node_that_leaves_stores_its_last_batch,
+    fenced_commit_makes_no_change,
+    scan_passes_over_other_shards,
+);
+
+fn release(shard: u8) -> Change {
+    let kind = "K".into();
+    Change::Release { kind, shard }
+}
+
+fn join_takes_the_lowest_free_slot_and_revokes_only_its_own_process(join: JoinAs) {
+    let nodes = [1, 2, 3].map(join);
+    assert_eq!(nodes.each_ref().map(|node| node.session.slot), [0, 1, 2]);
+    nodes[0].change([Change::Leave]);
+    assert_eq!(
+        [3, 4, 5].map(|process| join(process).session.slot),
+        [0, 2, 3]
+    );
+    assert_eq!(
+        nodes.map(|node| node.fence().is_revoked),
+        [true, false, true]
+    );
+}
+
+fn join_begins_above_the_clock_of_each_node_and_the_time(join: JoinAs) {
+    let old = join(1);
+    old.change([Change::Leave]);
+    assert_eq!(old.roster().clock, old.session.clock + 1_000);
+    assert_eq!(join(2).session.clock, old.session.clock + 1_001);
+    let now = 1_800_000_000_000;
+    let session = old.wait(old.backend.join(new_node(), contact(3), now));
+    assert_eq!(session.clock, first_clock(0, now));
+    assert_eq!(session.store_id, old.session.store_id);
+}
+
+fn roster_shows_the_live_nodes_in_order(join: JoinAs) {
+    let [first, gone, last] = [1, 2, 3].map(join);
+    gone.change([Change::Leave]);
+    first.change([Change::Host(vec!["J".into()])]);
+    first.change([
+        Change::Host(vec!["K".into(), "{L,\"".into()]),
+        claim(255, 0),
+    ]);
+    first.change([Change::Beat]);
+    let members = [
+        Member {
+            node: last.session.node,
+            contact: contact(3),
+            number: 0,
+            moved_at: 0,
+            clock: last.session.clock,
+            kinds: vec![],
+        },
+        Member {
+            node: first.session.node,
+            contact: contact(1),
+            number: 3,
+            moved_at: 2,
+            clock: first.session.clock + 1_000,
+            kinds: vec!["K".into(), "{L,\"".into()],
+        },
+    ];
+    let (roster, mut holders) = (last.roster(), vec![Holder::default(); SHARDS]);
+    (holders[255].node, holders[255].epoch) = (first.session.node, 1);
+    assert_eq!(roster.members, members);
+    assert_eq!(roster.shards, [("K".into(), holders)].into());
+    assert!(last.wait(last.backend.roster(false)).shards.is_empty());
+
+    first.change([Change::Host(vec![]), release(255)]);
+    let member = last.roster().members.remove(1);
+    assert_eq!((member.moved_at, member.kinds), (4, vec![]));
+}
+
+fn claim_needs_the_epoch_and_a_shard_without_a_live_holder(join: JoinAs) {
+    let [a, b] = [1, 2].map(join);
+    a.change([claim(0, 1)]);
+    assert_eq!(a.holder(0), (0, 0));
+    a.change([claim(0, 0), claim(1, 0)]);
+    b.change([claim(0, 0), claim(1, 1), claim(2, 0)]);
+    b.change([release(0)]);
+    a.change([claim(0, 1)]);
+    let (of_a, of_b) = (a.session.node, b.session.node);
+    assert_eq!(
+        [0, 1, 2].map(|shard| a.holder(shard)),
+        [(of_a, 1), (of_a, 1), (of_b, 1)]
+    );
+
+    a.change([release(0)]);
+    b.change([claim(0, 0)]);
+    assert_eq!(a.holder(0), (0, 1));
+    a.change([Change::Leave]);
+    b.change([claim(0, 1), claim(1, 1)]);
+    assert_eq!([0, 1].map(|shard| b.holder(shard)), [(of_b, 2); 2]);
+}
+
+fn revoke_needs_the_number_and_shuts_the_victim_out(join: JoinAs) {
+    let [victim, other] = [1, 2].map(join);
+    victim.change([claim(7, 0)]);
+    other.change([victim.revoke(0), claim(7, 1)]);
+    assert!(!victim.fence().is_revoked);
+    assert_eq!(other.holder(7), (victim.session.node, 1));
+
+    other.change([victim.revoke(1), claim(7, 1)]);
+    assert_eq!(other.holder(7), (other.session.node, 2));
+    let (number, is_revoked) = (1, true);
+    let commit = victim.commit(1, 0, &[state("K", "a", "1")]);
+    assert_eq!(commit, Commit::Fenced(Fence { number, is_revoked }));
+    assert_eq!(other.keys(None, 9), "");
+}
+
+fn node_that_leaves_stores_its_last_batch(join: JoinAs) {
+    let node = join(1);
+    node.write(&[state("K", "a", "1"), Write::Change(Change::Leave)]);
+    let (number, is_revoked) = (1, true);
+    assert_eq!(node.fence(), Fence { number, is_revoked });
+    assert_eq!(node.keys(None, 9), "a");
+    assert_eq!(node.roster().members, []);
+}
+
+fn fenced_commit_makes_no_change(join: JoinAs) {
+    let [mut node, other] = [1, 2].map(join);
+    let before = node.roster().members;
+    let hosted = Change::Host(vec!["K".into()]);
+    let changes = [hosted, claim(0, 0), other.revoke(0), Change::Leave].map(Write::Change);
+    assert_eq!(node.commit(1, 0, &changes), Commit::Fenced(node.fence()));
+    node.session.node = new_node();
+    assert_eq!(node.fence(), Fence::MISSING);
+    assert_eq!(node.commit(0, 0, &changes), Commit::Fenced(Fence::MISSING));
+    assert_eq!((node.roster().members, node.holder(0)), (before, (0, 0)));
+}
+
+fn scan_passes_over_other_shards(join: JoinAs) {
+    let node = join(1);
+    for (key, id) in ["a", "b", "c", "d", "e"].into_iter().zip(1..) {
+        node.write(&[tell("K", key, "s", id), timer("K", key, "t", 10 + id, id)].map(put));
+    }
+    let scan = |keys: &[&str], after, limit| {
+        let shards = Shards::from_iter(keys.iter().map(|key| shard_of(key)));
+        let page = node.scan_of(shards, after, limit);
+        (ids(&page), page.has_more, page.next_due)
+    };
+    let timers = |until| Cursor::Timers { until, after: None };
+    assert_eq!(scan(&["b", "d"], Cursor::Tells, 1), (vec![2], true, None));
+    assert_eq!(
+        scan(&["b", "d"], Cursor::Tells, 2),
+        (vec![2, 4], false, None)
+    );
+    assert_eq!(scan(&["b", "d"], timers(2), 9), (vec![12], false, Some(4)));
+    assert_eq!(scan(&["b", "d"], timers(4), 9), (vec![12, 14], false, None));
+    assert_eq!(scan(&[], timers(4), 9), (vec![], false, None));
+}
