@@ -1,9 +1,10 @@
 //! Creating a store, and databases that cannot have one.
 
-use std::thread;
+use std::process::Command;
+use std::{env, thread};
 
 use super::rig::{SERVER, assert_says, connect, join, new_schema, new_store};
-use super::support::Bouncer;
+use super::support::{Bouncer, Server};
 use crate::backend::postgres::schema;
 use crate::backend::roster::{Change, Registry};
 use crate::backend::rows::Write;
@@ -195,4 +196,27 @@ fn backup_names_pg_dump() {
         &block_on(backend.backup("copy".into())).unwrap_err(),
         &["pg_dump"],
     );
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn settings_that_can_lose_commits_are_logged() {
+    const URL: &str = "ZCTOR_TEST_URL_OF_CHILD";
+    // The log is stderr, so the test runs itself in another process.
+    if let Ok(url) = env::var(URL) {
+        return drop(connect(&url).unwrap());
+    }
+    let log = |url: String| {
+        let mut child = Command::new(env::current_exe().unwrap());
+        child.args(["--ignored", "settings_that_can_lose_commits_are_logged"]);
+        String::from_utf8(child.env(URL, url).output().unwrap().stderr).unwrap()
+    };
+    let server = Server::start_with(&[("fsync", "off"), ("synchronous_commit", "off")]);
+    let unsafe_log = log(server.url());
+    assert!(unsafe_log.contains("`fsync` is off"), "{unsafe_log}");
+    assert!(
+        unsafe_log.contains("`synchronous_commit` is off"),
+        "{unsafe_log}"
+    );
+    assert_eq!(log(new_store().1), "");
 }

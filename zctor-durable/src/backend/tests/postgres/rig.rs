@@ -16,8 +16,10 @@ use crate::backend::roster::Registry;
 use crate::backend::tests::rig::{Join, JoinAs, Node, block_on, contact, new_node};
 use crate::error::StoreError;
 
-/// For the tests that leave the server as it is. Each has its own schema.
-pub(super) static SERVER: LazyLock<Server> = LazyLock::new(Server::start);
+/// For the tests that leave the server as it is. Each has its own schema. Without `fsync`, each
+/// node would log a warning.
+pub(super) static SERVER: LazyLock<Server> =
+    LazyLock::new(|| Server::start_with(&[("fsync", "on")]));
 
 /// Returns the name of a schema that no other test has.
 pub(super) fn new_schema() -> String {
