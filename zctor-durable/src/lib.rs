@@ -79,6 +79,8 @@ mod error;
 pub mod guide;
 mod json;
 mod kind;
+#[cfg(feature = "postgres")]
+pub mod postgres;
 pub mod sim;
 mod store;
 

@@ -5,6 +5,7 @@
 //! in `sql/`, whose plans the server keeps.
 
 mod connection;
+pub(crate) mod copy;
 mod errors;
 mod io_thread;
 mod nodes;
@@ -31,7 +32,7 @@ use self::errors::Fault;
 use self::io_thread::IoThread;
 use self::pool::{Pool, Purpose};
 use self::reads::Seen;
-pub(crate) use self::target::Target;
+pub(crate) use self::target::{Target, check_schema};
 use self::writes::Purge;
 use super::batch::Batch;
 use super::roster::{Contact, Registry, Roster};

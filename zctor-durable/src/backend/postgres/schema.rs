@@ -84,12 +84,14 @@ pub(super) async fn prepare(connection: &Connection, schema: &str) -> Result<Vec
         connection.run_script(&sql(schema), CREATION).await?;
     }
     let format = format!("SELECT format FROM {}.zctor_store", identifier(schema));
-    match connection
-        .query_one(&Statement::new(format))
-        .await?
-        .try_get(0)?
-    {
-        FORMAT => Ok(found.try_get(3)?),
+    let format = connection.query_one(&Statement::new(format)).await?;
+    check_format(format.try_get(0)?)?;
+    Ok(found.try_get(3)?)
+}
+
+pub(super) fn check_format(format: i32) -> Result<(), Fault> {
+    match format {
+        FORMAT => Ok(()),
         other => Err(Fault::Unfit(format!(
             "it has format {other}, and this version of zctor-durable knows only format {FORMAT}; \
              run the newer version that has written it"

@@ -148,7 +148,7 @@ fn resolve(path: &Path) -> Result<PathBuf, StoreError> {
 }
 
 /// Returns true for an empty database, and false for a store that this version can use.
-fn is_new(connection: &Connection, path: &Path) -> Result<bool, StoreError> {
+pub(super) fn is_new(connection: &Connection, path: &Path) -> Result<bool, StoreError> {
     let header = "SELECT application_id, user_version, (SELECT count(*) FROM sqlite_schema)
         FROM pragma_application_id, pragma_user_version";
     let header = connection.query_row(header, [], |row| row.try_into());

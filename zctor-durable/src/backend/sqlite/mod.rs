@@ -8,6 +8,8 @@ mod file;
 pub(crate) mod location;
 mod mistakes;
 mod reads;
+#[cfg(feature = "postgres")]
+pub(crate) mod source;
 mod writes;
 
 use std::fs::File;

@@ -29,7 +29,7 @@ use self::server::Server;
 use self::tls::Tls;
 use crate::error::StoreError;
 
-pub(crate) const DEFAULT_SCHEMA: &str = "zctor";
+const DEFAULT_SCHEMA: &str = "zctor";
 
 /// `Display` and `Debug` do not show the password.
 #[derive(Clone)]

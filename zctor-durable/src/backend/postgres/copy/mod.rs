@@ -1,0 +1,196 @@
+//! Copies a SQLite store into an empty schema.
+//!
+//! Everything is one transaction, including the creation of the tables. An error or a dropped future
+//! closes the connection, and the server then rolls back.
+
+mod tables;
+
+use std::path::PathBuf;
+use std::pin::pin;
+use std::time::Duration;
+
+use futures_util::SinkExt;
+use tokio::sync::mpsc;
+use tokio::task::{JoinError, spawn_blocking};
+use tokio::time::sleep;
+use tokio_postgres::types::Type;
+use tokio_postgres::{Client, Row};
+use zctor::extend::guard::plain;
+
+use self::tables::{TABLES, Table};
+use super::errors::Fault;
+use super::io_thread::IoThread;
+use super::{Target, schema};
+use crate::backend::sqlite::source::Source;
+use crate::error::StoreError;
+
+/// A live node moves its fence several times a second. One that stands still for all of these looks
+/// was killed, and had no peer to revoke it.
+const LOOKS: u32 = 30;
+const BETWEEN_LOOKS: Duration = Duration::from_millis(100);
+
+/// Providers give roles limits that suit requests, and that a large table would exceed.
+const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED;
+    SET LOCAL statement_timeout = 0;
+    SET LOCAL idle_in_transaction_session_timeout = '10min';
+    SET LOCAL lock_timeout = '30s';
+    SELECT set_config('synchronous_commit', 'on', true)
+    WHERE current_setting('synchronous_commit') = 'off'";
+
+/// The name of each table, and its number of rows.
+pub(crate) type Counts = Vec<(&'static str, u64)>;
+
+pub(crate) async fn copy(path: PathBuf, target: Target) -> Result<Counts, StoreError> {
+    let thread = IoThread::start().await?;
+    let copied = thread.run(async move {
+        let source = spawn_blocking(move || Source::open(&path)).await;
+        let source = source.map_err(panicked)??;
+        let transfer = Transfer {
+            client: target.connect(drop).await?,
+            schema: schema::identifier(target.schema()),
+        };
+        let counts = transfer.run(source, target.schema()).await;
+        counts.map_err(|fault| fault.explain("copy into", &target))
+    });
+    copied.await?
+}
+
+fn panicked(error: JoinError) -> StoreError {
+    StoreError::caused("the file was not read", error)
+}
+
+struct Transfer {
+    client: Client,
+    /// Quoted for SQL.
+    schema: String,
+}
+
+impl Transfer {
+    async fn run(&self, mut source: Source, name: &str) -> Result<Counts, Fault> {
+        self.client.batch_execute(BEGIN).await?;
+        self.create_and_lock(name).await?;
+        self.revoke_dead_nodes().await?;
+        self.check_empty(&source).await?;
+        let mut counts = Counts::new();
+        for table in TABLES {
+            let rows;
+            (source, rows) = self.fill(table, source).await?;
+            counts.push((table.name, rows));
+        }
+        self.adopt_identity(&source).await?;
+        self.client.batch_execute("COMMIT").await?;
+        Ok(counts)
+    }
+
+    async fn rows(&self, sql: &str) -> Result<Vec<Row>, Fault> {
+        Ok(self.client.query_typed(sql, &[]).await?)
+    }
+
+    /// A node that starts now cannot join, because it has to lock the store's row.
+    async fn create_and_lock(&self, name: &str) -> Result<(), Fault> {
+        let schema = &self.schema;
+        let find = "SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+            WHERE n.nspname = $1 AND c.relname = 'zctor_store'";
+        let found = self
+            .client
+            .query_typed(find, &[(&name, Type::TEXT)])
+            .await?;
+        if found.is_empty() {
+            self.client.batch_execute(&schema::sql(name)).await?;
+        }
+        let lock = format!("LOCK TABLE {schema}.zctor_store IN EXCLUSIVE MODE");
+        self.client.batch_execute(&lock).await?;
+        let format = format!("SELECT format FROM {schema}.zctor_store");
+        let format = self.client.query_typed_one(&format, &[]).await?;
+        schema::check_format(format.try_get(0)?)
+    }
+
+    /// Fails if a node is alive. The others are revoked, in case they are only frozen.
+    async fn revoke_dead_nodes(&self) -> Result<(), Fault> {
+        let schema = &self.schema;
+        let select = format!(
+            "SELECT id, commit_number, name, host FROM {schema}.zctor_nodes WHERE NOT revoked"
+        );
+        let fence = |row: &Row| (row.try_get::<_, i64>(0).ok(), row.try_get::<_, i64>(1).ok());
+        let first: Vec<_> = self.rows(&select).await?.iter().map(fence).collect();
+        if first.is_empty() {
+            return Ok(());
+        }
+        for _ in 0..LOOKS {
+            sleep(BETWEEN_LOOKS).await;
+            let nodes = self.rows(&select).await?;
+            if let Some(live) = nodes.iter().find(|row| !first.contains(&fence(row))) {
+                return Err(Fault::Unfit(format!(
+                    "the node `{}` on `{}` is using it; stop all of its nodes first",
+                    plain(live.try_get::<_, &str>(2)?),
+                    plain(live.try_get::<_, &str>(3)?)
+                )));
+            }
+        }
+        let revoke = format!(
+            "UPDATE {schema}.zctor_nodes SET revoked = true, revoked_at = clock_timestamp()
+             WHERE NOT revoked"
+        );
+        Ok(self.client.batch_execute(&revoke).await?)
+    }
+
+    async fn check_empty(&self, source: &Source) -> Result<(), Fault> {
+        let schema = &self.schema;
+        for Table { name, .. } in TABLES {
+            let select = format!(
+                "SELECT id FROM {schema}.zctor_store WHERE EXISTS (SELECT FROM {schema}.{name})"
+            );
+            if let Some(row) = self.rows(&select).await?.first() {
+                let why = match row.try_get::<_, &str>(0)? == source.store_id {
+                    true => "this store has been copied there already".to_owned(),
+                    false => format!("its table {name} has rows, and stores cannot be merged"),
+                };
+                return Err(Fault::Unfit(format!(
+                    "{why}; for a new copy, choose an empty schema with `schema=NAME` in the URL"
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads on another thread while this one sends, with a few chunks between them.
+    async fn fill(&self, table: &'static Table, source: Source) -> Result<(Source, u64), Fault> {
+        let name = format!("{}.{}", self.schema, table.name);
+        let copy = format!("COPY {name} ({}) FROM STDIN BINARY", table.column_list());
+        let mut sink = pin!(self.client.copy_in(&copy).await?);
+        let (sender, mut chunks) = mpsc::channel(4);
+        let reader = spawn_blocking(move || table.send(&source, &sender).map(|()| source));
+        while let Some(chunk) = chunks.recv().await {
+            sink.send(chunk).await?;
+        }
+        let source = reader.await.map_err(panicked).flatten();
+        let source = source.map_err(|error| Fault::Unfit(error.to_string()))?;
+        let rows = sink.finish().await?;
+        // The statistics of an empty table would mislead the planner until autovacuum comes by.
+        if rows > 0 {
+            self.client
+                .batch_execute(&format!("ANALYZE {name}"))
+                .await?;
+        }
+        Ok((source, rows))
+    }
+
+    /// The ID is a part of each `ctx.message_id()`. A revoked node holds the clock, so that new IDs
+    /// begin above the copied ones, which keeps each sender's tells in order.
+    async fn adopt_identity(&self, source: &Source) -> Result<(), Fault> {
+        let schema = &self.schema;
+        let adopt = format!(
+            "WITH store AS (UPDATE {schema}.zctor_store SET id = $1)
+             INSERT INTO {schema}.zctor_nodes AS n
+                 (id, clock, process, slot, revoked, revoked_at, name, address, host)
+             VALUES (1, $2, 0, 0, true, clock_timestamp(), 'copy from SQLite', '', '')
+             ON CONFLICT (id) DO UPDATE SET clock = greatest(n.clock, $2)"
+        );
+        let (id, clock) = (&source.store_id, &source.clock);
+        (self
+            .client
+            .query_typed(&adopt, &[(id, Type::TEXT), (clock, Type::INT8)]))
+        .await?;
+        Ok(())
+    }
+}

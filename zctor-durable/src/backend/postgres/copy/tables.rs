@@ -1,0 +1,140 @@
+//! The rows of a SQLite store, in the binary format of PostgreSQL's `COPY`.
+
+use std::borrow::Cow;
+
+use bytes::{BufMut, Bytes, BytesMut};
+use rusqlite::Row;
+use rusqlite::types::ValueRef;
+use tokio::sync::mpsc::Sender;
+use zctor::extend::guard::plain;
+
+use self::Type::*;
+use crate::backend::postgres::statement::escape;
+use crate::backend::sqlite::source::Source;
+use crate::error::StoreError;
+
+/// The signature, no flags, and no extension.
+const HEADER: &[u8] = b"PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0";
+
+/// A chunk is sent when it has this many bytes.
+const CHUNK: usize = 256 << 10;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Type {
+    Text,
+    /// Text that may have the character 0.
+    Escaped,
+    Boolean,
+    Smallint,
+    Bigint,
+    Bytea,
+}
+
+/// A table and its columns, which have the same names in both databases.
+pub(super) struct Table {
+    pub(super) name: &'static str,
+    columns: &'static [(&'static str, Type)],
+}
+
+#[rustfmt::skip]
+pub(super) const TABLES: &[Table] = &[
+    Table {
+        name: "zctor_states",
+        columns: &[("kind", Text), ("key", Text), ("version", Bigint), ("state", Text)],
+    },
+    Table {
+        name: "zctor_messages",
+        columns: &[
+            ("kind", Text), ("key", Text), ("timer", Boolean), ("lane", Escaped), ("position", Bigint),
+            ("shard", Smallint), ("id", Bigint), ("due", Bigint), ("period", Bigint),
+            ("attempts", Bigint), ("body", Bytea),
+        ],
+    },
+    Table {
+        name: "zctor_receipts",
+        columns: &[
+            ("kind", Text), ("key", Text), ("id", Escaped), ("digest", Bigint), ("expires", Bigint),
+            ("reply", Bytea),
+        ],
+    },
+    Table {
+        name: "zctor_dead_letters",
+        columns: &[
+            ("kind", Text), ("key", Text), ("id", Bigint), ("timer", Boolean), ("lane", Escaped),
+            ("attempts", Bigint), ("failed_at", Bigint), ("error", Escaped), ("body", Bytea),
+        ],
+    },
+];
+
+impl Table {
+    pub(super) fn column_list(&self) -> String {
+        let names: Vec<_> = self.columns.iter().map(|(name, _)| *name).collect();
+        names.join(", ")
+    }
+
+    /// Sends all rows, as fast as the channel takes them. This blocks.
+    pub(super) fn send(&self, source: &Source, chunks: &Sender<Bytes>) -> Result<(), StoreError> {
+        let send = |chunk: &mut BytesMut| {
+            let sent = chunks.blocking_send(chunk.split().freeze());
+            sent.map_err(|_| StoreError::new("the copy was interrupted"))
+        };
+        let mut chunk = BytesMut::from(HEADER);
+        let query = format!("SELECT {} FROM {}", self.column_list(), self.name);
+        source.each_row(&query, |row| {
+            chunk.put_i16(self.columns.len() as i16);
+            for (at, (column, of)) in self.columns.iter().enumerate() {
+                let written = row.get_ref(at).ok().and_then(|v| put(&mut chunk, *of, v));
+                written.ok_or_else(|| self.bad_value(row, column))?;
+            }
+            if chunk.len() >= CHUNK {
+                send(&mut chunk)?;
+            }
+            Ok(())
+        })?;
+        chunk.put_i16(-1);
+        send(&mut chunk)
+    }
+
+    fn bad_value(&self, row: &Row<'_>, column: &str) -> StoreError {
+        let text = |at| {
+            let bytes = row.get_ref(at).ok().and_then(|value| value.as_bytes().ok());
+            plain(&String::from_utf8_lossy(bytes.unwrap_or_default()))
+        };
+        StoreError::new(format_args!(
+            "the file's table {} has an invalid `{column}` for {}[{}], which no commit writes; \
+             correct or delete that row with `sqlite3`",
+            self.name,
+            text(0),
+            text(1)
+        ))
+    }
+}
+
+/// Returns None for a value that the column cannot hold.
+fn put(chunk: &mut BytesMut, of: Type, value: ValueRef<'_>) -> Option<()> {
+    let mut field = |bytes: &[u8]| {
+        chunk.put_i32(bytes.len().try_into().ok()?);
+        chunk.put_slice(bytes);
+        Some(())
+    };
+    match (of, value) {
+        (Text | Escaped, ValueRef::Text(bytes)) => {
+            let text = str::from_utf8(bytes).ok()?;
+            let text = if of == Escaped {
+                escape(text)
+            } else {
+                Cow::from(text)
+            };
+            field(Some(text).filter(|text| !text.contains('\0'))?.as_bytes())
+        }
+        (Boolean, ValueRef::Integer(number @ (0 | 1))) => field(&[number as u8]),
+        (Smallint, ValueRef::Integer(number)) => field(&i16::try_from(number).ok()?.to_be_bytes()),
+        (Bigint, ValueRef::Integer(number)) => field(&number.to_be_bytes()),
+        (Bytea, ValueRef::Blob(bytes)) => field(bytes),
+        (Bigint, ValueRef::Null) => {
+            chunk.put_i32(-1);
+            Some(())
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,100 @@
+//! [`Source`]: a store's file that is opened only to be copied.
+
+use std::fs::{self, File, TryLockError};
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use rusqlite::{Connection, OpenFlags, Row};
+
+use super::file::{beside, explain, is_new};
+use super::mistakes::check_owner_of_log;
+use crate::error::StoreError;
+
+/// One moment of a store. No service can open the file while this exists.
+pub(crate) struct Source {
+    pub(crate) store_id: String,
+    /// The highest clock of any process that has had the store.
+    pub(crate) clock: i64,
+    path: PathBuf,
+    connection: Connection,
+    _lock: Option<File>,
+}
+
+impl Source {
+    /// This blocks.
+    pub(crate) fn open(path: &Path) -> Result<Source, StoreError> {
+        let path = path.canonicalize().map_err(|error| {
+            StoreError::caused(format_args!("cannot open the store {path:?}"), error)
+        })?;
+        let not_a_store = || StoreError::new(format_args!("{path:?} is not the file of a store"));
+        if !path.is_file() {
+            return Err(not_a_store());
+        }
+        let _lock = lock(&path)?;
+        let log = beside(&path, "-wal");
+        if fs::metadata(&log).is_ok_and(|log| log.len() > 0) {
+            check_owner_of_log(&path, &log)?;
+        }
+        let failed = |error| explain(&path, "read", error);
+        let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
+        let connection = Connection::open_with_flags(&path, flags).map_err(failed)?;
+        connection.execute_batch("BEGIN").map_err(failed)?;
+        if is_new(&connection, &path)? {
+            return Err(not_a_store());
+        }
+        let known = "SELECT id, (SELECT coalesce(max(clock), 0) FROM zctor_nodes) FROM zctor_store";
+        let known = connection.query_row(known, [], |row| row.try_into());
+        let (store_id, clock) = known.map_err(failed)?;
+        Ok(Source {
+            store_id,
+            clock,
+            path,
+            connection,
+            _lock,
+        })
+    }
+
+    /// Calls `visit` for each row of a query, until it fails. This blocks.
+    pub(crate) fn each_row(
+        &self,
+        query: &str,
+        mut visit: impl FnMut(&Row<'_>) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        let failed = |error| explain(&self.path, "read", error);
+        let mut select = self.connection.prepare(query).map_err(failed)?;
+        let mut rows = select.query([]).map_err(failed)?;
+        while let Some(row) = rows.next().map_err(failed)? {
+            visit(row)?;
+        }
+        Ok(())
+    }
+}
+
+/// Takes the lock that a service takes. Returns None for a backup in a read-only folder: it has no
+/// lock file, so no service has it open.
+fn lock(path: &Path) -> Result<Option<File>, StoreError> {
+    let name = beside(path, "-lock");
+    let failed =
+        |error| StoreError::caused(format_args!("cannot lock {path:?} with {name:?}"), error);
+    let is_read_only = |error: &io::Error| {
+        [ErrorKind::PermissionDenied, ErrorKind::ReadOnlyFilesystem].contains(&error.kind())
+    };
+    let file = match File::open(&name) {
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            match File::options().create(true).append(true).open(&name) {
+                Err(error) if is_read_only(&error) => return Ok(None),
+                created => created,
+            }
+        }
+        opened => opened,
+    };
+    let file = file.map_err(failed)?;
+    match file.try_lock() {
+        Ok(()) => Ok(Some(file)),
+        Err(TryLockError::Error(error)) => Err(failed(error)),
+        Err(TryLockError::WouldBlock) => Err(StoreError::new(format_args!(
+            "the store {path:?} is open; stop its service first, because the copy would miss later \
+             commits"
+        ))),
+    }
+}

@@ -1,0 +1,23 @@
+//! Durable actors on a real PostgreSQL server, through the public interface.
+//!
+//! Each test starts servers of its own. They need the packages `postgresql`, `pgbouncer` and `openssl`:
+//!
+//!     cargo test -p zctor-durable --test postgres -- --include-ignored
+
+#![cfg(unix)]
+
+mod copy;
+#[allow(dead_code)]
+#[path = "../durable/notebook.rs"]
+mod notebook;
+mod outages;
+#[path = "../support/postgres.rs"]
+mod postgres;
+mod program;
+mod refusals;
+mod rig;
+#[path = "../../../tests/support/mod.rs"]
+mod support;
+mod tls;
+mod urls;
+mod wallet;
