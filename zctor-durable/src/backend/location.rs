@@ -34,6 +34,11 @@ impl Location {
                      `postgres://`; if it is a file, put `./` before its name",
                 ));
             }
+            None if is_variable(text) => {
+                return Err(StoreError::new(format_args!(
+                    "the store `{text}` is a variable that was not replaced; check that it is set"
+                )));
+            }
             None => false,
         };
         match is_for_postgres {
@@ -141,6 +146,14 @@ fn has_login(text: &str) -> bool {
         && (is_url || !has_file_extension(text))
 }
 
+/// Kubernetes leaves `$(DATABASE_URL)` as it is if the variable is missing. Each pod would then have
+/// a file of that name as its store.
+fn is_variable(text: &str) -> bool {
+    let name = text.strip_prefix('$').unwrap_or_default();
+    let name = name.trim_matches(['(', ')', '{', '}']);
+    name.starts_with(char::is_uppercase) && name.chars().all(is_in_word)
+}
+
 #[cfg(all(test, feature = "postgres"))]
 mod tests {
     use super::*;
@@ -221,6 +234,8 @@ mod tests {
             "\"postgres://ada:secret@db/shop",
             "ada:secret@postgres://db/shop",
             "mysql://db/shop?password=secret",
+            "$(DATABASE_URL)",
+            "${DATABASE_URL}",
         ] {
             let error = parse(typed).expect_err(typed);
             assert!(!format!("{error:?}").contains("secret"), "{error}");

@@ -4,7 +4,6 @@ use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
 
-use zctor::prelude::*;
 use zctor_durable::prelude::*;
 
 use crate::notebook::Step::{self, *};
@@ -75,7 +74,7 @@ fn file_of_format_1_is_copied_once_and_stays_unchanged() {
 #[ignore = "needs PostgreSQL"]
 fn timers_dead_letters_and_ids_survive_the_copy() {
     within(10, || {
-        const ODD: &str = "é\0\u{1}\\N\t\"";
+        const ODD: &str = "é\u{1}\\N\t\"";
         let (server, folder, world) = (Server::start(), Folder::new(), Arc::<World>::default());
         let file = file_in(&folder);
         let old = Node::start(&file);

@@ -3,7 +3,6 @@
 use std::thread;
 use std::time::Duration;
 
-use zctor::prelude::*;
 use zctor_durable::prelude::*;
 
 use crate::postgres::{Bouncer, Server};

@@ -70,14 +70,14 @@ impl Transfer {
         self.client.batch_execute(BEGIN).await?;
         self.create_and_lock(name).await?;
         self.revoke_dead_nodes().await?;
-        self.check_empty(&source).await?;
+        self.check_empty(&source.store_id).await?;
         let mut counts = Counts::new();
         for table in TABLES {
             let rows;
             (source, rows) = self.fill(table, source).await?;
             counts.push((table.name, rows));
         }
-        self.adopt_identity(&source).await?;
+        self.adopt_identity(&source.store_id, source.clock).await?;
         self.client.batch_execute("COMMIT").await?;
         Ok(counts)
     }
@@ -134,14 +134,14 @@ impl Transfer {
         Ok(self.client.batch_execute(&revoke).await?)
     }
 
-    async fn check_empty(&self, source: &Source) -> Result<(), Fault> {
+    async fn check_empty(&self, store_id: &str) -> Result<(), Fault> {
         let schema = &self.schema;
         for Table { name, .. } in TABLES {
             let select = format!(
                 "SELECT id FROM {schema}.zctor_store WHERE EXISTS (SELECT FROM {schema}.{name})"
             );
             if let Some(row) = self.rows(&select).await?.first() {
-                let why = match row.try_get::<_, &str>(0)? == source.store_id {
+                let why = match row.try_get::<_, &str>(0)? == store_id {
                     true => "this store has been copied there already".to_owned(),
                     false => format!("its table {name} has rows, and stores cannot be merged"),
                 };
@@ -177,7 +177,7 @@ impl Transfer {
 
     /// The ID is a part of each `ctx.message_id()`. A revoked node holds the clock, so that new IDs
     /// begin above the copied ones, which keeps each sender's tells in order.
-    async fn adopt_identity(&self, source: &Source) -> Result<(), Fault> {
+    async fn adopt_identity(&self, id: &str, clock: i64) -> Result<(), Fault> {
         let schema = &self.schema;
         let adopt = format!(
             "WITH store AS (UPDATE {schema}.zctor_store SET id = $1)
@@ -186,10 +186,9 @@ impl Transfer {
              VALUES (1, $2, 0, 0, true, clock_timestamp(), 'copy from SQLite', '', '')
              ON CONFLICT (id) DO UPDATE SET clock = greatest(n.clock, $2)"
         );
-        let (id, clock) = (&source.store_id, &source.clock);
         (self
             .client
-            .query_typed(&adopt, &[(id, Type::TEXT), (clock, Type::INT8)]))
+            .query_typed(&adopt, &[(&id, Type::TEXT), (&clock, Type::INT8)]))
         .await?;
         Ok(())
     }

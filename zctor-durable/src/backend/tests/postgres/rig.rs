@@ -36,7 +36,8 @@ pub(super) fn new_store() -> (String, String) {
 
 pub(super) fn connect(url: &str) -> Result<Postgres, StoreError> {
     let sim = Sim::new(0);
-    block_on(Postgres::connect(sim.system(), Target::parse(url)?))
+    let target = Target::from_url(url.trim_start_matches("postgres://"))?;
+    block_on(Postgres::connect(sim.system(), target))
 }
 
 pub(super) fn join(url: &str, process: i64) -> Node<'static, Postgres> {
