@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -308,7 +309,8 @@ impl Cluster {
     ///
     /// So names do not give an actor for each key: two nodes that both look a name up, and register
     /// it if it is missing, can get two actors. [zctor-keyed](https://docs.rs/zctor-keyed) gives
-    /// an actor for each key, in one process.
+    /// an actor for each key in one process, and [zctor-durable](https://docs.rs/zctor-durable) across
+    /// nodes.
     ///
     /// # Errors
     ///
@@ -329,7 +331,8 @@ impl Cluster {
     ///
     /// This starts no actor, and does not give an actor for each key. If two nodes both get
     /// `NotFound` and then [`register`](Cluster::register) an actor, the name can have two actors.
-    /// [zctor-keyed](https://docs.rs/zctor-keyed) gives an actor for each key, in one process.
+    /// [zctor-keyed](https://docs.rs/zctor-keyed) gives an actor for each key in one process, and
+    /// [zctor-durable](https://docs.rs/zctor-durable) across nodes.
     ///
     /// An unresponsive node delays the lookup until that node is declared dead, so consider adding
     /// a `timeout`.
@@ -588,7 +591,8 @@ impl Cluster {
     ///
     /// The pool's `by_key` does not give an actor for each key. Many keys share a worker, and a
     /// pool that another node builds has other workers.
-    /// [zctor-keyed](https://docs.rs/zctor-keyed) gives an actor for each key, in one process.
+    /// [zctor-keyed](https://docs.rs/zctor-keyed) gives an actor for each key in one process, and
+    /// [zctor-durable](https://docs.rs/zctor-durable) across nodes.
     pub fn pool<P: Remote>(
         &self,
         kind: &str,
@@ -634,6 +638,22 @@ type Workers<P> = Box<dyn FnMut(usize) -> Child<P> + Send>;
 
 /// Methods for crates that build on a cluster, such as `zctor-raft`.
 impl Cluster {
+    /// Dials the node `name` at `address`, unless it is connected. Use this for a node that you have
+    /// found in another way than by a seed, such as in a database.
+    ///
+    /// The call returns immediately, and the node is dialed for about two failure timeouts, so repeat
+    /// the call until [`wait_for_node`](Cluster::wait_for_node) succeeds. The link's rules for addresses
+    /// and TLS apply, a node with another name is refused, and an invalid name or address is ignored.
+    pub fn connect(&self, name: &str, address: &str) {
+        self.driver.connect(name, address);
+    }
+
+    /// Returns the [failure timeout](Config::failure_timeout) of this node.
+    #[must_use]
+    pub fn failure_timeout(&self) -> Duration {
+        self.driver.failure_timeout()
+    }
+
     /// Keeps a health report registered until this node leaves, or until the next call with the
     /// same `name`. `None` removes the report.
     ///

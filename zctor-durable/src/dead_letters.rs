@@ -79,23 +79,23 @@ impl Store {
                 message.lane.name = format!("/{}", message.lane.name).into();
             }
             (message.due, message.period, message.attempts) = (0, None, 0);
-            Some(Write::Message(message.slot(), Some(message)))
+            Write::Revive(message)
         })
     }
 
     /// Deletes a dead letter. Returns false if there is no such dead letter.
     pub fn discard_dead_letter(&self, id: u64) -> Pending<bool> {
-        self.take_dead_letter(id, |_| None)
+        self.take_dead_letter(id, |message| Write::Dead(message.id, None))
     }
 
-    /// Deletes a dead letter, in one transaction with the result of `instead`.
-    fn take_dead_letter(&self, id: u64, instead: fn(Message) -> Option<Write>) -> Pending<bool> {
+    /// Finds a dead letter, and commits the result of `take`.
+    fn take_dead_letter(&self, id: u64, take: fn(Message) -> Write) -> Pending<bool> {
         let (store, id) = (self.clone(), id.cast_signed());
         Pending::named(
             &self.system,
             format!("the change of dead letter {id}"),
             async move {
-                // Two retries at once would else both find it, and it could be handled twice.
+                // Two retries at once would else both find it, and both return true.
                 let Some(claim) = Claim::new(store.claimed_letters, id) else {
                     return Ok(false);
                 };
@@ -104,17 +104,15 @@ impl Store {
                 let Some(dead) = found.filter(|dead| dead.message.id == id) else {
                     return Ok(false);
                 };
-                let writes = [Write::Dead(id, None)]
-                    .into_iter()
-                    .chain(instead(dead.message));
+                let writes = vec![take(dead.message)];
                 let (done, outcome) = oneshot::async_channel();
-                engine.submit(Transaction::new(None, writes.collect(), move |stored| {
+                engine.submit(Transaction::new(None, writes, move |stored| {
                     drop(claim);
                     let _ = done.send(stored);
                 }));
                 match outcome.await {
                     Ok(Ok(())) => Ok(true),
-                    Ok(Err(Lost::Aborted(error))) => Err(error),
+                    Ok(Err(Lost::Aborted(error) | Lost::Refused(error))) => Err(error),
                     Ok(Err(Lost::Unknown(error))) => {
                         Err(StoreError::caused("the outcome is unknown", error))
                     }

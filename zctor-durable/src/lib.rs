@@ -59,11 +59,14 @@
 //! methods that handlers gain. The [guide](guide::durable) has the guarantees and the limits.
 
 // From the lowest layer: `json/` encodes states and keys, `backend/` is the database, `engine/`
-// commits in groups and delivers stored messages, and `kind/` runs the handlers of one enum. Begin
-// with `kind/entity.rs`, which turns one message into one transaction.
+// commits in groups and delivers stored messages, `nodes/` shares a store among processes, and
+// `kind/` runs the handlers of one enum. Begin with `kind/entity.rs`, which turns one message into one
+// transaction.
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
+// The lower layers have parts that only `nodes/` uses.
+#![cfg_attr(not(feature = "postgres"), allow(dead_code))]
 
 // Generated code names the crate, also inside it.
 extern crate self as zctor_durable;
@@ -79,6 +82,8 @@ mod error;
 pub mod guide;
 mod json;
 mod kind;
+#[cfg(feature = "postgres")]
+mod nodes;
 pub mod sim;
 mod store;
 

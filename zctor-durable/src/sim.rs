@@ -9,7 +9,8 @@ use zctor::extend::guard::lock;
 use crate::backend::memory::Tables;
 use crate::store::Store;
 
-/// A database in memory that several systems can open in turn, as processes open a file.
+/// A database in memory that several systems can open in turn, as processes open a file, or share,
+/// as nodes share PostgreSQL.
 ///
 /// It takes its delays and random numbers from the system that opens it. So in `zctor::sim`, the
 /// seed decides its faults, and a failure can be repeated. Cloning is cheap.
@@ -28,6 +29,38 @@ impl Database {
     #[must_use]
     pub fn open(&self, system: &System) -> Store {
         Store::on_tables(system, Arc::clone(&self.0))
+    }
+
+    /// Joins the database as a node of a simulated cluster, like [`Store::join`] with PostgreSQL. Do
+    /// not use both this and [`open`](Database::open) on one database.
+    ///
+    /// Nodes commit a heartbeat several times a second, so give the simulation a time limit, and skip
+    /// minutes instead of years.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the join meets a fault, as a start fails while the database is down.
+    #[cfg(feature = "postgres")]
+    pub fn join(&self, cluster: &zctor_cluster::Cluster) -> crate::Pending<Store> {
+        use crate::backend::memory::Memory;
+
+        let (cluster, name) = (cluster.clone(), cluster.name().to_owned());
+        let system = cluster.system().clone();
+        let mut memory = Memory::new(system.for_services(), Arc::clone(&self.0));
+        memory.name.clone_from(&name);
+        let joined = async move { Store::shared(&cluster, name, memory).await };
+        crate::Pending::named(&system, "opening the store".to_owned(), joined)
+    }
+
+    /// Makes every call from the node with this name in its cluster fail, or ends that.
+    #[cfg(feature = "postgres")]
+    pub fn set_cut_off(&self, node: &str, is_cut_off: bool) {
+        let cut_off = &mut lock(&self.0).cut_off;
+        if is_cut_off {
+            cut_off.insert(node.to_owned());
+        } else {
+            cut_off.remove(node);
+        }
     }
 
     /// Sets the share of calls that meet a fault, from 0.0 to 1.0. A commit then fails, lands without

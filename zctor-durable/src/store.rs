@@ -12,8 +12,10 @@ use zctor::extend::guard::lock;
 use crate::backend::memory::{Memory, Tables};
 use crate::backend::sqlite::{Sqlite, location};
 use crate::backend::{Backend, Session};
+use crate::engine::call::Access;
 use crate::engine::shared::{Engine, now};
 use crate::engine::start::start;
+use crate::engine::tenure::{Holdings, Tenure, Term};
 use crate::error::{Pending, StoreError};
 
 /// The database in which durable actors keep their states, tells, timers and receipts.
@@ -28,6 +30,7 @@ pub struct Store {
     /// The system of the actors. It does not keep them running.
     pub(crate) system: System,
     pub(crate) engine: Arc<Engine>,
+    pub(crate) access: Access,
     /// The dead letters that are being retried or discarded.
     pub(crate) claimed_letters: Arc<Mutex<BTreeSet<i64>>>,
 }
@@ -50,7 +53,7 @@ impl Store {
             let opened = opened
                 .await
                 .map_err(|error| StoreError::caused("the store was not opened", error))?;
-            opened.map(|(sqlite, session)| Store::on(&owned, sqlite, session))
+            opened.map(|(sqlite, session)| Store::on(&owned, sqlite, &session))
         })
     }
 
@@ -63,21 +66,33 @@ impl Store {
 
     pub(crate) fn on_tables(system: &System, tables: Arc<Mutex<Tables>>) -> Store {
         let session = lock(&tables).join(now(system));
-        let services = system.for_services();
-        Store::on(
-            system,
-            Memory {
-                system: services,
-                tables,
-            },
-            session,
-        )
+        Store::on(system, Memory::new(system.for_services(), tables), &session)
     }
 
-    fn on(system: &System, backend: impl Backend, session: Session) -> Store {
+    /// Starts the one process of a store.
+    fn on(system: &System, backend: impl Backend, session: &Session) -> Store {
+        let term = Term::new(session.node);
+        let tenure = Tenure::new(&term, 0);
+        let engine = start(system, backend, session, &term, Holdings::all(&tenure));
+        Store::new(system, engine, Access::Sole(tenure))
+    }
+
+    /// Starts one node of a store.
+    #[cfg(feature = "postgres")]
+    pub(crate) async fn shared(
+        cluster: &zctor_cluster::Cluster,
+        host: String,
+        backend: impl Backend + crate::backend::roster::Registry + Clone,
+    ) -> Result<Store, StoreError> {
+        let (engine, relay) = crate::nodes::start::join(cluster, host, backend).await?;
+        Ok(Store::new(cluster.system(), engine, Access::Shared(relay)))
+    }
+
+    fn new(system: &System, engine: Arc<Engine>, access: Access) -> Store {
         Store {
             system: system.unowned(),
-            engine: start(system, backend, session),
+            engine,
+            access,
             claimed_letters: Arc::default(),
         }
     }
@@ -101,6 +116,6 @@ impl Store {
 
 impl fmt::Debug for Store {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Store({})", self.engine.session.store_id)
+        write!(f, "Store({})", self.engine.store_id)
     }
 }

@@ -1,6 +1,7 @@
 //! The start and the end of a node.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use tokio::sync::{RwLock, oneshot};
 use zctor::System;
@@ -102,6 +103,14 @@ impl Driver {
 
     pub(crate) fn address(&self) -> String {
         self.shared.local.address.clone()
+    }
+
+    pub(crate) fn failure_timeout(&self) -> Duration {
+        self.shared.local.timing.0
+    }
+
+    pub(crate) fn connect(&self, name: &str, address: &str) {
+        (self.shared).input(|membership, now| membership.connect(now, name, address));
     }
 
     pub(crate) fn overview(&self) -> Overview {

@@ -15,7 +15,7 @@ use super::end::{End, Refusal};
 use super::event::{Action, Command, Event, LaneId};
 use super::frame::{Contact, Hello};
 use super::joining::Joining;
-use super::limits::{MAX_PEERS, MAX_UNFINISHED, SHUTDOWN_PING};
+use super::limits::{MAX_PEERS, MAX_UNFINISHED, SHUTDOWN_PING, is_address, is_name};
 use super::node::{Incarnations, Node};
 use super::problems::{Problem, Problems};
 use super::seeds::Seeds;
@@ -120,6 +120,18 @@ impl Membership {
         let is_linked = |name: &str| self.holders.contains_key(name);
         let problem = self.seeds.looked_up(now, seed, found, &is_linked);
         self.seed_problem(now, problem);
+    }
+
+    /// Dials a node as if a peer had listed it.
+    pub(crate) fn connect(&mut self, now: Duration, name: &str, address: &str) {
+        if is_name(name) && is_address(address) && name != self.local.node.name() {
+            let contact = Contact {
+                name: name.to_owned(),
+                address: address.to_owned(),
+                instance: None,
+            };
+            self.targets.learn(now, &contact);
+        }
     }
 
     pub(crate) fn next_action(&mut self) -> Option<Action> {

@@ -1,5 +1,7 @@
 //! A database in memory, which can fail on purpose.
 
+mod nodes;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::future::ready;
@@ -11,13 +13,16 @@ use std::time::Duration;
 use zctor::System;
 use zctor::extend::guard::lock;
 
+use self::nodes::Nodes;
 use super::batch::Batch;
+use super::roster::{Contact, Registry, Roster};
 use super::rows::{Address, Dead, Lane, Message, Receipt, Slot, StateRow};
 use super::{
     Answer, Backend, Commit, Cursor, Failed, Fence, Found, KindSurvey, LATE, MAX_LATE, Page, Read,
-    Scan, Session, Step, Survey, first_clock,
+    Scan, Session, Step, Survey,
 };
 use crate::error::StoreError;
+use crate::json::shard_of;
 
 /// The kind, the time, the key and the name of a timer.
 type DueEntry = (Arc<str>, i64, Arc<str>, Arc<str>);
@@ -25,8 +30,7 @@ type DueEntry = (Arc<str>, i64, Arc<str>, Arc<str>);
 /// The rows, which outlive the processes of a simulation.
 #[derive(Default)]
 pub(crate) struct Tables {
-    nodes: Vec<Fence>,
-    clock: i64,
+    nodes: Nodes,
     pub(crate) states: BTreeMap<Address, StateRow>,
     pub(crate) tells: BTreeMap<Slot, Message>,
     pub(crate) timers: BTreeMap<Lane, Message>,
@@ -40,6 +44,8 @@ pub(crate) struct Tables {
     /// The share of calls that meet a fault.
     pub(crate) fault_rate: f64,
     pub(crate) is_down: bool,
+    /// The names of the nodes whose calls all fail.
+    pub(crate) cut_off: BTreeSet<String>,
 }
 
 fn lane(to: &Address, is_timer: bool, name: &Arc<str>) -> Lane {
@@ -48,31 +54,20 @@ fn lane(to: &Address, is_timer: bool, name: &Arc<str>) -> Lane {
 }
 
 impl Tables {
-    /// Revokes all fences, and adds one.
+    /// Joins as the one process of the store.
     pub(crate) fn join(&mut self, now: i64) -> Session {
-        self.nodes
-            .iter_mut()
-            .for_each(|fence| fence.is_revoked = true);
-        self.nodes.push(Fence {
-            number: 0,
-            is_revoked: false,
-        });
-        self.clock = first_clock(self.clock, now);
-        Session {
-            node: self.nodes.len() as i64 - 1,
-            slot: 0,
-            clock: self.clock,
-            store_id: "memory".to_owned(),
-        }
+        self.nodes.take_over(now)
     }
 
     fn commit(&mut self, step: Step, batch: &Batch) -> Commit {
-        let fence = &mut self.nodes[step.node as usize];
-        if fence.is_revoked || fence.number != step.from {
-            return Commit::Fenced(*fence);
+        if !self.nodes.raise(step) {
+            return Commit::Fenced(self.nodes.fence(step.node));
         }
-        fence.number = step.to;
-        self.clock = self.clock.max(step.clock);
+        for (id, message) in &batch.revived {
+            if self.dead.remove(id).is_some() {
+                self.tells.insert(message.slot(), message.clone());
+            }
+        }
         for (address, state) in &batch.states {
             put(&mut self.states, address, state);
         }
@@ -107,6 +102,9 @@ impl Tables {
         }
         for (id, dead) in &batch.dead {
             put(&mut self.dead, id, dead);
+        }
+        for change in &batch.changes {
+            self.nodes.change(step, change);
         }
         Commit::Applied
     }
@@ -152,6 +150,7 @@ impl Tables {
                 Box::new(rows.take_while(|tell| tell.lane.to.kind == scan.kind))
             }
         };
+        let rows = rows.filter(|message| scan.shards.contains(shard_of(&message.lane.to.key)));
         let Ok(page) = Page::of(scan, rows.cloned().map(Ok::<_, Infallible>));
         page
     }
@@ -198,6 +197,8 @@ fn put<K: Ord + Clone, V: Clone>(
 pub(crate) struct Memory {
     pub(crate) system: System,
     pub(crate) tables: Arc<Mutex<Tables>>,
+    /// The name of its node, in a shared store.
+    pub(crate) name: String,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -213,6 +214,15 @@ enum Fault {
 }
 
 impl Memory {
+    pub(crate) fn new(system: System, tables: Arc<Mutex<Tables>>) -> Memory {
+        let name = String::new();
+        Memory {
+            system,
+            tables,
+            name,
+        }
+    }
+
     /// Waits for some time, or much longer by a fault. Without faults, time stands still.
     async fn travel(&self) {
         let rate = lock(&self.tables).fault_rate;
@@ -255,7 +265,7 @@ impl Memory {
                     Fault::Unanswered,
                     Fault::Strays,
                 ];
-                let fault = if tables.is_down {
+                let fault = if tables.is_down || tables.cut_off.contains(&memory.name) {
                     Fault::Fails
                 } else if memory.chance(tables.fault_rate) {
                     faults[memory.system.random() as usize % faults.len()]
@@ -302,7 +312,7 @@ impl Backend for Memory {
     }
 
     fn fence(&self, node: i64) -> Answer<Fence> {
-        self.look(move |tables| tables.nodes[node as usize])
+        self.look(move |tables| tables.nodes.fence(node))
     }
 
     fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>> {
@@ -357,5 +367,19 @@ impl Backend for Memory {
     /// A test that skips a year must not pay for each second of it.
     fn longest_sleep(&self) -> Duration {
         Duration::MAX
+    }
+}
+
+impl Registry for Memory {
+    fn join(&self, node: i64, contact: Contact, now: i64) -> Answer<Session> {
+        self.call(move |tables, fault| match fault {
+            Fault::Fails => Err(on_purpose()),
+            Fault::Unanswered => tables.nodes.join(node, contact, now).and(Err(on_purpose())),
+            _ => tables.nodes.join(node, contact, now),
+        })
+    }
+
+    fn roster(&self, with_shards: bool) -> Answer<Roster> {
+        self.look(move |tables| tables.nodes.roster(with_shards))
     }
 }

@@ -7,7 +7,6 @@
 
 pub(crate) mod batch;
 pub(crate) mod memory;
-#[cfg_attr(not(feature = "postgres"), allow(dead_code))]
 pub(crate) mod roster;
 pub(crate) mod rows;
 pub(crate) mod sqlite;

@@ -24,7 +24,7 @@ pub(crate) trait Registry: Send + Sync + 'static {
 }
 
 /// The way to a process.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Contact {
     /// A random number, which stays the same when the process joins again.
     pub(crate) process: i64,
@@ -36,7 +36,7 @@ pub(crate) struct Contact {
 }
 
 /// A node whose fence is not revoked.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Member {
     /// A random number above 0, so that none is used again after a backup was restored.
     pub(crate) node: i64,

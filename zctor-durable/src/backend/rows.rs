@@ -86,7 +86,6 @@ pub(crate) enum Write {
     /// Deletes the dead letter with this message's ID, and stores the message if there was one. So a
     /// letter that two nodes retry at once is handled once.
     Revive(Message),
-    #[cfg_attr(not(feature = "postgres"), allow(dead_code))]
     Change(Change),
 }
 

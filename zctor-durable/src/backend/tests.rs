@@ -80,7 +80,7 @@ fn on_each(test: impl for<'a> Fn(&dyn Fn() -> Node<'a>)) {
     test(&|| {
         let (system, tables) = (system(), Arc::clone(&tables));
         let session = lock(&tables).join(0);
-        let backend = Box::new(Memory { system, tables });
+        let backend = Box::new(Memory::new(system, tables));
         Node {
             sim,
             backend,

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::shared::Engine;
+use super::tenure::Term;
 use super::transaction::{Lost, Transaction};
 use crate::backend::batch::Batch;
 use crate::backend::{Commit, Failed, Fence, Step};
@@ -26,13 +27,12 @@ enum Outcome {
 
 pub(super) struct Committer {
     engine: Arc<Engine>,
-    /// The number in this process's fence row.
-    number: i64,
+    pub(super) term: Arc<Term>,
 }
 
 impl Committer {
-    pub(super) fn new(engine: Arc<Engine>) -> Committer {
-        Committer { engine, number: 0 }
+    pub(super) fn new(engine: Arc<Engine>, term: Arc<Term>) -> Committer {
+        Committer { engine, term }
     }
 
     /// Settles the transactions in order, and shows `stored` each batch that was stored.
@@ -44,6 +44,7 @@ impl Committer {
         let (mut rest, mut size) = (transactions, usize::MAX);
         while !rest.is_empty() {
             size = size.min(rest.len());
+            rest[..size].iter().for_each(Transaction::check_term);
             let (batch, needs_fence) = gather(&rest[..size], self.engine.now());
             let outcome = match self.store(&batch, needs_fence).await {
                 Outcome::Stored => Ok(()),
@@ -53,8 +54,8 @@ impl Committer {
                     continue;
                 }
                 Outcome::Refused(error) => {
-                    self.note_failure(&error);
-                    Err(Lost::Aborted(error))
+                    self.engine.note_failure(&error, false);
+                    Err(Lost::Refused(error))
                 }
                 Outcome::Lost(lost) => Err(lost),
             };
@@ -66,7 +67,7 @@ impl Committer {
             for transaction in done {
                 // A query does not fail with the writes of other keys, for example on a full disk.
                 if matches!(outcome, Err(Lost::Aborted(_)))
-                    && batch.rows() > 0
+                    && !batch.is_empty()
                     && transaction.writes.is_empty()
                     && !transaction.is_doomed()
                 {
@@ -89,10 +90,10 @@ impl Committer {
 
     async fn store(&mut self, batch: &Arc<Batch>, needs_fence: bool) -> Outcome {
         let engine = Arc::clone(&self.engine);
-        if let Some(error) = engine.ended.get() {
+        if let Some(error) = self.term.end.get() {
             return Outcome::Lost(Lost::Aborted(error.clone()));
         }
-        if batch.rows() == 0 {
+        if batch.is_empty() {
             return if needs_fence {
                 self.check_fence().await
             } else {
@@ -108,7 +109,7 @@ impl Committer {
                     engine.warn(format_args!("the store takes writes again"));
                 }
             }
-            Outcome::Lost(Lost::Aborted(error)) => self.note_failure(error),
+            Outcome::Lost(Lost::Aborted(error)) => engine.note_failure(error, batch.rows() == 0),
             Outcome::Refused(_) | Outcome::Lost(_) => {}
         }
         outcome
@@ -117,17 +118,21 @@ impl Committer {
     /// A process that was replaced has old states in memory. If the fence is still ours after a
     /// query has run, no other process had written before it.
     async fn check_fence(&mut self) -> Outcome {
-        match self.engine.backend.fence(self.engine.session.node).await {
-            Ok(fence) if !fence.is_revoked && fence.number == self.number => Outcome::Stored,
+        match self.engine.backend.fence(self.term.node).await {
+            Ok(fence) if !fence.is_revoked && fence.number == self.term.number() => Outcome::Stored,
             Ok(fence) => Outcome::Lost(Lost::Aborted(self.give_up(fence))),
             Err(error) => Outcome::Lost(Lost::Aborted(error)),
         }
     }
 
     async fn write(&mut self, batch: &Arc<Batch>) -> Outcome {
-        let from = self.number;
+        let (from, is_routine) = (self.term.number(), batch.rows() == 0);
+        if batch.new_messages().next().is_some() {
+            // Other nodes look for new tells when they see the clock rise.
+            self.engine.ids.next();
+        }
         let mut step = Step {
-            node: self.engine.session.node,
+            node: self.term.node,
             from,
             to: from + 1,
             clock: self.engine.ids.clock(),
@@ -158,7 +163,7 @@ impl Committer {
                 Err(
                     Failed::Unknown(error) | Failed::Unavailable(error) | Failed::Refused(error),
                 ) => {
-                    self.note_failure(&error);
+                    self.engine.note_failure(&error, is_routine);
                     let wait = pause.map_or(MIN_PAUSE, |last: Duration| MAX_PAUSE.min(2 * last));
                     self.engine.system.sleep(*pause.insert(wait)).await;
                     if self.engine.system.has_ended() {
@@ -173,7 +178,6 @@ impl Committer {
 
     /// Decides by the fence the outcome of the batch that was to move it from `from`.
     fn conclude(&mut self, from: i64, fence: Fence, refusal: Option<StoreError>) -> Outcome {
-        self.number = fence.number;
         let outcome = match (fence.number - from, refusal) {
             (1, _) => Outcome::Stored,
             (2, Some(error)) => Outcome::Refused(error),
@@ -183,26 +187,38 @@ impl Committer {
         if fence.is_revoked {
             self.give_up(fence);
         }
+        self.term.set_number(fence.number);
         outcome
     }
 
-    /// Ends the store in this process, whose states in memory may be out of date.
+    /// Ends the term, because the states in memory may be out of date. The one process of a store has
+    /// no other, whereas the node of a shared store joins again.
     fn give_up(&self, fence: Fence) -> StoreError {
-        let error = StoreError::new(if fence.is_revoked {
-            "another process has taken the store over; this one must be restarted, or stopped"
-        } else {
-            "the store was replaced by another copy, such as a backup; restart this process"
+        let is_sole = self.engine.holdings.sole.is_some();
+        let error = StoreError::new(match (is_sole, fence.is_revoked) {
+            (true, true) => {
+                "another process has taken the store over; this one must be restarted, or stopped"
+            }
+            (true, false) => {
+                "the store was replaced by another copy, such as a backup; restart this process"
+            }
+            (false, true) if fence.number >= self.term.number() => {
+                "other nodes have taken this node's shards over, because it did not commit in time; \
+                 it drops its states from memory, and joins again"
+            }
+            (false, _) => {
+                "the database has gone back in time, after a restore or a fail-over to a standby that \
+                 was behind, so changes that were acknowledged may be lost; this node drops its \
+                 states from memory, and joins again"
+            }
         });
-        if self.engine.ended.set(error.clone()).is_ok() {
+        if is_sole {
+            self.engine.ended.get_or_init(|| error.clone());
+        }
+        if self.term.end.set(error.clone()).is_ok() {
             self.engine.warn(format_args!("{error}"));
         }
         error
-    }
-
-    fn note_failure(&self, error: &StoreError) {
-        if self.engine.meters.failed(error) && self.engine.ended.get().is_none() {
-            self.engine.warn(format_args!("{error}"));
-        }
     }
 }
 

@@ -9,11 +9,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::lanes::{Finished, Inbox, Lanes};
+use super::call::Inbox;
+use super::lanes::{Finished, Lanes};
 use super::shared::{Engine, Work};
+use super::tenure::Owned;
 use crate::backend::batch::Batch;
+use crate::backend::roster::Shards;
 use crate::backend::rows::{Lane, Message};
 use crate::backend::{Cursor, Page, Scan};
+use crate::json::shard_of;
 
 const PAGE: usize = 512;
 
@@ -101,10 +105,26 @@ impl Courier {
     }
 
     pub(super) fn stored(&mut self, batch: &Batch) {
-        for Message { lane, due, .. } in batch.messages.values().flatten() {
-            if let Some(sweep) = self.sweep_of(lane, lane.is_timer) {
+        let mut kinds = BTreeMap::<&Arc<str>, (Owned, Shards)>::new();
+        for Message { lane, due, .. } in batch.new_messages() {
+            let first = || (self.engine.holdings.of(&lane.to.kind), Shards::default());
+            let (owned, elsewhere) = kinds.entry(&lane.to.kind).or_insert_with(first);
+            let shard = shard_of(&lane.to.key);
+            if owned.tenure(shard).is_none() {
+                elsewhere.insert(shard);
+            } else if let Some(sweep) = self.sweep_of(lane, lane.is_timer) {
                 sweep.due_by(*due);
             }
+        }
+        for (kind, (_, elsewhere)) in kinds.into_iter().filter(|(_, it)| !it.1.is_empty()) {
+            let _ = self.engine.posted.push((Arc::clone(kind), elsewhere), 0);
+        }
+    }
+
+    /// Plans a sweep, because another node has written messages of this node's shards.
+    pub(super) fn look(&mut self, kind: &Arc<str>, is_timer: bool) {
+        if let Some(sweep) = self.sweeps.get_mut(&(Arc::clone(kind), is_timer)) {
+            sweep.due_by(0);
         }
     }
 
@@ -165,7 +185,12 @@ impl Courier {
     }
 
     async fn advance(&mut self, sweep: &mut Sweep, kind: &Arc<str>, is_timer: bool, now: i64) {
-        let mut limit = PAGE;
+        let owned = self.engine.holdings.of(kind);
+        let (shards, mut limit) = (owned.shards(), PAGE);
+        if shards.is_empty() {
+            (sweep.cursor, sweep.due) = (None, None);
+            return;
+        }
         if is_timer {
             if sweep.fired.0 != now / PERIOD {
                 sweep.fired = (now / PERIOD, 0);
@@ -189,20 +214,16 @@ impl Courier {
             }
         });
         let (kind, after) = (Arc::clone(kind), after.clone());
-        match self
-            .engine
-            .backend
-            .scan(Scan {
-                kind,
-                shards: crate::backend::roster::Shards::ALL,
-                after,
-                limit,
-            })
-            .await
-        {
+        let scan = Scan {
+            kind,
+            shards,
+            after,
+            limit,
+        };
+        match self.engine.backend.scan(scan).await {
             Ok(page) => {
                 self.engine.meters.scanned(None);
-                self.deliver_page(sweep, &page, now);
+                self.deliver_page(sweep, &page, &owned, now);
             }
             Err(error) => {
                 if self.engine.meters.scanned(Some(&error)) {
@@ -215,11 +236,14 @@ impl Courier {
         }
     }
 
-    fn deliver_page(&mut self, sweep: &mut Sweep, page: &Page, now: i64) {
+    fn deliver_page(&mut self, sweep: &mut Sweep, page: &Page, owned: &Owned, now: i64) {
         for messages in page
             .messages
             .chunk_by(|first, next| first.lane == next.lane)
         {
+            let Some(tenure) = owned.tenure(shard_of(&messages[0].lane.to.key)) else {
+                continue;
+            };
             // A tell that has failed keeps those behind it waiting.
             let is_ready = |message: &&Message| {
                 (message.due <= now || message.lane.is_timer)
@@ -231,7 +255,7 @@ impl Courier {
             }
             let work = Arc::clone(&self.engine.work);
             let at_end = move |finished| drop(work.push(Work::Finished(finished), 0));
-            let tickets = self.lanes.begin(ready, at_end);
+            let tickets = self.lanes.begin(ready, tenure, at_end);
             sweep.has_skipped |= tickets.len() < ready.len();
             let delivered = tickets.len();
             match sweep.inbox.deliver(tickets) {

@@ -1,6 +1,6 @@
 //! The figures and checks of a store, for the inspector and Prometheus.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -100,6 +100,8 @@ struct Counts {
     recent_rows: f64,
     /// The last error, until a commit succeeds.
     error: Option<StoreError>,
+    /// True if a heartbeat has met that error too, so that a heartbeat can end it.
+    is_routine: bool,
     /// The last error of a scan, until a scan succeeds.
     scan_error: Option<StoreError>,
 }
@@ -108,6 +110,9 @@ impl Meters {
     /// Returns true if this ends a failure.
     pub(super) fn committed(&self, took: Duration, rows: usize) -> bool {
         let counts = &mut *lock(&self.0);
+        if rows == 0 {
+            return counts.error.take_if(|_| counts.is_routine).is_some();
+        }
         counts.commits += 1;
         counts.time += took;
         counts.rows += rows as u64;
@@ -118,10 +123,16 @@ impl Meters {
     }
 
     /// Returns true if this begins a failure.
-    pub(super) fn failed(&self, error: &StoreError) -> bool {
+    pub(super) fn failed(&self, error: &StoreError, is_routine: bool) -> bool {
         let counts = &mut *lock(&self.0);
         counts.failures += 1;
+        counts.is_routine = is_routine;
         counts.error.replace(error.clone()).is_none()
+    }
+
+    /// Returns the error of the present outage.
+    pub(crate) fn error(&self) -> Option<StoreError> {
+        lock(&self.0).error.clone()
     }
 
     /// Notes the end of a scan. Returns true if this begins a failure.
@@ -138,6 +149,8 @@ pub(super) struct Status<'a> {
     pub(super) survey: &'a Survey,
     /// The kinds that run here, with their limits of waiting tells.
     pub(super) kinds: &'a BTreeMap<Arc<str>, u64>,
+    /// The kinds that run on any node of a shared store.
+    pub(super) hosted: &'a BTreeSet<Arc<str>>,
     pub(super) unreadable: Vec<String>,
     pub(super) ended: Option<&'a StoreError>,
 }
@@ -226,7 +239,7 @@ fn describe_kinds(status: &Status<'_>, report: &mut Report) {
         report.sample(TELLS, &[("kind", &name)], kind.tells as f64);
         report.sample(LATE, &[("kind", &name)], kind.late_timers as f64);
         let mut severity = Severity::Warning;
-        if !status.kinds.contains_key(&kind.kind) {
+        if !status.kinds.contains_key(&kind.kind) && !status.hosted.contains(&kind.kind) {
             let detail = format!("start its actors, or give a renamed enum `#[tag({name:?})]`");
             let problem = Problem::warning(format!("no enum claims the stored kind {name}"));
             report.problem(ROWS, problem.detail(detail));

@@ -1,28 +1,41 @@
 //! The IDs of stored messages.
 //!
 //! An ID is the value of a counter, the *clock*, followed by ten bits that tell the live nodes of a
-//! store apart. Each commit stores the clock, and a node that takes over begins above it. So the IDs
-//! of one sender rise across restarts, which keeps its tells in order. The database cannot assign
-//! them, because a handler needs the ID of a timer before the commit.
+//! store apart. Each commit stores the clock, and a node that takes a shard over goes on above the
+//! clocks of all others. So the IDs of one sender rise across restarts and moves, which keeps its
+//! tells in order. The database cannot assign them, because a handler needs the ID of a timer before
+//! the commit.
 
 use std::sync::atomic::AtomicI64;
 use std::sync::atomic::Ordering::Relaxed;
 
+use crate::backend::Session;
+
 /// A SQLite store has one node, whose bits are 0.
 const NODE_BITS: u32 = 10;
 
-pub(crate) struct Ids(AtomicI64);
+#[derive(Default)]
+pub(crate) struct Ids {
+    clock: AtomicI64,
+    slot: AtomicI64,
+}
 
 impl Ids {
-    pub(crate) fn after(clock: i64) -> Ids {
-        Ids(AtomicI64::new(clock))
+    pub(crate) fn begin(&self, session: &Session) {
+        self.slot.store(session.slot.into(), Relaxed);
+        self.pass(session.clock);
+    }
+
+    /// Makes the next IDs higher than those of a node with this clock.
+    pub(crate) fn pass(&self, clock: i64) {
+        self.clock.fetch_max(clock, Relaxed);
     }
 
     pub(crate) fn next(&self) -> i64 {
-        (self.0.fetch_add(1, Relaxed) + 1) << NODE_BITS
+        (self.clock.fetch_add(1, Relaxed) + 1) << NODE_BITS | self.slot.load(Relaxed)
     }
 
     pub(crate) fn clock(&self) -> i64 {
-        self.0.load(Relaxed)
+        self.clock.load(Relaxed)
     }
 }

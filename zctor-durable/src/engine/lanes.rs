@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::{Acquire, Release};
 
+use super::tenure::Tenure;
 use crate::backend::rows::{Address, Lane, Message};
 
 /// The most messages that are with all actors, and their bytes.
@@ -36,18 +37,6 @@ struct Load {
 /// mailbox was full, for example, or its state could not be loaded.
 const REST: i64 = 250;
 
-/// The actors of one kind, as the courier sees them.
-pub(crate) trait Inbox: Send + Sync {
-    /// Queues the messages of one run, as far as that is possible.
-    ///
-    /// # Errors
-    /// The reason why the first message, or its key, cannot be read.
-    fn deliver(&self, tickets: Vec<Ticket>) -> Result<(), String>;
-
-    /// Returns how many timers may fire in a second.
-    fn timer_rate(&self) -> u32;
-}
-
 /// The end of a run.
 pub(crate) struct Finished {
     lane: Lane,
@@ -58,6 +47,8 @@ pub(crate) struct Finished {
 }
 
 struct Run {
+    /// The tenure of the lane's shard from before the messages were read.
+    tenure: Arc<Tenure>,
     lane: Lane,
     load: Load,
     /// The position of the message that may be handled next, or one of the constants below.
@@ -94,6 +85,10 @@ pub(crate) struct Ticket {
 }
 
 impl Ticket {
+    pub(crate) fn tenure(&self) -> &Arc<Tenure> {
+        &self.run.tenure
+    }
+
     /// Returns true if all earlier messages of its run were handled.
     pub(crate) fn is_next(&self) -> bool {
         self.run.next.load(Acquire) == self.position
@@ -159,6 +154,7 @@ impl Lanes {
     pub(super) fn begin(
         &mut self,
         messages: &[Message],
+        tenure: &Arc<Tenure>,
         at_end: impl FnOnce(Finished) + Send + Sync + 'static,
     ) -> Vec<Ticket> {
         let Some(Message { lane, .. }) = messages.first() else {
@@ -178,6 +174,7 @@ impl Lanes {
             load.bytes += bytes;
         }
         let run = Arc::new(Run {
+            tenure: Arc::clone(tenure),
             lane: lane.clone(),
             load: Load {
                 messages: len,

@@ -4,6 +4,7 @@
 //! batch, and between two batches lets `courier.rs` deliver stored tells and timers. `reader.rs`
 //! loads states and receipts beside them.
 
+pub(crate) mod call;
 pub(crate) mod commit;
 pub(crate) mod courier;
 pub(crate) mod health;
@@ -14,5 +15,6 @@ pub(crate) mod reader;
 pub(crate) mod shared;
 pub(crate) mod start;
 pub(crate) mod survey;
+pub(crate) mod tenure;
 pub(crate) mod transaction;
 mod writer;

@@ -55,8 +55,9 @@ pub(super) async fn survey(engine: Arc<Engine>, opened: Instant) {
 }
 
 fn report_unclaimed(engine: &Engine, survey: &Survey, reported: &mut BTreeSet<Arc<str>>) {
+    let hosted = engine.findings.hosted();
     for name in survey.kinds.iter().map(|kind| &kind.kind) {
-        let is_claimed = lock(&engine.kinds).contains_key(name);
+        let is_claimed = hosted.contains(name) || lock(&engine.kinds).contains_key(name);
         if !is_claimed && reported.insert(Arc::clone(name)) {
             engine.warn(format_args!(
                 "no enum claims the stored kind {name:?}, so its tells and timers wait; start its \

@@ -1,6 +1,8 @@
 //! [`Engine`]: the state that the actors and the tasks of one store share.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicI64;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -8,12 +10,15 @@ use zctor::System;
 use zctor::extend::LogEntry;
 use zctor::extend::guard::lock;
 
+use super::call::Inbox;
 use super::health::Meters;
 use super::ids::Ids;
-use super::lanes::{Finished, Inbox};
+use super::lanes::Finished;
 use super::queue::Queue;
 use super::survey::Findings;
+use super::tenure::{Holdings, Term};
 use super::transaction::{Lost, Transaction};
+use crate::backend::roster::Shards;
 use crate::backend::{Backend, Found, Read, Session};
 use crate::error::StoreError;
 
@@ -25,6 +30,12 @@ pub(crate) enum Work {
     Commit(Transaction),
     Finished(Finished),
     Register(Arc<str>, Arc<dyn Inbox>),
+    /// This process has joined again, and all transactions of its last term are lost.
+    Begin(Arc<Term>),
+    /// Another node has stored tells of this kind.
+    Look(Arc<str>),
+    /// This node has new shards of this kind.
+    Gained(Arc<str>),
 }
 
 /// A read, and its caller.
@@ -34,7 +45,12 @@ pub(crate) struct Engine {
     /// The system for services.
     pub(crate) system: System,
     pub(crate) backend: Box<dyn Backend>,
-    pub(crate) session: Session,
+    pub(crate) store_id: String,
+    pub(crate) holdings: Holdings,
+    /// The milliseconds by which the clock of the database's server is ahead.
+    pub(crate) skew: AtomicI64,
+    /// The shards of other nodes to which tells were stored.
+    pub(crate) posted: Queue<(Arc<str>, Shards)>,
     pub(crate) ids: Ids,
     pub(crate) work: Arc<Queue<Work>>,
     pub(crate) reads: Queue<Request>,
@@ -58,12 +74,22 @@ pub(crate) fn millis(duration: Duration) -> i64 {
 }
 
 impl Engine {
-    pub(crate) fn new(system: &System, backend: Box<dyn Backend>, session: Session) -> Engine {
+    pub(crate) fn new(
+        system: &System,
+        backend: Box<dyn Backend>,
+        session: &Session,
+        holdings: Holdings,
+    ) -> Engine {
+        let ids = Ids::default();
+        ids.begin(session);
         Engine {
             system: system.for_services(),
             backend,
-            ids: Ids::after(session.clock),
-            session,
+            store_id: session.store_id.clone(),
+            holdings,
+            skew: AtomicI64::new(0),
+            posted: Queue::default(),
+            ids,
             work: Arc::default(),
             reads: Queue::default(),
             surveys: Queue::default(),
@@ -74,8 +100,9 @@ impl Engine {
         }
     }
 
+    /// Returns the time on which the nodes of the store agree.
     pub(crate) fn now(&self) -> i64 {
-        now(&self.system)
+        now(&self.system) + self.skew.load(Relaxed)
     }
 
     /// Returns the time at which a delay expires, rounded up so that no timer fires early.
@@ -88,7 +115,7 @@ impl Engine {
         millis(
             now.saturating_add(delay)
                 .saturating_add(Duration::from_nanos(999_999)),
-        )
+        ) + self.skew.load(Relaxed)
     }
 
     /// Returns the reason why the store takes no more work.
@@ -149,6 +176,14 @@ impl Engine {
             .copied()
             .min()
             .unwrap_or(u64::MAX >> 1)
+    }
+
+    /// Counts a failure, and logs the first one of an outage. `is_routine` is true for a heartbeat and
+    /// the like, which can succeed while the actors' writes fail.
+    pub(crate) fn note_failure(&self, error: &StoreError, is_routine: bool) {
+        if self.meters.failed(error, is_routine) && self.ended.get().is_none() {
+            self.warn(format_args!("{error}"));
+        }
     }
 
     pub(crate) fn warn(&self, text: std::fmt::Arguments<'_>) {

@@ -8,11 +8,18 @@ use zctor::extend::guard::lock;
 
 use super::health::{Status, describe};
 use super::shared::Engine;
+use super::tenure::{Holdings, Term};
 use super::{reader, writer};
 use crate::backend::{Backend, Session};
 
-pub(crate) fn start(system: &System, backend: impl Backend, session: Session) -> Arc<Engine> {
-    let engine = Arc::new(Engine::new(system, Box::new(backend), session));
+pub(crate) fn start(
+    system: &System,
+    backend: impl Backend,
+    session: &Session,
+    term: &Arc<Term>,
+    holdings: Holdings,
+) -> Arc<Engine> {
+    let engine = Arc::new(Engine::new(system, Box::new(backend), session, holdings));
     let work = "the commits of a durable store".to_owned();
     let shutdown = system.shutdown_hook(ShutdownPhase::Replicas, work);
     let reported = Arc::clone(&engine);
@@ -26,12 +33,13 @@ pub(crate) fn start(system: &System, backend: impl Backend, session: Session) ->
             meters: &engine.meters,
             survey: &engine.findings.survey(),
             kinds: &lock(&engine.kinds).clone(),
+            hosted: &engine.findings.hosted(),
             unreadable: engine.findings.unreadable(),
             ended: engine.ended.get(),
         };
         describe(&status, report);
     });
-    let writer = writer::run(Arc::clone(&engine), shutdown);
+    let writer = writer::run(Arc::clone(&engine), Arc::clone(term), shutdown);
     engine.system.spawn(async move {
         let _health = health;
         writer.await;

@@ -1,6 +1,6 @@
 //! The latest counts of waiting work, and the stored rows that cannot be read.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicI64};
 use std::sync::{Arc, Mutex};
@@ -19,6 +19,8 @@ const FRESH: i64 = 1_000;
 #[derive(Default)]
 pub(crate) struct Findings {
     survey: Mutex<Arc<Survey>>,
+    /// The kinds that run on any node of a shared store.
+    hosted: Mutex<BTreeSet<Arc<str>>>,
     /// Spares each tell the lock.
     has_crowded: AtomicBool,
     requested_at: AtomicI64,
@@ -34,6 +36,14 @@ impl Findings {
     pub(super) fn update(&self, survey: Survey) {
         self.has_crowded.store(!survey.crowded.is_empty(), Relaxed);
         *lock(&self.survey) = Arc::new(survey);
+    }
+
+    pub(crate) fn hosted(&self) -> BTreeSet<Arc<str>> {
+        lock(&self.hosted).clone()
+    }
+
+    pub(crate) fn set_hosted(&self, kinds: BTreeSet<Arc<str>>) {
+        *lock(&self.hosted) = kinds;
     }
 
     /// Returns true about once a second. The caller then requests a survey.

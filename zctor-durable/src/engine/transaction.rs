@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use zctor::extend::guard::catch;
 
+use super::tenure::Term;
 use crate::backend::rows::Write;
 use crate::error::StoreError;
 
@@ -14,6 +15,8 @@ use crate::error::StoreError;
 pub(crate) enum Lost {
     /// It is not stored, and never will be.
     Aborted(StoreError),
+    /// The same, and the database would refuse its rows again.
+    Refused(StoreError),
     Unknown(StoreError),
 }
 
@@ -21,6 +24,8 @@ pub(crate) enum Lost {
 /// together: after one has failed, all later ones fail, and the actor loads its state again.
 #[derive(Default)]
 pub(crate) struct Chain {
+    /// The term in which the state was loaded. No transaction is stored in a later one.
+    term: Option<Arc<Term>>,
     begun: AtomicU64,
     settled: AtomicU64,
     /// The error of the first transaction that has failed.
@@ -28,6 +33,13 @@ pub(crate) struct Chain {
 }
 
 impl Chain {
+    pub(crate) fn of(term: &Arc<Term>) -> Arc<Chain> {
+        Arc::new(Chain {
+            term: Some(Arc::clone(term)),
+            ..Chain::default()
+        })
+    }
+
     /// Returns true if a transaction has no outcome yet.
     pub(crate) fn has_open(&self) -> bool {
         self.settled() < self.begun()
@@ -81,6 +93,15 @@ impl Transaction {
         256 + self.writes.iter().map(Write::bytes).sum::<usize>()
     }
 
+    /// Dooms it if its term has ended.
+    pub(crate) fn check_term(&self) {
+        if let Some(chain) = &self.chain
+            && let Some(error) = chain.term.as_ref().and_then(|term| term.end.get())
+        {
+            chain.broken_by.get_or_init(|| error.clone());
+        }
+    }
+
     /// Returns true if an earlier transaction of its state has failed.
     pub(crate) fn is_doomed(&self) -> bool {
         self.doomed_by().is_some()
@@ -95,8 +116,10 @@ impl Transaction {
         let Some(then) = self.then.take() else {
             return;
         };
-        if let (Some(chain), Err(Lost::Aborted(error) | Lost::Unknown(error))) =
-            (&self.chain, &outcome)
+        if let (
+            Some(chain),
+            Err(Lost::Aborted(error) | Lost::Refused(error) | Lost::Unknown(error)),
+        ) = (&self.chain, &outcome)
         {
             chain.broken_by.get_or_init(|| error.clone());
         }

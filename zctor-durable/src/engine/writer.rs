@@ -13,12 +13,13 @@ use zctor::extend::ShutdownHook;
 use super::commit::Committer;
 use super::courier::Courier;
 use super::shared::{Engine, Work};
+use super::tenure::Term;
 use crate::backend::batch::Batch;
 
-pub(super) async fn run(engine: Arc<Engine>, mut shutdown: ShutdownHook) {
+pub(super) async fn run(engine: Arc<Engine>, term: Arc<Term>, mut shutdown: ShutdownHook) {
     // Also if the task is dropped with its system. The queue would else keep its callers waiting.
     let _closes = Closes(Arc::clone(&engine));
-    let mut committer = Committer::new(Arc::clone(&engine));
+    let mut committer = Committer::new(Arc::clone(&engine), term);
     let mut courier = Courier::new(Arc::clone(&engine));
     let mut tell_changes = 0;
     while let Some(work) = next_work(&engine, &mut shutdown, courier.pause()).await {
@@ -28,6 +29,12 @@ pub(super) async fn run(engine: Arc<Engine>, mut shutdown: ShutdownHook) {
                 Work::Commit(transaction) => transactions.push(transaction),
                 Work::Finished(finished) => courier.finished(finished),
                 Work::Register(kind, inbox) => courier.register(kind, inbox),
+                Work::Begin(term) => committer.term = term,
+                Work::Look(kind) => courier.look(&kind, false),
+                Work::Gained(kind) => {
+                    courier.look(&kind, false);
+                    courier.look(&kind, true);
+                }
             }
         }
         let stored = &mut |batch: &Batch| {

@@ -11,10 +11,12 @@ use zctor::{Failure, HandledBy, Protocol};
 use zctor_keyed::{KeyedActor, KeyedBuilder, SpawnKeyed};
 
 use super::actor::{DurableActor, DurableState};
-use super::durable::Durable;
+use super::durable::{Durable, Handles};
 use super::entity::{Entity, Factory};
 use super::inbox::KeyedInbox;
+use super::route::Proxies;
 use super::shared::{Kind, Settings};
+use crate::engine::call::Access;
 use crate::engine::shared::Work;
 use crate::error::{Pending, StoreError};
 use crate::store::Store;
@@ -39,6 +41,40 @@ pub trait SpawnDurable: Protocol {
         S: DurableState,
     {
         Self::durable_builder().build(store, factory)
+    }
+
+    /// Returns the handles of this enum's actors, without running any of them in this process. Each
+    /// call is forwarded to a node that has started the enum with [`durable`](SpawnDurable::durable).
+    ///
+    /// Use it for a web tier or a short job, which needs only the enum, and should not take keys over.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is a SQLite file or in memory, because such a store has no other nodes.
+    #[doc(alias = "caller")]
+    #[doc(alias = "proxy")]
+    fn durable_client(store: &Store) -> Pending<Durable<Self>>
+    where
+        Self: DurableActor,
+    {
+        let (owned, call) = (store.clone(), format!("the client of `{}`", Self::NAME));
+        Pending::named(&store.system, call, async move {
+            let Access::Shared(relay) = owned.access else {
+                return Err(StoreError::new(format_args!(
+                    "this store has one process, so no other runs the actors of `{0}`; start them \
+                     with `{0}::durable`, or open a `postgres://` URL",
+                    Self::NAME
+                )));
+            };
+            let proxies = Proxies {
+                system: owned.system,
+                relay,
+                name: Self::KIND.into(),
+                actors: None,
+            };
+            let (handles, engine) = (Handles::Proxies(Arc::new(proxies)), owned.engine);
+            Ok(Durable { handles, engine })
+        })
     }
 
     /// Returns a builder, for resources, the version of the state, and limits.
@@ -174,6 +210,7 @@ impl<P: DurableActor> DurableBuilder<P> {
                 )));
             }
             let kind = Arc::new(Kind {
+                access: store.access.clone(),
                 engine: Arc::clone(&engine),
                 name: Arc::clone(&name),
                 settings,
@@ -189,10 +226,23 @@ impl<P: DurableActor> DurableBuilder<P> {
             });
             engine
                 .work
-                .push(Work::Register(name, inbox), 0)
+                .push(Work::Register(Arc::clone(&name), inbox.clone()), 0)
                 .map_err(|_| engine.end())?;
             engine.request_survey();
-            Ok(Durable { actors, engine })
+            let handles = match store.access {
+                Access::Sole(_) => Handles::Direct(actors),
+                Access::Shared(relay) => {
+                    relay.host(Arc::clone(&name), inbox);
+                    let (system, actors) = (store.system, Some(actors));
+                    Handles::Proxies(Arc::new(Proxies {
+                        system,
+                        relay,
+                        name,
+                        actors,
+                    }))
+                }
+            };
+            Ok(Durable { handles, engine })
         })
     }
 }

@@ -123,7 +123,7 @@ impl<P: Protocol> DurableContext<P> for Context<P> {
             origin,
             ..
         } = staged(self);
-        let store = &kind.engine.session.store_id;
+        let store = &kind.engine.store_id;
         Some(match origin.as_ref()? {
             Origin::Stored(id) => format!("{store}-{id:x}"),
             // The length keeps a `/` in the key apart from one in the ID.

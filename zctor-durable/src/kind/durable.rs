@@ -7,6 +7,7 @@ use zctor::extend::guard::{catch, plain};
 use zctor_keyed::{AsKey, Keyed};
 
 use super::actor::DurableActor;
+use super::route::Proxies;
 use crate::engine::shared::Engine;
 use crate::error::{Pending, StoreError};
 use crate::json;
@@ -17,13 +18,18 @@ use crate::json;
 /// Cloning is cheap, so put a clone into the state of your web server. The actors keep handling
 /// their stored tells and timers until the system shuts down, even if you drop this value.
 pub struct Durable<P: DurableActor> {
-    pub(super) actors: Keyed<P>,
+    pub(super) handles: Handles<P>,
     pub(super) engine: Arc<Engine>,
+}
+
+pub(super) enum Handles<P: DurableActor> {
+    Direct(Keyed<P>),
+    Proxies(Arc<Proxies<P>>),
 }
 
 impl<P: DurableActor> Durable<P> {
     /// Returns the handle of a key's actor. This reads and writes nothing: the first message loads
-    /// the state. The handle never goes stale.
+    /// the state. The handle never goes stale. On PostgreSQL it follows its key from node to node.
     ///
     /// Each method of the handle is an ask, which returns when the handler's changes are stored.
     /// The untyped `tell`, recipients and topics only queue a message in memory.
@@ -31,7 +37,10 @@ impl<P: DurableActor> Durable<P> {
     /// A key may have 512 bytes when it is encoded. Messages to a longer one fail.
     #[must_use = "the actor starts with its first message"]
     pub fn get(&self, key: impl AsKey<P::Key>) -> P::Handle {
-        self.actors.get(key)
+        match &self.handles {
+            Handles::Direct(actors) => actors.get(key),
+            Handles::Proxies(proxies) => proxies.get(key.into_key()),
+        }
     }
 
     /// Returns a page of the keys that have a stored state: at most `limit`, beginning after the
@@ -64,7 +73,10 @@ impl<P: DurableActor> Durable<P> {
 impl<P: DurableActor> Clone for Durable<P> {
     fn clone(&self) -> Self {
         Durable {
-            actors: self.actors.clone(),
+            handles: match &self.handles {
+                Handles::Direct(actors) => Handles::Direct(actors.clone()),
+                Handles::Proxies(proxies) => Handles::Proxies(Arc::clone(proxies)),
+            },
             engine: Arc::clone(&self.engine),
         }
     }
@@ -72,11 +84,11 @@ impl<P: DurableActor> Clone for Durable<P> {
 
 impl<P: DurableActor> fmt::Debug for Durable<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "Durable({}, {} active)",
-            P::NAME,
-            self.actors.active_count()
-        )
+        let actors = match &self.handles {
+            Handles::Direct(actors) => Some(actors),
+            Handles::Proxies(proxies) => proxies.actors.as_ref(),
+        };
+        let active = actors.map_or(0, Keyed::active_count);
+        write!(f, "Durable({}, {active} active)", P::NAME)
     }
 }

@@ -14,53 +14,45 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::task::Poll;
 
 use zctor::extend::guard::{catch, dispose, plain};
-use zctor::extend::remote::Actor;
-use zctor::extend::{self, Envelope, Handler, LogEntry, RouteError, Unanswered};
+use zctor::extend::{self, Envelope, Handler, LogEntry, RouteError};
 use zctor::{Context, Failure, HandledBy, Variant};
 use zctor_codec::WaitingCaller;
 
 use super::actor::{DurableActor, DurableState};
 use super::outcome;
-use super::ports::{self, TakeReply};
 use super::request_id::RequestId;
-use super::shared::{Kind, check_name};
+use super::route;
+use super::shared::{Kind, address};
 use super::staged::{Callback, Changes, Origin, Refusal, Staged};
 use crate::backend::rows::{Address, Receipt, StateRow, Write};
 use crate::backend::{Found, Read};
+use crate::engine::call::{Access, Attempt, Miss};
 use crate::engine::lanes::Ticket;
-use crate::engine::shared::millis;
+use crate::engine::tenure::Tenure;
 use crate::engine::transaction::{Chain, Lost, Transaction};
-use crate::json;
 
 pub(super) type Factory<K, S> = Arc<dyn Fn(K) -> S + Send + Sync>;
 
 pub(super) struct Entity<P: DurableActor, S> {
-    kind: Arc<Kind>,
+    pub(super) kind: Arc<Kind>,
     key: P::Key,
     factory: Factory<P::Key, S>,
-    chain: Arc<Chain>,
+    pub(super) chain: Arc<Chain>,
     /// None before the first message, and after a failure that has left the state unknown.
-    loaded: Option<Loaded<S>>,
+    pub(super) loaded: Option<Loaded<S>>,
     /// The queue of transactions was full.
     must_wait: bool,
 }
 
-struct Loaded<S> {
-    address: Address,
+pub(super) struct Loaded<S> {
+    /// Under any other tenure, another node may have changed the state.
+    tenure: Arc<Tenure>,
+    pub(super) address: Address,
     state: S,
     /// The state before the current message, or None if the key has no row.
     row: Option<StateRow>,
     /// The receipts that a read may not find yet, each with the number of its transaction.
-    receipts: VecDeque<(u64, Arc<str>, Receipt)>,
-}
-
-/// A call from outside of the store.
-struct Call {
-    variant: &'static Variant,
-    /// None for an untyped tell.
-    caller: Option<WaitingCaller>,
-    id: Option<Arc<str>>,
-    bytes: Vec<u8>,
+    pub(super) receipts: VecDeque<(u64, Arc<str>, Receipt)>,
 }
 
 impl<P, S> Handler<P> for Entity<P, S>
@@ -74,11 +66,31 @@ where
         ctx: &mut Context<P>,
     ) -> Result<(), Failure> {
         let attached = extend::attachment::<P>(&mut envelope).and_then(Option::take);
-        match attached.map(|attached| attached.downcast::<Ticket>()) {
-            Some(Ok(ticket)) => self.handle_stored(*ticket, envelope, ctx).await,
-            other => {
-                let id = other.and_then(|other| other.err()?.downcast::<RequestId>().ok());
-                self.handle_call(id.map(|id| id.0), envelope, ctx).await;
+        let attached = match attached.map(|attached| attached.downcast::<Ticket>()) {
+            Some(Ok(ticket)) => {
+                self.handle_stored(*ticket, envelope, ctx).await;
+                return Ok(());
+            }
+            other => other.and_then(Result::err),
+        };
+        let variant = extend::variant::<P>(&envelope);
+        let id = match attached.map(|attached| attached.downcast::<Attempt>()) {
+            Some(Ok(attempt)) => {
+                dispose(envelope);
+                self.handle_call(variant, *attempt, ctx).await;
+                return Ok(());
+            }
+            other => other.and_then(|other| RequestId::of(other.err()?)),
+        };
+        match self.kind.access.clone() {
+            Access::Sole(tenure) => self.handle_direct(tenure, id, envelope, ctx).await,
+            // It was sent to `ctx.handle()`, and the key may be on another node by now.
+            Access::Shared(relay) => {
+                let to = address(&self.kind.name, &self.key);
+                if let Err((error, envelope)) = route::send::<P>(&relay, to, id, envelope, None) {
+                    let caller = WaitingCaller::of::<P>(envelope).map(|it| Box::new(it) as _);
+                    self.refuse(variant, caller, Miss::Final(error), ctx);
+                }
             }
         }
         Ok(())
@@ -118,7 +130,14 @@ where
         if self.kind.engine.system.is_shutting_down() {
             return dispose(envelope);
         }
-        if !ticket.is_next() || self.prepare(variant, ctx).await.is_err() || !ticket.is_next() {
+        let tenure = Arc::clone(ticket.tenure());
+        let Ok(_stay) = tenure.enter() else {
+            return dispose(envelope);
+        };
+        if !ticket.is_next()
+            || self.prepare(variant, &tenure, ctx).await.is_err()
+            || !ticket.is_next()
+        {
             return dispose(envelope);
         }
         let message = &ticket.message;
@@ -157,142 +176,45 @@ where
         });
     }
 
-    async fn handle_call(
-        &mut self,
-        id: Option<Arc<str>>,
-        envelope: Envelope<P>,
-        ctx: &mut Context<P>,
-    ) {
-        let (variant, bytes) = (
-            extend::variant::<P>(&envelope),
-            ports::encode::<P>(&envelope),
-        );
-        let mut call = Call {
-            variant,
-            caller: WaitingCaller::of::<P>(envelope),
-            // Repeating a query changes nothing.
-            id: id.filter(|_| !variant.is_query()),
-            bytes: Vec::new(),
-        };
-        let result = match bytes {
-            Ok(bytes) => {
-                call.bytes = bytes;
-                self.answer(&mut call, ctx).await
-            }
-            Err(error) => Err(RouteError::MessageEncoding(error)),
-        };
-        match (&result, &call.caller) {
-            (Err(error @ RouteError::Rejected(_)), _) | (Err(error), None) => {
-                self.report(
-                    ctx,
-                    format_args!("has not applied `{}`: {error}", variant.name()),
-                );
-            }
-            _ => {}
-        }
-        // A handler's failure may follow from changes that are not stored yet. Other errors do not.
-        if !matches!(result, Ok(()) | Err(RouteError::Rejected(_))) {
-            return settle(call.caller, result);
-        }
-        self.submit(ctx, move |stored| {
-            let result = match stored {
-                Ok(()) => result,
-                Err(Lost::Unknown(error)) if !variant.is_query() => {
-                    Err(RouteError::OutcomeUnknown(error.to_string()))
-                }
-                Err(Lost::Aborted(error) | Lost::Unknown(error)) => {
-                    Err(RouteError::Unavailable(error.to_string()))
-                }
-            };
-            settle(call.caller, result);
-        });
-    }
-
-    /// Stages the transaction of a call, and leaves its reply with the caller's port.
-    async fn answer(&mut self, call: &mut Call, ctx: &mut Context<P>) -> Result<(), RouteError> {
-        if let Some(id) = &call.id {
-            check_id(id).map_err(RouteError::MessageEncoding)?;
-        }
-        self.prepare(call.variant, ctx).await?;
-        let digest = call
-            .id
-            .as_ref()
-            .map(|_| zctor_codec::digest(&call.bytes).cast_signed());
-        if let Some(id) = &call.id
-            && let Some(receipt) = self.receipt(id).await?
-        {
-            return repeat(&receipt, digest, id, call.caller.as_mut());
-        }
-        if call
-            .caller
-            .as_ref()
-            .is_some_and(WaitingCaller::is_withdrawn)
-        {
-            return Err(RouteError::Unavailable("its caller has gone".to_owned()));
-        }
-        let actor = Actor::of(&ctx.handle());
-        let decoded = ports::decode::<P>(&call.bytes, Some(actor));
-        let (envelope, take_reply) = decoded.map_err(|error| {
-            RouteError::MessageEncoding(format!("the message cannot be decoded: {error}"))
-        })?;
-        staged(ctx).origin = call.id.clone().map(Origin::Request);
-        let caller = call.caller.as_mut();
-        let reply = self.transact(envelope, ctx, || hold_reply(take_reply, caller));
-        let reply = reply.await.map_err(|refusal| match refusal {
-            Refusal::Invalid(error) => RouteError::Rejected(error),
-            Refusal::Backlog(reason) => RouteError::Unavailable(reason),
-        })?;
-        if let (Some(id), Some(digest), Some(loaded)) = (call.id.take(), digest, &mut self.loaded) {
-            let receipt = Receipt {
-                digest,
-                reply: reply.into(),
-                expires: self.kind.engine.now() + millis(self.kind.settings.keep_receipts),
-            };
-            loaded
-                .receipts
-                .push_back((self.chain.begun(), Arc::clone(&id), receipt.clone()));
-            let write = Write::Receipt(loaded.address.clone(), id, receipt);
-            staged(ctx).changes.writes.push(write);
-        }
-        Ok(())
-    }
-
     /// Waits until the handler of `variant` may run, with the state in memory.
-    async fn prepare(&mut self, variant: &Variant, ctx: &mut Context<P>) -> Result<(), RouteError> {
+    pub(super) async fn prepare(
+        &mut self,
+        variant: &Variant,
+        tenure: &Arc<Tenure>,
+        ctx: &mut Context<P>,
+    ) -> Result<(), Miss> {
         // An async handler acts on the world, so it must see no change that may be taken back.
         let is_async = extend::is_async::<P, S>(variant);
         if std::mem::take(&mut self.must_wait) || is_async && self.chain.has_open() {
             self.kind.engine.barrier().await;
         }
-        if self.loaded.is_none() || self.chain.is_broken() {
+        let is_current = |loaded: &Loaded<S>| Arc::ptr_eq(&loaded.tenure, tenure);
+        if !self.loaded.as_ref().is_some_and(is_current) || self.chain.is_broken() {
             dispose(self.loaded.take());
-            self.loaded = Some(Box::pin(self.load(ctx)).await?);
+            self.loaded = Some(Box::pin(self.load(tenure, ctx)).await?);
         }
         Ok(())
     }
 
-    async fn load(&mut self, ctx: &mut Context<P>) -> Result<Loaded<S>, RouteError> {
+    async fn load(
+        &mut self,
+        tenure: &Arc<Tenure>,
+        ctx: &mut Context<P>,
+    ) -> Result<Loaded<S>, Miss> {
         let Kind {
             engine,
             name,
             orphans,
             ..
         } = &*self.kind;
-        let key = catch(|| json::encode_key(&self.key)).flatten();
-        let key = key.map_err(|error| {
-            RouteError::MessageEncoding(format!("the key cannot be stored: {error}"))
-        })?;
-        let address = Address {
-            kind: Arc::clone(name),
-            key,
-        };
+        let address = address(name, &self.key).map_err(Miss::Final)?;
         // A read would miss a write of this key that is still on its way.
         if self.chain.has_open() || orphans.load(SeqCst) > 0 {
             engine.barrier().await;
         }
-        self.chain = Arc::default();
+        self.chain = Chain::of(&tenure.term);
         let found = engine.read(Read::Actor(address.clone())).await;
-        let restored = match found.map_err(|error| RouteError::Unavailable(error.to_string()))? {
+        let restored = match found.map_err(|error| Miss::Passing(error.to_string()))? {
             Found::Actor(row, timers) => match self.restore(row.as_ref()) {
                 Ok(state) => Ok((state, row, timers)),
                 Err(error) => Err((row.is_some(), error)),
@@ -313,7 +235,7 @@ where
             if engine.findings.add_unreadable(&address, false, &text) {
                 engine.warn(format_args!("{text}"));
             }
-            RouteError::Unavailable(text)
+            Miss::Final(RouteError::Unavailable(text))
         })?;
         engine.findings.clear_unreadable(&address);
         extend::set_effects(
@@ -321,6 +243,7 @@ where
             Staged::new(Arc::clone(&self.kind), address.clone(), timers),
         );
         Ok(Loaded {
+            tenure: Arc::clone(tenure),
             address,
             state,
             row,
@@ -335,38 +258,9 @@ where
         }
     }
 
-    /// Returns the receipt of an earlier call with this ID.
-    async fn receipt(&mut self, id: &Arc<str>) -> Result<Option<Receipt>, RouteError> {
-        let Some(Loaded {
-            address, receipts, ..
-        }) = &mut self.loaded
-        else {
-            return Ok(None);
-        };
-        let settled = self.chain.settled();
-        while receipts
-            .pop_front_if(|(number, ..)| *number < settled)
-            .is_some()
-        {}
-        if let Some((.., receipt)) = receipts.iter().find(|(_, other, _)| other == id) {
-            return Ok(Some(receipt.clone()));
-        }
-        let engine = &self.kind.engine;
-        match engine
-            .read(Read::Receipt(address.clone(), Arc::clone(id)))
-            .await
-        {
-            Ok(Found::Receipt(receipt)) => {
-                Ok(receipt.filter(|receipt| receipt.expires > engine.now()))
-            }
-            Ok(_) => unreachable!("a read finds what it asks for"),
-            Err(error) => Err(RouteError::Unavailable(error.to_string())),
-        }
-    }
-
     /// Calls the handler and then `reply`, and stages the new state. After a failure, the state and
     /// the staged changes are as they were before the message.
-    async fn transact<T>(
+    pub(super) async fn transact<T>(
         &mut self,
         envelope: Envelope<P>,
         ctx: &mut Context<P>,
@@ -452,7 +346,7 @@ where
     }
 
     /// Queues the staged changes as one transaction.
-    fn submit(
+    pub(super) fn submit(
         &mut self,
         ctx: &mut Context<P>,
         then: impl FnOnce(Result<(), Lost>) + Send + 'static,
@@ -468,7 +362,7 @@ where
         self.must_wait = !self.kind.engine.submit(transaction);
     }
 
-    fn report(&self, ctx: &Context<P>, text: fmt::Arguments<'_>) {
+    pub(super) fn report(&self, ctx: &Context<P>, text: fmt::Arguments<'_>) {
         let actor = ctx.label();
         let entry = LogEntry::error("durable").actor(&actor);
         self.kind
@@ -493,61 +387,8 @@ impl<P: DurableActor, S> Drop for Entity<P, S> {
     }
 }
 
-fn staged<P: DurableActor>(ctx: &mut Context<P>) -> &mut Staged {
+pub(super) fn staged<P: DurableActor>(ctx: &mut Context<P>) -> &mut Staged {
     extend::effects(ctx).expect("`load` has set them")
-}
-
-fn check_id(id: &str) -> Result<(), String> {
-    if id.is_empty() {
-        return Err("the ID of the request is empty".to_owned());
-    }
-    check_name("the ID of the request", id)
-}
-
-/// Encodes the handler's reply, and decodes it for the caller. So the caller gets the same value as
-/// one that repeats the request, and a reply that cannot be stored fails before the commit.
-fn hold_reply(
-    take_reply: Option<TakeReply>,
-    caller: Option<&mut WaitingCaller>,
-) -> Result<Vec<u8>, String> {
-    let (Some(take_reply), Some(caller)) = (take_reply, caller) else {
-        return Ok(Vec::new());
-    };
-    let bytes = take_reply()?;
-    decode_reply(caller, &bytes)
-        .map_err(|error| format!("its reply cannot be decoded: {error}"))?;
-    Ok(bytes)
-}
-
-fn decode_reply(caller: &mut WaitingCaller, bytes: &[u8]) -> Result<(), String> {
-    catch(|| caller.decode(bytes).map_err(|error| error.to_string())).flatten()
-}
-
-/// Gives the caller the reply of the first call with this ID.
-fn repeat(
-    receipt: &Receipt,
-    digest: Option<i64>,
-    id: &str,
-    caller: Option<&mut WaitingCaller>,
-) -> Result<(), RouteError> {
-    if Some(receipt.digest) != digest {
-        let reason =
-            format!("the ID {id:?} was used for another message; give each request its own");
-        return Err(RouteError::Rejected(reason));
-    }
-    caller
-        .map_or(Ok(()), |caller| decode_reply(caller, &receipt.reply))
-        .map_err(|error| {
-            RouteError::Encoding(format!(
-                "it was handled earlier, but its reply cannot be decoded: {error}"
-            ))
-        })
-}
-
-fn settle(caller: Option<WaitingCaller>, result: Result<(), RouteError>) {
-    if let Some(caller) = caller {
-        caller.settle(result.map_err(Unanswered::Route));
-    }
 }
 
 fn run_callbacks(callbacks: Vec<Callback>, is_stored: bool) {

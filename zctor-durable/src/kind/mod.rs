@@ -4,6 +4,7 @@
 
 pub(crate) mod actor;
 pub(crate) mod builder;
+mod calls;
 pub(crate) mod context;
 pub(crate) mod durable;
 mod entity;
@@ -11,5 +12,6 @@ mod inbox;
 mod outcome;
 mod ports;
 pub(crate) mod request_id;
+mod route;
 mod shared;
 mod staged;

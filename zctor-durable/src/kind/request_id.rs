@@ -1,5 +1,6 @@
 //! `.id(…)` on an ask.
 
+use std::any::Any;
 use std::fmt::Display;
 use std::sync::Arc;
 
@@ -8,7 +9,13 @@ use zctor::{Ask, Protocol, extend};
 use super::actor::DurableActor;
 
 /// The attachment of a call with an ID.
-pub(super) struct RequestId(pub(super) Arc<str>);
+pub(super) struct RequestId(Arc<str>);
+
+impl RequestId {
+    pub(super) fn of(attached: Box<dyn Any + Send>) -> Option<Arc<str>> {
+        Some(attached.downcast::<RequestId>().ok()?.0)
+    }
+}
 
 /// The method that the asks of a durable actor gain.
 pub trait DurableAsk<P>: Sized {

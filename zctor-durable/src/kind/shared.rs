@@ -7,10 +7,12 @@ use std::time::Duration;
 
 use serde_json::Value;
 use zctor::Failure;
+use zctor::extend::RouteError;
 use zctor::extend::guard::{catch, plain};
 
-use super::actor::DurableState;
-use crate::backend::rows::StateRow;
+use super::actor::{DurableKey, DurableState};
+use crate::backend::rows::{Address, StateRow};
+use crate::engine::call::Access;
 use crate::engine::shared::Engine;
 use crate::json;
 
@@ -33,6 +35,7 @@ pub(super) struct Settings {
 }
 
 pub(super) struct Kind {
+    pub(super) access: Access,
     pub(super) engine: Arc<Engine>,
     pub(super) name: Arc<str>,
     pub(super) settings: Settings,
@@ -69,6 +72,14 @@ impl Kind {
         };
         catch(decode).flatten()
     }
+}
+
+pub(super) fn address<K: DurableKey + Eq>(kind: &Arc<str>, key: &K) -> Result<Address, RouteError> {
+    let refuse = |error| RouteError::MessageEncoding(format!("the key cannot be stored: {error}"));
+    Ok(Address {
+        kind: Arc::clone(kind),
+        key: catch(|| json::encode_key(key)).flatten().map_err(refuse)?,
+    })
 }
 
 pub(super) fn check_size(what: &str, bytes: usize) -> Result<(), String> {

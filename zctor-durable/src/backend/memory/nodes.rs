@@ -1,0 +1,148 @@
+//! The fence rows and the shards of the database in memory.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crate::backend::roster::{Change, Contact, Holder, MAX_NODES, Member, Roster, SHARDS};
+use crate::backend::{Fence, Session, Step, first_clock};
+use crate::error::StoreError;
+
+struct Row {
+    member: Member,
+    slot: u16,
+    is_revoked: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Nodes {
+    rows: BTreeMap<i64, Row>,
+    shards: BTreeMap<Arc<str>, Vec<Holder>>,
+}
+
+impl Nodes {
+    /// Revokes all fences, and adds one, as the one process of a file does.
+    pub(super) fn take_over(&mut self, now: i64) -> Session {
+        self.rows.values_mut().for_each(|row| row.is_revoked = true);
+        self.add(self.rows.len() as i64 + 1, 0, Contact::default(), now)
+    }
+
+    pub(super) fn join(
+        &mut self,
+        node: i64,
+        contact: Contact,
+        now: i64,
+    ) -> Result<Session, StoreError> {
+        for row in self.rows.values_mut() {
+            row.is_revoked |= row.member.contact.process == contact.process;
+        }
+        let taken = BTreeSet::from_iter(self.live().map(|row| row.slot));
+        let free = (0..MAX_NODES as u16).find(|slot| !taken.contains(slot));
+        let full = || StoreError::new(format_args!("the store already has {MAX_NODES} nodes"));
+        Ok(self.add(node, free.ok_or_else(full)?, contact, now))
+    }
+
+    fn add(&mut self, node: i64, slot: u16, contact: Contact, now: i64) -> Session {
+        let clock = first_clock(self.clock(), now);
+        let member = Member {
+            node,
+            contact,
+            number: 0,
+            moved_at: 0,
+            clock,
+            kinds: Vec::new(),
+        };
+        let is_revoked = false;
+        self.rows.insert(
+            node,
+            Row {
+                member,
+                slot,
+                is_revoked,
+            },
+        );
+        Session {
+            node,
+            slot,
+            clock,
+            store_id: "memory".to_owned(),
+        }
+    }
+
+    fn live(&self) -> impl Iterator<Item = &Row> {
+        self.rows.values().filter(|row| !row.is_revoked)
+    }
+
+    fn clock(&self) -> i64 {
+        let clocks = self.rows.values().map(|row| row.member.clock);
+        clocks.max().unwrap_or(0)
+    }
+
+    pub(super) fn fence(&self, node: i64) -> Fence {
+        self.rows.get(&node).map_or(Fence::MISSING, |row| Fence {
+            number: row.member.number,
+            is_revoked: row.is_revoked,
+        })
+    }
+
+    /// Moves a fence. Returns false if it is not where `step` begins.
+    pub(super) fn raise(&mut self, step: Step) -> bool {
+        match self.rows.get_mut(&step.node) {
+            Some(row) if !row.is_revoked && row.member.number == step.from => {
+                (row.member.number, row.member.clock) = (step.to, step.clock);
+                true
+            }
+            _ => false,
+        }
+    }
+
+    /// Applies a change of the commit `step`.
+    pub(super) fn change(&mut self, step: Step, change: &Change) {
+        match change {
+            Change::Beat => {}
+            Change::Host(kinds) => self.own(step).member.kinds.clone_from(kinds),
+            Change::Claim { kind, shard, epoch } => {
+                let holder = *self.holder(kind, *shard);
+                if holder.epoch == *epoch && self.fence(holder.node).is_revoked {
+                    let (node, epoch) = (step.node, epoch + 1);
+                    *self.holder(kind, *shard) = Holder { node, epoch };
+                }
+                self.own(step).member.moved_at = step.to;
+            }
+            Change::Release { kind, shard } => {
+                let holder = self.holder(kind, *shard);
+                if holder.node == step.node {
+                    holder.node = 0;
+                }
+                self.own(step).member.moved_at = step.to;
+            }
+            Change::Revoke { node, number } => {
+                if let Some(row) = self.rows.get_mut(node) {
+                    row.is_revoked |= row.member.number == *number;
+                }
+            }
+            Change::Leave => self.own(step).is_revoked = true,
+        }
+    }
+
+    fn own(&mut self, step: Step) -> &mut Row {
+        self.rows.get_mut(&step.node).expect("its fence was raised")
+    }
+
+    fn holder(&mut self, kind: &Arc<str>, shard: u8) -> &mut Holder {
+        let holders = self.shards.entry(Arc::clone(kind));
+        &mut holders.or_insert_with(|| vec![Holder::default(); SHARDS])[usize::from(shard)]
+    }
+
+    pub(super) fn roster(&self, with_shards: bool) -> Roster {
+        Roster {
+            members: self.live().map(|row| row.member.clone()).collect(),
+            shards: if with_shards {
+                self.shards.clone()
+            } else {
+                BTreeMap::new()
+            },
+            clock: self.clock(),
+            now: None,
+        }
+    }
+}

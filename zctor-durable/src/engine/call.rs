@@ -1,0 +1,147 @@
+//! A call from outside of the store, on its way between a handle and the actor of its key.
+//!
+//! If the store has one process, a handle is that of the actor itself. Otherwise the handle gives
+//! each [`Call`] to a [`Relay`], which finds the owner of the key, and makes one [`Attempt`] after
+//! the other until the call has an outcome.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use zctor::Variant;
+use zctor::extend::guard::catch;
+use zctor::extend::{RouteError, Unanswered};
+use zctor_codec::WaitingCaller;
+
+use super::lanes::Ticket;
+use super::tenure::Tenure;
+use crate::backend::rows::Address;
+
+/// The actors of one kind, as the courier and the relay see them.
+pub(crate) trait Inbox: Send + Sync {
+    /// Queues the messages of one run, as far as that is possible.
+    ///
+    /// # Errors
+    /// The reason why the first message, or its key, cannot be read.
+    fn deliver(&self, tickets: Vec<Ticket>) -> Result<(), String>;
+
+    /// Queues a call. If its key or message cannot be read, its caller gets the result of `unreadable`.
+    fn attempt(&self, key: &str, attempt: Attempt, unreadable: &dyn Fn(String) -> Miss);
+
+    /// Returns how many timers may fire in a second.
+    fn timer_rate(&self) -> u32;
+}
+
+/// The nodes of a shared store, as the actors of one process see them.
+pub(crate) trait Relay: Send + Sync {
+    /// Lets this node take shards of a kind.
+    fn host(&self, kind: Arc<str>, inbox: Arc<dyn Inbox>);
+
+    /// # Errors
+    /// The reason why a call of so many bytes is refused now.
+    fn admit(&self, bytes: usize) -> Result<(), RouteError>;
+
+    fn send(self: Arc<Self>, call: Call);
+}
+
+/// The way from the handles of a process to the actors.
+#[derive(Clone)]
+pub(crate) enum Access {
+    /// The store has one process, so each call is handled here.
+    Sole(Arc<Tenure>),
+    Shared(Arc<dyn Relay>),
+}
+
+pub(crate) struct Call {
+    pub(crate) to: Address,
+    pub(crate) variant: &'static Variant,
+    pub(crate) id: Option<Arc<str>>,
+    pub(crate) body: Arc<[u8]>,
+    /// None for an untyped tell.
+    pub(crate) caller: Option<WaitingCaller>,
+    /// The time for which the caller still waits.
+    pub(crate) timeout: Option<Duration>,
+}
+
+#[derive(Clone)]
+pub(crate) enum CallId {
+    /// From `.id(…)`.
+    Given(Arc<str>),
+    /// Made up so that the relay can repeat the call.
+    Automatic(Arc<str>),
+}
+
+impl CallId {
+    pub(crate) fn text(&self) -> &Arc<str> {
+        let (CallId::Given(text) | CallId::Automatic(text)) = self;
+        text
+    }
+}
+
+/// An earlier attempt, which may have been applied, was sent `age` before the time `at`.
+#[derive(Clone, Copy)]
+pub(crate) struct Doubt {
+    pub(crate) age: Duration,
+    pub(crate) at: Instant,
+}
+
+/// One try of a call, which travels with its message through the mailbox.
+pub(crate) struct Attempt {
+    pub(crate) tenure: Arc<Tenure>,
+    pub(crate) id: Option<CallId>,
+    pub(crate) doubt: Option<Doubt>,
+    pub(crate) body: Arc<[u8]>,
+    /// None for an untyped tell in a store with one process.
+    pub(crate) caller: Option<Box<dyn Caller>>,
+}
+
+/// The reason why an attempt has no reply.
+pub(crate) enum Miss {
+    /// It was not applied, and a later attempt may be.
+    Passing(String),
+    Final(RouteError),
+}
+
+impl Miss {
+    /// Returns the miss of an attempt that was dropped before its transaction was queued.
+    pub(crate) fn dropped() -> Miss {
+        Miss::Passing("its actor has stopped, or has no room for it".to_owned())
+    }
+}
+
+impl From<Miss> for RouteError {
+    fn from(miss: Miss) -> RouteError {
+        match miss {
+            Miss::Passing(reason) => RouteError::Unavailable(reason),
+            Miss::Final(error) => error,
+        }
+    }
+}
+
+/// The one who waits for the outcome of an attempt.
+pub(crate) trait Caller: Send {
+    fn is_withdrawn(&self) -> bool;
+
+    /// Keeps the encoded reply until [`settle`](Caller::settle).
+    ///
+    /// # Errors
+    /// The reason why it cannot be decoded, which fails the transaction.
+    fn hold(&mut self, reply: &[u8]) -> Result<(), String>;
+
+    fn settle(self: Box<Self>, result: Result<(), Miss>);
+}
+
+impl Caller for WaitingCaller {
+    fn is_withdrawn(&self) -> bool {
+        WaitingCaller::is_withdrawn(self)
+    }
+
+    fn hold(&mut self, reply: &[u8]) -> Result<(), String> {
+        let decode = || self.decode(reply).map_err(|error| error.to_string());
+        catch(decode).flatten()
+    }
+
+    fn settle(self: Box<Self>, result: Result<(), Miss>) {
+        let unanswered = |miss: Miss| Unanswered::Route(miss.into());
+        WaitingCaller::settle(*self, result.map_err(unanswered));
+    }
+}

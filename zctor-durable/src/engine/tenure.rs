@@ -1,0 +1,150 @@
+//! The right of this process to handle the messages of a shard.
+//!
+//! A state in memory, a stored message that was read, and a forwarded call each belong to one
+//! [`Tenure`]. If a shard leaves and comes back, it has a new tenure, so nothing from before is used.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
+use std::sync::atomic::{AtomicI64, AtomicUsize};
+use std::sync::{Arc, Mutex, OnceLock};
+
+use zctor::extend::guard::lock;
+
+use crate::backend::roster::Shards;
+use crate::error::StoreError;
+
+/// The life of one fence row of this process.
+pub(crate) struct Term {
+    pub(crate) node: i64,
+    /// The number in the row. Only the committer changes it.
+    number: AtomicI64,
+    /// Set when the fence is found revoked, or gone back.
+    pub(crate) end: OnceLock<StoreError>,
+}
+
+impl Term {
+    pub(crate) fn new(node: i64) -> Arc<Term> {
+        let (number, end) = (AtomicI64::new(0), OnceLock::new());
+        Arc::new(Term { node, number, end })
+    }
+
+    pub(crate) fn number(&self) -> i64 {
+        self.number.load(Relaxed)
+    }
+
+    pub(super) fn set_number(&self, number: i64) {
+        self.number.store(number, Relaxed);
+    }
+}
+
+/// The bit of a tenure that admits no more handlers.
+const CLOSED: usize = 1 << (usize::BITS - 1);
+
+/// The ownership of one shard, from its claim until its release or the end of the term.
+pub(crate) struct Tenure {
+    pub(crate) term: Arc<Term>,
+    pub(crate) epoch: i64,
+    /// The number of handlers that are running, and `CLOSED`.
+    handlers: AtomicUsize,
+}
+
+impl Tenure {
+    pub(crate) fn new(term: &Arc<Term>, epoch: i64) -> Arc<Tenure> {
+        Arc::new(Tenure {
+            term: Arc::clone(term),
+            epoch,
+            handlers: AtomicUsize::new(0),
+        })
+    }
+
+    /// Admits one handler. Keep the result until the handler's transaction is queued, so that the
+    /// release of the shard is committed after it.
+    ///
+    /// # Errors
+    /// The reason why this process may not handle the message.
+    pub(crate) fn enter(&self) -> Result<Stay<'_>, String> {
+        if let Some(error) = self.term.end.get() {
+            return Err(error.to_string());
+        }
+        let admit = |handlers| (handlers & CLOSED == 0).then_some(handlers + 1);
+        match self.handlers.fetch_update(AcqRel, Acquire, admit) {
+            Ok(_) => Ok(Stay(self)),
+            Err(_) => Err("its key is moving to another node".to_owned()),
+        }
+    }
+
+    pub(crate) fn close(&self) {
+        self.handlers.fetch_or(CLOSED, AcqRel);
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        self.handlers.load(Acquire) & CLOSED != 0
+    }
+
+    pub(crate) fn is_busy(&self) -> bool {
+        self.handlers.load(Acquire) & !CLOSED != 0
+    }
+}
+
+/// A handler that is running under a tenure.
+pub(crate) struct Stay<'a>(&'a Tenure);
+
+impl Drop for Stay<'_> {
+    fn drop(&mut self) {
+        self.0.handlers.fetch_sub(1, AcqRel);
+    }
+}
+
+pub(crate) type Tenures = BTreeMap<u8, Arc<Tenure>>;
+
+/// The shards of one kind that this process has.
+#[derive(Clone)]
+pub(crate) enum Owned {
+    /// The one process of a store has all shards, for as long as its term lasts.
+    All(Arc<Tenure>),
+    Some(Arc<Tenures>),
+}
+
+impl Owned {
+    pub(crate) fn tenure(&self, shard: u8) -> Option<&Arc<Tenure>> {
+        match self {
+            Owned::All(tenure) => Some(tenure),
+            Owned::Some(tenures) => tenures.get(&shard),
+        }
+    }
+
+    pub(crate) fn shards(&self) -> Shards {
+        match self {
+            Owned::All(_) => Shards::ALL,
+            Owned::Some(tenures) => tenures.keys().copied().collect(),
+        }
+    }
+}
+
+/// The shards of all kinds that this process has.
+#[derive(Default)]
+pub(crate) struct Holdings {
+    /// Set if the store has one process.
+    pub(crate) sole: Option<Arc<Tenure>>,
+    kinds: Mutex<BTreeMap<Arc<str>, Arc<Tenures>>>,
+}
+
+impl Holdings {
+    pub(crate) fn all(tenure: &Arc<Tenure>) -> Holdings {
+        Holdings {
+            sole: Some(Arc::clone(tenure)),
+            ..Holdings::default()
+        }
+    }
+
+    pub(crate) fn of(&self, kind: &str) -> Owned {
+        match &self.sole {
+            Some(tenure) => Owned::All(Arc::clone(tenure)),
+            None => Owned::Some(lock(&self.kinds).get(kind).cloned().unwrap_or_default()),
+        }
+    }
+
+    pub(crate) fn set(&self, kind: &Arc<str>, tenures: Tenures) {
+        lock(&self.kinds).insert(Arc::clone(kind), Arc::new(tenures));
+    }
+}

@@ -1,0 +1,252 @@
+//! The handling of a call from outside of the store: its receipt, and the reply that it holds back.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::extend::remote::Actor;
+use zctor::extend::{self, Envelope, RouteError};
+use zctor::{Context, HandledBy, Variant};
+use zctor_codec::WaitingCaller;
+
+use super::actor::{DurableActor, DurableState};
+use super::entity::{Entity, Loaded, staged};
+use super::ports::{self, TakeReply};
+use super::shared::check_name;
+use super::staged::{Origin, Refusal};
+use crate::backend::rows::{Receipt, Write};
+use crate::backend::{Found, Read};
+use crate::engine::call::{Attempt, CallId, Caller, Miss};
+use crate::engine::shared::millis;
+use crate::engine::tenure::Tenure;
+use crate::engine::transaction::Lost;
+
+/// The life of a receipt with an automatic ID. Only the handle that has made the ID repeats it.
+const KEEP_AUTOMATIC: Duration = Duration::from_secs(120);
+
+impl<P, S> Entity<P, S>
+where
+    P: DurableActor + HandledBy<S>,
+    S: DurableState,
+{
+    /// Handles a call that a handle has put directly into the mailbox.
+    pub(super) async fn handle_direct(
+        &mut self,
+        tenure: Arc<Tenure>,
+        id: Option<Arc<str>>,
+        envelope: Envelope<P>,
+        ctx: &mut Context<P>,
+    ) {
+        let variant = extend::variant::<P>(&envelope);
+        let body = ports::encode::<P>(&envelope);
+        let caller = WaitingCaller::of::<P>(envelope).map(|caller| Box::new(caller) as _);
+        match body {
+            Ok(body) => {
+                let attempt = Attempt {
+                    tenure,
+                    id: id.map(CallId::Given),
+                    doubt: None,
+                    body: body.into(),
+                    caller,
+                };
+                self.handle_call(variant, attempt, ctx).await;
+            }
+            Err(error) => {
+                let miss = Miss::Final(RouteError::MessageEncoding(error));
+                self.refuse(variant, caller, miss, ctx);
+            }
+        }
+    }
+
+    pub(super) async fn handle_call(
+        &mut self,
+        variant: &'static Variant,
+        mut attempt: Attempt,
+        ctx: &mut Context<P>,
+    ) {
+        let tenure = Arc::clone(&attempt.tenure);
+        let _stay = match tenure.enter() {
+            Ok(stay) => stay,
+            Err(reason) => return self.refuse(variant, attempt.caller, Miss::Passing(reason), ctx),
+        };
+        let result = match self.answer(variant, &mut attempt, ctx).await {
+            Ok(()) => Ok(()),
+            // A handler's failure may follow from changes that are not stored yet. Other errors do not.
+            Err(Miss::Final(error @ RouteError::Rejected(_))) => {
+                self.report_unapplied(variant, &error, ctx);
+                Err(Miss::Final(error))
+            }
+            Err(miss) => return self.refuse(variant, attempt.caller, miss, ctx),
+        };
+        self.submit(ctx, move |stored| {
+            let result = match stored {
+                Ok(()) => result,
+                Err(Lost::Unknown(error)) if !variant.is_query() => {
+                    Err(Miss::Final(RouteError::OutcomeUnknown(error.to_string())))
+                }
+                Err(Lost::Refused(error)) => {
+                    Err(Miss::Final(RouteError::Unavailable(error.to_string())))
+                }
+                Err(Lost::Aborted(error) | Lost::Unknown(error)) => {
+                    Err(Miss::Passing(error.to_string()))
+                }
+            };
+            if let Some(caller) = attempt.caller {
+                caller.settle(result);
+            }
+        });
+    }
+
+    pub(super) fn refuse(
+        &self,
+        variant: &Variant,
+        caller: Option<Box<dyn Caller>>,
+        miss: Miss,
+        ctx: &Context<P>,
+    ) {
+        match caller {
+            Some(caller) => caller.settle(Err(miss)),
+            None => self.report_unapplied(variant, &miss.into(), ctx),
+        }
+    }
+
+    fn report_unapplied(&self, variant: &Variant, error: &RouteError, ctx: &Context<P>) {
+        let name = variant.name();
+        self.report(ctx, format_args!("has not applied `{name}`: {error}"));
+    }
+
+    /// Stages the transaction of a call, and leaves its reply with the caller.
+    async fn answer(
+        &mut self,
+        variant: &Variant,
+        attempt: &mut Attempt,
+        ctx: &mut Context<P>,
+    ) -> Result<(), Miss> {
+        let invalid = |error| Miss::Final(RouteError::MessageEncoding(error));
+        // Repeating a query changes nothing.
+        let id = attempt.id.take().filter(|_| !variant.is_query());
+        let (given, keep) = match &id {
+            Some(CallId::Given(id)) => (Some(id), self.kind.settings.keep_receipts),
+            _ => (None, KEEP_AUTOMATIC),
+        };
+        given.map_or(Ok(()), |id| check_id(id)).map_err(invalid)?;
+        self.prepare(variant, &attempt.tenure, ctx).await?;
+        let digest = || zctor_codec::digest(&attempt.body).cast_signed();
+        let record = id.as_ref().map(|id| (id.text(), digest()));
+        // An automatic ID is new, unless an earlier attempt has an unknown outcome.
+        if let Some((id, digest)) = record
+            && (given.is_some() || attempt.doubt.is_some())
+        {
+            if let Some(receipt) = self.receipt(id).await? {
+                let caller = attempt.caller.as_deref_mut();
+                return repeat(&receipt, digest, id, caller).map_err(Miss::Final);
+            }
+            // The other half is the margin for delays, and for clocks that differ.
+            if let Some(doubt) = attempt.doubt
+                && let waited = self
+                    .kind
+                    .engine
+                    .system
+                    .now()
+                    .saturating_duration_since(doubt.at)
+                && doubt.age.saturating_add(waited) > keep / 2
+            {
+                let reason = "an earlier attempt got no answer, and its receipt may have expired";
+                return Err(Miss::Final(RouteError::OutcomeUnknown(reason.to_owned())));
+            }
+        }
+        if attempt.caller.as_ref().is_some_and(|it| it.is_withdrawn()) {
+            return Err(Miss::Passing("its caller has gone".to_owned()));
+        }
+        let decoded = ports::decode::<P>(&attempt.body, Some(Actor::of(&ctx.handle())));
+        let (envelope, take_reply) =
+            decoded.map_err(|error| invalid(format!("the message cannot be decoded: {error}")))?;
+        staged(ctx).origin = given.cloned().map(Origin::Request);
+        let caller = attempt.caller.as_deref_mut();
+        let reply = self.transact(envelope, ctx, || hold_reply(take_reply, caller));
+        let reply = reply.await.map_err(|refusal| match refusal {
+            Refusal::Invalid(error) => Miss::Final(RouteError::Rejected(error)),
+            Refusal::Backlog(reason) => Miss::Final(RouteError::Unavailable(reason)),
+        })?;
+        if let (Some((id, digest)), Some(loaded)) = (record, &mut self.loaded) {
+            let receipt = Receipt {
+                digest,
+                reply: reply.into(),
+                expires: self.kind.engine.now() + millis(keep),
+            };
+            let receipts = &mut loaded.receipts;
+            let settled = self.chain.settled();
+            while receipts.pop_front_if(|it| it.0 < settled).is_some() {}
+            receipts.push_back((self.chain.begun(), Arc::clone(id), receipt.clone()));
+            let write = Write::Receipt(loaded.address.clone(), Arc::clone(id), receipt);
+            staged(ctx).changes.writes.push(write);
+        }
+        Ok(())
+    }
+
+    /// Returns the receipt of an earlier call with this ID.
+    async fn receipt(&mut self, id: &Arc<str>) -> Result<Option<Receipt>, Miss> {
+        let Some(Loaded {
+            address, receipts, ..
+        }) = &mut self.loaded
+        else {
+            return Ok(None);
+        };
+        let settled = self.chain.settled();
+        while receipts.pop_front_if(|it| it.0 < settled).is_some() {}
+        if let Some((.., receipt)) = receipts.iter().find(|(_, other, _)| other == id) {
+            return Ok(Some(receipt.clone()));
+        }
+        let engine = &self.kind.engine;
+        let read = Read::Receipt(address.clone(), Arc::clone(id));
+        match engine.read(read).await {
+            Ok(Found::Receipt(receipt)) => {
+                Ok(receipt.filter(|receipt| receipt.expires > engine.now()))
+            }
+            Ok(_) => unreachable!("a read finds what it asks for"),
+            Err(error) => Err(Miss::Passing(error.to_string())),
+        }
+    }
+}
+
+fn check_id(id: &str) -> Result<(), String> {
+    if id.is_empty() {
+        return Err("the ID of the request is empty".to_owned());
+    }
+    check_name("the ID of the request", id)
+}
+
+/// Encodes the handler's reply, and decodes it for the caller. So the caller gets the same value as
+/// one that repeats the request, and a reply that cannot be stored fails before the commit.
+fn hold_reply(
+    take_reply: Option<TakeReply>,
+    caller: Option<&mut (dyn Caller + 'static)>,
+) -> Result<Vec<u8>, String> {
+    let (Some(take_reply), Some(caller)) = (take_reply, caller) else {
+        return Ok(Vec::new());
+    };
+    let bytes = take_reply()?;
+    let held = caller.hold(&bytes);
+    held.map_err(|error| format!("its reply cannot be decoded: {error}"))?;
+    Ok(bytes)
+}
+
+/// Gives the caller the reply of the first call with this ID.
+fn repeat(
+    receipt: &Receipt,
+    digest: i64,
+    id: &str,
+    caller: Option<&mut (dyn Caller + 'static)>,
+) -> Result<(), RouteError> {
+    if receipt.digest != digest {
+        let reason =
+            format!("the ID {id:?} was used for another message; give each request its own");
+        return Err(RouteError::Rejected(reason));
+    }
+    caller
+        .map_or(Ok(()), |caller| caller.hold(&receipt.reply))
+        .map_err(|error| {
+            RouteError::Encoding(format!(
+                "it was handled earlier, but its reply cannot be decoded: {error}"
+            ))
+        })
+}

@@ -1,0 +1,96 @@
+//! The handle of a key in a shared store: a proxy, because the key's actor may be on any node.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::System;
+use zctor::extend::guard::plain;
+use zctor::extend::{self, Caller, Command, Envelope, Route, RouteError, Routed};
+use zctor_codec::WaitingCaller;
+use zctor_keyed::Keyed;
+
+use super::actor::DurableActor;
+use super::ports;
+use super::request_id::RequestId;
+use super::shared::address;
+use crate::backend::rows::Address;
+use crate::engine::call::{Call, Relay};
+
+/// Makes the handles of one enum.
+pub(super) struct Proxies<P: DurableActor> {
+    pub(super) system: System,
+    pub(super) relay: Arc<dyn Relay>,
+    pub(super) name: Arc<str>,
+    /// None if this node only calls.
+    pub(super) actors: Option<Keyed<P>>,
+}
+
+impl<P: DurableActor> Proxies<P> {
+    pub(super) fn get(self: &Arc<Self>, key: P::Key) -> P::Handle {
+        let to = address(&self.name, &key);
+        let name = to
+            .as_ref()
+            .map_or_else(|_| "?".to_owned(), |to| plain(&to.key));
+        let proxies = Arc::clone(self);
+        extend::proxy(&self.system, &name, |_| KeyRoute { proxies, key, to }).into()
+    }
+}
+
+struct KeyRoute<P: DurableActor> {
+    proxies: Arc<Proxies<P>>,
+    key: P::Key,
+    to: Result<Address, RouteError>,
+}
+
+impl<P: DurableActor> Route<P> for KeyRoute<P> {
+    fn send(&self, mut envelope: Envelope<P>, caller: Caller) -> Routed<P> {
+        let Proxies { system, relay, .. } = &*self.proxies;
+        let timeout = match caller {
+            Caller::Asks(deadline) | Caller::Relays(deadline) => deadline,
+            _ => None,
+        };
+        let timeout = timeout.map(|at| at.saturating_duration_since(system.now()));
+        let attached = extend::attachment::<P>(&mut envelope).and_then(Option::take);
+        let id = attached.and_then(RequestId::of);
+        send::<P>(relay, self.to.clone(), id, envelope, timeout).map(|()| None)
+    }
+
+    fn command(&self, command: Command<'_>) {
+        let local = || Some(self.proxies.actors.as_ref()?.get(&self.key));
+        match command {
+            Command::Stop => local().into_iter().for_each(|actor| actor.stop()),
+            Command::Kill => local().into_iter().for_each(|actor| actor.kill()),
+            _ => {}
+        }
+    }
+}
+
+/// Gives a message to the relay.
+///
+/// # Errors
+/// Gives the message back if it cannot be encoded, or too many calls are open.
+pub(super) fn send<P: DurableActor>(
+    relay: &Arc<dyn Relay>,
+    to: Result<Address, RouteError>,
+    id: Option<Arc<str>>,
+    envelope: Envelope<P>,
+    timeout: Option<Duration>,
+) -> Result<(), (RouteError, Envelope<P>)> {
+    let admitted = to.and_then(|to| {
+        let body = ports::encode::<P>(&envelope).map_err(RouteError::MessageEncoding)?;
+        relay.admit(body.len()).map(|()| (to, body))
+    });
+    let (to, body) = match admitted {
+        Ok(admitted) => admitted,
+        Err(error) => return Err((error, envelope)),
+    };
+    Arc::clone(relay).send(Call {
+        to,
+        variant: extend::variant::<P>(&envelope),
+        id,
+        body: body.into(),
+        caller: WaitingCaller::of::<P>(envelope),
+        timeout,
+    });
+    Ok(())
+}

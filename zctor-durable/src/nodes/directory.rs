@@ -1,0 +1,49 @@
+//! [`Directory`]: the owner of each shard, as a node has last read it. It may be out of date, so the
+//! owner checks each call against the shards that it really has.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::backend::roster::{Holder, Member, SHARDS};
+
+#[derive(Default)]
+pub(super) struct Directory {
+    /// In the order of `node`.
+    pub(super) members: Vec<Member>,
+    pub(super) shards: Arc<BTreeMap<Arc<str>, Vec<Holder>>>,
+}
+
+impl Directory {
+    pub(super) fn member(&self, node: i64) -> Option<&Member> {
+        let place = self.members.binary_search_by_key(&node, |it| it.node);
+        self.members.get(place.ok()?)
+    }
+
+    pub(super) fn holder(&self, kind: &str, shard: u8) -> Holder {
+        let holders = self.shards.get(kind);
+        let holder = holders.and_then(|holders| holders.get(usize::from(shard)));
+        holder.copied().unwrap_or_default()
+    }
+
+    /// Returns the live owner of a shard, and the epoch of its claim.
+    pub(super) fn owner(&self, kind: &str, shard: u8) -> Option<(&Member, i64)> {
+        let holder = self.holder(kind, shard);
+        Some((self.member(holder.node)?, holder.epoch))
+    }
+
+    pub(super) fn owners(&self, kind: &str) -> [Option<i64>; SHARDS] {
+        std::array::from_fn(|shard| Some(self.owner(kind, shard as u8)?.0.node))
+    }
+
+    /// Returns the members that take shards of a kind.
+    pub(super) fn hosts(&self, kind: &str) -> impl Iterator<Item = &Member> {
+        let hosts = move |member: &&Member| member.kinds.iter().any(|it| **it == *kind);
+        self.members.iter().filter(hosts)
+    }
+
+    /// Returns true if no shard can have moved between this directory and one with these members.
+    pub(super) fn is_current(&self, members: &[Member]) -> bool {
+        let mark = |member: &Member| (member.node, member.moved_at);
+        self.members.iter().map(mark).eq(members.iter().map(mark))
+    }
+}

@@ -1,0 +1,99 @@
+//! The actor through which other nodes reach the keys of this one.
+//!
+//! It never waits, so requests enter the mailbox of their key in the order in which they arrived.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use zctor::{Reply, handlers};
+
+use super::node::Node;
+use super::wire::{Answer, Gateway, GatewayActor, Request};
+use crate::engine::call::{Attempt, CallId, Caller, Doubt, Miss};
+use crate::engine::shared::Work;
+use crate::json::shard_of;
+
+pub(super) struct GatewayState(pub(super) Arc<Node>);
+
+#[handlers]
+impl GatewayActor for GatewayState {
+    fn call(&mut self, request: Request, reply: Reply<Answer>) {
+        let Node {
+            engine, contact, ..
+        } = &*self.0;
+        let owned = engine.holdings.of(&request.kind);
+        let tenure = owned.tenure(shard_of(&request.key));
+        let tenure = tenure.filter(|it| (it.term.node, it.epoch) == (request.node, request.epoch));
+        let (Some(tenure), Some(inbox)) = (tenure, self.0.inbox(&request.kind)) else {
+            return reply.send(Answer::Passing(
+                "its key is moving to another node".to_owned(),
+            ));
+        };
+        let id = match request.is_id_automatic {
+            true => CallId::Automatic,
+            false => CallId::Given,
+        };
+        let attempt = Attempt {
+            tenure: Arc::clone(tenure),
+            id: request.id.map(|text| id(text.into())),
+            doubt: request.doubt.map(|age| Doubt {
+                age: Duration::from_millis(age),
+                at: engine.system.now(),
+            }),
+            body: request.body[..].into(),
+            caller: Some(Box::new(Forwarded {
+                reply: Some(reply),
+                held: Bytes::new(),
+            })),
+        };
+        // After an upgrade, the next owner can read it.
+        let unreadable = |error| {
+            let name = &contact.name;
+            Miss::Passing(format!(
+                "its key is on the node `{name}`, whose version cannot read it: {error}"
+            ))
+        };
+        inbox.attempt(&request.key, attempt, &unreadable);
+    }
+
+    fn look(&mut self, kind: String) {
+        let _ = self.0.engine.work.push(Work::Look(kind.into()), 0);
+    }
+
+    fn review(&mut self) {
+        self.0.review.notify_one();
+    }
+}
+
+/// The caller on another node.
+struct Forwarded {
+    reply: Option<Reply<Answer>>,
+    held: Bytes,
+}
+
+impl Caller for Forwarded {
+    fn is_withdrawn(&self) -> bool {
+        !self.reply.as_ref().is_some_and(Reply::is_awaited)
+    }
+
+    fn hold(&mut self, reply: &[u8]) -> Result<(), String> {
+        self.held = Bytes::copy_from_slice(reply);
+        Ok(())
+    }
+
+    fn settle(mut self: Box<Self>, result: Result<(), Miss>) {
+        let held = std::mem::take(&mut self.held);
+        if let Some(reply) = self.reply.take() {
+            reply.send(result.map_or_else(Answer::from, |()| Answer::Reply(held)));
+        }
+    }
+}
+
+impl Drop for Forwarded {
+    fn drop(&mut self) {
+        if let Some(reply) = self.reply.take() {
+            reply.send(Miss::dropped().into());
+        }
+    }
+}

@@ -1,0 +1,152 @@
+//! The shards of each node and their moves, for the inspector and Prometheus.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use zctor::extend::guard::{lock, plain};
+use zctor_health::{Check, Panel, Problem, Registration, Report, Series, Severity};
+
+use super::directory::Directory;
+use super::node::Node;
+
+/// A shard is without an owner, or a new node without its links, for a moment in any move.
+const GRACE: Duration = Duration::from_secs(5);
+
+const SHARDS: Check = Check::new(
+    "store_shards",
+    "Shards",
+    "a shard has had no owner for 5 s, or its owner cannot be reached",
+);
+
+const NODES: Panel = Panel::new("Durable shards", &["Node", "Kind", "Shards", "Link"]);
+const MOVES: Panel = Panel::new("Shard moves", &["When", "Kind", "Shards", "From", "To"]);
+
+const OWNED: Series = Series::gauge("zctor_durable_shards", "The shards that this node has.");
+const GAINED: Series = Series::counter(
+    "zctor_durable_shard_moves_total",
+    "Shards that this node has gained.",
+);
+const TAKEOVERS: Series = Series::counter(
+    "zctor_durable_takeovers_total",
+    "Nodes whose fence this node has revoked.",
+);
+const REJOINS: Series = Series::counter(
+    "zctor_durable_rejoins_total",
+    "The times that this node has lost all of its shards, and has joined again.",
+);
+const FORWARDED: Series = Series::counter(
+    "zctor_durable_forwarded_calls_total",
+    "Attempts of calls that this node has sent to others.",
+);
+const OPEN: Series = Series::gauge(
+    "zctor_durable_open_calls",
+    "Calls from this node that have no outcome yet.",
+);
+
+pub(super) fn register(node: &Arc<Node>) -> Registration {
+    let (system, node) = (&node.engine.system, Arc::clone(node));
+    // The time at which each present trouble was first seen.
+    let seen = Mutex::new(BTreeMap::<String, Instant>::new());
+    zctor_health::register(system, move |report| {
+        let now = node.engine.system.now();
+        report.check(SHARDS);
+        describe_counts(&node, report);
+        describe_moves(&node, now, report);
+        let troubles = describe_shards(&node, &node.directory(), report);
+        let seen = &mut *lock(&seen);
+        seen.retain(|text, _| troubles.iter().any(|(other, _)| other == text));
+        for (text, detail) in troubles {
+            if now.saturating_duration_since(*seen.entry(text.clone()).or_insert(now)) >= GRACE {
+                let problem = Problem::critical(text).detail(detail);
+                report.problem(SHARDS, problem.explains_unreachable());
+            }
+        }
+    })
+}
+
+fn describe_counts(node: &Node, report: &mut Report) {
+    let counts = &node.counts;
+    for (series, count) in [
+        (GAINED, &counts.gained),
+        (TAKEOVERS, &counts.takeovers),
+        (REJOINS, &counts.rejoins),
+        (FORWARDED, &counts.forwarded),
+        (OPEN, &counts.open_calls),
+    ] {
+        report.sample(series, &[], count.load(Relaxed) as f64);
+    }
+    for kind in Vec::from_iter(lock(&node.hosted).keys().cloned()) {
+        let shards = node.engine.holdings.of(&kind).shards().iter().count();
+        report.sample(OWNED, &[("kind", &plain(&kind))], shards as f64);
+    }
+}
+
+/// Returns the text and the detail of each trouble.
+fn describe_shards(
+    node: &Node,
+    directory: &Directory,
+    report: &mut Report,
+) -> Vec<(String, String)> {
+    let kinds = BTreeSet::from_iter(directory.members.iter().flat_map(|it| &it.kinds));
+    let owners = Vec::from_iter(kinds.into_iter().map(|it| (it, directory.owners(it))));
+    let mut troubles = Vec::new();
+    let mut members = Vec::from_iter(&directory.members);
+    members.sort_by_key(|member| &member.contact.name);
+    for member in members {
+        let name = plain(&member.contact.name);
+        let (severity, link) = match (node.is(member), node.reaches(member)) {
+            (true, _) => (Severity::Ok, "this node"),
+            (_, true) => (Severity::Ok, "connected"),
+            (_, false) => (Severity::Warning, "not connected"),
+        };
+        let mut total = 0;
+        for (kind, owners) in owners.iter().filter(|it| member.kinds.contains(it.0)) {
+            let count = owners.iter().filter(|it| **it == Some(member.node)).count();
+            total += count;
+            let cells = [
+                name.clone(),
+                plain(kind),
+                count.to_string(),
+                link.to_owned(),
+            ];
+            report.row(NODES, severity, cells);
+        }
+        if member.kinds.is_empty() {
+            report.row(
+                NODES,
+                severity,
+                [&*name, "only calls", "0", link].map(str::to_owned),
+            );
+        }
+        if total > 0 && !node.reaches(member) {
+            let address = plain(&member.contact.address);
+            troubles.push((
+                format!("the keys on node `{name}` cannot be reached"),
+                format!("it has {total} shards, and this node has no link to it at {address}"),
+            ));
+        }
+    }
+    for (kind, owners) in owners {
+        let free = owners.iter().filter(|owner| owner.is_none()).count();
+        if free > 0 {
+            let text = format!("shards of {} have no owner", plain(kind));
+            troubles.push((text, format!("{free} of {}", owners.len())));
+        }
+    }
+    troubles
+}
+
+fn describe_moves(node: &Node, now: Instant, report: &mut Report) {
+    for moved in &lock(&node.moves).latest {
+        let when = match now.saturating_duration_since(moved.at).as_secs() {
+            seconds @ ..120 => format!("{seconds} s ago"),
+            seconds @ ..7_200 => format!("{} min ago", seconds / 60),
+            seconds => format!("{} h ago", seconds / 3_600),
+        };
+        let (from, to) = (plain(&moved.from), plain(&moved.to));
+        let cells = [when, plain(&moved.kind), moved.shards.to_string(), from, to];
+        report.row(MOVES, Severity::Ok, cells);
+    }
+}

@@ -1,0 +1,174 @@
+//! [`Journey`]: one call with all of its attempts, and the decision whether to make another.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::{Duration, Instant};
+
+use zctor::extend::{LogEntry, RouteError, Unanswered};
+
+use super::node::Node;
+use crate::engine::call::{Call, CallId, Caller, Miss};
+use crate::json::shard_of;
+
+/// A call without a timeout is repeated for so long.
+const LONGEST: Duration = Duration::from_secs(60);
+
+/// A call that cannot be delivered fails at most so long before its timeout, so that its caller
+/// learns the cause, and that nothing was applied.
+const MARGIN: Duration = Duration::from_millis(250);
+
+const MIN_PAUSE: Duration = Duration::from_millis(5);
+const MAX_PAUSE: Duration = Duration::from_secs(1);
+
+pub(super) struct Journey {
+    node: Arc<Node>,
+    pub(super) call: Call,
+    pub(super) shard: u8,
+    /// Unique in this process.
+    number: u64,
+    begun: Instant,
+    /// The time at which the latest attempt was sent.
+    sent: Instant,
+    /// The time at which the first attempt of unknown outcome was sent.
+    doubt: Option<Instant>,
+    pause: Duration,
+}
+
+impl Journey {
+    pub(super) fn new(node: Arc<Node>, call: Call, number: u64) -> Journey {
+        node.counts.open_calls.fetch_add(1, Relaxed);
+        node.counts
+            .open_bytes
+            .fetch_add(call.body.len() as u64, Relaxed);
+        let begun = node.engine.system.now();
+        Journey {
+            shard: shard_of(&call.to.key),
+            node,
+            call,
+            number,
+            begun,
+            sent: begun,
+            doubt: None,
+            pause: MIN_PAUSE,
+        }
+    }
+
+    fn since(&self, time: Instant) -> Duration {
+        self.node
+            .engine
+            .system
+            .now()
+            .saturating_duration_since(time)
+    }
+
+    /// Returns the time for which the caller still waits.
+    pub(super) fn time_left(&self) -> Option<Duration> {
+        Some(self.call.timeout?.saturating_sub(self.since(self.begun)))
+    }
+
+    pub(super) fn is_withdrawn(&self) -> bool {
+        self.call.caller.as_ref().is_some_and(Caller::is_withdrawn)
+    }
+
+    /// Returns the age of the first attempt of unknown outcome.
+    pub(super) fn doubt(&self) -> Option<Duration> {
+        self.doubt.map(|sent| self.since(sent))
+    }
+
+    /// Returns the ID for an attempt. One on this node needs none of its own, because this node
+    /// learns the outcome of its commits.
+    pub(super) fn id(&self, is_forwarded: bool) -> Option<CallId> {
+        if self.call.variant.is_query() {
+            return None;
+        }
+        // No ID of a user's has this process's random number.
+        let automatic = || format!("~{:x}-{:x}", self.node.contact.process, self.number).into();
+        match &self.call.id {
+            Some(id) => Some(CallId::Given(Arc::clone(id))),
+            None => (is_forwarded || self.doubt.is_some()).then(|| CallId::Automatic(automatic())),
+        }
+    }
+
+    pub(super) fn begin_attempt(&mut self) {
+        self.sent = self.node.engine.system.now();
+    }
+
+    /// Takes the result of an attempt. Returns the journey and the cause if it needs another.
+    pub(super) fn conclude(
+        mut self,
+        result: Result<(), Miss>,
+        is_forwarded: bool,
+    ) -> Option<(Journey, String)> {
+        match result {
+            Err(Miss::Passing(cause)) => return Some((self, cause)),
+            Err(Miss::Final(RouteError::OutcomeUnknown(cause))) if self.call.variant.is_query() => {
+                return Some((self, cause));
+            }
+            Err(Miss::Final(RouteError::OutcomeUnknown(cause)))
+                if self.id(is_forwarded).is_some() =>
+            {
+                let first = *self.doubt.get_or_insert(self.sent);
+                if self.since(first) < LONGEST {
+                    return Some((self, cause));
+                }
+                self.finish(Err(RouteError::OutcomeUnknown(cause)));
+            }
+            result => self.finish(result.map_err(RouteError::from)),
+        }
+        None
+    }
+
+    /// Returns the time in which another attempt may begin.
+    fn patience(&self) -> Duration {
+        let limit = self
+            .call
+            .timeout
+            .map_or(LONGEST, |it| it - MARGIN.min(it / 10));
+        limit.saturating_sub(self.since(self.begun))
+    }
+
+    pub(super) fn is_late(&self) -> bool {
+        self.patience().is_zero()
+    }
+
+    /// Returns the time to wait before the next attempt.
+    pub(super) fn next_pause(&mut self) -> Duration {
+        let pause = self.pause.min(self.patience());
+        self.pause = MAX_PAUSE.min(2 * self.pause);
+        pause
+    }
+
+    pub(super) fn finish(mut self, result: Result<(), RouteError>) {
+        let result = result.map_err(|error| match error {
+            RouteError::Unavailable(cause) | RouteError::MessageEncoding(cause)
+                if self.doubt.is_some() =>
+            {
+                RouteError::OutcomeUnknown(format!("an attempt got no answer, and then {cause}"))
+            }
+            error => error,
+        });
+        match (self.call.caller.take(), result) {
+            (Some(caller), result) => caller.settle(result.map_err(Unanswered::Route)),
+            // The owner has logged the failure of a handler.
+            (None, Ok(()) | Err(RouteError::Rejected(_))) => {}
+            (None, Err(error)) => {
+                let (to, name) = (&self.call.to, self.call.variant.name());
+                let text = format_args!("the tell `{name}` to {to} has failed: {error}");
+                self.node
+                    .engine
+                    .system
+                    .report(LogEntry::error("durable"), text);
+            }
+        }
+    }
+}
+
+impl Drop for Journey {
+    fn drop(&mut self) {
+        let counts = &self.node.counts;
+        counts.open_calls.fetch_sub(1, Relaxed);
+        counts
+            .open_bytes
+            .fetch_sub(self.call.body.len() as u64, Relaxed);
+    }
+}

@@ -1,0 +1,111 @@
+//! Connects a node to the other members of the roster, and tells them of their new messages.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::select;
+use zctor::extend::guard::lock;
+use zctor_cluster::Cluster;
+
+use super::loopback::is_out_of_reach;
+use super::node::Node;
+use super::wire::{Gateway, gateway_name};
+use crate::backend::roster::{Contact, Member};
+
+/// The time after which the cluster is asked again to connect.
+const PATIENCE: Duration = Duration::from_secs(1);
+/// The pause after a lookup that has failed.
+const PAUSE: Duration = Duration::from_millis(200);
+
+pub(super) struct Links {
+    node: Arc<Node>,
+    cluster: Cluster,
+    /// By process. Dropping a sender ends the task of its link.
+    tasks: BTreeMap<i64, oneshot::Sender<()>>,
+}
+
+impl Links {
+    pub(super) fn new(node: Arc<Node>, cluster: Cluster) -> Links {
+        let tasks = BTreeMap::new();
+        Links {
+            node,
+            cluster,
+            tasks,
+        }
+    }
+
+    pub(super) fn follow(&mut self, members: &[Member]) {
+        let is_member = |process: &i64| members.iter().any(|it| it.contact.process == *process);
+        self.tasks.retain(|process, _| is_member(process));
+        let gone = Vec::from_iter(lock(&self.node.gateways).extract_if(.., |it, _| !is_member(it)));
+        drop(gone);
+        for Member { contact, .. } in members.iter().filter(|it| !self.node.is(it)) {
+            if self.tasks.contains_key(&contact.process)
+                || is_out_of_reach(contact, &self.node.contact)
+            {
+                continue;
+            }
+            let (sender, ended) = oneshot::async_channel();
+            self.tasks.insert(contact.process, sender);
+            let link = keep(
+                Arc::clone(&self.node),
+                self.cluster.clone(),
+                contact.clone(),
+            );
+            let task = async move { drop(select(ended, pin!(link)).await) };
+            self.node.engine.system.spawn(task);
+        }
+    }
+
+    /// Has the other nodes read the roster now. If that is lost, they do so at their next tick.
+    pub(super) fn announce(&self) {
+        let gateways = Vec::from_iter(lock(&self.node.gateways).values().cloned());
+        for gateway in gateways {
+            let _ = gateway.review();
+        }
+    }
+}
+
+/// Keeps the gateway of a process in the node's table for as long as it can be reached.
+async fn keep(node: Arc<Node>, cluster: Cluster, peer: Contact) {
+    let (system, name) = (&node.engine.system, gateway_name(peer.process));
+    loop {
+        cluster.connect(&peer.name, &peer.address);
+        let found = match cluster.wait_for_node(&peer.name).timeout(PATIENCE).await {
+            Ok(_) => cluster.lookup_on::<Gateway>(&peer.name, &name).await,
+            Err(error) => Err(error),
+        };
+        if let Ok(gateway) = found {
+            let replaced = lock(&node.gateways).insert(peer.process, gateway.clone());
+            drop(replaced);
+            node.changed.notify_waiters();
+            node.review.notify_one();
+            gateway.stopped().await;
+            let removed = lock(&node.gateways).remove(&peer.process);
+            drop(removed);
+            node.review.notify_one();
+        }
+        system.sleep(PAUSE).await;
+    }
+}
+
+/// Wakes the owners of the shards to which this node has stored tells. If that is lost, an owner sees
+/// this node's clock rise in the roster.
+pub(super) async fn wake_receivers(node: Arc<Node>) {
+    loop {
+        let posted = poll_fn(|cx| node.engine.posted.poll_all(cx)).await;
+        let (directory, mut woken) = (node.directory(), BTreeSet::new());
+        for (kind, shards) in &posted {
+            for (owner, _) in shards.iter().filter_map(|it| directory.owner(kind, it)) {
+                if woken.insert((owner.node, kind))
+                    && let Some(gateway) = node.gateway(owner)
+                {
+                    let _ = gateway.look(kind.to_string());
+                }
+            }
+        }
+    }
+}

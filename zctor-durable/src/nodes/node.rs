@@ -1,0 +1,77 @@
+//! [`Node`]: the state that the tasks of one node share.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Mutex};
+
+use tokio::sync::Notify;
+use zctor::extend::guard::lock;
+
+use super::directory::Directory;
+use super::moves::Moves;
+use super::wire::GatewayHandle;
+use crate::backend::roster::{Contact, Member};
+use crate::engine::call::Inbox;
+use crate::engine::shared::Engine;
+
+pub(super) struct Node {
+    pub(super) engine: Arc<Engine>,
+    pub(super) contact: Contact,
+    /// The kinds whose actors run here.
+    pub(super) hosted: Mutex<BTreeMap<Arc<str>, Arc<dyn Inbox>>>,
+    pub(super) directory: Mutex<Arc<Directory>>,
+    /// The gateways that can be reached, by their processes.
+    pub(super) gateways: Mutex<BTreeMap<i64, GatewayHandle>>,
+    /// Wakes the calls that wait, when a shard has moved or a link has changed.
+    pub(super) changed: Notify,
+    /// Wakes the steward before its next tick.
+    pub(super) review: Notify,
+    pub(super) moves: Mutex<Moves>,
+    pub(super) counts: Counts,
+}
+
+#[derive(Default)]
+pub(super) struct Counts {
+    pub(super) gained: AtomicU64,
+    pub(super) takeovers: AtomicU64,
+    pub(super) rejoins: AtomicU64,
+    pub(super) forwarded: AtomicU64,
+    pub(super) open_calls: AtomicU64,
+    pub(super) open_bytes: AtomicU64,
+}
+
+impl Node {
+    pub(super) fn new(engine: Arc<Engine>, contact: Contact) -> Node {
+        Node {
+            engine,
+            contact,
+            hosted: Mutex::default(),
+            directory: Mutex::default(),
+            gateways: Mutex::default(),
+            changed: Notify::new(),
+            review: Notify::new(),
+            moves: Mutex::default(),
+            counts: Counts::default(),
+        }
+    }
+
+    pub(super) fn directory(&self) -> Arc<Directory> {
+        Arc::clone(&lock(&self.directory))
+    }
+
+    pub(super) fn inbox(&self, kind: &str) -> Option<Arc<dyn Inbox>> {
+        lock(&self.hosted).get(kind).cloned()
+    }
+
+    pub(super) fn is(&self, member: &Member) -> bool {
+        member.contact.process == self.contact.process
+    }
+
+    pub(super) fn gateway(&self, member: &Member) -> Option<GatewayHandle> {
+        lock(&self.gateways).get(&member.contact.process).cloned()
+    }
+
+    pub(super) fn reaches(&self, member: &Member) -> bool {
+        self.is(member) || lock(&self.gateways).contains_key(&member.contact.process)
+    }
+}

@@ -1,0 +1,295 @@
+//! Takes each call to the owner of its key, and repeats it until it has an outcome.
+//!
+//! A call to a key of this node goes into the mailbox on its caller's thread. All other calls, and
+//! all repetitions, are futures of one task, which sends them in the order in which they came.
+
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
+use std::task::Poll;
+
+use bytes::Bytes;
+use futures_util::StreamExt;
+use futures_util::future::{Either, select};
+use futures_util::stream::FuturesUnordered;
+use zctor::AskError;
+use zctor::extend::RouteError;
+use zctor::extend::guard::{lock, plain};
+
+use super::journey::Journey;
+use super::node::Node;
+use super::wire::{GatewayHandle, Request};
+use crate::backend::roster::Member;
+use crate::engine::call::{Attempt, Call, CallId, Caller, Doubt, Inbox, Miss, Relay};
+use crate::engine::queue::Queue;
+use crate::engine::shared::millis;
+
+/// The most calls of one node that have no outcome yet, and the bytes of their messages.
+const MAX_CALLS: u64 = 65_536;
+const MAX_BYTES: u64 = 256 << 20;
+
+pub(super) struct Router {
+    node: Arc<Node>,
+    /// For the task. A call whose last attempt has failed comes with the cause.
+    queue: Queue<(Journey, Option<String>)>,
+    numbers: AtomicU64,
+}
+
+impl Relay for Router {
+    fn host(&self, kind: Arc<str>, inbox: Arc<dyn Inbox>) {
+        lock(&self.node.hosted).insert(kind, inbox);
+        self.node.review.notify_one();
+    }
+
+    fn admit(&self, bytes: usize) -> Result<(), RouteError> {
+        let counts = &self.node.counts;
+        let (calls, open) = (
+            counts.open_calls.load(Relaxed),
+            counts.open_bytes.load(Relaxed),
+        );
+        if calls < MAX_CALLS && open + bytes as u64 <= MAX_BYTES {
+            return Ok(());
+        }
+        Err(RouteError::Unavailable(format!(
+            "{calls} calls with {} MiB wait for durable actors on this node, which is the limit; \
+             try again later",
+            open >> 20
+        )))
+    }
+
+    fn send(self: Arc<Self>, call: Call) {
+        let number = self.numbers.fetch_add(1, Relaxed);
+        let journey = Journey::new(Arc::clone(&self.node), call, number);
+        if let Some(journey) = self.try_here(journey) {
+            self.enqueue(journey, None);
+        }
+    }
+}
+
+impl Router {
+    pub(super) fn new(node: Arc<Node>) -> Router {
+        Router {
+            node,
+            queue: Queue::default(),
+            numbers: AtomicU64::new(0),
+        }
+    }
+
+    fn enqueue(&self, journey: Journey, cause: Option<String>) {
+        if let Err((journey, _)) = self.queue.push((journey, cause), 0) {
+            journey.finish(Err(RouteError::Unavailable(
+                self.node.engine.end().to_string(),
+            )));
+        }
+    }
+
+    /// Puts a call into the mailbox of its key. Gives it back if the key is not on this node.
+    fn try_here(self: &Arc<Self>, mut journey: Journey) -> Option<Journey> {
+        let (engine, to) = (&self.node.engine, journey.call.to.clone());
+        let owned = engine.holdings.of(&to.kind);
+        let tenure = owned.tenure(journey.shard).filter(|it| !it.is_closed());
+        let (Some(tenure), Some(inbox)) = (tenure, self.node.inbox(&to.kind)) else {
+            return Some(journey);
+        };
+        journey.begin_attempt();
+        let at = engine.system.now();
+        let attempt = Attempt {
+            tenure: Arc::clone(tenure),
+            id: journey.id(false),
+            doubt: journey.doubt().map(|age| Doubt { age, at }),
+            body: Arc::clone(&journey.call.body),
+            caller: Some(Box::new(Here(Arc::clone(self), Some(journey)))),
+        };
+        let unreadable = |error| {
+            let reason = format!("the message cannot be decoded: {error}");
+            Miss::Final(RouteError::MessageEncoding(reason))
+        };
+        inbox.attempt(&to.key, attempt, &unreadable);
+        None
+    }
+
+    pub(super) async fn run(self: Arc<Self>) {
+        let _closes = Closes(&self);
+        let mut travelling = FuturesUnordered::new();
+        poll_fn(|cx| {
+            while let Poll::Ready(calls) = self.queue.poll_all(cx) {
+                travelling.extend(calls.into_iter().map(|(it, cause)| self.carry(it, cause)));
+            }
+            while let Poll::Ready(Some(())) = travelling.poll_next_unpin(cx) {}
+            Poll::<()>::Pending
+        })
+        .await;
+    }
+
+    /// Makes attempts until the call has an outcome, or is in a mailbox of this node.
+    async fn carry(self: &Arc<Self>, mut journey: Journey, mut cause: Option<String>) {
+        let node = &*self.node;
+        let mut changed = pin!(node.changed.notified());
+        loop {
+            if let Some(cause) = cause {
+                if !self.has_hope(&journey) {
+                    return journey.finish(Err(RouteError::Unavailable(cause)));
+                }
+                let pause = journey.next_pause();
+                let _ = node.engine.system.timeout(pause, changed.as_mut()).await;
+                if journey.is_withdrawn() {
+                    return;
+                }
+                if journey.is_late() {
+                    return journey.finish(Err(RouteError::Unavailable(cause)));
+                }
+            }
+            // Before the look at the shards, so that no later change is missed.
+            changed.set(node.changed.notified());
+            let Some(mut away) = self.try_here(journey) else {
+                return;
+            };
+            let result = self.forward(&mut away).await;
+            let Some((again, why)) = away.conclude(result, true) else {
+                return;
+            };
+            (journey, cause) = (again, Some(why));
+        }
+    }
+
+    /// Returns false if this node shuts down, and no other can take the key.
+    fn has_hope(&self, journey: &Journey) -> bool {
+        let is_other = |host: &Member| !self.node.is(host) && self.node.reaches(host);
+        !self.node.engine.system.is_shutting_down()
+            || self
+                .node
+                .directory()
+                .hosts(&journey.call.to.kind)
+                .any(is_other)
+    }
+
+    /// Returns the gateway of a key's owner, and the request for it.
+    fn address(&self, journey: &Journey) -> Result<(GatewayHandle, Request), String> {
+        let (directory, to) = (self.node.directory(), &journey.call.to);
+        let owner = directory.owner(&to.kind, journey.shard);
+        let Some((owner, epoch)) = owner.filter(|(owner, _)| !self.node.is(owner)) else {
+            return Err(match self.node.engine.meters.error() {
+                Some(error) => error.to_string(),
+                None if self.node.engine.system.is_shutting_down() => {
+                    "this node is shutting down, and no other has taken its key".to_owned()
+                }
+                None if directory.hosts(&to.kind).next().is_none() => {
+                    format!("no node has started the actors of `{}`", to.kind)
+                }
+                None => "its key is moving to another node".to_owned(),
+            });
+        };
+        let gateway = self.node.gateway(owner).ok_or_else(|| {
+            let (name, address) = (plain(&owner.contact.name), plain(&owner.contact.address));
+            format!("its key is on the node `{name}`, which cannot be reached at {address}")
+        })?;
+        let id = journey.id(true);
+        let request = Request {
+            kind: to.kind.to_string(),
+            key: to.key.to_string(),
+            node: owner.node,
+            epoch,
+            is_id_automatic: matches!(id, Some(CallId::Automatic(_))),
+            id: id.map(|id| id.text().to_string()),
+            doubt: journey.doubt().map(|age| millis(age).unsigned_abs()),
+            body: Bytes::from_owner(Arc::clone(&journey.call.body)),
+        };
+        Ok((gateway, request))
+    }
+
+    /// Makes one attempt on another node.
+    async fn forward(&self, journey: &mut Journey) -> Result<(), Miss> {
+        let (gateway, request) = self.address(journey).map_err(Miss::Passing)?;
+        let unknown = |reason| Miss::Final(RouteError::OutcomeUnknown(reason));
+        let replaced = pin!(self.replaced(request.node));
+        self.node.counts.forwarded.fetch_add(1, Relaxed);
+        journey.begin_attempt();
+        let ask = match journey.time_left() {
+            Some(left) => gateway.call(request).timeout(left),
+            None => gateway.call(request),
+        };
+        let reply = match select(pin!(ask), replaced).await {
+            Either::Left((Ok(answer), _)) => answer.into_result()?,
+            Either::Left((Err(error), _)) => {
+                return Err(match (&error, error.may_have_been_handled()) {
+                    (AskError::Encoding { .. }, true) => {
+                        Miss::Final(RouteError::Encoding(error.to_string()))
+                    }
+                    (AskError::Encoding { .. }, false) => {
+                        Miss::Final(RouteError::MessageEncoding(error.to_string()))
+                    }
+                    (_, true) => unknown("the node of its key has not answered".to_owned()),
+                    (_, false) => Miss::Passing("the node of its key cannot be reached".to_owned()),
+                });
+            }
+            Either::Right(_) => {
+                return Err(unknown("the node of its key was taken over".to_owned()));
+            }
+        };
+        let held = journey.call.caller.as_mut().map(|it| it.hold(&reply));
+        held.unwrap_or(Ok(())).map_err(|error| {
+            let reason = format!("it was handled, but its reply cannot be decoded: {error}");
+            Miss::Final(RouteError::Encoding(reason))
+        })
+    }
+
+    /// Waits until a node's fence is revoked. Its link may outlast that, if only its way to the
+    /// database is cut.
+    async fn replaced(&self, owner: i64) {
+        loop {
+            let changed = self.node.changed.notified();
+            if self.node.directory().member(owner).is_none() {
+                return;
+            }
+            changed.await;
+        }
+    }
+}
+
+/// Fails the calls that come after the task has ended with its system.
+struct Closes<'a>(&'a Router);
+
+impl Drop for Closes<'_> {
+    fn drop(&mut self) {
+        for (journey, cause) in self.0.queue.close() {
+            self.0.enqueue(journey, cause);
+        }
+    }
+}
+
+/// The caller of an attempt on this node.
+struct Here(Arc<Router>, Option<Journey>);
+
+impl Here {
+    fn conclude(&mut self, result: Result<(), Miss>) {
+        let again = self.1.take().and_then(|it| it.conclude(result, false));
+        if let Some((journey, cause)) = again {
+            self.0.enqueue(journey, Some(cause));
+        }
+    }
+}
+
+impl Caller for Here {
+    fn is_withdrawn(&self) -> bool {
+        self.1.as_ref().is_none_or(Journey::is_withdrawn)
+    }
+
+    fn hold(&mut self, reply: &[u8]) -> Result<(), String> {
+        let caller = self.1.as_mut().and_then(|it| it.call.caller.as_mut());
+        caller.map_or(Ok(()), |caller| caller.hold(reply))
+    }
+
+    fn settle(mut self: Box<Self>, result: Result<(), Miss>) {
+        self.conclude(result);
+    }
+}
+
+impl Drop for Here {
+    fn drop(&mut self) {
+        if self.1.is_some() {
+            self.conclude(Err(Miss::dropped()));
+        }
+    }
+}

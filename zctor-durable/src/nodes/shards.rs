@@ -1,0 +1,104 @@
+//! [`Held`]: the shards of this node, from their claims to their releases.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+
+use super::directory::Directory;
+use super::node::Node;
+use crate::backend::roster::Change;
+use crate::engine::shared::Work;
+use crate::engine::tenure::{Tenure, Tenures, Term};
+
+/// Only the steward changes it, and each change is passed on to the engine.
+pub(super) struct Held {
+    node: Arc<Node>,
+    kinds: BTreeMap<Arc<str>, Tenures>,
+}
+
+impl Held {
+    pub(super) fn new(node: Arc<Node>) -> Held {
+        let kinds = BTreeMap::new();
+        Held { node, kinds }
+    }
+
+    /// Begins a tenure for each shard that the database shows as newly this node's. The directory was
+    /// read after the last claim or release had its outcome.
+    pub(super) fn adopt(&mut self, directory: &Directory, term: &Arc<Term>) {
+        let engine = &self.node.engine;
+        for (kind, holders) in directory.shards.iter() {
+            let tenures = self.kinds.entry(Arc::clone(kind)).or_default();
+            let before = tenures.len();
+            for (shard, holder) in (0..=u8::MAX).zip(holders) {
+                if holder.node == term.node {
+                    let begin = || Tenure::new(term, holder.epoch);
+                    tenures.entry(shard).or_insert_with(begin);
+                }
+            }
+            if tenures.len() > before {
+                let gained = (tenures.len() - before) as u64;
+                self.node.counts.gained.fetch_add(gained, Relaxed);
+                engine.holdings.set(kind, tenures.clone());
+                let _ = engine.work.push(Work::Gained(Arc::clone(kind)), 0);
+            }
+        }
+    }
+
+    pub(super) fn kinds(&self) -> Vec<Arc<str>> {
+        self.kinds.keys().cloned().collect()
+    }
+
+    /// Lets no more handlers begin in `count` shards of a kind, including those that are closed
+    /// already. Shards without a running handler go first, because they are released at once.
+    pub(super) fn close(&self, kind: &str, count: usize) {
+        let mut tenures =
+            Vec::from_iter(self.kinds.get(kind).into_iter().flat_map(|it| it.values()));
+        tenures.sort_by_cached_key(|tenure| (!tenure.is_closed(), tenure.is_busy()));
+        tenures.into_iter().take(count).for_each(|it| it.close());
+    }
+
+    fn closed(&self) -> impl Iterator<Item = (&Arc<str>, u8, &Tenure)> {
+        let all = self.kinds.iter().flat_map(|(kind, tenures)| {
+            tenures.iter().map(move |(shard, it)| (kind, *shard, &**it))
+        });
+        all.filter(|(.., tenure)| tenure.is_closed())
+    }
+
+    /// Returns true if a shard waits for its handlers to finish.
+    pub(super) fn is_draining(&self) -> bool {
+        self.closed().next().is_some()
+    }
+
+    /// Returns the releases of the closed shards whose last transactions are queued.
+    pub(super) fn releases(&self) -> impl Iterator<Item = Change> {
+        let drained = self.closed().filter(|(.., tenure)| !tenure.is_busy());
+        drained.map(|(kind, shard, _)| Change::Release {
+            kind: Arc::clone(kind),
+            shard,
+        })
+    }
+
+    /// Ends the tenures that these stored changes have released.
+    pub(super) fn released(&mut self, changes: &[Change]) {
+        for (kind, tenures) in &mut self.kinds {
+            let before = tenures.len();
+            for change in changes {
+                if let Change::Release { kind: of, shard } = change
+                    && of == kind
+                {
+                    tenures.remove(shard);
+                }
+            }
+            if tenures.len() < before {
+                self.node.engine.holdings.set(kind, tenures.clone());
+            }
+        }
+    }
+
+    /// Forgets all shards, after the end of the term.
+    pub(super) fn clear(&mut self) {
+        for kind in std::mem::take(&mut self.kinds).keys() {
+            self.node.engine.holdings.set(kind, BTreeMap::new());
+        }
+    }
+}

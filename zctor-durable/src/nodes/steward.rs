@@ -1,0 +1,343 @@
+//! The task that keeps a node in the roster, and moves its shards.
+//!
+//! In each round it commits a heartbeat if nothing else was committed, reads the roster, and decides.
+//! Its changes go through the same queue and fence as the actors' transactions, and it waits for their
+//! outcome before it reads again.
+
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::task::Poll;
+use std::time::{Duration, Instant};
+
+use zctor::extend::guard::{lock, plain};
+use zctor::extend::{ShutdownHook, ShutdownPhase};
+use zctor_cluster::Cluster;
+
+use super::balance;
+use super::directory::Directory;
+use super::links::Links;
+use super::node::Node;
+use super::shards::Held;
+use super::watch::{self, TICK, Watch};
+use crate::backend::roster::{Change, Member, Registry, Roster, SHARDS};
+use crate::backend::rows::Write;
+use crate::engine::shared::{Work, now};
+use crate::engine::tenure::Term;
+use crate::engine::transaction::{Chain, Transaction};
+use crate::error::StoreError;
+
+/// The pause between two rounds while shards move.
+const STEP: Duration = Duration::from_millis(10);
+
+/// The longest that a node stays for its own open calls, after its actors have stopped.
+const LAST_CALLS: Duration = Duration::from_secs(5);
+
+pub(super) struct Steward {
+    node: Arc<Node>,
+    registry: Arc<dyn Registry>,
+    failure_timeout: Duration,
+    term: Arc<Term>,
+    links: Links,
+    held: Held,
+    watch: Watch,
+    /// The commit number at the last tick, and the time of that tick.
+    beaten: (i64, Instant),
+    /// True if this node's fence has moved in the last tick.
+    can_commit: bool,
+    looked_at: Instant,
+    /// The hooks that are not due yet: of the shutdown's beginning, and of the end of the actors.
+    hooks: [Option<ShutdownHook>; 2],
+}
+
+/// Returns a random ID for a fence row or a process.
+pub(super) fn new_id(system: &zctor::System) -> i64 {
+    (system.random() >> 1).max(1).cast_signed()
+}
+
+impl Steward {
+    pub(super) fn new(
+        node: Arc<Node>,
+        registry: Arc<dyn Registry>,
+        cluster: &Cluster,
+        term: Arc<Term>,
+    ) -> Steward {
+        let system = &node.engine.system;
+        let hook = |phase| {
+            let work = "a durable store to hand its shards over".to_owned();
+            Some(system.shutdown_hook(phase, work))
+        };
+        Steward {
+            registry,
+            failure_timeout: cluster.failure_timeout(),
+            term,
+            links: Links::new(Arc::clone(&node), cluster.clone()),
+            held: Held::new(Arc::clone(&node)),
+            watch: Watch::default(),
+            beaten: (0, system.now()),
+            can_commit: true,
+            looked_at: system.now(),
+            hooks: [ShutdownPhase::Actors, ShutdownPhase::Clients].map(hook),
+            node,
+        }
+    }
+
+    fn now(&self) -> Instant {
+        self.node.engine.system.now()
+    }
+
+    /// Runs until the system has shut down, or until `quit` gets a value.
+    pub(super) async fn run(mut self, mut quit: oneshot::AsyncReceiver<()>) {
+        let system = self.node.engine.system.clone();
+        // The hook keeps the shutdown waiting, from when it is due until this node has left.
+        let (mut last_calls, mut may_quit) = (None::<(ShutdownHook, Instant)>, true);
+        loop {
+            let is_moving = self.round().await;
+            if let Some((_, since)) = &last_calls
+                && (self.node.counts.open_calls.load(Relaxed) == 0
+                    || self.now().saturating_duration_since(*since) >= LAST_CALLS)
+            {
+                break;
+            }
+            // Many nodes that wake one another must not keep the database busy.
+            system.sleep(STEP).await;
+            if is_moving || last_calls.is_some() {
+                continue;
+            }
+            let node = Arc::clone(&self.node);
+            let waited = self.now().saturating_duration_since(self.beaten.1);
+            let mut tick =
+                pin!(system.timeout(TICK.saturating_sub(waited), node.review.notified()));
+            let must_quit = poll_fn(|cx| {
+                if may_quit && let Poll::Ready(told) = pin!(&mut quit).poll(cx) {
+                    may_quit = false;
+                    return Poll::Ready(told.is_ok());
+                }
+                let [begun, stopped] = &mut self.hooks;
+                if let Some(hook) = stopped.take_if(|hook| hook.poll_due(cx).is_ready()) {
+                    last_calls = Some((hook, system.now()));
+                } else if begun.take_if(|hook| hook.poll_due(cx).is_ready()).is_none() {
+                    return tick.as_mut().poll(cx).map(|_| false);
+                }
+                Poll::Ready(false)
+            });
+            if must_quit.await {
+                break;
+            }
+        }
+        self.held.clear();
+        self.commit(&[Change::Leave]).await;
+        self.links.announce();
+    }
+
+    /// Returns true if shards are moving, so that the next round should follow soon.
+    async fn round(&mut self) -> bool {
+        if self.now().saturating_duration_since(self.beaten.1) >= TICK {
+            self.beat().await;
+        }
+        if self.look().await.is_err() || self.term.end.get().is_some() {
+            return false;
+        }
+        let (before, changes) = (self.node.directory(), self.decide());
+        if changes.is_empty() {
+            return self.held.is_draining();
+        }
+        if !self.commit(&changes).await {
+            return false;
+        }
+        self.held.released(&changes);
+        self.links.announce();
+        if self.look().await.is_err() {
+            return false;
+        }
+        let after = self.node.directory();
+        self.report_takeovers(&changes, &before, &after);
+        after.shards != before.shards || after.members.len() < before.members.len()
+    }
+
+    /// Makes sure that this node has a fence, and that it moves.
+    async fn beat(&mut self) {
+        let begun = self.now();
+        let could_commit = self.can_commit;
+        self.can_commit = self.term.end.get().is_none()
+            && (self.term.number() != self.beaten.0 || self.commit(&[Change::Beat]).await);
+        if self.term.end.get().is_some() {
+            self.held.clear();
+            if !self.node.engine.system.is_shutting_down() {
+                self.rejoin().await;
+            }
+        }
+        if self.can_commit && !could_commit {
+            self.node.changed.notify_waiters();
+        }
+        self.beaten = (self.term.number(), begun);
+    }
+
+    async fn rejoin(&mut self) {
+        let Node {
+            engine,
+            contact,
+            counts,
+            ..
+        } = &*self.node;
+        let id = new_id(&engine.system);
+        match self.registry.join(id, contact.clone(), engine.now()).await {
+            Ok(session) => {
+                self.term = Term::new(session.node);
+                engine.ids.begin(&session);
+                let _ = engine.work.push(Work::Begin(Arc::clone(&self.term)), 0);
+                counts.rejoins.fetch_add(1, Relaxed);
+                self.links.announce();
+            }
+            Err(error) => engine.note_failure(&error, true),
+        }
+    }
+
+    /// Returns true if the changes are stored. The committer has reported a failure.
+    async fn commit(&self, changes: &[Change]) -> bool {
+        let writes = changes.iter().cloned().map(Write::Change).collect();
+        let (done, outcome) = oneshot::async_channel();
+        let then = move |stored: Result<_, _>| drop(done.send(stored.is_ok()));
+        let transaction = Transaction::new(Some(&Chain::of(&self.term)), writes, then);
+        self.node.engine.submit(transaction);
+        outcome.await == Ok(true)
+    }
+
+    /// Reads the roster, with the shards only if one of them may have moved.
+    async fn read(&self, known: &Directory) -> Result<(Roster, bool), StoreError> {
+        let engine = &self.node.engine;
+        let before = now(&engine.system);
+        let roster = self.registry.roster(false).await?;
+        if let Some(server) = roster.now {
+            let skew = watch::skew(
+                engine.skew.load(Relaxed),
+                server,
+                before,
+                now(&engine.system),
+            );
+            engine.skew.store(skew, Relaxed);
+        }
+        if known.is_current(&roster.members) {
+            return Ok((roster, false));
+        }
+        Ok((self.registry.roster(true).await?, true))
+    }
+
+    /// Reads the roster, and passes it on to the rest of the node.
+    async fn look(&mut self) -> Result<(), ()> {
+        let (node, known) = (Arc::clone(&self.node), self.node.directory());
+        let read = self.read(&known).await;
+        let at = self.now();
+        let elapsed = at.saturating_duration_since(std::mem::replace(&mut self.looked_at, at));
+        let (roster, has_moved) = read.map_err(|error| node.engine.note_failure(&error, true))?;
+        let counted = if self.can_commit {
+            elapsed
+        } else {
+            Duration::ZERO
+        };
+        self.watch.look(&roster.members, counted);
+        self.links.follow(&roster.members);
+        let directory = Arc::new(Directory {
+            members: roster.members,
+            shards: match has_moved {
+                true => Arc::new(roster.shards),
+                false => Arc::clone(&known.shards),
+            },
+        });
+        let hosted = directory
+            .members
+            .iter()
+            .flat_map(|it| it.kinds.iter().cloned());
+        node.engine.findings.set_hosted(hosted.collect());
+        if has_moved && self.term.end.get().is_none() {
+            // The tells of a key that arrives must sort after those that it has sent elsewhere.
+            node.engine.ids.pass(roster.clock);
+            self.held.adopt(&directory, &self.term);
+        }
+        let clocks = |directory: &Directory| {
+            let others = directory.members.iter().filter(|it| !node.is(it));
+            Vec::from_iter(others.map(|it| (it.node, it.clock)))
+        };
+        if clocks(&directory) != clocks(&known) {
+            for kind in self.held.kinds() {
+                let _ = node.engine.work.push(Work::Look(kind), 0);
+            }
+        }
+        *lock(&node.directory) = Arc::clone(&directory);
+        if has_moved {
+            lock(&node.moves).look(&directory, at);
+            node.changed.notify_waiters();
+        }
+        Ok(())
+    }
+
+    fn decide(&self) -> Vec<Change> {
+        let (node, directory, me) = (&*self.node, self.node.directory(), self.term.node);
+        let Some(own) = directory.member(me) else {
+            // The commit finds out what has become of the fence.
+            return vec![Change::Beat];
+        };
+        let mut changes = Vec::new();
+        for member in directory.members.iter().filter(|it| it.node != me) {
+            let is_linked = node.reaches(member);
+            if self
+                .watch
+                .is_dead(member.node, is_linked, self.failure_timeout)
+            {
+                let Member { node, number, .. } = *member;
+                changes.push(Change::Revoke { node, number });
+            }
+        }
+        let is_leaving = node.engine.system.is_shutting_down();
+        let hosted = Vec::from_iter(lock(&node.hosted).keys().cloned());
+        for kind in &hosted {
+            let is_fit =
+                |it: &&Member| it.node != me && self.watch.is_lively(it.node) && node.reaches(it);
+            let mut hosts = Vec::from_iter(directory.hosts(kind).filter(is_fit).map(|it| it.node));
+            if is_leaving {
+                // The last host keeps its shards, so that its actors handle their queued messages.
+                self.held
+                    .close(kind, if hosts.is_empty() { 0 } else { SHARDS });
+                continue;
+            }
+            hosts.push(me);
+            let plan = balance::plan(me, &hosts, &directory.owners(kind));
+            self.held.close(kind, plan.surplus);
+            changes.extend(plan.claims.into_iter().map(|shard| Change::Claim {
+                kind: Arc::clone(kind),
+                shard,
+                epoch: directory.holder(kind, shard).epoch,
+            }));
+        }
+        changes.extend(self.held.releases());
+        let kinds = if is_leaving { Vec::new() } else { hosted };
+        if own.kinds != kinds {
+            changes.push(Change::Host(kinds));
+        }
+        changes
+    }
+
+    fn report_takeovers(&self, changes: &[Change], before: &Directory, after: &Directory) {
+        for change in changes {
+            if let Change::Revoke { node, .. } = change
+                && let (Some(member), None) = (before.member(*node), after.member(*node))
+            {
+                self.node.counts.takeovers.fetch_add(1, Relaxed);
+                self.node.engine.warn(format_args!(
+                    "the node `{}` has stopped committing to the store, so its shards are taken over",
+                    plain(&member.contact.name)
+                ));
+            }
+        }
+    }
+}
+
+impl Drop for Steward {
+    fn drop(&mut self) {
+        // The actors refer to the node, and the node to them.
+        let hosted = std::mem::take(&mut *lock(&self.node.hosted));
+        let gateways = std::mem::take(&mut *lock(&self.node.gateways));
+        drop((hosted, gateways));
+    }
+}
