@@ -84,6 +84,8 @@ mod json;
 mod kind;
 #[cfg(feature = "postgres")]
 mod nodes;
+#[cfg(feature = "postgres")]
+pub mod postgres;
 pub mod sim;
 mod store;
 
