@@ -16,14 +16,14 @@ use serde::Serialize;
 /// enum Login { Attempt }
 ///
 /// #[derive(serde::Serialize)]
-/// struct Account {
+/// struct LoginState {
 ///     tries: u32,
 ///     #[serde(skip)]
 ///     password: String,
 /// }
 ///
 /// #[handlers(inspect = zctor_inspector::json)]
-/// impl LoginActor for Account {
+/// impl LoginActor for LoginState {
 ///     fn attempt(&mut self) { self.tries += 1 }
 /// }
 /// # fn main() {}

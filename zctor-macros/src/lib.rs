@@ -474,7 +474,7 @@ pub fn __documented(_: TokenStream, item: TokenStream) -> TokenStream {
 ///
 /// | argument | meaning |
 /// |---|---|
-/// | none | the actor of `impl CounterActor for State` is `Counter` |
+/// | none | the actor of `impl CounterActor for CounterState` is `Counter` |
 /// | `#[handlers(Counter)]` | names the actor's enum, if the trait has another name |
 /// | `#[handlers(crate = path)]` | the path to zctor, if it is renamed or re-exported |
 /// | `#[handlers(inspect)]` | lets `System::state_of` and the inspector read the state, formatted with `{:#?}` |

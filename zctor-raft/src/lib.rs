@@ -16,10 +16,10 @@
 //! }
 //!
 //! #[derive(serde::Serialize, serde::Deserialize)]
-//! struct Roll(u64);
+//! struct TicketsState(u64);
 //!
 //! #[handlers]
-//! impl TicketsActor for Roll {
+//! impl TicketsActor for TicketsState {
 //!     fn draw(&mut self) -> u64 {
 //!         self.0 += 1;
 //!         self.0
@@ -29,7 +29,7 @@
 //! // On each of the nodes a, b and c:
 //! async fn run(cluster: &Cluster) -> zctor::Result<u64> {
 //!     let config = Config::new(["a", "b", "c"], Storage::directory("data/tickets"));
-//!     let replica = Tickets::replicate(cluster, "tickets", config, Roll(0)).await?;
+//!     let replica = Tickets::replicate(cluster, "tickets", config, TicketsState(0)).await?;
 //!     Ok(replica.handle().draw().await?)
 //! }
 //! ```

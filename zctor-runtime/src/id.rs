@@ -11,11 +11,11 @@ use crate::ask_note::AskNote;
 /// ```
 /// # use zctor::prelude::*;
 /// # #[actor] enum Lamp { On }
-/// # #[derive(Default)] struct Bulb;
-/// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+/// # #[derive(Default)] struct LampState;
+/// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let (a, b) = (Lamp::spawn(&system, Bulb), Lamp::spawn(&system, Bulb));
+/// let (a, b) = (Lamp::spawn(&system, LampState), Lamp::spawn(&system, LampState));
 /// assert!(a.id() < b.id());
 /// # system.shutdown().wait() }
 /// ```
@@ -64,11 +64,11 @@ impl fmt::Debug for ActorId {
 /// ```
 /// # use zctor::prelude::*;
 /// # #[actor] enum Lamp { On }
-/// # struct Bulb;
-/// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+/// # struct LampState;
+/// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let lamp = Lamp::builder(Bulb).name("hall").spawn(&system)?;
+/// let lamp = Lamp::builder(LampState).name("hall").spawn(&system)?;
 /// assert_eq!(lamp.label().to_string(), "Lamp#1 \"hall\"");
 /// assert_eq!(lamp.label().protocol(), "Lamp");
 /// # system.shutdown().wait() }

@@ -17,12 +17,12 @@ use crate::{Config, Pending, Replica, client, replica};
 /// # use zctor::prelude::*;
 /// #[actor(replicated)]
 /// enum Alarm { Set }
-/// # struct Bell;
+/// # struct AlarmState;
 /// #[handlers]
-/// impl AlarmActor for Bell {
+/// impl AlarmActor for AlarmState {
 ///     fn set(&mut self, ctx: &mut Context<Alarm>) { let _ = ctx.time(); }
 /// }
-/// # fn main() { let _ = Alarm::spawn(&System::new().unwrap(), Bell); }
+/// # fn main() { let _ = Alarm::spawn(&System::new().unwrap(), AlarmState); }
 /// ```
 ///
 /// Any other method is an error of `cargo build`, though not of `cargo check`:
@@ -31,12 +31,12 @@ use crate::{Config, Pending, Replica, client, replica};
 /// # use zctor::prelude::*;
 /// # #[actor(replicated)]
 /// # enum Alarm { Set }
-/// # struct Bell;
+/// # struct AlarmState;
 /// #[handlers]
-/// impl AlarmActor for Bell {
+/// impl AlarmActor for AlarmState {
 ///     fn set(&mut self, ctx: &mut Context<Alarm>) { let _ = ctx.now(); }
 /// }
-/// # fn main() { let _ = Alarm::spawn(&System::new().unwrap(), Bell); }
+/// # fn main() { let _ = Alarm::spawn(&System::new().unwrap(), AlarmState); }
 /// ```
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a replicated actor",

@@ -33,9 +33,9 @@ impl<P: Protocol> Context<P> {
     ///
     /// #[actor]
     /// enum Sorter { #[reply(String)] Sort(String) }
-    /// struct Shelf;
+    /// struct SorterState;
     /// #[handlers]
-    /// impl SorterActor for Shelf {
+    /// impl SorterActor for SorterState {
     ///     fn sort(&mut self, text: String, ctx: &mut Context<Sorter>) -> String {
     ///         let arena = ctx.arena();
     ///         let mut words = Vec::from_iter_in(text.split(' '), &arena);
@@ -45,7 +45,7 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let sorter = Sorter::spawn(&system, Shelf);
+    /// let sorter = Sorter::spawn(&system, SorterState);
     /// assert_eq!(sorter.sort("one two three".to_owned()).wait()?, "one three two");
     /// # system.shutdown().wait() }
     /// ```
@@ -55,9 +55,9 @@ impl<P: Protocol> Context<P> {
     /// ```compile_fail
     /// # use zctor::prelude::*;
     /// # #[actor] enum Sorter { Keep(String) }
-    /// struct Shelf { kept: &'static str }
+    /// struct SorterState { kept: &'static str }
     /// #[handlers]
-    /// impl SorterActor for Shelf {
+    /// impl SorterActor for SorterState {
     ///     fn keep(&mut self, text: String, ctx: &mut Context<Sorter>) {
     ///         let arena = ctx.arena();
     ///         self.kept = arena.alloc_str(&text); // `arena` does not live long enough
@@ -80,9 +80,9 @@ impl<P: Protocol> Context<P> {
     ///
     /// #[actor]
     /// enum Reminder { Remind(String), #[internal] Ring(usize) }
-    /// struct Clock;
+    /// struct ReminderState;
     /// #[handlers]
-    /// impl ReminderActor for Clock {
+    /// impl ReminderActor for ReminderState {
     ///     fn remind(&mut self, text: String, ctx: &mut Context<Reminder>) {
     ///         let (arena, ctx) = ctx.split_arena();
     ///         let loud = arena.alloc_str(&text);
@@ -97,7 +97,7 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let reminder = Reminder::spawn(&system, Clock);
+    /// let reminder = Reminder::spawn(&system, ReminderState);
     /// reminder.remind("tea".to_owned())?;
     /// assert!(reminder.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }
@@ -122,9 +122,9 @@ impl<P: Protocol> Context<P> {
     ///
     /// #[actor]
     /// enum Mill { #[reply(usize)] Grind(usize) }
-    /// struct Stones;
+    /// struct MillState;
     /// #[handlers]
-    /// impl MillActor for Stones {
+    /// impl MillActor for MillState {
     ///     fn on_start(&mut self, ctx: &mut Context<Mill>) { ctx.set_arena_limit(4096) }
     ///     fn grind(&mut self, bytes: usize, ctx: &mut Context<Mill>) -> usize {
     ///         let arena = ctx.arena();
@@ -135,7 +135,7 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let mill = Mill::spawn(&system, Stones);
+    /// let mill = Mill::spawn(&system, MillState);
     /// assert_eq!(mill.grind(1000).wait()?, 0);
     /// assert!(mill.grind(1_000_000).wait()? >= 1000); // the memory of the first message is kept
     /// assert_eq!(mill.grind(1000).wait()?, 0); // that of the second was too large, and is freed

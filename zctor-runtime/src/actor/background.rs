@@ -40,14 +40,14 @@ impl<P: Protocol> Context<P> {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Store { #[reply(u32)] Price(u32) }
-    /// struct Shelf;
-    /// #[handlers] impl StoreActor for Shelf { fn price(&self, value: u32) -> u32 { 3 * value } }
+    /// struct StoreState;
+    /// #[handlers] impl StoreActor for StoreState { fn price(&self, value: u32) -> u32 { 3 * value } }
     ///
     /// #[actor]
     /// enum Buyer { Look(u32), #[internal] Priced(Option<u32>) }
-    /// struct Purse { store: StoreHandle }
+    /// struct BuyerState { store: StoreHandle }
     /// #[handlers]
-    /// impl BuyerActor for Purse {
+    /// impl BuyerActor for BuyerState {
     ///     fn look(&mut self, value: u32, ctx: &mut Context<Buyer>) {
     ///         let price = self.store.price(value);
     ///         ctx.pipe(async { price.await.ok() }, Buyer::Priced);
@@ -59,8 +59,8 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let store = Store::spawn(&system, Shelf);
-    /// let buyer = Buyer::spawn(&system, Purse { store });
+    /// let store = Store::spawn(&system, StoreState);
+    /// let buyer = Buyer::spawn(&system, BuyerState { store });
     /// buyer.look(7)?;
     /// assert!(buyer.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }
@@ -95,17 +95,17 @@ impl<P: Protocol> Context<P> {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Log { Line(String), #[reply(usize)] Lines }
-    /// struct File(Vec<String>);
+    /// struct LogState(Vec<String>);
     /// #[handlers]
-    /// impl LogActor for File {
+    /// impl LogActor for LogState {
     ///     fn line(&mut self, value: String) { self.0.push(value) }
     ///     fn lines(&self) -> usize { self.0.len() }
     /// }
     ///
     /// #[actor] enum Door { Open }
-    /// struct Hinge { log: LogHandle }
+    /// struct DoorState { log: LogHandle }
     /// #[handlers]
-    /// impl DoorActor for Hinge {
+    /// impl DoorActor for DoorState {
     ///     fn open(&mut self, ctx: &mut Context<Door>) {
     ///         let (log, pause) = (self.log.clone(), ctx.system().sleep(Duration::from_millis(5)));
     ///         ctx.spawn(async move {
@@ -116,8 +116,8 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let log = Log::spawn(&system, File(Vec::new()));
-    /// let door = Door::spawn(&system, Hinge { log: log.clone() });
+    /// let log = Log::spawn(&system, LogState(Vec::new()));
+    /// let door = Door::spawn(&system, DoorState { log: log.clone() });
     /// door.open()?;
     /// while log.lines().wait()? == 0 {}
     /// # system.shutdown().wait() }
@@ -149,9 +149,9 @@ impl<P: Protocol> Context<P> {
     ///
     /// #[actor]
     /// enum Reader { Open(&'static str), #[internal] Read(Result<usize, BlockingError>) }
-    /// struct Desk;
+    /// struct ReaderState;
     /// #[handlers]
-    /// impl ReaderActor for Desk {
+    /// impl ReaderActor for ReaderState {
     ///     fn open(&mut self, value: &'static str, ctx: &mut Context<Reader>) {
     ///         let read = move || std::fs::read_to_string(value).map_or(0, |text| text.len());
     ///         ctx.spawn_blocking(read, Reader::Read);
@@ -163,7 +163,7 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let reader = Reader::spawn(&system, Desk);
+    /// let reader = Reader::spawn(&system, ReaderState);
     /// reader.open("Cargo.toml")?;
     /// assert!(reader.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }
@@ -212,9 +212,9 @@ impl<P: Protocol> Context<P> {
     ///
     /// #[actor]
     /// enum Sum { #[internal] Add(u32), #[internal] Complete }
-    /// struct Total(u32);
+    /// struct SumState(u32);
     /// #[handlers]
-    /// impl SumActor for Total {
+    /// impl SumActor for SumState {
     ///     fn on_start(&mut self, ctx: &mut Context<Sum>) {
     ///         ctx.attach_then(Numbers(0..100), Sum::Add, Sum::Complete);
     ///     }
@@ -226,7 +226,7 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let sum = Sum::spawn(&system, Total(0));
+    /// let sum = Sum::spawn(&system, SumState(0));
     /// assert!(sum.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }
     /// ```

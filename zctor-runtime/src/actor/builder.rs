@@ -63,13 +63,13 @@ where
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// #[handlers] impl LampActor for Bulb {
+    /// # struct LampState;
+    /// #[handlers] impl LampActor for LampState {
     ///     fn on(&mut self) { std::thread::sleep(std::time::Duration::from_millis(1)) }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamp = Lamp::builder(Bulb).name("hall").dedicated().spawn(&system)?;
+    /// let lamp = Lamp::builder(LampState).name("hall").dedicated().spawn(&system)?;
     /// lamp.on()?;
     /// # system.shutdown().wait() }
     /// ```
@@ -93,12 +93,12 @@ where
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb(u8);
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState(u8);
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let first = Lamp::builder(Bulb(1)).name("hall").spawn(&system)?;
-    /// let error = Lamp::builder(Bulb(2)).name("hall").spawn(&system).unwrap_err();
+    /// let first = Lamp::builder(LampState(1)).name("hall").spawn(&system)?;
+    /// let error = Lamp::builder(LampState(2)).name("hall").spawn(&system).unwrap_err();
     /// assert_eq!(error.to_string(), "cannot spawn the `Lamp` \"hall\": the name is taken by actor #1");
     /// assert_eq!(error.into_state().0, 2);
     /// # system.shutdown().wait() }

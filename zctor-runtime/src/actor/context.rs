@@ -35,9 +35,9 @@ use crate::trace::scope;
 ///
 /// #[actor]
 /// enum Egg { Boil, #[internal] Done }
-/// struct Pot;
+/// struct EggState;
 /// #[handlers]
-/// impl EggActor for Pot {
+/// impl EggActor for EggState {
 ///     fn boil(&mut self, ctx: &mut Context<Egg>) {
 ///         ctx.send_after(Duration::from_millis(5), Egg::Done);
 ///     }
@@ -45,7 +45,7 @@ use crate::trace::scope;
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let egg = Egg::spawn(&system, Pot);
+/// let egg = Egg::spawn(&system, EggState);
 /// egg.boil()?;
 /// egg.stopped().wait()?;
 /// # system.shutdown().wait() }
@@ -163,13 +163,13 @@ impl<P: Protocol> Context<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// #[actor] enum Guest { Leave }
-    /// struct Visitor;
-    /// #[handlers] impl GuestActor for Visitor {
+    /// struct GuestState;
+    /// #[handlers] impl GuestActor for GuestState {
     ///     fn leave(&mut self, ctx: &mut Context<Guest>) { ctx.shut_down("it is late") }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let guest = Guest::spawn(&system, Visitor);
+    /// let guest = Guest::spawn(&system, GuestState);
     /// guest.leave()?;
     /// assert_eq!(guest.stopped().wait()?.to_string(), "was shut down: it is late");
     /// # system.shutdown().wait() }
@@ -202,9 +202,9 @@ impl<P: Protocol> Context<P> {
     ///
     /// #[actor]
     /// enum Scale { #[reply(u32)] Weigh(u32) }
-    /// struct Spring { limit: u32 }
+    /// struct ScaleState { limit: u32 }
     /// #[handlers]
-    /// impl ScaleActor for Spring {
+    /// impl ScaleActor for ScaleState {
     ///     fn weigh(&mut self, value: u32, ctx: &mut Context<Scale>) -> u32 {
     ///         if value > self.limit {
     ///             ctx.fail(Failure::msg("the spring is broken"));
@@ -214,7 +214,7 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let scale = Scale::spawn(&system, Spring { limit: 10 });
+    /// let scale = Scale::spawn(&system, ScaleState { limit: 10 });
     /// assert_eq!(scale.weigh(11).wait()?, 11);
     /// let reason = scale.stopped().wait()?;
     /// assert_eq!(reason.to_string(), "crashed in the handler of `Weigh`: the spring is broken");
@@ -246,9 +246,9 @@ impl<P: Protocol> Context<P> {
     ///
     /// #[actor(mailbox = 1)]
     /// enum Countdown { Count(u32) }
-    /// struct Rocket;
+    /// struct CountdownState;
     /// #[handlers]
-    /// impl CountdownActor for Rocket {
+    /// impl CountdownActor for CountdownState {
     ///     fn count(&mut self, value: u32, ctx: &mut Context<Countdown>) -> Result<(), Failure> {
     ///         match value.checked_sub(1) {
     ///             Some(less) => ctx.send(Countdown::Count(less))?,
@@ -259,7 +259,7 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let countdown = Countdown::spawn(&system, Rocket);
+    /// let countdown = Countdown::spawn(&system, CountdownState);
     /// countdown.count(10).wait()?;
     /// assert!(countdown.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }

@@ -29,9 +29,9 @@ impl<P: Protocol> Context<P> {
     ///
     /// #[actor]
     /// enum Fetcher { #[reply(usize)] Fetch }
-    /// struct Client;
+    /// struct FetcherState;
     /// #[handlers]
-    /// impl FetcherActor for Client {
+    /// impl FetcherActor for FetcherState {
     ///     async fn fetch(&mut self, ctx: &mut Context<Fetcher>) -> Result<usize, Failure> {
     ///         // In place of a server that does not answer.
     ///         let answer = std::future::pending::<String>();
@@ -41,7 +41,7 @@ impl<P: Protocol> Context<P> {
     ///
     /// // Five seconds of virtual time.
     /// let sim = zctor::sim::Sim::new(1);
-    /// let fetcher = Fetcher::spawn(sim.system(), Client);
+    /// let fetcher = Fetcher::spawn(sim.system(), FetcherState);
     /// let error = fetcher.fetch().wait().unwrap_err();
     /// assert!(error.to_string().ends_with("the time limit of 5s was over"));
     /// ```
@@ -79,9 +79,9 @@ impl<P: Protocol> Context<P> {
     /// #[actor]
     /// enum Clock { #[internal] Tick }
     /// #[derive(Default)]
-    /// struct Hand { ticks: u32 }
+    /// struct ClockState { ticks: u32 }
     /// #[handlers]
-    /// impl ClockActor for Hand {
+    /// impl ClockActor for ClockState {
     ///     fn on_start(&mut self, ctx: &mut Context<Clock>) {
     ///         ctx.send_every(Duration::from_millis(2), || Clock::Tick);
     ///     }
@@ -92,7 +92,7 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
-    /// let clock = Clock::spawn(&system, Hand::default());
+    /// let clock = Clock::spawn(&system, ClockState::default());
     /// clock.stopped().wait()?;
     /// # system.shutdown().wait() }
     /// ```
@@ -132,9 +132,9 @@ impl<P: Protocol> Context<P> {
     ///
     /// #[actor]
     /// enum Egg { Boil }
-    /// struct Pot;
+    /// struct EggState;
     /// #[handlers]
-    /// impl EggActor for Pot {
+    /// impl EggActor for EggState {
     ///     fn boil(&mut self, ctx: &mut Context<Egg>) {
     ///         let timer = ctx.send_after(Duration::from_secs(240), Egg::Boil);
     ///         assert!(ctx.cancel(timer));
@@ -144,7 +144,7 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// # let egg = Egg::spawn(&system, Pot);
+    /// # let egg = Egg::spawn(&system, EggState);
     /// # egg.boil()?;
     /// # assert!(egg.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }
@@ -176,9 +176,9 @@ impl<P: Protocol> Context<P> {
     /// #[actor]
     /// enum Editor { Type(char), #[internal] Save }
     /// #[derive(Default)]
-    /// struct Page { text: String, saved: Option<String> }
+    /// struct EditorState { text: String, saved: Option<String> }
     /// #[handlers]
-    /// impl EditorActor for Page {
+    /// impl EditorActor for EditorState {
     ///     fn r#type(&mut self, value: char, ctx: &mut Context<Editor>) {
     ///         self.text.push(value);
     ///         ctx.timer("save").after(Duration::from_millis(20), Editor::Save);
@@ -191,7 +191,7 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let editor = Editor::spawn(&system, Page::default());
+    /// let editor = Editor::spawn(&system, EditorState::default());
     /// "hello".chars().try_for_each(|letter| editor.r#type(letter))?;
     /// assert!(editor.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }
@@ -224,9 +224,9 @@ impl<P: Protocol> Context<P> {
     ///
     /// #[actor]
     /// enum Session { Line(String), #[internal] Idle }
-    /// struct Guest;
+    /// struct SessionState;
     /// #[handlers]
-    /// impl SessionActor for Guest {
+    /// impl SessionActor for SessionState {
     ///     fn on_start(&mut self, ctx: &mut Context<Session>) {
     ///         ctx.set_receive_timeout(Duration::from_millis(20), || Session::Idle);
     ///     }
@@ -235,7 +235,7 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let session = Session::spawn(&system, Guest);
+    /// let session = Session::spawn(&system, SessionState);
     /// session.line("hello".to_owned())?;
     /// assert!(session.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }

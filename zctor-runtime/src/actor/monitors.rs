@@ -36,17 +36,17 @@ impl<P: Protocol> Context<P> {
     /// use zctor::Exit;
     ///
     /// #[actor] enum Guest { Leave }
-    /// struct Visitor;
-    /// #[handlers] impl GuestActor for Visitor {
+    /// struct GuestState;
+    /// #[handlers] impl GuestActor for GuestState {
     ///     fn leave(&mut self, ctx: &mut Context<Guest>) { ctx.stop() }
     /// }
     ///
     /// #[actor]
     /// enum Room { Enter(GuestHandle), #[internal] Gone(Exit) }
     /// #[derive(Default)]
-    /// struct Table { guests: Vec<GuestHandle> }
+    /// struct RoomState { guests: Vec<GuestHandle> }
     /// #[handlers]
-    /// impl RoomActor for Table {
+    /// impl RoomActor for RoomState {
     ///     fn enter(&mut self, value: GuestHandle, ctx: &mut Context<Room>) {
     ///         ctx.monitor(&value, Room::Gone);
     ///         self.guests.push(value);
@@ -58,8 +58,8 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let room = Room::spawn(&system, Table::default());
-    /// let guest = Guest::spawn(&system, Visitor);
+    /// let room = Room::spawn(&system, RoomState::default());
+    /// let guest = Guest::spawn(&system, GuestState);
     /// room.enter(guest.clone())?;
     /// guest.leave()?;
     /// assert!(room.stopped().wait()?.is_orderly());
@@ -137,16 +137,16 @@ impl<P: Protocol> Context<P> {
     /// use zctor::ExitReason;
     ///
     /// #[actor] enum Half { Join(HalfHandle), Break, #[reply(())] Ping }
-    /// struct Pair;
+    /// struct HalfState;
     /// #[handlers]
-    /// impl HalfActor for Pair {
+    /// impl HalfActor for HalfState {
     ///     fn join(&mut self, value: HalfHandle, ctx: &mut Context<Half>) { ctx.link(&value) }
     ///     fn r#break(&mut self) -> Result<(), Failure> { Err(Failure::msg("snap")) }
     ///     fn ping(&self) {}
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let (left, right) = (Half::spawn(&system, Pair), Half::spawn(&system, Pair));
+    /// let (left, right) = (Half::spawn(&system, HalfState), Half::spawn(&system, HalfState));
     /// left.join(right.clone())?;
     /// left.ping().wait()?;
     /// right.r#break()?;
@@ -189,16 +189,16 @@ impl<P: Protocol> Context<P> {
     /// use zctor::Exit;
     ///
     /// #[actor] enum Half { Break }
-    /// struct Pair;
+    /// struct HalfState;
     /// #[handlers]
-    /// impl HalfActor for Pair {
+    /// impl HalfActor for HalfState {
     ///     fn r#break(&mut self) -> Result<(), Failure> { Err(Failure::msg("snap")) }
     /// }
     ///
     /// #[actor] enum Keeper { #[internal] Exited(Exit) }
-    /// struct Glue { half: HalfHandle }
+    /// struct KeeperState { half: HalfHandle }
     /// #[handlers]
-    /// impl KeeperActor for Glue {
+    /// impl KeeperActor for KeeperState {
     ///     fn on_start(&mut self, ctx: &mut Context<Keeper>) {
     ///         ctx.trap_exits(Keeper::Exited);
     ///         ctx.link(&self.half);
@@ -210,8 +210,8 @@ impl<P: Protocol> Context<P> {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let half = Half::spawn(&system, Pair);
-    /// let keeper = Keeper::spawn(&system, Glue { half: half.clone() });
+    /// let half = Half::spawn(&system, HalfState);
+    /// let keeper = Keeper::spawn(&system, KeeperState { half: half.clone() });
     /// half.r#break()?;
     /// assert!(keeper.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }

@@ -31,9 +31,9 @@ pub trait Reserve: Spawn {
     ///
     /// #[actor]
     /// enum Node { Pass(u32) }
-    /// struct Link { next: NodeHandle }
+    /// struct NodeState { next: NodeHandle }
     /// #[handlers]
-    /// impl NodeActor for Link {
+    /// impl NodeActor for NodeState {
     ///     fn pass(&mut self, value: u32) -> Result<(), Failure> {
     ///         if value > 0 { self.next.pass(value - 1)? }
     ///         Ok(())
@@ -42,9 +42,9 @@ pub trait Reserve: Spawn {
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
     /// let seat = Node::reserve(&system);
-    /// let second = Node::spawn(&system, Link { next: seat.handle() });
+    /// let second = Node::spawn(&system, NodeState { next: seat.handle() });
     /// second.pass(10)?;
-    /// let first = seat.spawn(Link { next: second })?;
+    /// let first = seat.spawn(NodeState { next: second })?;
     /// first.pass(3)?;
     /// # system.shutdown().wait() }
     /// ```

@@ -31,11 +31,11 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamp = Lamp::spawn(&system, Bulb);
+    /// let lamp = Lamp::spawn(&system, LampState);
     /// lamp.on()?;
     /// # system.shutdown().wait() }
     /// ```
@@ -54,11 +54,11 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamp = Lamp::builder(Bulb).name("hall").mailbox(8).spawn(&system)?;
+    /// let lamp = Lamp::builder(LampState).name("hall").mailbox(8).spawn(&system)?;
     /// assert_eq!(lamp.capacity(), Some(8));
     /// # system.shutdown().wait() }
     /// ```
@@ -95,14 +95,14 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Journal { Write(String) }
-    /// struct Lines { file: File }
+    /// struct JournalState { file: File }
     /// #[handlers]
-    /// impl JournalActor for Lines {
+    /// impl JournalActor for JournalState {
     ///     fn write(&mut self, line: String) -> io::Result<()> { writeln!(self.file, "{line}") }
     /// }
     ///
-    /// async fn create(path: PathBuf) -> io::Result<Lines> {
-    ///     Ok(Lines { file: File::create(path)? })
+    /// async fn create(path: PathBuf) -> io::Result<JournalState> {
+    ///     Ok(JournalState { file: File::create(path)? })
     /// }
     ///
     /// # fn main() -> zctor::Result<()> {
@@ -148,9 +148,9 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Client { #[reply(String)] Read }
-    /// struct Connection { lines: BufReader<TcpStream> }
+    /// struct ClientState { lines: BufReader<TcpStream> }
     /// #[handlers]
-    /// impl ClientActor for Connection {
+    /// impl ClientActor for ClientState {
     ///     fn read(&mut self) -> io::Result<String> {
     ///         let mut line = String::new();
     ///         self.lines.read_line(&mut line)?;
@@ -158,8 +158,8 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     ///     }
     /// }
     ///
-    /// async fn connect(server: SocketAddr) -> io::Result<Connection> {
-    ///     Ok(Connection { lines: BufReader::new(TcpStream::connect(server)?) })
+    /// async fn connect(server: SocketAddr) -> io::Result<ClientState> {
+    ///     Ok(ClientState { lines: BufReader::new(TcpStream::connect(server)?) })
     /// }
     ///
     /// # fn main() -> zctor::Result<()> {
@@ -192,20 +192,20 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// #[actor] enum Room { Light }
-    /// struct Walls;
+    /// struct RoomState;
     /// #[handlers]
-    /// impl RoomActor for Walls {
+    /// impl RoomActor for RoomState {
     ///     fn light(&mut self, ctx: &mut Context<Room>) -> Result<(), Failure> {
-    ///         ctx.spawn_child(Lamp::child(Bulb).name("ceiling"))?.on()?;
+    ///         ctx.spawn_child(Lamp::child(LampState).name("ceiling"))?.on()?;
     ///         Ok(())
     ///     }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// # let room = Room::spawn(&system, Walls);
+    /// # let room = Room::spawn(&system, RoomState);
     /// # room.light()?;
     /// # room.stop();
     /// # assert!(room.stopped().wait()?.is_orderly());
@@ -227,20 +227,20 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On, #[reply(())] Ping }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb {
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState {
     /// #     fn on(&mut self) -> Result<(), Failure> { Err(Failure::msg("burnt out")) }
     /// #     fn ping(&self) {}
     /// # }
     /// # #[supervisor] enum House { #[child] Hall(Lamp) }
-    /// # struct Plan;
-    /// # impl HouseChildren for Plan {
-    /// #     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(Bulb) }
+    /// # struct HouseState;
+    /// # impl HouseChildren for HouseState {
+    /// #     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(LampState) }
     /// # }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// # let house = House::start(&system, Plan).wait()?;
-    /// let porch = house.start_child("porch", Lamp::child_with(|| Bulb)).wait()?;
+    /// # let house = House::start(&system, HouseState).wait()?;
+    /// let porch = house.start_child("porch", Lamp::child_with(|| LampState)).wait()?;
     /// porch.on()?; // crashes it, and it is restarted
     /// porch.ping().wait()?;
     /// # system.shutdown().wait() }
@@ -274,14 +274,14 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Prices { #[reply(String)] List }
-    /// struct Table(String);
-    /// #[handlers] impl PricesActor for Table { fn list(&self) -> String { self.0.clone() } }
+    /// struct PricesState(String);
+    /// #[handlers] impl PricesActor for PricesState { fn list(&self) -> String { self.0.clone() } }
     ///
-    /// async fn load(file: PathBuf) -> io::Result<Table> { Ok(Table(fs::read_to_string(file)?)) }
+    /// async fn load(file: PathBuf) -> io::Result<PricesState> { Ok(PricesState(fs::read_to_string(file)?)) }
     ///
     /// #[supervisor] enum Shop { #[child] Prices(Prices) }
-    /// struct Plan { file: PathBuf }
-    /// impl ShopChildren for Plan {
+    /// struct ShopState { file: PathBuf }
+    /// impl ShopChildren for ShopState {
     ///     fn prices(&mut self, _: &ShopHandle) -> Child<Prices> {
     ///         Prices::child_from(load(self.file.clone()))
     ///     }
@@ -290,11 +290,11 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// # fn main() -> zctor::Result<()> {
     /// # let file = std::env::temp_dir().join(format!("zctor-prices-{}", std::process::id()));
     /// let system = System::builder().quiet().build()?;
-    /// let error = Shop::start(&system, Plan { file: file.clone() }).wait().unwrap_err();
+    /// let error = Shop::start(&system, ShopState { file: file.clone() }).wait().unwrap_err();
     /// assert!(error.to_string().contains("in the future that makes its state"), "{error}");
     ///
     /// fs::write(&file, "tea 3")?;
-    /// let shop = Shop::start(&system, Plan { file: file.clone() }).wait()?;
+    /// let shop = Shop::start(&system, ShopState { file: file.clone() }).wait()?;
     /// assert_eq!(shop.prices().list().wait()?, "tea 3");
     /// # fs::remove_file(file)?;
     /// # system.shutdown().wait() }

@@ -30,21 +30,21 @@ impl<P: Protocol> Context<P> {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Request { #[reply(u32)] Double(u32) }
-    /// struct Work;
-    /// #[handlers] impl RequestActor for Work { fn double(&self, value: u32) -> u32 { 2 * value } }
+    /// struct RequestState;
+    /// #[handlers] impl RequestActor for RequestState { fn double(&self, value: u32) -> u32 { 2 * value } }
     ///
     /// #[actor]
     /// enum Server { #[reply(RequestHandle)] Accept }
-    /// struct Socket;
+    /// struct ServerState;
     /// #[handlers]
-    /// impl ServerActor for Socket {
+    /// impl ServerActor for ServerState {
     ///     fn accept(&mut self, ctx: &mut Context<Server>) -> Result<RequestHandle, Failure> {
-    ///         Ok(ctx.spawn_child(Request::child(Work).ends_with_last_handle())?)
+    ///         Ok(ctx.spawn_child(Request::child(RequestState).ends_with_last_handle())?)
     ///     }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let server = Server::spawn(&system, Socket);
+    /// let server = Server::spawn(&system, ServerState);
     /// let request = server.accept().wait()?;
     /// assert_eq!(request.double(21).wait()?, 42);
     /// let stopped = request.stopped();
@@ -76,21 +76,21 @@ impl<P: Protocol> Context<P> {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Desk { Sort(u32) }
-    /// struct Clerk;
-    /// #[handlers] impl DeskActor for Clerk { fn sort(&mut self, _value: u32) {} }
+    /// struct DeskState;
+    /// #[handlers] impl DeskActor for DeskState { fn sort(&mut self, _value: u32) {} }
     ///
     /// #[actor]
     /// enum Office { #[reply(DeskHandle)] Desk }
-    /// struct Floor;
+    /// struct OfficeState;
     /// #[handlers]
-    /// impl OfficeActor for Floor {
+    /// impl OfficeActor for OfficeState {
     ///     fn desk(&mut self, ctx: &mut Context<Office>) -> Result<DeskHandle, Failure> {
-    ///         Ok(ctx.spawn_child(Desk::child(Clerk).name("desk"))?)
+    ///         Ok(ctx.spawn_child(Desk::child(DeskState).name("desk"))?)
     ///     }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let office = Office::spawn(&system, Floor);
+    /// let office = Office::spawn(&system, OfficeState);
     /// let desk = office.desk().wait()?;
     /// desk.sort(1)?;
     /// office.stop();

@@ -19,17 +19,17 @@ use crate::util::lock::lock;
 /// use zctor::ChildError;
 ///
 /// # #[actor] enum Lamp { On }
-/// # struct Bulb;
-/// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+/// # struct LampState;
+/// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// #[supervisor]
 /// enum House { #[child] Hall(Lamp) }
-/// struct Plan;
-/// impl HouseChildren for Plan {
-///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(Bulb) }
+/// struct HouseState;
+/// impl HouseChildren for HouseState {
+///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(LampState) }
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// let house = House::start(&system, Plan).wait()?;
+/// let house = House::start(&system, HouseState).wait()?;
 /// let error = house.restart_child(HouseChild::Hall).wait().unwrap_err();
 /// assert!(matches!(error, ChildError::Running { .. }));
 /// assert_eq!(error.to_string(), "the child `hall` of House#1 is running");

@@ -17,9 +17,9 @@ use crate::util::ordered_map::OrderedMap;
 ///
 /// #[actor]
 /// enum Echo { #[reply(String)] Shout, #[reply(u32)] Count }
-/// struct Cave;
+/// struct EchoState;
 /// #[handlers]
-/// impl EchoActor for Cave {
+/// impl EchoActor for EchoState {
 ///     async fn shout(&mut self, ctx: &mut Context<Echo>) -> String {
 ///         // It cannot answer while it is busy with this.
 ///         match ctx.handle().count().await {
@@ -31,7 +31,7 @@ use crate::util::ordered_map::OrderedMap;
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let echo = Echo::spawn(&system, Cave);
+/// let echo = Echo::spawn(&system, EchoState);
 /// assert_eq!(echo.shout().wait()?, "Echo#1 waits for Echo#1 to answer `Count`");
 /// # system.shutdown().wait() }
 /// ```

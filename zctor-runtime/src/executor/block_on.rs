@@ -175,11 +175,11 @@ pub(crate) fn poll_until(limit: Duration, mut condition: impl FnMut() -> bool) -
 /// use zctor::prelude::*;
 ///
 /// # #[actor] enum Lamp { On }
-/// # struct Bulb;
-/// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+/// # struct LampState;
+/// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// let lamps = [Lamp::spawn(&system, Bulb), Lamp::spawn(&system, Bulb)];
+/// let lamps = [Lamp::spawn(&system, LampState), Lamp::spawn(&system, LampState)];
 /// lamps.iter().for_each(|lamp| lamp.stop());
 /// zctor::wait(async {
 ///     for lamp in &lamps {
@@ -317,9 +317,9 @@ fn simulate_until_woken(waker: &ThreadWaker, simulations: &[Rc<dyn Simulation>])
 /// ```
 /// # use zctor::prelude::*;
 /// # #[actor] enum Lamp { On }
-/// # struct Bulb;
+/// # struct LampState;
 /// #[handlers]
-/// impl LampActor for Bulb {
+/// impl LampActor for LampState {
 ///     fn on(&mut self, ctx: &mut Context<Lamp>) {
 ///         let refused = ctx.handle().stopped().wait().unwrap_err();
 ///         assert!(refused.to_string().contains("make the handler an `async fn`"));
@@ -327,7 +327,7 @@ fn simulate_until_woken(waker: &ThreadWaker, simulations: &[Rc<dyn Simulation>])
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// # let lamp = Lamp::spawn(&system, Bulb);
+/// # let lamp = Lamp::spawn(&system, LampState);
 /// # lamp.on()?;
 /// # lamp.stop();
 /// # assert!(matches!(lamp.stopped().wait()?, zctor::ExitReason::Normal));

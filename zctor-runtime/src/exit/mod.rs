@@ -23,14 +23,14 @@ use crate::id::{ActorId, ActorLabel};
 ///
 /// #[actor]
 /// enum Lamp { On }
-/// struct Bulb;
+/// struct LampState;
 /// #[handlers]
-/// impl LampActor for Bulb {
+/// impl LampActor for LampState {
 ///     fn on(&mut self) -> Result<(), Failure> { Err(Failure::msg("burnt out")) }
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let lamp = Lamp::spawn(&system, Bulb);
+/// let lamp = Lamp::spawn(&system, LampState);
 /// lamp.on()?;
 /// match lamp.stopped().wait()? {
 ///     ExitReason::Crashed(crash) => assert_eq!(crash.cause(), "burnt out"),

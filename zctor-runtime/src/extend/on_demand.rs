@@ -110,9 +110,9 @@ pub trait Activator: Sized + Send + Sync + 'static {
 ///     #[reply(u32)]
 ///     Next,
 /// }
-/// struct Count(u32);
+/// struct CounterState(u32);
 /// #[handlers]
-/// impl CounterActor for Count {
+/// impl CounterActor for CounterState {
 ///     fn next(&mut self) -> u32 { self.0 += 1; self.0 }
 /// }
 ///
@@ -122,7 +122,7 @@ pub trait Activator: Sized + Send + Sync + 'static {
 ///     type Protocol = Counter;
 ///
 ///     async fn activate(actor: OnDemand<Self>) -> Result<Activation, Failure> {
-///         Ok(actor.run(Count(0)))
+///         Ok(actor.run(CounterState(0)))
 ///     }
 /// }
 ///

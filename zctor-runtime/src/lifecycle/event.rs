@@ -19,14 +19,14 @@ use crate::resilience::breaker_state::CircuitChange;
 /// use zctor::EventKind;
 ///
 /// #[actor] enum Lamp { On }
-/// struct Bulb;
-/// #[handlers] impl LampActor for Bulb {
+/// struct LampState;
+/// #[handlers] impl LampActor for LampState {
 ///     fn on(&mut self) -> Result<(), Failure> { Err(Failure::msg("burnt out")) }
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
 /// let mut events = system.events();
-/// let lamp = Lamp::spawn(&system, Bulb);
+/// let lamp = Lamp::spawn(&system, LampState);
 /// lamp.on()?;
 /// lamp.stopped().wait()?;
 ///

@@ -19,15 +19,15 @@ use std::time::Duration;
 ///
 /// #[actor(mailbox = 2, overflow = reject)]
 /// enum Lamp { On, #[reply(())] Wait }
-/// struct Bulb;
+/// struct LampState;
 /// #[handlers]
-/// impl LampActor for Bulb {
+/// impl LampActor for LampState {
 ///     fn on(&mut self) {}
 ///     fn wait(&self) {}
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let lamp = Lamp::spawn(&system, Bulb);
+/// let lamp = Lamp::spawn(&system, LampState);
 /// lamp.on()?;
 /// lamp.wait().wait()?;
 /// lamp.stop();

@@ -32,10 +32,10 @@ use crate::util::lock::lock;
 ///     Lines,
 /// }
 /// #[derive(Default)]
-/// struct File { lines: Vec<String>, writes: u32 }
+/// struct LogState { lines: Vec<String>, writes: u32 }
 ///
 /// #[handlers]
-/// impl LogActor for File {
+/// impl LogActor for LogState {
 ///     fn write(&mut self, batch: Batch<String>) {
 ///         self.lines.extend(batch);
 ///         self.writes += 1;
@@ -48,7 +48,7 @@ use crate::util::lock::lock;
 ///
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let log = Log::spawn(&system, File::default());
+/// let log = Log::spawn(&system, LogState::default());
 /// log.write("one".to_owned())?;
 /// log.write("two".to_owned())?;
 /// // A message of another variant is handled after the batch that was collected before it.

@@ -109,13 +109,13 @@ pub(crate) fn reduced_capacity(capacity: usize, used: usize) -> Option<usize> {
 ///
 /// #[actor]
 /// enum Disk { #[batch] Write(Vec<u8>) }
-/// struct Platter;
+/// struct DiskState;
 /// #[handlers]
-/// impl DiskActor for Platter { fn write(&mut self, batch: Batch<Vec<u8>>) { drop(batch) } }
+/// impl DiskActor for DiskState { fn write(&mut self, batch: Batch<Vec<u8>>) { drop(batch) } }
 ///
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// let disk = Disk::spawn(&system, Platter);
+/// let disk = Disk::spawn(&system, DiskState);
 /// assert_eq!(disk.configure_write(0, Duration::from_millis(1)), Err(InvalidBatch::NoRoom));
 /// # system.shutdown().wait() }
 /// ```

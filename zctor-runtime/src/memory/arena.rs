@@ -19,10 +19,10 @@
 //!
 //! #[actor]
 //! enum Greeter { #[reply(usize)] Greet(String) }
-//! struct Desk { letters: usize }
+//! struct GreeterState { letters: usize }
 //!
 //! #[handlers]
-//! impl GreeterActor for Desk {
+//! impl GreeterActor for GreeterState {
 //!     fn greet(&mut self, names: String, ctx: &mut Context<Greeter>) -> usize {
 //!         let arena = ctx.arena();
 //!         let mut greetings = Vec::new_in(&arena);
@@ -36,7 +36,7 @@
 //!
 //! # fn main() -> zctor::Result<()> {
 //! let system = System::new()?;
-//! let greeter = Greeter::spawn(&system, Desk { letters: 0 });
+//! let greeter = Greeter::spawn(&system, GreeterState { letters: 0 });
 //! assert_eq!(greeter.greet("Ada, Bob".to_owned()).wait()?, 2);
 //! # system.shutdown().wait() }
 //! ```

@@ -51,14 +51,14 @@ pub(crate) const LIMIT: usize = 64 * 1024;
 /// use zctor::prelude::*;
 ///
 /// #[actor] enum Prices { #[reply(u32)] Of(String) }
-/// struct List;
-/// #[handlers] impl PricesActor for List {
+/// struct PricesState;
+/// #[handlers] impl PricesActor for PricesState {
 ///     fn of(&self, value: String) -> u32 { 3 * value.len() as u32 }
 /// }
 ///
 /// #[actor] enum Till { #[reply(String)] Bill(String) }
-/// struct Register { prices: PricesHandle }
-/// #[handlers] impl TillActor for Register {
+/// struct TillState { prices: PricesHandle }
+/// #[handlers] impl TillActor for TillState {
 ///     async fn bill(&mut self, names: String, ctx: &mut Context<Till>) -> Result<String, AskError> {
 ///         let arena = ctx.arena();
 ///         let mut lines = "";
@@ -72,8 +72,8 @@ pub(crate) const LIMIT: usize = 64 * 1024;
 ///
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let prices = Prices::spawn(&system, List);
-/// let till = Till::spawn(&system, Register { prices });
+/// let prices = Prices::spawn(&system, PricesState);
+/// let till = Till::spawn(&system, TillState { prices });
 /// assert_eq!(till.bill("tea bread".to_owned()).wait()?, "tea: 9\nbread: 15\n");
 /// # system.shutdown().wait() }
 /// ```

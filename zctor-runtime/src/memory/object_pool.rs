@@ -148,9 +148,9 @@ impl<T> fmt::Debug for Pool<T> {
 /// #[actor]
 /// enum Printer { Print(Pooled<String>), #[reply(usize)] Letters }
 /// #[derive(Default)]
-/// struct Press(usize);
+/// struct PrinterState(usize);
 /// #[handlers]
-/// impl PrinterActor for Press {
+/// impl PrinterActor for PrinterState {
 ///     // The page goes back to the pool at the end of the handler.
 ///     fn print(&mut self, page: Pooled<String>) { self.0 += page.len() }
 ///     fn letters(&self) -> usize { self.0 }
@@ -158,7 +158,7 @@ impl<T> fmt::Debug for Pool<T> {
 ///
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let printer = Printer::spawn(&system, Press::default());
+/// let printer = Printer::spawn(&system, PrinterState::default());
 /// let pages = Pool::builder(String::new).reset(String::clear).build()?;
 /// for text in ["one", "two", "three"] {
 ///     let mut page = pages.take();

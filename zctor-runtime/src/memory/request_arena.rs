@@ -30,8 +30,8 @@ use crate::memory::message_arena::LIMIT;
 ///
 /// /// Takes a line apart.
 /// #[actor] enum Parser { #[reply((), deferred)] Line(Request, Stored<str>) }
-/// struct Split { sum: SumHandle }
-/// #[handlers] impl ParserActor for Split {
+/// struct ParserState { sum: SumHandle }
+/// #[handlers] impl ParserActor for ParserState {
 ///     fn line(&mut self, mut arena: Request, line: Stored<str>, reply: Reply<()>) -> Result<(), Failure> {
 ///         let (bump, store) = arena.split();
 ///         // For the time of this handler:
@@ -47,8 +47,8 @@ use crate::memory::message_arena::LIMIT;
 /// }
 ///
 /// #[actor] enum Sum { Add(Request, Stored<[i64]>), #[reply(i64)] Get }
-/// struct Total(i64);
-/// #[handlers] impl SumActor for Total {
+/// struct SumState(i64);
+/// #[handlers] impl SumActor for SumState {
 ///     fn add(&mut self, arena: Request, numbers: Stored<[i64]>) -> Result<(), Failure> {
 ///         self.0 += arena.get(numbers)?.iter().sum::<i64>();
 ///         Ok(()) // and the arena goes back to the pool
@@ -58,8 +58,8 @@ use crate::memory::message_arena::LIMIT;
 ///
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let sum = Sum::spawn(&system, Total(0));
-/// let parser = Parser::spawn(&system, Split { sum: sum.clone() });
+/// let sum = Sum::spawn(&system, SumState(0));
+/// let parser = Parser::spawn(&system, ParserState { sum: sum.clone() });
 /// let arenas = Pool::builder(Arena::new).reset(Arena::reset).build()?;
 /// for line in ["1 and 2", "3 or 4"] {
 ///     let mut arena = arenas.take();

@@ -47,13 +47,13 @@ use crate::util::cold_option::ColdOption;
 ///
 /// #[actor]
 /// enum Oracle { #[reply(u32)] Answer }
-/// struct Deep;
+/// struct OracleState;
 /// #[handlers]
-/// impl OracleActor for Deep { fn answer(&self) -> u32 { 42 } }
+/// impl OracleActor for OracleState { fn answer(&self) -> u32 { 42 } }
 ///
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let oracle = Oracle::spawn(&system, Deep);
+/// let oracle = Oracle::spawn(&system, OracleState);
 /// assert_eq!(oracle.answer().wait()?, 42);
 /// assert_eq!(oracle.answer().timeout(Duration::from_secs(1)).wait()?, 42);
 /// assert!(oracle.answer().timeout(Duration::ZERO).wait().unwrap_err().is_timeout());
@@ -166,14 +166,14 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Archive { #[reply(String)] Find(u32) }
-    /// struct Shelf;
-    /// #[handlers] impl ArchiveActor for Shelf {
+    /// struct ArchiveState;
+    /// #[handlers] impl ArchiveActor for ArchiveState {
     ///     fn find(&mut self, value: u32) -> String { format!("file {value}") }
     /// }
     ///
     /// #[actor] enum Desk { #[reply(String, deferred)] Order(u32) }
-    /// struct Clerk { archive: ArchiveHandle }
-    /// #[handlers] impl DeskActor for Clerk {
+    /// struct DeskState { archive: ArchiveHandle }
+    /// #[handlers] impl DeskActor for DeskState {
     ///     fn order(&mut self, value: u32, reply: Reply<String>) {
     ///         self.archive.find(value).forward(reply);
     ///     }
@@ -181,8 +181,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     ///
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
-    /// let archive = Archive::spawn(&system, Shelf);
-    /// let desk = Desk::spawn(&system, Clerk { archive });
+    /// let archive = Archive::spawn(&system, ArchiveState);
+    /// let desk = Desk::spawn(&system, DeskState { archive });
     /// assert_eq!(desk.order(7).wait()?, "file 7");
     /// # system.shutdown().wait() }
     /// ```
@@ -235,11 +235,11 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Oracle { #[reply(u32)] Answer }
-    /// # struct Deep;
-    /// # #[handlers] impl OracleActor for Deep { fn answer(&self) -> u32 { 42 } }
+    /// # struct OracleState;
+    /// # #[handlers] impl OracleActor for OracleState { fn answer(&self) -> u32 { 42 } }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let oracle = Oracle::spawn(&system, Deep);
+    /// let oracle = Oracle::spawn(&system, OracleState);
     /// let answers: Vec<_> = (0..3).map(|_| oracle.answer().send()).collect();
     /// for answer in answers {
     ///     assert_eq!(answer.wait()?, 42);

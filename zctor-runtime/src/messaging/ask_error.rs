@@ -24,9 +24,9 @@ use crate::id::ActorLabel;
 ///     #[reply(u32, error = Overdrawn)]
 ///     Withdraw(u32),
 /// }
-/// struct Purse(u32);
+/// struct AccountState(u32);
 /// #[handlers]
-/// impl AccountActor for Purse {
+/// impl AccountActor for AccountState {
 ///     fn withdraw(&mut self, amount: u32) -> Result<u32, Overdrawn> {
 ///         self.0 = self.0.checked_sub(amount).ok_or(Overdrawn)?;
 ///         Ok(self.0)
@@ -34,7 +34,7 @@ use crate::id::ActorLabel;
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let account = Account::spawn(&system, Purse(10));
+/// let account = Account::spawn(&system, AccountState(10));
 /// assert_eq!(account.withdraw(4).wait()?, 6);
 /// match account.withdraw(7).wait() {
 ///     Err(AskError::Failed(error)) => assert_eq!(error, Overdrawn),

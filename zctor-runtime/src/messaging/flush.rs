@@ -49,13 +49,13 @@ pub fn configure<P: Protocol>(
 ///
 /// #[actor]
 /// enum Disk { #[batch] Write(Vec<u8>) }
-/// struct Platter;
+/// struct DiskState;
 /// #[handlers]
-/// impl DiskActor for Platter { fn write(&mut self, batch: Batch<Vec<u8>>) { drop(batch) } }
+/// impl DiskActor for DiskState { fn write(&mut self, batch: Batch<Vec<u8>>) { drop(batch) } }
 ///
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// let disk = Disk::spawn(&system, Platter);
+/// let disk = Disk::spawn(&system, DiskState);
 /// disk.write(vec![1, 2, 3])?;
 /// disk.flush_write()?;
 /// disk.stop();

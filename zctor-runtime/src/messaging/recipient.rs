@@ -33,9 +33,9 @@ use crate::util::catch_panic::Contained;
 /// #[actor]
 /// enum News { Subscribe(Recipient<String>), Publish(String) }
 /// #[derive(Default)]
-/// struct Readers(Vec<Recipient<String>>);
+/// struct NewsState(Vec<Recipient<String>>);
 /// #[handlers]
-/// impl NewsActor for Readers {
+/// impl NewsActor for NewsState {
 ///     fn subscribe(&mut self, value: Recipient<String>) { self.0.push(value) }
 ///     fn publish(&mut self, value: String) {
 ///         self.0.retain(|reader| reader.tell(value.clone()).is_ok());
@@ -44,9 +44,9 @@ use crate::util::catch_panic::Contained;
 ///
 /// #[actor]
 /// enum Session { Push(String) }
-/// struct Screen;
+/// struct SessionState;
 /// #[handlers]
-/// impl SessionActor for Screen {
+/// impl SessionActor for SessionState {
 ///     fn push(&mut self, value: String, ctx: &mut Context<Session>) {
 ///         assert_eq!(value, "rain");
 ///         ctx.stop();
@@ -54,8 +54,8 @@ use crate::util::catch_panic::Contained;
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// let news = News::spawn(&system, Readers::default());
-/// let session = Session::spawn(&system, Screen);
+/// let news = News::spawn(&system, NewsState::default());
+/// let session = Session::spawn(&system, SessionState);
 /// news.subscribe(session.recipient(Session::Push))?;
 /// news.publish("rain".to_owned())?;
 /// assert!(session.stopped().wait()?.is_orderly());

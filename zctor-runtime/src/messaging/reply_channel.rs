@@ -373,10 +373,10 @@ impl<T: Send + 'static, E: Send + 'static> DeferredPort<T, E> {
 /// }
 ///
 /// #[derive(Default)]
-/// struct Queue { waiting: Vec<Reply<u32>> }
+/// struct BoothState { waiting: Vec<Reply<u32>> }
 ///
 /// #[handlers]
-/// impl BoothActor for Queue {
+/// impl BoothActor for BoothState {
 ///     fn ticket(&mut self, reply: Reply<u32>) { self.waiting.push(reply) }
 ///     fn print(&mut self, number: u32) {
 ///         if let Some(reply) = self.waiting.pop() { reply.send(number) }
@@ -385,7 +385,7 @@ impl<T: Send + 'static, E: Send + 'static> DeferredPort<T, E> {
 ///
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let booth = Booth::spawn(&system, Queue::default());
+/// let booth = Booth::spawn(&system, BoothState::default());
 /// let ticket = booth.ticket().send();
 /// booth.print(7)?;
 /// assert_eq!(ticket.wait()?, 7);

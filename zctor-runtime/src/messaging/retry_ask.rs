@@ -34,10 +34,10 @@ use crate::resilience::retry::Retry;
 ///     #[reply(String, error = std::io::Error)]
 ///     Page { path: String },
 /// }
-/// struct Flaky { calls: u32 }
+/// struct SiteState { calls: u32 }
 ///
 /// #[handlers]
-/// impl SiteActor for Flaky {
+/// impl SiteActor for SiteState {
 ///     fn page(&mut self, path: String) -> Result<String, std::io::Error> {
 ///         self.calls += 1;
 ///         match self.calls {
@@ -49,7 +49,7 @@ use crate::resilience::retry::Retry;
 ///
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let site = Site::spawn(&system, Flaky { calls: 0 });
+/// let site = Site::spawn(&system, SiteState { calls: 0 });
 /// let retry = Retry::times(3).backoff(Duration::from_millis(1), Duration::from_millis(9));
 /// let page = site.page("/news".to_owned()).retry(retry).also_when_failed();
 /// assert_eq!(page.wait()?, "the page /news");
@@ -243,14 +243,14 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
     ///
     /// # #[actor]
     /// # enum Site { #[idempotent] #[reply(u32, error = std::io::Error)] Visits }
-    /// # struct Down;
+    /// # struct SiteState;
     /// # #[handlers]
-    /// # impl SiteActor for Down {
+    /// # impl SiteActor for SiteState {
     /// #     fn visits(&mut self) -> Result<u32, std::io::Error> { Err(std::io::ErrorKind::NotFound.into()) }
     /// # }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// # let site = Site::spawn(&system, Down);
+    /// # let site = Site::spawn(&system, SiteState);
     /// let retry = Retry::times(2).backoff(Duration::from_millis(1), Duration::from_millis(4));
     ///
     /// // After a timeout only: no more after a crash, or when the mailbox is full.
@@ -293,11 +293,11 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
     /// # use zctor::prelude::*;
     /// # use zctor::Retry;
     /// # #[actor] enum Site { #[idempotent] #[reply(u32)] Page(u32) }
-    /// # struct Pages;
-    /// # #[handlers] impl SiteActor for Pages { fn page(&self, value: u32) -> u32 { value } }
+    /// # struct SiteState;
+    /// # #[handlers] impl SiteActor for SiteState { fn page(&self, value: u32) -> u32 { value } }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let site = Site::spawn(&system, Pages);
+    /// let site = Site::spawn(&system, SiteState);
     /// let pages: Vec<_> = (0..3).map(|n| site.page(n).retry(Retry::times(5)).send()).collect();
     /// for (n, page) in (0..).zip(pages) {
     ///     assert_eq!(page.wait()?, n);

@@ -76,9 +76,9 @@ impl<P: Protocol> Drop for Watch<P> {
 ///
 /// #[actor]
 /// enum Lamp { On }
-/// struct Bulb { socket: Option<u8> }
+/// struct LampState { socket: Option<u8> }
 /// #[handlers]
-/// impl LampActor for Bulb {
+/// impl LampActor for LampState {
 ///     fn on_start(&mut self) -> Result<(), Failure> {
 ///         self.socket.ok_or_else(|| Failure::msg("no socket"))?;
 ///         Ok(())
@@ -87,8 +87,8 @@ impl<P: Protocol> Drop for Watch<P> {
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// Lamp::spawn(&system, Bulb { socket: Some(1) }).started().wait()?;
-/// let error = Lamp::spawn(&system, Bulb { socket: None }).started().wait().unwrap_err();
+/// Lamp::spawn(&system, LampState { socket: Some(1) }).started().wait()?;
+/// let error = Lamp::spawn(&system, LampState { socket: None }).started().wait().unwrap_err();
 /// assert_eq!(error.to_string(), "the actor Lamp#2 did not start: crashed in `on_start`: no socket");
 /// # system.shutdown().wait() }
 /// ```
@@ -152,9 +152,9 @@ impl<P: Protocol> fmt::Debug for Started<P> {
 /// use zctor::prelude::*;
 ///
 /// #[actor] enum Lamp { #[reply(String)] Said }
-/// struct Bulb(String);
+/// struct LampState(String);
 /// #[handlers]
-/// impl LampActor for Bulb {
+/// impl LampActor for LampState {
 ///     async fn on_start(&mut self, ctx: &mut Context<Lamp>) {
 ///         // Its start would wait for itself.
 ///         self.0 = ctx.handle().started().await.unwrap_err().to_string();
@@ -163,7 +163,7 @@ impl<P: Protocol> fmt::Debug for Started<P> {
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// let lamp = Lamp::spawn(&system, Bulb(String::new()));
+/// let lamp = Lamp::spawn(&system, LampState(String::new()));
 /// assert_eq!(lamp.said().wait()?, "the actor Lamp#1 cannot start yet: deadlock: Lamp#1 waits for Lamp#1 to start");
 /// # system.shutdown().wait() }
 /// ```
@@ -237,11 +237,11 @@ impl std::error::Error for StartError {
 /// ```
 /// # use zctor::prelude::*;
 /// # #[actor] enum Lamp { On }
-/// # struct Bulb;
-/// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+/// # struct LampState;
+/// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// let lamp = Lamp::spawn(&system, Bulb);
+/// let lamp = Lamp::spawn(&system, LampState);
 /// lamp.stop();
 /// assert!(lamp.stopped().wait()?.is_orderly());
 /// assert!(!lamp.is_alive());

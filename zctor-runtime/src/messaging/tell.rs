@@ -34,14 +34,14 @@ use crate::util::cold_option::ColdOption;
 ///
 /// #[actor(mailbox = 1)]
 /// enum Press { Print(String) }
-/// struct Ink;
+/// struct PressState;
 /// #[handlers]
-/// impl PressActor for Ink {
+/// impl PressActor for PressState {
 ///     fn print(&mut self, value: String) { println!("{value}") }
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let press = Press::spawn(&system, Ink);
+/// let press = Press::spawn(&system, PressState);
 /// for page in 0..10 {
 ///     press.print(format!("page {page}")).wait()?;
 /// }
@@ -172,11 +172,11 @@ impl<P: Protocol> fmt::Debug for Tell<P> {
 ///
 /// #[actor]
 /// enum Meter { Count(u32) }
-/// struct Needle;
-/// #[handlers] impl MeterActor for Needle { fn count(&mut self, _value: u32) {} }
+/// struct MeterState;
+/// #[handlers] impl MeterActor for MeterState { fn count(&mut self, _value: u32) {} }
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// let meter = Meter::spawn(&system, Needle);
+/// let meter = Meter::spawn(&system, MeterState);
 /// meter.stop();
 /// meter.count(1).or_drop();
 /// assert_eq!(meter.dropped(), 1);

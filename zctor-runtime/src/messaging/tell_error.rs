@@ -28,11 +28,11 @@ use crate::system::registry::AnyActor;
 /// ```
 /// # use zctor::prelude::*;
 /// # #[actor] enum Lamp { Dim(u8) }
-/// # struct Bulb;
-/// # #[handlers] impl LampActor for Bulb { fn dim(&mut self, _value: u8) {} }
+/// # struct LampState;
+/// # #[handlers] impl LampActor for LampState { fn dim(&mut self, _value: u8) {} }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let lamp = Lamp::spawn(&system, Bulb);
+/// let lamp = Lamp::spawn(&system, LampState);
 /// lamp.stop();
 /// let error = lamp.dim(3).unwrap_err();
 /// assert_eq!(error.to_string(), "`Dim` was not delivered: the actor Lamp#1 has stopped");

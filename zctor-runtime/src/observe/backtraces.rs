@@ -49,12 +49,12 @@ impl System {
     /// use zctor::ExitReason;
     ///
     /// #[actor] enum Lamp { On }
-    /// struct Bulb;
-    /// #[handlers] impl LampActor for Bulb { fn on(&mut self) { panic!("burnt out") } }
+    /// struct LampState;
+    /// #[handlers] impl LampActor for LampState { fn on(&mut self) { panic!("burnt out") } }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
     /// let _backtraces = system.capture_backtraces();
-    /// let lamp = Lamp::spawn(&system, Bulb);
+    /// let lamp = Lamp::spawn(&system, LampState);
     /// lamp.on()?;
     /// let ExitReason::Crashed(crash) = lamp.stopped().wait()? else { unreachable!() };
     /// assert!(crash.location().is_some() && crash.backtrace().is_some());

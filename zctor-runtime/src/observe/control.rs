@@ -32,11 +32,11 @@ impl System {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamp = Lamp::spawn(&system, Bulb);
+    /// let lamp = Lamp::spawn(&system, LampState);
     /// assert!(system.stop_actor(lamp.id()));
     /// assert!(lamp.stopped().wait()?.is_orderly());
     /// assert!(!system.kill_actor(lamp.id()));

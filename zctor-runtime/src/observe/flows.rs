@@ -27,12 +27,12 @@ impl System {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
     /// if let Some(mut flows) = system.flows() {
-    ///     Lamp::spawn(&system, Bulb).on()?;
+    ///     Lamp::spawn(&system, LampState).on()?;
     ///     let flow = &flows.take().flows[0];
     ///     assert_eq!((flow.to.protocol(), flow.message, flow.count), ("Lamp", "On", 1));
     /// }

@@ -28,12 +28,12 @@ impl System {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
     /// let follow = system.follow("Lamp", "On");
-    /// Lamp::spawn(&system, Bulb).on()?;
+    /// Lamp::spawn(&system, LampState).on()?;
     /// system.shutdown().wait()?;
     /// if let Some(followed) = follow.map(|follow| follow.read()) {
     ///     assert!(followed.done && followed.steps[0].message == "On");

@@ -79,10 +79,10 @@ impl System {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Counter { #[reply(i64)] Get }
-    /// # struct Tally(i64);
-    /// # #[handlers] impl CounterActor for Tally { fn get(&self) -> i64 { self.0 } }
+    /// # struct CounterState(i64);
+    /// # #[handlers] impl CounterActor for CounterState { fn get(&self) -> i64 { self.0 } }
     /// let system = System::builder().metrics(zctor::Metrics::Sampled).build()?;
-    /// Counter::spawn(&system, Tally(0)).get().wait()?;
+    /// Counter::spawn(&system, CounterState(0)).get().wait()?;
     ///
     /// let metrics = system.metrics().unwrap();
     /// assert_eq!(metrics.message("Counter", "Get").unwrap().handled, 1);

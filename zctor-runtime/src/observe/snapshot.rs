@@ -56,16 +56,16 @@ impl System {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Lamp { On }
-    /// struct Bulb;
-    /// #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// struct LampState;
+    /// #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// #[supervisor] enum House { #[child] Hall(Lamp) }
-    /// struct Plan;
-    /// impl HouseChildren for Plan {
-    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(Bulb) }
+    /// struct HouseState;
+    /// impl HouseChildren for HouseState {
+    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(LampState) }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
-    /// let house = House::start(&system, Plan).wait()?;
+    /// let house = House::start(&system, HouseState).wait()?;
     ///
     /// let snapshot = system.snapshot();
     /// let hall = snapshot.children(house.id()).next().unwrap();

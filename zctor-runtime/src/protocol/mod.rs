@@ -165,16 +165,16 @@ pub trait Protocol: Sized + Send + 'static {
 ///
 /// #[actor]
 /// enum Lamp { On }
-/// struct Bulb;
+/// struct LampState;
 /// #[handlers]
-/// impl LampActor for Bulb { fn on(&mut self) {} }
+/// impl LampActor for LampState { fn on(&mut self) {} }
 ///
 /// /// Keeps one handle of each.
 /// struct Two<P: Spawn>(HandleOf<P>, HandleOf<P>);
 ///
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let two = Two::<Lamp>(Lamp::spawn(&system, Bulb), Lamp::spawn(&system, Bulb));
+/// let two = Two::<Lamp>(Lamp::spawn(&system, LampState), Lamp::spawn(&system, LampState));
 /// two.0.on()?;
 /// # two.1.on()?;
 /// # system.shutdown().wait() }
@@ -209,10 +209,10 @@ pub type HandleOf<P> = <P as Protocol>::Handle;
 ///     Take,
 /// }
 /// #[derive(Default)]
-/// struct Board(Option<String>);
+/// struct ShelfState(Option<String>);
 ///
 /// #[handlers]
-/// impl ShelfActor for Board {
+/// impl ShelfActor for ShelfState {
 ///     fn ready(&self, next: ShelfKind) -> bool {
 ///         match next {
 ///             ShelfKind::Put => self.0.is_none(),
@@ -225,7 +225,7 @@ pub type HandleOf<P> = <P as Protocol>::Handle;
 ///
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let shelf = Shelf::spawn(&system, Board::default());
+/// let shelf = Shelf::spawn(&system, ShelfState::default());
 /// let early = shelf.take().send();
 /// shelf.put("a jar".to_owned()).wait()?;
 /// assert_eq!(early.wait()?, "a jar");

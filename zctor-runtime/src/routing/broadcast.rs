@@ -18,14 +18,14 @@ use crate::protocol::Protocol;
 /// #[actor(mailbox = 2, overflow = reject)]
 /// #[derive(Clone)]
 /// enum Lamp { Dim(u8) }
-/// struct Bulb;
-/// #[handlers] impl LampActor for Bulb { fn dim(&mut self, _value: u8) {} }
+/// struct LampState;
+/// #[handlers] impl LampActor for LampState { fn dim(&mut self, _value: u8) {} }
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// let (hall, attic) = (Lamp::spawn(&system, Bulb), Lamp::spawn(&system, Bulb));
+/// let (hall, attic) = (Lamp::spawn(&system, LampState), Lamp::spawn(&system, LampState));
 /// attic.stop();
 /// attic.stopped().wait()?;
-/// let lamps = Lamp::pool(&system, 3, |_index| Bulb);
+/// let lamps = Lamp::pool(&system, 3, |_index| LampState);
 /// lamps.started().wait()?;
 ///
 /// let report = system.broadcast(Lamp::Dim(7))?;

@@ -36,14 +36,14 @@ impl System {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Counter { Add { by: i64 }, #[reply(i64)] Get }
-    /// struct Tally(i64);
-    /// #[handlers] impl CounterActor for Tally {
+    /// struct CounterState(i64);
+    /// #[handlers] impl CounterActor for CounterState {
     ///     fn add(&mut self, by: i64) { self.0 += by }
     ///     fn get(&self) -> i64 { self.0 }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
-    /// let counter = Counter::spawn(&system, Tally(0));
+    /// let counter = Counter::spawn(&system, CounterState(0));
     /// let to = system.send(Counter::Add { by: 1 })?;
     /// assert_eq!(to, counter.id());
     /// assert_eq!(counter.get().wait()?, 1);
@@ -97,14 +97,14 @@ impl System {
     /// #[actor]
     /// #[derive(Clone)]
     /// enum Lamp { Dim(u8), #[reply(u8)] Level }
-    /// struct Bulb(u8);
-    /// #[handlers] impl LampActor for Bulb {
+    /// struct LampState(u8);
+    /// #[handlers] impl LampActor for LampState {
     ///     fn dim(&mut self, value: u8) { self.0 = value }
     ///     fn level(&self) -> u8 { self.0 }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
-    /// let (hall, attic) = (Lamp::spawn(&system, Bulb(1)), Lamp::spawn(&system, Bulb(2)));
+    /// let (hall, attic) = (Lamp::spawn(&system, LampState(1)), Lamp::spawn(&system, LampState(2)));
     /// let report = system.broadcast(Lamp::Dim(9))?;
     /// assert_eq!(report.delivered(), 2);
     /// assert_eq!((hall.level().wait()?, attic.level().wait()?), (9, 9));

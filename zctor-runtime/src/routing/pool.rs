@@ -38,15 +38,15 @@ use crate::routing::pool_selection::PoolWorkers;
 /// #[derive(Clone)]
 /// enum Counter { Add { by: i64 }, #[reply(i64)] Get }
 /// #[derive(Default)]
-/// struct Tally(i64);
+/// struct CounterState(i64);
 /// #[handlers]
-/// impl CounterActor for Tally {
+/// impl CounterActor for CounterState {
 ///     fn add(&mut self, by: i64) { self.0 += by }
 ///     fn get(&self) -> i64 { self.0 }
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let pool = Counter::pool(&system, 4, |_index| Tally::default());
+/// let pool = Counter::pool(&system, 4, |_index| CounterState::default());
 /// for by in 0..100 {
 ///     pool.next().add(by)?;
 /// }
@@ -140,11 +140,11 @@ impl<P: Spawn> ActorPool<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On, #[reply(())] Ping }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} fn ping(&self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} fn ping(&self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamps = Lamp::pool(&system, 2, |_index| Bulb);
+    /// let lamps = Lamp::pool(&system, 2, |_index| LampState);
     /// for _ in 0..10 {
     ///     lamps.next().on()?;
     /// }
@@ -177,13 +177,13 @@ impl<P: Spawn> ActorPool<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb {
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState {
     /// #     fn on(&mut self) -> Result<(), Failure> { Err(Failure::msg("burnt out")) }
     /// # }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamps = Lamp::pool_builder(|_index| Bulb).size(2).max_restarts(0).spawn(&system)?;
+    /// let lamps = Lamp::pool_builder(|_index| LampState).size(2).max_restarts(0).spawn(&system)?;
     /// lamps.next().on()?; // crashes
     /// let reason = lamps.stopped().wait()?;
     /// assert!(reason.to_string().contains("gave up"), "{reason}");
@@ -231,11 +231,11 @@ impl<P: Spawn> ActorPool<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamps = Lamp::pool(&system, 2, |_index| Bulb);
+    /// let lamps = Lamp::pool(&system, 2, |_index| LampState);
     /// lamps.started().wait()?;
     /// assert_eq!(lamps.running_tree().to_string(), "\
     /// ActorPool#1: running, one_for_one, max 3 restarts within 60s
@@ -314,23 +314,23 @@ impl<P: Spawn> fmt::Debug for ActorPool<P> {
 /// use zctor::PoolOf;
 ///
 /// #[actor] enum Teller { #[reply(u32)] Serve(u32) }
-/// struct Desk;
-/// #[handlers] impl TellerActor for Desk { fn serve(&mut self, value: u32) -> u32 { 2 * value } }
+/// struct TellerState;
+/// #[handlers] impl TellerActor for TellerState { fn serve(&mut self, value: u32) -> u32 { 2 * value } }
 ///
 /// #[supervisor]
 /// enum Bank {
 ///     #[child]
 ///     Tellers(PoolOf<Teller>),
 /// }
-/// struct Branch { desks: usize }
-/// impl BankChildren for Branch {
+/// struct BankState { desks: usize }
+/// impl BankChildren for BankState {
 ///     fn tellers(&mut self, _: &BankHandle) -> Child<PoolOf<Teller>> {
-///         Teller::pool_builder(|_index| Desk).size(self.desks).child()
+///         Teller::pool_builder(|_index| TellerState).size(self.desks).child()
 ///     }
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// let bank = Bank::start(&system, Branch { desks: 3 }).wait()?;
+/// let bank = Bank::start(&system, BankState { desks: 3 }).wait()?;
 /// let tellers = bank.tellers();
 /// assert_eq!(tellers.len(), 3);
 /// assert_eq!(tellers.next().serve(21).wait()?, 42);

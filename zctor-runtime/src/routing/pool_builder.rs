@@ -45,11 +45,11 @@ pub trait SpawnPool: Spawn {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Teller { #[reply(usize)] Desk }
-    /// # struct Desk(usize);
-    /// # #[handlers] impl TellerActor for Desk { fn desk(&self) -> usize { self.0 } }
+    /// # struct TellerState(usize);
+    /// # #[handlers] impl TellerActor for TellerState { fn desk(&self) -> usize { self.0 } }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let tellers = Teller::pool(&system, 3, |index| Desk(index));
+    /// let tellers = Teller::pool(&system, 3, |index| TellerState(index));
     /// assert_eq!(tellers.next().desk().wait()?, 0);
     /// assert_eq!(tellers.next().desk().wait()?, 1);
     /// # system.shutdown().wait() }
@@ -71,11 +71,11 @@ pub trait SpawnPool: Spawn {
     /// # use std::time::Duration;
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamps = Lamp::pool_builder(|_index| Bulb)
+    /// let lamps = Lamp::pool_builder(|_index| LampState)
     ///     .name("street")
     ///     .size(4)
     ///     .mailbox(64)
@@ -111,12 +111,12 @@ pub trait SpawnPool: Spawn {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Client { #[reply(SocketAddr)] Server }
-    /// struct Connection(TcpStream);
-    /// #[handlers] impl ClientActor for Connection {
+    /// struct ClientState(TcpStream);
+    /// #[handlers] impl ClientActor for ClientState {
     ///     fn server(&mut self) -> io::Result<SocketAddr> { self.0.peer_addr() }
     /// }
-    /// async fn connect(server: SocketAddr) -> io::Result<Connection> {
-    ///     Ok(Connection(TcpStream::connect(server)?))
+    /// async fn connect(server: SocketAddr) -> io::Result<ClientState> {
+    ///     Ok(ClientState(TcpStream::connect(server)?))
     /// }
     ///
     /// # fn main() -> zctor::Result<()> {
@@ -307,11 +307,11 @@ where
     /// # use zctor::prelude::*;
     /// # use zctor::NotSpawned;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let error = Lamp::pool_builder(|_index| Bulb).size(0).spawn(&system).unwrap_err();
+    /// let error = Lamp::pool_builder(|_index| LampState).size(0).spawn(&system).unwrap_err();
     /// assert_eq!(error.reason(), NotSpawned::NoWorkers);
     /// # system.shutdown().wait() }
     /// ```

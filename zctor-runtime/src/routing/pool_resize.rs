@@ -43,11 +43,11 @@ impl<P: Spawn> ActorPool<P> {
     /// # use zctor::prelude::*;
     /// use zctor::ResizeError;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamps = Lamp::pool(&system, 2, |_index| Bulb);
+    /// let lamps = Lamp::pool(&system, 2, |_index| LampState);
     /// lamps.resize(8).wait()?;
     /// assert_eq!(lamps.len(), 8);
     /// lamps.resize(1).wait()?;

@@ -15,11 +15,11 @@ impl<P: Spawn> ActorPool<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamps = Lamp::pool(&system, 2, |_index| Bulb);
+    /// let lamps = Lamp::pool(&system, 2, |_index| LampState);
     /// let (first, second) = (lamps.next(), lamps.next());
     /// assert_ne!(first, second);
     /// assert_eq!(lamps.next(), first);
@@ -45,14 +45,14 @@ impl<P: Spawn> ActorPool<P> {
     /// # use zctor::prelude::*;
     /// # use std::future::pending;
     /// # #[actor] enum Clerk { Wait, #[reply(())] Serve }
-    /// # struct Desk;
-    /// # #[handlers] impl ClerkActor for Desk {
+    /// # struct ClerkState;
+    /// # #[handlers] impl ClerkActor for ClerkState {
     /// #     async fn wait(&mut self) { pending().await }
     /// #     fn serve(&self) {}
     /// # }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// # let builder = Clerk::pool_builder(|_index| Desk).shutdown(zctor::Patience::Brutal);
+    /// # let builder = Clerk::pool_builder(|_index| ClerkState).shutdown(zctor::Patience::Brutal);
     /// let clerks = builder.size(2).spawn(&system)?;
     /// let busy = clerks.next();
     /// for _ in 0..3 {
@@ -75,11 +75,11 @@ impl<P: Spawn> ActorPool<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamps = Lamp::pool(&system, 3, |_index| Bulb);
+    /// let lamps = Lamp::pool(&system, 3, |_index| LampState);
     /// lamps.random().on()?;
     /// # system.shutdown().wait() }
     /// ```
@@ -111,11 +111,11 @@ impl<P: Spawn> ActorPool<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Account { Pay(u32) }
-    /// # struct Book;
-    /// # #[handlers] impl AccountActor for Book { fn pay(&mut self, _value: u32) {} }
+    /// # struct AccountState;
+    /// # #[handlers] impl AccountActor for AccountState { fn pay(&mut self, _value: u32) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let accounts = Account::pool(&system, 8, |_index| Book);
+    /// let accounts = Account::pool(&system, 8, |_index| AccountState);
     /// assert_eq!(accounts.by_key("ann"), accounts.by_key("ann"));
     /// accounts.by_key(&("ann", 2026)).pay(10)?;
     /// # system.shutdown().wait() }
@@ -138,11 +138,11 @@ impl<P: Spawn> ActorPool<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { Dim(u8) }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn dim(&mut self, _value: u8) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn dim(&mut self, _value: u8) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamps = Lamp::pool(&system, 2, |_index| Bulb);
+    /// let lamps = Lamp::pool(&system, 2, |_index| LampState);
     /// lamps.tell(Lamp::Dim(1))?;
     /// lamps.stop();
     /// lamps.stopped().wait()?;
@@ -177,14 +177,14 @@ impl<P: Spawn> ActorPool<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] #[derive(Clone)] enum Lamp { Dim(u8), #[reply(u8)] Level }
-    /// # struct Bulb(u8);
-    /// # #[handlers] impl LampActor for Bulb {
+    /// # struct LampState(u8);
+    /// # #[handlers] impl LampActor for LampState {
     /// #     fn dim(&mut self, value: u8) { self.0 = value }
     /// #     fn level(&self) -> u8 { self.0 }
     /// # }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let lamps = Lamp::pool(&system, 3, |_index| Bulb(0));
+    /// let lamps = Lamp::pool(&system, 3, |_index| LampState(0));
     /// let report = lamps.broadcast(Lamp::Dim(7));
     /// assert_eq!(report.delivered(), 3);
     /// for lamp in lamps.workers() {

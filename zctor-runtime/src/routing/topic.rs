@@ -43,16 +43,16 @@ use crate::system::System;
 /// use zctor::Topic;
 ///
 /// #[actor] enum Session { Push(String), #[reply(Vec<String>)] Seen }
-/// #[derive(Default)] struct Screen(Vec<String>);
+/// #[derive(Default)] struct SessionState(Vec<String>);
 /// #[handlers]
-/// impl SessionActor for Screen {
+/// impl SessionActor for SessionState {
 ///     fn push(&mut self, value: String) { self.0.push(value) }
 ///     fn seen(&self) -> Vec<String> { self.0.clone() }
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
 /// let news = Topic::new();
-/// let (one, two) = (Session::spawn(&system, Screen::default()), Session::spawn(&system, Screen::default()));
+/// let (one, two) = (Session::spawn(&system, SessionState::default()), Session::spawn(&system, SessionState::default()));
 /// let _first = news.subscribe(one.recipient(Session::Push));
 /// let second = news.subscribe(two.recipient(Session::Push));
 ///
@@ -71,16 +71,16 @@ use crate::system::System;
 /// use zctor::Topic;
 ///
 /// #[actor] #[derive(Clone)] enum Lamp { Dim(u8), #[reply(u8)] Level }
-/// struct Bulb(u8);
+/// struct LampState(u8);
 /// #[handlers]
-/// impl LampActor for Bulb {
+/// impl LampActor for LampState {
 ///     fn dim(&mut self, value: u8) { self.0 = value }
 ///     fn level(&self) -> u8 { self.0 }
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
 /// let hall = Topic::new();
-/// let lamps: Vec<_> = (0..3).map(|_| Lamp::spawn(&system, Bulb(0))).collect();
+/// let lamps: Vec<_> = (0..3).map(|_| Lamp::spawn(&system, LampState(0))).collect();
 /// for lamp in &lamps {
 ///     hall.subscribe(lamp.recipient(|message| message)).detach();
 /// }
@@ -127,16 +127,16 @@ impl<T: Clone + Send + 'static> Topic<T> {
     /// use zctor::{Slow, Topic};
     ///
     /// #[actor(mailbox = 2, overflow = reject)] enum Chart { Draw(f64), Hold }
-    /// struct Paper;
+    /// struct ChartState;
     /// #[handlers]
-    /// impl ChartActor for Paper {
+    /// impl ChartActor for ChartState {
     ///     fn draw(&mut self, _value: f64) {}
     ///     async fn hold(&mut self) { std::future::pending().await }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
     /// let rates = Topic::new();
-    /// let chart = Chart::spawn(&system, Paper);
+    /// let chart = Chart::spawn(&system, ChartState);
     /// chart.hold()?;
     /// let subscription = rates.subscribe_with(chart.recipient(Chart::Draw), Slow::Unsubscribe);
     /// while rates.publish(1.5).unsubscribed() == 0 {}
@@ -204,15 +204,15 @@ impl System {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Session { Push(String), #[reply(usize)] Lines }
-    /// struct Screen(usize);
+    /// struct SessionState(usize);
     /// #[handlers]
-    /// impl SessionActor for Screen {
+    /// impl SessionActor for SessionState {
     ///     fn push(&mut self, _value: String) { self.0 += 1 }
     ///     fn lines(&self) -> usize { self.0 }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let session = Session::spawn(&system, Screen(0));
+    /// let session = Session::spawn(&system, SessionState(0));
     /// system.topic("news")?.subscribe(session.recipient(Session::Push)).detach();
     /// system.topic("news")?.publish("rain".to_owned());
     /// assert_eq!(session.lines().wait()?, 1);

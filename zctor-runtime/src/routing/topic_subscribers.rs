@@ -251,9 +251,9 @@ pub(crate) trait AnySubscriber: Send + Sync {
 /// use zctor::{Subscription, Topic};
 ///
 /// #[actor] enum Session { Push(String), Leave, #[reply(usize)] Lines }
-/// struct Screen { news: Topic<String>, subscription: Option<Subscription>, lines: usize }
+/// struct SessionState { news: Topic<String>, subscription: Option<Subscription>, lines: usize }
 /// #[handlers]
-/// impl SessionActor for Screen {
+/// impl SessionActor for SessionState {
 ///     fn on_start(&mut self, ctx: &mut Context<Session>) {
 ///         let recipient = ctx.handle().recipient(Session::Push);
 ///         self.subscription = Some(self.news.subscribe(recipient));
@@ -265,8 +265,8 @@ pub(crate) trait AnySubscriber: Send + Sync {
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
 /// let news = Topic::new();
-/// let screen = Screen { news: news.clone(), subscription: None, lines: 0 };
-/// let session = Session::spawn(&system, screen);
+/// let state = SessionState { news: news.clone(), subscription: None, lines: 0 };
+/// let session = Session::spawn(&system, state);
 /// session.started().wait()?;
 /// news.publish("rain".to_owned());
 /// session.leave()?;
@@ -287,12 +287,12 @@ impl Subscription {
     /// use zctor::Topic;
     ///
     /// # #[actor] enum Lamp { Dim(u8) }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn dim(&mut self, _value: u8) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn dim(&mut self, _value: u8) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
     /// let levels = Topic::new();
-    /// let lamp = Lamp::spawn(&system, Bulb);
+    /// let lamp = Lamp::spawn(&system, LampState);
     /// levels.subscribe(lamp.recipient(Lamp::Dim)).detach();
     /// assert_eq!(levels.publish(7).delivered(), 1);
     /// drop(lamp);

@@ -24,18 +24,18 @@ impl<P: Supervisor> Handle<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// #[supervisor]
     /// enum House { #[child] Hall(Lamp), #[child(count = 2)] Room(Lamp) }
-    /// struct Plan;
-    /// impl HouseChildren for Plan {
-    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(Bulb) }
-    ///     fn room(&mut self, _: &HouseHandle, _index: usize) -> Child<Lamp> { Lamp::child(Bulb) }
+    /// struct HouseState;
+    /// impl HouseChildren for HouseState {
+    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(LampState) }
+    ///     fn room(&mut self, _: &HouseHandle, _index: usize) -> Child<Lamp> { Lamp::child(LampState) }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let house = House::start(&system, Plan).wait()?;
+    /// let house = House::start(&system, HouseState).wait()?;
     /// let names: Vec<_> = house.which_children().iter().map(|child| child.name().to_string()).collect();
     /// assert_eq!(names, ["hall", "room[0]", "room[1]"]);
     /// assert_eq!(house.which_children()[0].to_string(), "hall: Lamp#2, permanent worker, running, 0 restarts");
@@ -53,18 +53,18 @@ impl<P: Supervisor> Handle<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # #[supervisor]
     /// # enum House { #[child] Hall(Lamp), #[child(count = 2)] Room(Lamp) }
-    /// # struct Plan;
-    /// # impl HouseChildren for Plan {
-    /// #     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(Bulb) }
-    /// #     fn room(&mut self, _: &HouseHandle, _index: usize) -> Child<Lamp> { Lamp::child(Bulb) }
+    /// # struct HouseState;
+    /// # impl HouseChildren for HouseState {
+    /// #     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(LampState) }
+    /// #     fn room(&mut self, _: &HouseHandle, _index: usize) -> Child<Lamp> { Lamp::child(LampState) }
     /// # }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let house = House::start(&system, Plan).wait()?;
+    /// let house = House::start(&system, HouseState).wait()?;
     /// house.terminate_child(HouseChild::Hall).wait()?;
     /// let counts = house.count_children();
     /// assert_eq!((counts.specs(), counts.active(), counts.workers()), (3, 2, 3));
@@ -108,18 +108,18 @@ impl<P: Supervisor> Handle<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # #[supervisor]
     /// # enum House { #[child] Hall(Lamp), #[child(count = 2)] Room(Lamp) }
-    /// # struct Plan;
-    /// # impl HouseChildren for Plan {
-    /// #     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(Bulb) }
-    /// #     fn room(&mut self, _: &HouseHandle, _index: usize) -> Child<Lamp> { Lamp::child(Bulb) }
+    /// # struct HouseState;
+    /// # impl HouseChildren for HouseState {
+    /// #     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(LampState) }
+    /// #     fn room(&mut self, _: &HouseHandle, _index: usize) -> Child<Lamp> { Lamp::child(LampState) }
     /// # }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let house = House::start(&system, Plan).wait()?;
+    /// let house = House::start(&system, HouseState).wait()?;
     /// house.terminate_child(HouseChild::Room(1)).wait()?;
     /// assert!(!house.room(1).is_alive());
     /// house.restart_child(HouseChild::Room(1)).wait()?;
@@ -159,18 +159,18 @@ impl<P: Supervisor> Handle<P> {
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On, #[reply(u8)] Level }
     /// # #[derive(Clone)]
-    /// # struct Bulb(u8);
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} fn level(&self) -> u8 { self.0 } }
+    /// # struct LampState(u8);
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} fn level(&self) -> u8 { self.0 } }
     /// # #[supervisor]
     /// # enum House { #[child] Hall(Lamp) }
-    /// # struct Plan;
-    /// # impl HouseChildren for Plan {
-    /// #     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(Bulb(1)) }
+    /// # struct HouseState;
+    /// # impl HouseChildren for HouseState {
+    /// #     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(LampState(1)) }
     /// # }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// # let house = House::start(&system, Plan).wait()?;
-    /// let porch = house.start_child("porch", Lamp::child_with(|| Bulb(3))).wait()?;
+    /// # let house = House::start(&system, HouseState).wait()?;
+    /// let porch = house.start_child("porch", Lamp::child_with(|| LampState(3))).wait()?;
     /// assert_eq!(porch.level().wait()?, 3);
     /// assert_eq!(house.count_children().active(), 2);
     /// # system.shutdown().wait() }
@@ -194,16 +194,16 @@ impl<P: Supervisor> Handle<P> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// #[supervisor] enum House { #[child] Hall(Lamp) }
-    /// struct Plan;
-    /// impl HouseChildren for Plan {
-    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(Bulb) }
+    /// struct HouseState;
+    /// impl HouseChildren for HouseState {
+    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(LampState) }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let house = House::start(&system, Plan).wait()?;
+    /// let house = House::start(&system, HouseState).wait()?;
     /// assert_eq!(house.running_tree().to_string(), "\
     /// House#1: running, one_for_one, max 3 restarts within 60s
     /// └── hall: Lamp#2, running, permanent, shutdown 5s");

@@ -43,21 +43,21 @@ pub trait Supervisor: Protocol<Handle: From<Handle<Self>>> {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Lamp { #[reply(u8)] Level }
-    /// struct Bulb(u8);
-    /// #[handlers] impl LampActor for Bulb { fn level(&self) -> u8 { self.0 } }
+    /// struct LampState(u8);
+    /// #[handlers] impl LampActor for LampState { fn level(&self) -> u8 { self.0 } }
     ///
     /// #[supervisor]
     /// enum House {
     ///     #[child]
     ///     Hall(Lamp),
     /// }
-    /// struct Plan { level: u8 }
-    /// impl HouseChildren for Plan {
-    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(Bulb(self.level)) }
+    /// struct HouseState { level: u8 }
+    /// impl HouseChildren for HouseState {
+    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(LampState(self.level)) }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
-    /// let house = House::start(&system, Plan { level: 7 }).wait()?;
+    /// let house = House::start(&system, HouseState { level: 7 }).wait()?;
     /// assert_eq!(house.hall().level().wait()?, 7);
     /// # system.shutdown().wait() }
     /// ```
@@ -75,15 +75,15 @@ pub trait Supervisor: Protocol<Handle: From<Handle<Self>>> {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { #[reply(u8)] Level }
-    /// # struct Bulb(u8);
-    /// # #[handlers] impl LampActor for Bulb { fn level(&self) -> u8 { self.0 } }
+    /// # struct LampState(u8);
+    /// # #[handlers] impl LampActor for LampState { fn level(&self) -> u8 { self.0 } }
     /// # #[supervisor] enum House { #[child] Hall(Lamp) }
-    /// # struct Plan { level: u8 }
-    /// # impl HouseChildren for Plan {
-    /// #     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(Bulb(self.level)) }
+    /// # struct HouseState { level: u8 }
+    /// # impl HouseChildren for HouseState {
+    /// #     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(LampState(self.level)) }
     /// # }
-    /// async fn plan(text: &str) -> Result<Plan, std::num::ParseIntError> {
-    ///     Ok(Plan { level: text.parse()? })
+    /// async fn plan(text: &str) -> Result<HouseState, std::num::ParseIntError> {
+    ///     Ok(HouseState { level: text.parse()? })
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::builder().quiet().build()?;

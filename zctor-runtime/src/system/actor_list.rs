@@ -13,12 +13,12 @@ use crate::lifecycle::stats::Stats;
 /// use zctor::prelude::*;
 ///
 /// #[actor] enum Lamp { On }
-/// struct Bulb;
-/// #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+/// struct LampState;
+/// #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let hall = Lamp::builder(Bulb).name("hall").spawn(&system)?;
-/// let other = Lamp::spawn(&system, Bulb);
+/// let hall = Lamp::builder(LampState).name("hall").spawn(&system)?;
+/// let other = Lamp::spawn(&system, LampState);
 ///
 /// let actors = system.actors();
 /// println!("{actors}");

@@ -125,13 +125,13 @@ impl SystemBuilder {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb {
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState {
     /// #     fn on(&mut self) -> Result<(), Failure> { Err(Failure::msg("burnt out")) }
     /// # }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::builder().quiet().build()?;
-    /// let lamp = Lamp::spawn(&system, Bulb);
+    /// let lamp = Lamp::spawn(&system, LampState);
     /// lamp.on()?; // it crashes, in silence
     /// assert!(!lamp.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }
@@ -171,9 +171,9 @@ impl SystemBuilder {
     ///     #[reply(u64)]
     ///     Develop(Box<[u8; 1 << 20]>),
     /// }
-    /// struct Lab;
+    /// struct CameraState;
     /// #[handlers]
-    /// impl CameraActor for Lab {
+    /// impl CameraActor for CameraState {
     ///     fn develop(&mut self, value: Box<[u8; 1 << 20]>) -> u64 {
     ///         value.iter().map(|&light| u64::from(light)).sum()
     ///     }
@@ -181,7 +181,7 @@ impl SystemBuilder {
     /// # fn main() -> zctor::Result<()> {
     /// // For a handler that calls itself deeply.
     /// let system = System::builder().stack_size(64 << 20).build()?;
-    /// let camera = Camera::spawn(&system, Lab);
+    /// let camera = Camera::spawn(&system, CameraState);
     /// let picture = vec![1; 1 << 20].into_boxed_slice().try_into().unwrap();
     /// assert_eq!(camera.develop(picture).wait()?, 1 << 20);
     /// assert!(System::builder().stack_size(1000).build().is_err());
@@ -208,15 +208,15 @@ impl SystemBuilder {
     ///
     /// #[actor]
     /// enum Disk { Read }
-    /// struct Broken(std::sync::mpsc::Receiver<()>);
+    /// struct DiskState(std::sync::mpsc::Receiver<()>);
     /// #[handlers]
-    /// impl DiskActor for Broken {
+    /// impl DiskActor for DiskState {
     ///     fn read(&mut self) { let _ = self.0.recv(); }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// let (answer, wait_for_ever) = std::sync::mpsc::channel();
     /// let system = System::builder().grace(Duration::from_millis(20)).build()?;
-    /// let disk = Disk::spawn(&system, Broken(wait_for_ever));
+    /// let disk = Disk::spawn(&system, DiskState(wait_for_ever));
     /// disk.read()?;
     /// disk.kill();
     /// assert!(matches!(disk.stopped().wait()?, zctor::ExitReason::Killed));

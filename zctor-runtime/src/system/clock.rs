@@ -73,16 +73,16 @@ impl System {
     ///
     /// #[actor]
     /// enum Gate { #[reply(())] Open }
-    /// struct Slow;
+    /// struct GateState;
     /// #[handlers]
-    /// impl GateActor for Slow {
+    /// impl GateActor for GateState {
     ///     async fn open(&mut self, ctx: &mut Context<Gate>) {
     ///         ctx.system().sleep(Duration::from_millis(5)).await;
     ///     }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
-    /// let gate = Gate::spawn(&system, Slow);
+    /// let gate = Gate::spawn(&system, GateState);
     /// gate.open().wait()?;
     /// zctor::wait(system.sleep(Duration::from_millis(5)))?;
     /// # system.shutdown().wait() }

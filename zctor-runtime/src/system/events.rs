@@ -28,8 +28,8 @@ const CAPACITY: usize = 1024;
 /// use zctor::prelude::*;
 ///
 /// # #[actor] enum Lamp { On }
-/// # struct Bulb;
-/// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+/// # struct LampState;
+/// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
 /// let mut events = system.events();
@@ -40,7 +40,7 @@ const CAPACITY: usize = 1024;
 ///     }
 ///     lines
 /// });
-/// let lamp = Lamp::spawn(&system, Bulb);
+/// let lamp = Lamp::spawn(&system, LampState);
 /// lamp.stop();
 /// system.shutdown().wait()?;
 /// let lines = reader.join().unwrap();
@@ -68,12 +68,12 @@ impl Events {
     /// use zctor::EventKind;
     ///
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
     /// let mut events = system.events().capacity(1);
-    /// let lamp = Lamp::spawn(&system, Bulb);
+    /// let lamp = Lamp::spawn(&system, LampState);
     /// lamp.stop();
     /// lamp.stopped().wait()?;
     /// let missed = events.try_next().unwrap();
@@ -113,12 +113,12 @@ impl Events {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
     /// let mut events = system.events();
-    /// Lamp::spawn(&system, Bulb).started().wait()?;
+    /// Lamp::spawn(&system, LampState).started().wait()?;
     /// for event in events.try_iter() {
     ///     println!("{event}");
     /// }
@@ -141,9 +141,9 @@ impl Events {
 /// use zctor::Event;
 ///
 /// #[actor] enum Watch { #[internal] Seen(Event), #[reply(usize)] Count }
-/// #[derive(Default)] struct Log(Vec<String>);
+/// #[derive(Default)] struct WatchState(Vec<String>);
 /// #[handlers]
-/// impl WatchActor for Log {
+/// impl WatchActor for WatchState {
 ///     fn on_start(&mut self, ctx: &mut Context<Watch>) {
 ///         let events = ctx.system().events();
 ///         ctx.attach(events, Watch::Seen);
@@ -153,7 +153,7 @@ impl Events {
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let watch = Watch::spawn(&system, Log::default());
+/// let watch = Watch::spawn(&system, WatchState::default());
 /// while watch.count().wait()? == 0 {}
 /// # system.shutdown().wait() }
 /// ```

@@ -64,13 +64,13 @@ pub(crate) const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 ///
 /// #[actor]
 /// enum Lamp { On }
-/// struct Bulb;
+/// struct LampState;
 /// #[handlers]
-/// impl LampActor for Bulb { fn on(&mut self) { println!("light") } }
+/// impl LampActor for LampState { fn on(&mut self) { println!("light") } }
 ///
 /// fn main() -> zctor::Result<()> {
 ///     let system = System::builder().name("house").workers(2).build()?;
-///     let lamp = Lamp::spawn(&system, Bulb);
+///     let lamp = Lamp::spawn(&system, LampState);
 ///     lamp.on()?;
 ///     system.shutdown().wait()
 /// }
@@ -271,8 +271,8 @@ impl System {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Reader { #[reply(usize)] Measure(std::path::PathBuf) }
-    /// struct Files;
-    /// #[handlers] impl ReaderActor for Files {
+    /// struct ReaderState;
+    /// #[handlers] impl ReaderActor for ReaderState {
     ///     async fn measure(&mut self, value: std::path::PathBuf, ctx: &mut Context<Reader>)
     ///         -> Result<usize, Failure>
     ///     {
@@ -283,7 +283,7 @@ impl System {
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
     /// assert_eq!(system.spawn_blocking(|| 6 * 7).wait()?, 42);
-    /// let reader = Reader::spawn(&system, Files);
+    /// let reader = Reader::spawn(&system, ReaderState);
     /// assert!(reader.measure("Cargo.toml".into()).wait()? > 0);
     /// # system.shutdown().wait() }
     /// ```
@@ -316,12 +316,12 @@ impl System {
     /// ```
     /// # use zctor::prelude::*;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
     /// let mut events = system.events();
-    /// let lamp = Lamp::spawn(&system, Bulb);
+    /// let lamp = Lamp::spawn(&system, LampState);
     /// let event = events.next().wait()?.unwrap();
     /// assert_eq!(event.actor(), Some(&lamp.label()));
     /// assert_eq!((event.number(), event.incarnation()), (1, 1));
@@ -365,14 +365,14 @@ impl System {
     /// # use zctor::prelude::*;
     /// use zctor::{EventKind, EventKinds};
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb {
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState {
     /// #     fn on(&mut self) -> Result<(), Failure> { Err(Failure::msg("burnt out")) }
     /// # }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
     /// let mut events = system.events_of(EventKinds::CRASHES | EventKinds::BLOCKED);
-    /// Lamp::spawn(&system, Bulb).on()?;
+    /// Lamp::spawn(&system, LampState).on()?;
     /// let first = events.next().wait()?.unwrap();
     /// assert!(matches!(first.kind(), EventKind::Crashed(_)));
     /// # system.shutdown().wait() }

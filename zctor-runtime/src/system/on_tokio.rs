@@ -84,8 +84,8 @@ impl SystemBuilder {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Adder { #[reply(u64)] Sum(u64) }
-    /// struct Parts;
-    /// #[handlers] impl AdderActor for Parts {
+    /// struct AdderState;
+    /// #[handlers] impl AdderActor for AdderState {
     ///     async fn sum(&mut self, value: u64) -> Result<u64, Failure> {
     ///         let half = value / 2;
     ///         let low = tokio::spawn(async move { (0..half).sum::<u64>() });
@@ -95,7 +95,7 @@ impl SystemBuilder {
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::builder().tokio().build()?;
-    /// assert_eq!(Adder::spawn(&system, Parts).sum(10).wait()?, 45);
+    /// assert_eq!(Adder::spawn(&system, AdderState).sum(10).wait()?, 45);
     /// # system.shutdown().wait() }
     /// ```
     pub fn tokio(mut self) -> Self {
@@ -126,8 +126,8 @@ impl SystemBuilder {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Egg { #[reply(u32)] Boil }
-    /// struct Pot;
-    /// #[handlers] impl EggActor for Pot {
+    /// struct EggState;
+    /// #[handlers] impl EggActor for EggState {
     ///     async fn boil(&mut self) -> Result<u32, Failure> {
     ///         Ok(tokio::spawn(async { 1 }).await?)
     ///     }
@@ -136,7 +136,7 @@ impl SystemBuilder {
     /// async fn main() -> zctor::Result<()> {
     ///     let handle = tokio::runtime::Handle::current();
     ///     let system = System::builder().tokio_handle(handle).build()?;
-    ///     assert_eq!(Egg::spawn(&system, Pot).boil().await?, 1);
+    ///     assert_eq!(Egg::spawn(&system, EggState).boil().await?, 1);
     ///     system.shutdown().await
     /// }
     /// ```

@@ -82,14 +82,14 @@ impl ShutdownState {
 ///
 /// #[actor]
 /// enum Sloth { Sleep }
-/// struct Branch;
+/// struct SlothState;
 /// #[handlers]
-/// impl SlothActor for Branch {
+/// impl SlothActor for SlothState {
 ///     async fn sleep(&mut self) { std::future::pending().await }
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::builder().shutdown_limit(Duration::from_millis(10)).build()?;
-/// let sloth = Sloth::spawn(&system, Branch);
+/// let sloth = Sloth::spawn(&system, SlothState);
 /// sloth.sleep()?;
 /// let failure = system.shutdown().wait().unwrap_err();
 /// let error = failure.downcast_ref::<ShutdownError>().unwrap();

@@ -23,16 +23,16 @@ use crate::system::builder::SystemBuilder;
 ///     #[reply(u32)]
 ///     Checks,
 /// }
-/// #[derive(Default)] struct Paper(u32);
+/// #[derive(Default)] struct LeaseState(u32);
 /// #[handlers]
-/// impl LeaseActor for Paper {
+/// impl LeaseActor for LeaseState {
 ///     fn check(&mut self) { self.0 += 1 }
 ///     fn checks(&self) -> u32 { self.0 }
 /// }
 /// # fn main() -> zctor::Result<()> {
 /// let clock = TestClock::new();
 /// let system = System::builder().clock(&clock).build()?;
-/// let lease = Lease::spawn(&system, Paper::default());
+/// let lease = Lease::spawn(&system, LeaseState::default());
 /// clock.advance(Duration::from_secs(24 * 3600));
 /// assert_eq!(lease.checks().wait()?, 24);
 /// # system.shutdown().wait() }
@@ -141,8 +141,8 @@ impl TestClock {
     /// use zctor::test::TestClock;
     ///
     /// #[actor] enum Oven { #[reply(())] Bake }
-    /// struct Slow;
-    /// #[handlers] impl OvenActor for Slow {
+    /// struct OvenState;
+    /// #[handlers] impl OvenActor for OvenState {
     ///     async fn bake(&mut self, ctx: &mut Context<Oven>) {
     ///         ctx.system().sleep(Duration::from_secs(3600)).await;
     ///     }
@@ -150,7 +150,7 @@ impl TestClock {
     /// # fn main() -> zctor::Result<()> {
     /// let clock = TestClock::new();
     /// let system = System::builder().clock(&clock).build()?;
-    /// let oven = Oven::spawn(&system, Slow);
+    /// let oven = Oven::spawn(&system, OvenState);
     /// let patient = oven.bake().send();
     /// clock.advance(Duration::from_secs(3600));
     /// assert!(patient.wait().is_ok());
@@ -189,8 +189,8 @@ impl TestClock {
     /// use zctor::test::TestClock;
     ///
     /// #[actor] enum Fuse { Light, #[internal] Burn, #[reply(bool)] IsOut }
-    /// #[derive(Default)] struct Cord(bool);
-    /// #[handlers] impl FuseActor for Cord {
+    /// #[derive(Default)] struct FuseState(bool);
+    /// #[handlers] impl FuseActor for FuseState {
     ///     fn light(&mut self, ctx: &mut Context<Fuse>) {
     ///         ctx.send_after(Duration::from_secs(90), Fuse::Burn);
     ///     }
@@ -200,7 +200,7 @@ impl TestClock {
     /// # fn main() -> zctor::Result<()> {
     /// let clock = TestClock::new();
     /// let system = System::builder().clock(&clock).build()?;
-    /// let fuse = Fuse::spawn(&system, Cord::default());
+    /// let fuse = Fuse::spawn(&system, FuseState::default());
     /// fuse.light()?;
     /// assert_eq!(clock.advance_to_next(), Some(Duration::from_secs(90)));
     /// assert!(fuse.is_out().wait()?);
@@ -223,8 +223,8 @@ impl TestClock {
     /// use zctor::test::TestClock;
     ///
     /// # #[actor] enum Fuse { Light, #[internal] Burn }
-    /// # struct Cord;
-    /// # #[handlers] impl FuseActor for Cord {
+    /// # struct FuseState;
+    /// # #[handlers] impl FuseActor for FuseState {
     /// #     fn light(&mut self, ctx: &mut Context<Fuse>) {
     /// #         ctx.send_after(Duration::from_secs(90), Fuse::Burn);
     /// #     }
@@ -233,7 +233,7 @@ impl TestClock {
     /// # fn main() -> zctor::Result<()> {
     /// let clock = TestClock::new();
     /// let system = System::builder().clock(&clock).build()?;
-    /// let fuse = Fuse::spawn(&system, Cord);
+    /// let fuse = Fuse::spawn(&system, FuseState);
     /// fuse.light()?;
     /// clock.settle();
     /// assert_eq!(clock.until_next(), Some(Duration::from_secs(90)));
@@ -260,8 +260,8 @@ impl TestClock {
     /// use zctor::test::TestClock;
     ///
     /// #[actor] enum Relay { Pass(u32) }
-    /// struct Runner(Arc<AtomicU32>);
-    /// #[handlers] impl RelayActor for Runner {
+    /// struct RelayState(Arc<AtomicU32>);
+    /// #[handlers] impl RelayActor for RelayState {
     ///     fn pass(&mut self, left: u32, ctx: &mut Context<Relay>) -> Result<(), Failure> {
     ///         self.0.fetch_add(1, SeqCst);
     ///         if left > 0 { ctx.handle().pass(left - 1)?; }
@@ -272,7 +272,7 @@ impl TestClock {
     /// let clock = TestClock::new();
     /// let system = System::builder().clock(&clock).build()?;
     /// let laps = Arc::new(AtomicU32::new(0));
-    /// let relay = Relay::spawn(&system, Runner(laps.clone()));
+    /// let relay = Relay::spawn(&system, RelayState(laps.clone()));
     /// relay.pass(99)?;
     /// clock.settle();
     /// assert_eq!(laps.load(SeqCst), 100);

@@ -23,16 +23,16 @@ use crate::testing::handler_harness::{HandlerHarness, without_waiting};
 ///
 /// #[actor]
 /// enum Counter { Add(i64), #[reply(i64)] Get }
-/// #[derive(Default)] struct Tally(i64);
+/// #[derive(Default)] struct CounterState(i64);
 /// #[handlers]
-/// impl CounterActor for Tally {
+/// impl CounterActor for CounterState {
 ///     fn add(&mut self, by: i64) { self.0 += by }
 ///     fn get(&self) -> i64 { self.0 }
 /// }
 ///
-/// let mut tally = Tally::default();
-/// let _ = Counter::handle(&mut tally, Counter::Add(5));
-/// assert_eq!(Counter::handle(&mut tally, Counter::Get).reply::<i64>(), 5);
+/// let mut state = CounterState::default();
+/// let _ = Counter::handle(&mut state, Counter::Add(5));
+/// assert_eq!(Counter::handle(&mut state, Counter::Get).reply::<i64>(), 5);
 /// ```
 #[doc(alias = "call_handler")]
 #[doc(alias = "unit_test")]
@@ -50,8 +50,8 @@ pub trait Direct: crate::protocol::Protocol {
     ///
     /// # #[actor] enum Stock { #[reply(u32)] Take }
     /// #[actor] enum Shop { #[reply(u32)] Buy }
-    /// struct Till { stock: StockHandle }
-    /// #[handlers] impl ShopActor for Till {
+    /// struct ShopState { stock: StockHandle }
+    /// #[handlers] impl ShopActor for ShopState {
     ///     async fn buy(&mut self) -> Result<u32, Failure> { Ok(self.stock.take().await?) }
     /// }
     /// # let system = System::new().unwrap();
@@ -59,7 +59,7 @@ pub trait Direct: crate::protocol::Protocol {
     /// # let stock = stock.handle();
     /// // the handler of `Shop::Buy` has to wait for something outside of it:
     /// // call it with `Shop::handle_async(&mut state, message).await`
-    /// let _ = Shop::handle(&mut Till { stock }, Shop::Buy);
+    /// let _ = Shop::handle(&mut ShopState { stock }, Shop::Buy);
     /// ```
     #[track_caller]
     fn handle<S>(state: &mut S, message: Self) -> Handled<Self>
@@ -93,18 +93,18 @@ pub trait Direct: crate::protocol::Protocol {
     /// use zctor::test::Direct;
     ///
     /// # #[actor] enum Stock { #[reply(u32)] Take }
-    /// # struct Shelf;
-    /// # #[handlers] impl StockActor for Shelf { fn take(&mut self) -> u32 { 7 } }
+    /// # struct StockState;
+    /// # #[handlers] impl StockActor for StockState { fn take(&mut self) -> u32 { 7 } }
     /// #[actor] enum Shop { #[reply(u32)] Buy }
-    /// struct Till { stock: StockHandle }
-    /// #[handlers] impl ShopActor for Till {
+    /// struct ShopState { stock: StockHandle }
+    /// #[handlers] impl ShopActor for ShopState {
     ///     async fn buy(&mut self) -> Result<u32, Failure> { Ok(self.stock.take().await?) }
     /// }
     ///
     /// let sim = Sim::new(1);
-    /// let stock = Stock::spawn(sim.system(), Shelf);
-    /// let mut till = Till { stock };
-    /// let mut handled = sim.block_on(Shop::handle_async(&mut till, Shop::Buy)).unwrap();
+    /// let stock = Stock::spawn(sim.system(), StockState);
+    /// let mut state = ShopState { stock };
+    /// let mut handled = sim.block_on(Shop::handle_async(&mut state, Shop::Buy)).unwrap();
     /// assert_eq!(handled.reply::<u32>(), 7);
     /// ```
     fn handle_async<S>(state: &mut S, message: Self) -> impl Future<Output = Handled<Self>> + Send

@@ -56,8 +56,8 @@ use crate::util::catch_panic;
 /// }
 ///
 /// #[actor] enum Shop { #[reply(String)] Buy }
-/// struct Till { stock: StockHandle }
-/// #[handlers] impl ShopActor for Till {
+/// struct ShopState { stock: StockHandle }
+/// #[handlers] impl ShopActor for ShopState {
 ///     async fn buy(&mut self) -> Result<String, Failure> {
 ///         match self.stock.take(1).await {
 ///             Ok(left) => Ok(format!("{left} left")),
@@ -74,7 +74,7 @@ use crate::util::catch_panic;
 ///     .expect_take(|pieces| { assert_eq!(pieces, 1); Ok(9) })
 ///     .expect_take(|_| Err("sold out".to_owned()))
 ///     .expect_refill(|| {});
-/// let shop = Shop::spawn(&system, Till { stock: stock.handle() });
+/// let shop = Shop::spawn(&system, ShopState { stock: stock.handle() });
 /// assert_eq!(shop.buy().wait()?, "9 left");
 /// assert_eq!(shop.buy().wait()?, "sold out");
 /// stock.verify().wait();

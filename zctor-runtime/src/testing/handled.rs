@@ -20,9 +20,9 @@ use crate::protocol::{Fault, Kind, Protocol};
 /// #[derive(Debug, PartialEq)]
 /// #[actor]
 /// enum Egg { #[reply(u32)] Boil { minutes: u64 }, #[internal] Done }
-/// #[derive(Default)] struct Pot { boiled: u32 }
+/// #[derive(Default)] struct EggState { boiled: u32 }
 /// #[handlers]
-/// impl EggActor for Pot {
+/// impl EggActor for EggState {
 ///     fn boil(&mut self, minutes: u64, ctx: &mut Context<Egg>) -> Result<u32, Failure> {
 ///         if minutes == 0 { return Err(Failure::msg("it stays raw")) }
 ///         ctx.send_after(Duration::from_secs(60 * minutes), Egg::Done);
@@ -31,18 +31,18 @@ use crate::protocol::{Fault, Kind, Protocol};
 ///     fn done(&mut self, ctx: &mut Context<Egg>) { self.boiled += 1; ctx.stop() }
 /// }
 ///
-/// let mut pot = Pot::default();
-/// let mut handled = Egg::handle(&mut pot, Egg::Boil { minutes: 4 });
+/// let mut state = EggState::default();
+/// let mut handled = Egg::handle(&mut state, Egg::Boil { minutes: 4 });
 /// assert_eq!(handled.reply::<u32>(), 0);
 /// assert_eq!(handled.timers()[0].after(), Duration::from_secs(240));
 /// assert_eq!(handled.timers()[0].message(), &Egg::Done);
 /// assert!(!handled.is_stopping());
 ///
-/// let failed = Egg::handle(&mut pot, Egg::Boil { minutes: 0 });
+/// let failed = Egg::handle(&mut state, Egg::Boil { minutes: 0 });
 /// assert_eq!(failed.failure().unwrap().to_string(), "it stays raw");
 ///
-/// assert!(Egg::handle(&mut pot, Egg::Done).is_stopping());
-/// assert_eq!(pot.boiled, 1);
+/// assert!(Egg::handle(&mut state, Egg::Done).is_stopping());
+/// assert_eq!(state.boiled, 1);
 /// ```
 #[must_use = "it says what the handler has done"]
 pub struct Handled<P: Protocol> {
@@ -153,20 +153,20 @@ impl<P: Protocol> fmt::Debug for Handled<P> {
 ///
 /// #[derive(Debug, PartialEq)]
 /// #[actor] enum Clock { Wind, #[internal] Tick }
-/// struct Works;
+/// struct ClockState;
 /// #[handlers]
-/// impl ClockActor for Works {
+/// impl ClockActor for ClockState {
 ///     fn wind(&mut self, ctx: &mut Context<Clock>) {
 ///         ctx.timer("tick").every(Duration::from_secs(1), || Clock::Tick);
 ///     }
 ///     fn tick(&mut self) {}
 /// }
 ///
-/// let mut handled = Clock::handle(&mut Works, Clock::Wind);
+/// let mut handled = Clock::handle(&mut ClockState, Clock::Wind);
 /// let tick = handled.take_timers().remove(0);
 /// assert_eq!(tick.every(), Some(Duration::from_secs(1)));
 /// assert_eq!(tick.name(), Some("tick".into()));
-/// let _ = Clock::handle(&mut Works, tick.into_message());
+/// let _ = Clock::handle(&mut ClockState, tick.into_message());
 /// ```
 #[derive(Debug)]
 pub struct SetTimer<P> {

@@ -36,11 +36,11 @@ const EVENTS: usize = 1 << 16;
 /// use zctor::test::assert_no_leaks;
 ///
 /// # #[actor] enum Lamp { On }
-/// # struct Bulb;
-/// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+/// # struct LampState;
+/// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let lamp = Lamp::spawn(&system, Bulb);
+/// let lamp = Lamp::spawn(&system, LampState);
 /// lamp.on()?;
 /// drop(lamp);
 /// assert_no_leaks(system);
@@ -64,13 +64,13 @@ pub fn assert_no_leaks(system: System) {
 /// use zctor::test::assert_no_leaks_in;
 ///
 /// # #[actor] enum Lamp { #[reply(bool)] Toggle }
-/// # struct Bulb(bool);
-/// # #[handlers] impl LampActor for Bulb {
+/// # struct LampState(bool);
+/// # #[handlers] impl LampActor for LampState {
 /// #     fn toggle(&mut self) -> bool { self.0 = !self.0; self.0 }
 /// # }
 /// # fn main() -> zctor::Result<()> {
 /// let is_on = assert_no_leaks_in(System::builder().workers(2), |system| {
-///     let lamp = Lamp::spawn(system, Bulb(false));
+///     let lamp = Lamp::spawn(system, LampState(false));
 ///     lamp.toggle().wait()
 /// });
 /// assert!(is_on?);
@@ -108,17 +108,17 @@ pub fn assert_no_leaks_in<T>(builder: SystemBuilder, test: impl FnOnce(&System) 
 /// use zctor::test::{Leak, LeakCheck};
 ///
 /// # #[actor] enum Lamp { On }
-/// # struct Bulb;
-/// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+/// # struct LampState;
+/// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let kept = Lamp::spawn(&system, Bulb);
+/// let kept = Lamp::spawn(&system, LampState);
 /// let leaks = LeakCheck::new().check(system).unwrap_err();
 /// assert!(matches!(&leaks[..], [Leak::Held { .. }]));
 /// assert!(leaks.to_string().contains("Lamp#1 is still held by 1 handle"));
 ///
 /// let system = System::new()?;
-/// let kept = Lamp::spawn(&system, Bulb);
+/// let kept = Lamp::spawn(&system, LampState);
 /// LeakCheck::new().allow_handles().assert(system);
 /// # Ok(()) }
 /// ```
@@ -149,15 +149,15 @@ impl LeakCheck {
     /// use zctor::test::LeakCheck;
     ///
     /// #[actor] enum Door { Knock, Open }
-    /// #[derive(Default)] struct Wood(bool);
-    /// #[handlers] impl DoorActor for Wood {
+    /// #[derive(Default)] struct DoorState(bool);
+    /// #[handlers] impl DoorActor for DoorState {
     ///     fn ready(&self, next: DoorKind) -> bool { self.0 || next == DoorKind::Open }
     ///     fn knock(&mut self) {}
     ///     fn open(&mut self) { self.0 = true }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
-    /// Door::spawn(&system, Wood::default()).knock()?;
+    /// Door::spawn(&system, DoorState::default()).knock()?;
     /// LeakCheck::new().allow_unhandled().assert(system);
     /// # Ok(()) }
     /// ```

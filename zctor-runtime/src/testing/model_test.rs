@@ -43,9 +43,9 @@ const PATIENCE: Duration = Duration::from_secs(24 * 3600);
 /// #[derive(Debug, Clone)]
 /// enum Counter { Add { by: i32 }, #[reply(i64)] Get }
 /// #[derive(Default)]
-/// struct Tally(i64);
+/// struct CounterState(i64);
 /// #[handlers]
-/// impl CounterActor for Tally {
+/// impl CounterActor for CounterState {
 ///     fn add(&mut self, by: i32) { self.0 += i64::from(by) }
 ///     fn get(&self) -> i64 { self.0 }
 /// }
@@ -55,7 +55,7 @@ const PATIENCE: Duration = Duration::from_secs(24 * 3600);
 ///     any::<i32>().prop_map(|by| Counter::Add { by }),
 ///     Just(Counter::Get),
 /// ];
-/// ModelTest::of(messages).check(Tally::default, || 0, |sum, message, answer| match message {
+/// ModelTest::of(messages).check(CounterState::default, || 0, |sum, message, answer| match message {
 ///     Counter::Add { by } => *sum += i64::from(*by),
 ///     Counter::Get => assert_eq!(answer.reply::<i64>(), *sum),
 /// });
@@ -88,9 +88,9 @@ pub struct Answer {
 /// #[actor]
 /// #[derive(Debug, Clone, PartialEq)]
 /// enum Stack { Push(u8), #[reply(Option<u8>)] Pop }
-/// struct Pile(Vec<u8>);
+/// struct StackState(Vec<u8>);
 /// #[handlers]
-/// impl StackActor for Pile {
+/// impl StackActor for StackState {
 ///     fn push(&mut self, value: u8) { self.0.push(value) }
 ///     // The wrong end, as one sees with two values that differ.
 ///     fn pop(&mut self) -> Option<u8> {
@@ -100,7 +100,7 @@ pub struct Answer {
 ///
 /// let messages = prop_oneof![any::<u8>().prop_map(Stack::Push), Just(Stack::Pop)];
 /// let outcome = ModelTest::of(messages).run(
-///     || Pile(Vec::new()),
+///     || StackState(Vec::new()),
 ///     Vec::new,
 ///     |model, message, answer| match message {
 ///         Stack::Push(value) => model.push(*value),

@@ -45,9 +45,9 @@ use crate::testing::waitable::{LIMIT, TimedWait, Waitable};
 ///
 /// #[actor]
 /// enum Shop { #[reply(String)] Buy }
-/// struct Counter { stock: StockHandle }
+/// struct ShopState { stock: StockHandle }
 /// #[handlers]
-/// impl ShopActor for Counter {
+/// impl ShopActor for ShopState {
 ///     async fn buy(&mut self) -> Result<String, Failure> {
 ///         let left = self.stock.take(1).await?;
 ///         Ok(format!("{left} left"))
@@ -56,7 +56,7 @@ use crate::testing::waitable::{LIMIT, TimedWait, Waitable};
 ///
 /// let sim = Sim::new(1);
 /// let stock = Probe::<Stock>::new(sim.system());
-/// let shop = Shop::spawn(sim.system(), Counter { stock: stock.handle() });
+/// let shop = Shop::spawn(sim.system(), ShopState { stock: stock.handle() });
 ///
 /// let bought = shop.buy().send();
 /// let take = stock.expect(StockKind::Take).wait();
@@ -109,17 +109,17 @@ impl<P: Protocol> Probe<P> {
     /// #[actor] enum Stock { #[reply(u32)] Count }
     /// #[supervisor] enum Shop { #[child] Stock(Stock), #[reply(bool)] Buy }
     ///
-    /// struct Premises { stock: Probe<Stock> }
-    /// impl ShopChildren for Premises {
+    /// struct ShopState { stock: Probe<Stock> }
+    /// impl ShopChildren for ShopState {
     ///     fn stock(&mut self, _: &ShopHandle) -> Child<Stock> { self.stock.child() }
     /// }
     /// #[handlers]
-    /// impl ShopActor for Premises { fn buy(&mut self) -> bool { false } }
+    /// impl ShopActor for ShopState { fn buy(&mut self) -> bool { false } }
     ///
     /// let sim = Sim::new(1);
     /// let stock = Probe::new(sim.system());
-    /// let premises = Premises { stock: stock.clone() };
-    /// let shop = Probe::<Shop>::supervising(sim.system(), premises);
+    /// let state = ShopState { stock: stock.clone() };
+    /// let shop = Probe::<Shop>::supervising(sim.system(), state);
     ///
     /// let bought = shop.handle().buy().send();
     /// shop.expect(ShopKind::Buy).wait().reply(true);
@@ -164,14 +164,14 @@ impl<P: Protocol> Probe<P> {
     ///
     /// #[derive(Clone, Debug, PartialEq)]
     /// #[actor] enum Counter { Add(i64), #[reply(i64)] Get }
-    /// #[derive(Default)] struct Tally(i64);
-    /// #[handlers] impl CounterActor for Tally {
+    /// #[derive(Default)] struct CounterState(i64);
+    /// #[handlers] impl CounterActor for CounterState {
     ///     fn add(&mut self, by: i64) { self.0 += by }
     ///     fn get(&self) -> i64 { self.0 }
     /// }
     ///
     /// let sim = Sim::new(1);
-    /// let counter = Counter::spawn(sim.system(), Tally::default());
+    /// let counter = Counter::spawn(sim.system(), CounterState::default());
     /// let spy = Probe::spy(&counter);
     /// spy.handle().add(5).unwrap();
     /// assert_eq!(spy.handle().get().wait().unwrap(), 5);
@@ -228,14 +228,14 @@ impl<P: Protocol> Probe<P> {
     ///
     /// #[actor] enum Stock { Take(u32) }
     /// #[supervisor] enum Shop { #[child] Stock(Stock) }
-    /// struct Premises { stock: Probe<Stock> }
-    /// impl ShopChildren for Premises {
+    /// struct ShopState { stock: Probe<Stock> }
+    /// impl ShopChildren for ShopState {
     ///     fn stock(&mut self, _: &ShopHandle) -> Child<Stock> { self.stock.child() }
     /// }
     ///
     /// let sim = Sim::new(1);
     /// let stock = Probe::new(sim.system());
-    /// let shop = Shop::start(sim.system(), Premises { stock: stock.clone() }).wait().unwrap();
+    /// let shop = Shop::start(sim.system(), ShopState { stock: stock.clone() }).wait().unwrap();
     /// shop.stock().take(3).unwrap();
     /// assert!(matches!(stock.next().wait().message(), Stock::Take(3)));
     /// ```
@@ -326,12 +326,12 @@ impl<P: Protocol> Probe<P> {
     /// use zctor::test::Probe;
     ///
     /// #[actor] enum Oracle { #[reply(u32)] Answer }
-    /// struct Deep;
-    /// #[handlers] impl OracleActor for Deep { fn answer(&self) -> u32 { 42 } }
+    /// struct OracleState;
+    /// #[handlers] impl OracleActor for OracleState { fn answer(&self) -> u32 { 42 } }
     ///
     /// let sim = Sim::new(1);
     /// let probe = Probe::<Oracle>::new(sim.system());
-    /// probe.pass_to(&Oracle::spawn(sim.system(), Deep));
+    /// probe.pass_to(&Oracle::spawn(sim.system(), OracleState));
     /// assert_eq!(probe.handle().answer().wait().unwrap(), 42);
     /// assert_eq!(probe.received(), [OracleKind::Answer]);
     /// ```

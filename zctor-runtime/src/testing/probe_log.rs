@@ -384,11 +384,11 @@ impl<P: Protocol> Got<P> {
     /// use zctor::test::Probe;
     ///
     /// #[actor] enum Oracle { #[reply(u32)] Answer }
-    /// struct Deep;
-    /// #[handlers] impl OracleActor for Deep { fn answer(&self) -> u32 { 42 } }
+    /// struct OracleState;
+    /// #[handlers] impl OracleActor for OracleState { fn answer(&self) -> u32 { 42 } }
     ///
     /// let sim = Sim::new(1);
-    /// let oracle = Oracle::spawn(sim.system(), Deep);
+    /// let oracle = Oracle::spawn(sim.system(), OracleState);
     /// let probe = Probe::<Oracle>::new(sim.system());
     /// let answer = probe.handle().answer().send();
     /// probe.next().wait().forward(&oracle).unwrap();

@@ -47,9 +47,9 @@ use crate::util::lock::lock;
 /// #[derive(Clone, Debug, PartialEq)]
 /// #[actor]
 /// enum Counter { Add(i64), #[reply(i64)] Get }
-/// #[derive(Default)] struct Tally(i64);
+/// #[derive(Default)] struct CounterState(i64);
 /// #[handlers]
-/// impl CounterActor for Tally {
+/// impl CounterActor for CounterState {
 ///     fn add(&mut self, by: i64) { self.0 += by }
 ///     fn get(&self) -> i64 { self.0 }
 /// }
@@ -57,12 +57,12 @@ use crate::util::lock::lock;
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
 /// let recording = Recording::new();
-/// let counter = Counter::builder(Tally::default()).record(&recording).spawn(&system)?;
+/// let counter = Counter::builder(CounterState::default()).record(&recording).spawn(&system)?;
 /// counter.add(5)?;
 /// counter.get().wait()?;
 /// assert_eq!(recording.messages()[0].message(), &Counter::Add(5));
 ///
-/// let mut again = Tally::default();
+/// let mut again = CounterState::default();
 /// let mut handled = recording.replay(&mut again);
 /// assert_eq!(handled[1].reply::<i64>(), 5);
 /// # system.shutdown().wait() }
@@ -85,12 +85,12 @@ struct Inner<P: Protocol> {
 ///
 /// #[derive(Clone, Debug, PartialEq)]
 /// #[actor] enum Lamp { On, Off }
-/// struct Bulb;
-/// #[handlers] impl LampActor for Bulb { fn on(&mut self) {} fn off(&mut self) {} }
+/// struct LampState;
+/// #[handlers] impl LampActor for LampState { fn on(&mut self) {} fn off(&mut self) {} }
 ///
 /// let sim = Sim::new(1);
 /// let recording = Recording::new();
-/// let lamp = Lamp::builder(Bulb).record(&recording).spawn(sim.system()).unwrap();
+/// let lamp = Lamp::builder(LampState).record(&recording).spawn(sim.system()).unwrap();
 /// lamp.on().unwrap();
 /// sim.advance(Duration::from_secs(60));
 /// lamp.off().unwrap();
@@ -398,20 +398,20 @@ impl<P: Protocol + Clone> Recording<P> {
     ///
     /// #[derive(Clone)]
     /// #[actor] enum Lamp { #[reply(())] On, Break }
-    /// struct Bulb;
-    /// #[handlers] impl LampActor for Bulb {
+    /// struct LampState;
+    /// #[handlers] impl LampActor for LampState {
     ///     fn on(&mut self) {}
     ///     fn r#break(&mut self) -> Result<(), Failure> { Err(Failure::msg("burnt out")) }
     /// }
     /// #[supervisor] enum House { #[child] Hall(Lamp) }
-    /// struct Plan { recording: Recording<Lamp> }
-    /// impl HouseChildren for Plan {
-    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { self.recording.child(Bulb) }
+    /// struct HouseState { recording: Recording<Lamp> }
+    /// impl HouseChildren for HouseState {
+    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { self.recording.child(LampState) }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::builder().quiet().build()?;
     /// let recording = Recording::new();
-    /// let house = House::start(&system, Plan { recording: recording.clone() }).wait()?;
+    /// let house = House::start(&system, HouseState { recording: recording.clone() }).wait()?;
     /// house.hall().r#break()?;
     /// house.hall().on().wait()?;
     /// let states: Vec<u64> = recording.messages().iter().map(|one| one.incarnation()).collect();

@@ -48,15 +48,15 @@ const BUDGET: Budget = Budget {
 /// #[actor]
 /// enum Counter { Add { by: i64 }, #[reply(i64)] Get }
 /// #[derive(Default)]
-/// struct Tally(i64);
+/// struct CounterState(i64);
 /// #[handlers]
-/// impl CounterActor for Tally {
+/// impl CounterActor for CounterState {
 ///     fn add(&mut self, by: i64) { self.0 += by }
 ///     fn get(&self) -> i64 { self.0 }
 /// }
 ///
 /// sim::explore(0..100, |system| async move {
-///     let counter = Counter::spawn(&system, Tally::default());
+///     let counter = Counter::spawn(&system, CounterState::default());
 ///     counter.add(5).unwrap();
 ///     assert_eq!(counter.get().await.unwrap(), 5);
 /// });
@@ -79,9 +79,9 @@ where
 ///
 /// #[actor]
 /// enum Worker { #[reply(u32)] Work(u32) }
-/// struct Hands;
+/// struct WorkerState;
 /// #[handlers]
-/// impl WorkerActor for Hands {
+/// impl WorkerActor for WorkerState {
 ///     fn work(&mut self, piece: u32) -> u32 { piece * 2 }
 /// }
 ///
@@ -90,7 +90,7 @@ where
 ///     .faults(Faults::new().panic::<Worker>(20))
 ///     .time_limit(Duration::from_secs(60))
 ///     .run(|system| async move {
-///         let worker = Worker::spawn(&system, Hands);
+///         let worker = Worker::spawn(&system, WorkerState);
 ///         for piece in 0..5 {
 ///             match worker.work(piece).await {
 ///                 Ok(done) => assert_eq!(done, piece * 2),

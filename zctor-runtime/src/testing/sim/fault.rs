@@ -19,16 +19,16 @@ use crate::id::ActorId;
 /// #[actor]
 /// enum Counter { Add { by: i64 }, #[reply(i64)] Get }
 /// #[derive(Default)]
-/// struct Tally(i64);
+/// struct CounterState(i64);
 /// #[handlers]
-/// impl CounterActor for Tally {
+/// impl CounterActor for CounterState {
 ///     fn add(&mut self, by: i64) { self.0 += by }
 ///     fn get(&self) -> i64 { self.0 }
 /// }
 ///
 /// let sim = Sim::builder(1).quiet().build();
 /// let outcome = sim.run(|system| async move {
-///     let counter = Counter::spawn(&system, Tally::default());
+///     let counter = Counter::spawn(&system, CounterState::default());
 ///     system.inject(Fault::panic(counter.id(), 2));
 ///     counter.add(5).unwrap();
 ///     counter.get().await

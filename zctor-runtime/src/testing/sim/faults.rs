@@ -19,9 +19,9 @@ use crate::testing::sim::models::nanos;
 /// #[actor]
 /// enum Log { Note(u32), #[reply(usize)] Count }
 /// #[derive(Default)]
-/// struct Book(Vec<u32>);
+/// struct LogState(Vec<u32>);
 /// #[handlers]
-/// impl LogActor for Book {
+/// impl LogActor for LogState {
 ///     fn note(&mut self, number: u32) { self.0.push(number) }
 ///     fn count(&self) -> usize { self.0.len() }
 /// }
@@ -31,7 +31,7 @@ use crate::testing::sim::models::nanos;
 ///     .delay::<Log>(10, Duration::from_millis(5))
 ///     .at_most(3);
 /// Explorer::new(0..50).faults(faults).check(|system| async move {
-///     let log = Log::spawn(&system, Book::default());
+///     let log = Log::spawn(&system, LogState::default());
 ///     (0..10).for_each(|number| log.note(number).unwrap());
 ///     let count = log.count().await.unwrap();
 ///     assert!((7..=10).contains(&count), "{count}");

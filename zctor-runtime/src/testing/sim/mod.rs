@@ -23,10 +23,10 @@
 //! }
 //!
 //! #[derive(Default)]
-//! struct Hand { ticks: u32 }
+//! struct ClockState { ticks: u32 }
 //!
 //! #[handlers]
-//! impl ClockActor for Hand {
+//! impl ClockActor for ClockState {
 //!     fn on_start(&mut self, ctx: &mut Context<Clock>) {
 //!         ctx.send_every(Duration::from_secs(1), || Clock::Tick);
 //!     }
@@ -36,7 +36,7 @@
 //!
 //! # fn main() -> zctor::Result<()> {
 //! let sim = Sim::new(42);
-//! let clock = Clock::spawn(sim.system(), Hand::default());
+//! let clock = Clock::spawn(sim.system(), ClockState::default());
 //! sim.advance(Duration::from_secs(3600));
 //! assert_eq!(sim.block_on(clock.ticks())??, 3600);
 //! assert_eq!(clock.ticks().wait()?, 3600);
@@ -55,18 +55,18 @@
 //!
 //! #[actor]
 //! enum Account { #[reply(u32)] Balance, Set { to: u32 } }
-//! struct Ledger(u32);
+//! struct AccountState(u32);
 //! #[handlers]
-//! impl AccountActor for Ledger {
+//! impl AccountActor for AccountState {
 //!     fn balance(&self) -> u32 { self.0 }
 //!     fn set(&mut self, to: u32) { self.0 = to }
 //! }
 //!
 //! #[actor]
 //! enum Teller { #[reply(())] Deposit { amount: u32 } }
-//! struct Desk { account: AccountHandle }
+//! struct TellerState { account: AccountHandle }
 //! #[handlers]
-//! impl TellerActor for Desk {
+//! impl TellerActor for TellerState {
 //!     async fn deposit(&mut self, amount: u32) -> Result<(), Failure> {
 //!         let balance = self.account.balance().await?;
 //!         self.account.set(balance + amount)?;
@@ -75,8 +75,8 @@
 //! }
 //!
 //! let explored = Explorer::new(0..100).run(|system| async move {
-//!     let account = Account::spawn(&system, Ledger(0));
-//!     let desk = || Desk { account: account.clone() };
+//!     let account = Account::spawn(&system, AccountState(0));
+//!     let desk = || TellerState { account: account.clone() };
 //!     let (ann, bob) = (Teller::spawn(&system, desk()), Teller::spawn(&system, desk()));
 //!     let deposits = [ann.deposit(10).send(), bob.deposit(20).send()];
 //!     for deposit in deposits { deposit.await.unwrap() }

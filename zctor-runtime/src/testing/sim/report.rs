@@ -24,14 +24,14 @@ pub(crate) const SEED: &str = "ZCTOR_SIM_SEED";
 /// use zctor::sim::Explorer;
 ///
 /// #[actor] enum Desk { Reserve }
-/// #[derive(Default)] struct Seats(u32);
-/// #[handlers] impl DeskActor for Seats {
+/// #[derive(Default)] struct DeskState(u32);
+/// #[handlers] impl DeskActor for DeskState {
 ///     fn reserve(&mut self) { self.0 += 1 }
 /// }
 ///
 /// let found = Explorer::new(0..100)
 ///     .run(|system| async move {
-///         let desk = Desk::spawn(&system, Seats::default());
+///         let desk = Desk::spawn(&system, DeskState::default());
 ///         desk.reserve().unwrap();
 ///         if desk.stats().handled() == 0 {
 ///             return Err("looked too early");

@@ -48,14 +48,14 @@ use crate::testing::sim::wake_flag::WakeFlag;
 /// use zctor::sim::Sim;
 ///
 /// #[actor] enum Lamp { #[reply(bool)] Toggle }
-/// #[derive(Default)] struct Bulb(bool);
-/// #[handlers] impl LampActor for Bulb {
+/// #[derive(Default)] struct LampState(bool);
+/// #[handlers] impl LampActor for LampState {
 ///     fn toggle(&mut self) -> bool { self.0 = !self.0; self.0 }
 /// }
 ///
 /// # fn main() -> zctor::Result<()> {
 /// let is_on = Sim::new(1).run(|system| async move {
-///     let lamp = Lamp::spawn(&system, Bulb::default());
+///     let lamp = Lamp::spawn(&system, LampState::default());
 ///     lamp.toggle().await
 /// })??;
 /// assert!(is_on);
@@ -201,11 +201,11 @@ impl Sim {
     /// use zctor::sim::Sim;
     ///
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// let error = Sim::new(1)
     ///     .run(|system| async move {
-    ///         let lamp = Lamp::spawn(&system, Bulb);
+    ///         let lamp = Lamp::spawn(&system, LampState);
     ///         lamp.stopped().await
     ///     })
     ///     .unwrap_err();
@@ -236,13 +236,13 @@ impl Sim {
     /// use zctor::sim::Sim;
     ///
     /// # #[actor] enum Lamp { #[reply(bool)] Toggle }
-    /// # #[derive(Default)] struct Bulb(bool);
-    /// # #[handlers] impl LampActor for Bulb {
+    /// # #[derive(Default)] struct LampState(bool);
+    /// # #[handlers] impl LampActor for LampState {
     /// #     fn toggle(&mut self) -> bool { self.0 = !self.0; self.0 }
     /// # }
     /// # fn main() -> zctor::Result<()> {
     /// let sim = Sim::new(1);
-    /// let lamp = Lamp::spawn(sim.system(), Bulb::default());
+    /// let lamp = Lamp::spawn(sim.system(), LampState::default());
     /// assert!(sim.block_on(lamp.toggle())??);
     /// # Ok(()) }
     /// ```

@@ -19,13 +19,13 @@ use crate::testing::sim::trace::Trace;
 /// use zctor::sim::Sim;
 ///
 /// # #[actor] enum Lamp { #[reply(bool)] Toggle }
-/// # #[derive(Default)] struct Bulb(bool);
-/// # #[handlers] impl LampActor for Bulb {
+/// # #[derive(Default)] struct LampState(bool);
+/// # #[handlers] impl LampActor for LampState {
 /// #     fn toggle(&mut self) -> bool { self.0 = !self.0; self.0 }
 /// # }
 /// # fn main() -> zctor::Result<()> {
 /// Sim::new(3).run(|system| async move {
-///     let lamp = Lamp::spawn(&system, Bulb::default());
+///     let lamp = Lamp::spawn(&system, LampState::default());
 ///     let alive = system.clone();
 ///     system.always("one lamp", move || alive.actor_count() == 1);
 ///     lamp.toggle().await
@@ -52,14 +52,14 @@ impl SimSystem {
     /// use zctor::sim::Sim;
     ///
     /// #[actor] enum Account { Draw(i64) }
-    /// struct Book(Arc<AtomicI64>);
-    /// #[handlers] impl AccountActor for Book {
+    /// struct AccountState(Arc<AtomicI64>);
+    /// #[handlers] impl AccountActor for AccountState {
     ///     fn draw(&mut self, amount: i64) { self.0.fetch_sub(amount, Relaxed); }
     /// }
     ///
     /// Sim::new(1).run(|system| async move {
     ///     let balance = Arc::new(AtomicI64::new(10));
-    ///     let account = Account::spawn(&system, Book(Arc::clone(&balance)));
+    ///     let account = Account::spawn(&system, AccountState(Arc::clone(&balance)));
     ///     system.always("never in debt", move || balance.load(Relaxed) >= 0);
     ///     account.draw(20).unwrap();
     ///     account.stop();
@@ -84,10 +84,10 @@ impl SimSystem {
     /// use zctor::sim::Sim;
     ///
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// Sim::new(1).run(|system| async move {
-    ///     let lamp = Lamp::spawn(&system, Bulb);
+    ///     let lamp = Lamp::spawn(&system, LampState);
     ///     lamp.stop();
     ///     let ended = move || !lamp.is_alive();
     ///     system.eventually("the lamp ends", Duration::from_secs(1), ended);

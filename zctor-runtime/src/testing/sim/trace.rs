@@ -28,13 +28,13 @@ pub(crate) const SHOW_ALL: &str = "ZCTOR_SIM_TRACE";
 /// use zctor::sim::Sim;
 ///
 /// #[actor] enum Lamp { #[reply(bool)] Toggle }
-/// #[derive(Default)] struct Bulb(bool);
-/// #[handlers] impl LampActor for Bulb {
+/// #[derive(Default)] struct LampState(bool);
+/// #[handlers] impl LampActor for LampState {
 ///     fn toggle(&mut self) -> bool { self.0 = !self.0; self.0 }
 /// }
 ///
 /// let sim = Sim::builder(1).trace(true).build();
-/// let lamp = Lamp::spawn(sim.system(), Bulb::default());
+/// let lamp = Lamp::spawn(sim.system(), LampState::default());
 /// lamp.toggle().wait().unwrap();
 /// assert_eq!(
 ///     sim.trace().to_string(),
@@ -54,10 +54,10 @@ pub struct Trace {
 /// # use zctor::prelude::*;
 /// # use zctor::sim::Sim;
 /// # #[actor] enum Lamp { On }
-/// # struct Bulb;
-/// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+/// # struct LampState;
+/// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// let sim = Sim::builder(1).trace(true).build();
-/// let lamp = Lamp::spawn(sim.system(), Bulb);
+/// let lamp = Lamp::spawn(sim.system(), LampState);
 /// lamp.on().unwrap();
 /// sim.run_until_idle();
 /// let trace = sim.trace();
@@ -180,10 +180,10 @@ impl Trace {
     /// # use zctor::prelude::*;
     /// # use zctor::sim::Sim;
     /// # #[actor] enum Lamp { On }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// let sim = Sim::builder(1).trace(true).build();
-    /// let lamp = Lamp::spawn(sim.system(), Bulb);
+    /// let lamp = Lamp::spawn(sim.system(), LampState);
     /// lamp.on().unwrap();
     /// sim.run_until_idle();
     /// assert_eq!(
@@ -319,10 +319,10 @@ impl TraceEntry {
     /// # use zctor::prelude::*;
     /// # use zctor::sim::Sim;
     /// # #[actor] enum Lamp { Dim { to: u8 } }
-    /// # struct Bulb;
-    /// # #[handlers] impl LampActor for Bulb { fn dim(&mut self, _to: u8) {} }
+    /// # struct LampState;
+    /// # #[handlers] impl LampActor for LampState { fn dim(&mut self, _to: u8) {} }
     /// let sim = Sim::builder(1).trace(true).build();
-    /// let lamp = Lamp::spawn(sim.system(), Bulb);
+    /// let lamp = Lamp::spawn(sim.system(), LampState);
     /// lamp.dim(40).unwrap();
     /// sim.run_until_idle();
     /// let trace = sim.trace();
