@@ -13,7 +13,8 @@ use crate::view;
 /// The inspector lists a found key for 30 s, so a search that stays is repeated before that.
 const REPEAT_SEARCH: Duration = Duration::from_secs(20);
 
-/// The program without its I/O.
+/// The state of the user interface. An `App` does no I/O: fetch its [`request`](App::request), pass
+/// the result to [`apply`](App::apply), and then [`draw`](App::draw) it.
 #[derive(Default)]
 pub struct App {
     state: State,
@@ -29,17 +30,17 @@ pub struct App {
 }
 
 impl App {
-    /// Shows only rows with this text.
+    /// Shows only the rows that contain `text`.
     pub fn search(&mut self, text: String) {
         self.state.place.search = text;
     }
 
-    /// Opens the page of an actor.
+    /// Opens the page of the actor with this id.
     pub fn open_actor(&mut self, id: u64) {
         self.state.open(Page::Actor(id));
     }
 
-    /// Returns true after a key that ends the program.
+    /// Returns true once the user has pressed a key that quits the program, such as `q`.
     pub fn has_quit(&self) -> bool {
         self.quit
     }
@@ -49,7 +50,7 @@ impl App {
         self.page_height = view::draw(&mut self.state, frame);
     }
 
-    /// Returns the output of `--once`.
+    /// Returns the current page as plain text, as `zctor-top --once` prints it.
     pub fn plain_text(&self) -> String {
         view::plain_text(&self.state)
     }
@@ -65,7 +66,8 @@ impl App {
         Duration::from_secs_f64(interval.clamp(0.1, 5.0))
     }
 
-    /// Returns the next request. Its result must be applied before the one after it is made.
+    /// Returns the next request. [`apply`](App::apply) its result before you call this method
+    /// again, because each request asks only for the frames that the app does not have yet.
     pub fn request(&mut self) -> Request {
         let state = &mut self.state;
         let mut calls = mem::take(&mut self.actions);
@@ -113,7 +115,7 @@ impl App {
         }
     }
 
-    /// Takes the result of a request. After an error the last data stay on the screen.
+    /// Applies the result of a request. After an error the last data stay on the screen.
     pub fn apply(&mut self, update: Result<Update, Error>) {
         match update {
             Ok(update) => {
@@ -128,7 +130,7 @@ impl App {
         }
     }
 
-    /// Takes a key.
+    /// Handles a key press.
     pub fn key(&mut self, key: KeyEvent) {
         if key.kind == KeyEventKind::Release {
             return;

@@ -13,7 +13,8 @@ use crate::error::Error;
 const TIME_LIMIT: Duration = Duration::from_secs(15);
 const LARGEST_ANSWER: u64 = 64 << 20;
 
-/// A connection to an inspector.
+/// A blocking HTTP client for one inspector. It uses no proxy and follows no redirects, so that the
+/// token is sent only to the given address.
 pub struct Client {
     agent: Agent,
     /// Without a slash at the end.
@@ -22,8 +23,9 @@ pub struct Client {
 }
 
 impl Client {
-    /// Makes a client for `HOST:PORT` or the URL of the inspector's page, and does not connect yet.
-    /// A token in the URL (`#token=…`) goes before `token`.
+    /// Creates a client for `HOST:PORT` or the URL of the inspector's page. The client does not
+    /// connect until the first request. A token in the URL (`#token=…`) takes precedence over
+    /// `token`.
     ///
     /// # Errors
     ///

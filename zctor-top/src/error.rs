@@ -4,33 +4,34 @@ use std::{fmt, io};
 
 use crate::text::printable;
 
-/// A reason why nothing can be shown. Its text has no control characters.
+/// An error of the command line, a request or the terminal. The displayed message has no control
+/// characters, so a server's response cannot affect the terminal.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Error {
     /// The address is neither `HOST:PORT` nor an `http://` URL.
     Address(String),
-    /// The token has characters that no token has.
+    /// The token contains a character that is not visible ASCII, such as a space or a newline.
     MalformedToken,
     /// The inspector needs a token, and none was given.
     MissingToken,
-    /// The inspector has another token.
+    /// The inspector rejected the token.
     WrongToken,
-    /// No answer came.
+    /// The connection failed, or the request timed out.
     Unreachable {
         /// The inspector's URL.
         url: String,
         /// The error of the connection.
         cause: String,
     },
-    /// The answer is not that of a known version of the API.
+    /// The server is not an inspector, or its API has a version that this program does not support.
     NoInspector {
         /// The server's URL.
         url: String,
-        /// The mistake in the answer.
+        /// The reason why the response could not be read.
         cause: String,
     },
-    /// The inspector has refused a request, with this sentence.
+    /// The inspector refused a request. The string is the inspector's explanation.
     Refused(String),
     /// The standard output is not a terminal.
     NoTerminal,

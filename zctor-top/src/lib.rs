@@ -1,10 +1,11 @@
-//! The parts of `zctor-top`, the inspector of zctor in a terminal. The program reads the
-//! inspector's JSON API, and does not depend on zctor. [The manual](guide::top) has its options
+//! The library behind `zctor-top`, which shows zctor's inspector in a terminal. The program reads
+//! the inspector's JSON API, and does not depend on zctor. [The manual](guide::top) has its options
 //! and keys.
 //!
-//! [`App`] does no I/O. It takes keys, names the data that it needs in a [`Request`], and takes
-//! the [`Update`] that a [`Client`] fetches. `view` turns its `state` into lines of text, for a
-//! window or for a pipe. [`run`] connects them to a terminal.
+//! [`App`] does no I/O. It handles key presses, describes the data that it needs in a [`Request`],
+//! and applies the [`Update`] that a [`Client`] fetches. The module `view` renders the app's state
+//! as lines of text, for a window or for a pipe. [`run`] connects an app and a client to a
+//! terminal. For example, this program prints the same text as `zctor-top --once`:
 //!
 //! ```no_run
 //! use zctor_top::{App, Client};

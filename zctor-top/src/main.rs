@@ -12,19 +12,20 @@ use zctor_top::{App, Client, Error};
 #[derive(Parser)]
 #[command(version)]
 struct Options {
-    /// The inspector: HOST:PORT, or the URL of its page
+    /// The inspector's address: HOST:PORT, or the URL of its page
     #[arg(default_value = "127.0.0.1:7070")]
     address: String,
-    /// The inspector's token; the variable ZCTOR_TOKEN keeps it out of the list of processes
+    /// The inspector's token. Prefer the environment variable ZCTOR_TOKEN, because other users can
+    /// see arguments in the process list
     #[arg(long)]
     token: Option<String>,
-    /// Print the present as plain text, and exit
+    /// Print the current state of the system as plain text, and exit
     #[arg(long)]
     once: bool,
     /// Show the actor with this id
     #[arg(long, value_name = "ID", conflicts_with = "search")]
     actor: Option<u64>,
-    /// Show only rows with this text
+    /// Show only the rows that contain this text
     #[arg(long, value_name = "TEXT")]
     search: Option<String>,
 }

@@ -1,4 +1,5 @@
-//! One round of calls to the API: the news, an action, and the data of the open page.
+//! One round of calls to the API: the new frames, the user's actions, and the data of the open
+//! page.
 
 use serde::de::IgnoredAny;
 
@@ -32,7 +33,7 @@ pub(crate) struct Control {
     pub name: String,
 }
 
-/// The answers to a [`Request`].
+/// The responses to a [`Request`]. Pass them to [`App::apply`](crate::App::apply).
 pub struct Update {
     pub(crate) live: Live,
     pub(crate) answers: Vec<Result<Answer, Error>>,
@@ -50,11 +51,13 @@ pub(crate) enum Answer {
 }
 
 impl Request {
-    /// Makes the calls, and blocks until all are answered.
+    /// Sends the HTTP requests one after another, and blocks until each has a response or has
+    /// failed.
     ///
     /// # Errors
     ///
-    /// Fails if the news cannot be read. Errors of other calls are part of the update.
+    /// Fails if the inspector's new frames cannot be fetched. The errors of the other calls, for
+    /// example of a refused kill, are part of the update: see [`Update::complete`].
     pub fn fetch(self, client: &Client) -> Result<Update, Error> {
         let flows = if self.flows { "&flows=1" } else { "" };
         let live: Live = match &self.known {

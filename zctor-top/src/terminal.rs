@@ -18,12 +18,13 @@ use crate::request::Request;
 /// The longest wait for a key before the loop looks for an update or a signal.
 const TICK: Duration = Duration::from_millis(40);
 
-/// Shows the app until the user quits. The terminal is restored also after an error, a panic,
+/// Shows the app until the user quits. The terminal is restored even after an error, a panic,
 /// `SIGINT` or `SIGTERM`.
 ///
 /// # Errors
 ///
-/// Fails if the terminal cannot be used. Errors of the client are shown, and requests repeated.
+/// Fails if the terminal cannot be used. A failed request does not end the app: the error is shown,
+/// and the app keeps polling the inspector.
 pub fn run(app: App, client: Client) -> Result<(), Error> {
     let signalled = Arc::new(AtomicBool::new(false));
     for signal in [SIGINT, SIGTERM] {

@@ -80,7 +80,7 @@ use crate::system::builder::SystemBuilder;
 pub struct TestClock(Arc<ManualClock>);
 
 impl TestClock {
-    /// Makes a clock. It shows the real time of this moment until it is moved.
+    /// Creates a clock that starts at the current real time, and stands still until you move it.
     #[must_use]
     pub fn new() -> TestClock {
         TestClock(Arc::new(ManualClock::new()))
@@ -214,7 +214,7 @@ impl TestClock {
         moved.unwrap_or_else(|why| unsettled(&why))
     }
 
-    /// Returns the time until the next timer. None if no timer is set. Call
+    /// Returns the time until the next timer, or `None` if no timer is set. Call
     /// [`settle`](TestClock::settle) first, because busy actors may still set timers.
     ///
     /// ```
@@ -364,9 +364,9 @@ impl SystemBuilder {
     }
 
     /// Makes the system remember all its actors, so that a [leak
-    /// check](crate::testing::test_kit::LeakCheck) can also name those that exited long before. It
-    /// costs some memory for each actor whose handles are not dropped. A system with a
-    /// [`clock`](SystemBuilder::clock) does so anyway.
+    /// check](crate::testing::test_kit::LeakCheck) can also name actors that exited long before.
+    /// This costs some memory for each actor whose handles are not dropped. A system with a
+    /// [`clock`](SystemBuilder::clock) always remembers its actors.
     ///
     /// ```
     /// use zctor::System;

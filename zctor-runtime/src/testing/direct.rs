@@ -37,8 +37,8 @@ use crate::testing::handler_harness::{HandlerHarness, without_waiting};
 #[doc(alias = "call_handler")]
 #[doc(alias = "unit_test")]
 pub trait Direct: crate::protocol::Protocol {
-    /// Calls the handler of `message`. A batch has only this message. No hook is called, not even
-    /// `ready`.
+    /// Calls the handler of `message`. A `#[batch]` handler gets a batch of this one message. No
+    /// hook is called, not even `ready`.
     ///
     /// # Panics
     /// If the handler panics, or has to wait for anything but a sleep, such as another actor's
@@ -85,7 +85,8 @@ pub trait Direct: crate::protocol::Protocol {
     /// If the handler panics.
     ///
     /// # Cancel safety
-    /// If the future is dropped, the handler is dropped where it waits, as by a kill.
+    /// If the future is dropped, the handler is cancelled at its current `.await`, as if its actor
+    /// were killed.
     ///
     /// ```
     /// use zctor::prelude::*;

@@ -32,9 +32,9 @@ use crate::util::catch_panic;
 ///   times, the closures are used in that order, and before the closure of `on_get`.
 ///
 /// A message without a script crashes the double, so its caller gets
-/// [`AskError::Crashed`](crate::AskError::Crashed). It also fails the test, when
-/// the double is dropped, or in `double.verify()`: see [`Verify`]. The error lists
-/// the unexpected messages, and the expected ones that did not come.
+/// [`AskError::Crashed`](crate::AskError::Crashed). Such a message also fails the test, when the
+/// double is dropped or in `double.verify()`: see [`Verify`]. The error lists the unexpected
+/// messages, and the expected ones that did not arrive.
 ///
 /// To let a supervisor's factories return `double.child()`, share the double in an `Arc`. Call
 /// `verify` explicitly then, because the test does not control where the last `Arc` is dropped.
@@ -161,12 +161,12 @@ impl<P: Protocol> fmt::Debug for Double<P> {
 /// The check of a double, returned by the method `verify` of generated doubles such as
 /// `CounterDouble`. It waits until all expected messages have arrived, or an unexpected one
 /// arrives. Await it, or in synchronous code call [`wait`](Verify::wait). Its timeout is 3 seconds
-/// by the clock of the double's system (in real time if that is a `zctor::test::TestClock`), and
-/// counts from the first poll.
+/// by the clock of the double's system (in real time if the clock is a `zctor::test::TestClock`),
+/// and counts from the first poll.
 ///
 /// # Panics
-/// If a message came without a script, a script has panicked, or an expected
-/// message has not come in time.
+/// If a message arrived that has no script, a script panicked, or an expected message did not
+/// arrive before the timeout.
 ///
 /// # Cancel safety
 /// Dropping the future has no effect.
@@ -198,7 +198,7 @@ impl Verify {
     /// Blocks this thread until the check is done. In a simulation, the wait drives the simulation.
     ///
     /// # Panics
-    /// Like the future, and in a handler on a shared worker thread.
+    /// If the check fails, or if this method is called in a handler on a shared worker thread.
     #[track_caller]
     pub fn wait(mut self) {
         block_on_check(|cx| self.poll_check(cx));

@@ -14,11 +14,11 @@ use crate::testing::waitable::{TimedWait, block_on_check};
 /// A future of a probe's next message, returned by
 /// [`Probe::next`](crate::testing::test_kit::Probe::next) and
 /// [`Probe::expect`](crate::testing::test_kit::Probe::expect). Await it, or in synchronous code
-/// call [`wait`](Expect::wait). Its timeout is 3 seconds by the clock of the probe's system (in
-/// real time where that is a [`TestClock`](crate::testing::test_kit::TestClock), which stands still
-/// meanwhile), unless [`timeout`](Expect::timeout) or
-/// [`Probe::timeout`](crate::testing::test_kit::Probe::timeout) say otherwise, and counts from the
-/// first poll.
+/// call [`wait`](Expect::wait). The timeout counts from the first poll, and is 3 seconds unless you
+/// set it with [`timeout`](Expect::timeout) or
+/// [`Probe::timeout`](crate::testing::test_kit::Probe::timeout). It follows the clock of the
+/// probe's system. With a [`TestClock`](crate::testing::test_kit::TestClock) it is in real time,
+/// because a test cannot move the clock while it waits.
 ///
 /// # Panics
 /// If the timeout expires, or the next message is not the expected one. The panic message names the
@@ -66,7 +66,8 @@ impl<P: Protocol> Expect<P> {
     /// simulation.
     ///
     /// # Panics
-    /// Like the future, and in a handler on a shared worker thread.
+    /// In the same cases as the future, and if this method is called in a handler on a shared
+    /// worker thread.
     #[track_caller]
     pub fn wait(mut self) -> Got<P> {
         block_on_check(|cx| self.poll_got(cx))
@@ -149,7 +150,8 @@ impl<P: Protocol> Quiet<P> {
     /// simulation.
     ///
     /// # Panics
-    /// Like the future, and in a handler on a shared worker thread.
+    /// In the same cases as the future, and if this method is called in a handler on a shared
+    /// worker thread.
     #[track_caller]
     pub fn wait(mut self) {
         block_on_check(|cx| self.poll_quiet(cx));

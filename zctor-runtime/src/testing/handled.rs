@@ -64,17 +64,17 @@ impl<P: Protocol> Handled<P> {
     /// Takes the reply. A deferred reply may have been sent since the call.
     ///
     /// # Panics
-    /// If there is no reply (yet), or it has another type. The panic message says why.
+    /// If there is no reply yet, or the reply is not a `T`. The panic message says why.
     #[track_caller]
     pub fn reply<T: Any>(&mut self) -> T {
         self.answered.expect(Part::Reply)
     }
 
-    /// Takes the reply if there is one. There is none as long as a deferred reply was
-    /// not sent, after the reply was taken, and when the handler has failed.
+    /// Takes the reply if there is one. Returns `None` if a deferred reply has not been sent yet,
+    /// the reply was already taken, or the handler failed.
     ///
     /// # Panics
-    /// If it has another type.
+    /// If the reply is not a `T`.
     #[track_caller]
     pub fn try_reply<T: Any>(&mut self) -> Option<T> {
         self.answered.take(Part::Reply)
@@ -84,23 +84,23 @@ impl<P: Protocol> Handled<P> {
     /// with.
     ///
     /// # Panics
-    /// If it was not answered with an error, or the error has another type.
+    /// If the ask was not answered with an error, or the error is not an `E`.
     #[track_caller]
     pub fn error<E: Any>(&mut self) -> E {
         self.answered.expect(Part::Error)
     }
 
-    /// Returns the failure with which its actor would have crashed: the error that the
-    /// handler has returned, or passed to [`Context::fail`](crate::Context::fail). If
-    /// the handler panics, the test panics.
+    /// Returns the failure with which the actor would have crashed: the error that the handler has
+    /// returned, or passed to [`Context::fail`](crate::Context::fail). If the handler panics, the
+    /// test panics.
     #[must_use]
     pub fn failure(&self) -> Option<&Failure> {
         self.failure.as_ref()
     }
 
-    /// Returns the messages that the state has sent to itself: first those sent with
-    /// [`Context::send`](crate::Context::send), then those sent through a handle. Asks among them
-    /// fail with `NoReply`.
+    /// Returns the messages that the state has sent to itself: first the messages of
+    /// [`Context::send`](crate::Context::send), then the messages sent through a handle. Asks among
+    /// them fail with `NoReply`.
     #[must_use]
     pub fn sent(&self) -> &[P] {
         &self.sent
@@ -112,15 +112,15 @@ impl<P: Protocol> Handled<P> {
         std::mem::take(&mut self.sent)
     }
 
-    /// Returns the timers that were set and not cancelled, in the order in which they
-    /// fire. Always empty for a message of a recording, whose context keeps its
-    /// timers.
+    /// Returns the timers that were set and not cancelled, in the order in which they fire. The
+    /// list is always empty for a replayed message of a recording, because the replay's context
+    /// keeps the timers.
     #[must_use]
     pub fn timers(&self) -> &[SetTimer<P>] {
         &self.timers
     }
 
-    /// Takes the timers.
+    /// Takes the [timers](Handled::timers), for example to handle their messages next.
     pub fn take_timers(&mut self) -> Vec<SetTimer<P>> {
         std::mem::take(&mut self.timers)
     }
@@ -177,13 +177,13 @@ pub struct SetTimer<P> {
 }
 
 impl<P> SetTimer<P> {
-    /// Returns the time from the call of the handler until it fires.
+    /// Returns the time from the call of the handler until the timer fires.
     #[must_use]
     pub fn after(&self) -> Duration {
         self.after
     }
 
-    /// Returns the period of a periodic timer.
+    /// Returns the period, or `None` if the timer fires only once.
     #[must_use]
     pub fn every(&self) -> Option<Duration> {
         self.every
@@ -195,13 +195,13 @@ impl<P> SetTimer<P> {
         self.name
     }
 
-    /// Returns the message that it sends.
+    /// Returns the message that the timer sends.
     #[must_use]
     pub fn message(&self) -> &P {
         &self.message
     }
 
-    /// Takes the message that it sends.
+    /// Takes the message that the timer sends.
     #[must_use]
     pub fn into_message(self) -> P {
         self.message
@@ -270,7 +270,7 @@ impl Answered {
     /// Takes the reply or the declared error.
     ///
     /// # Panics
-    /// If it has another type.
+    /// If the reply is not a `T`.
     #[track_caller]
     pub(crate) fn take<T: Any>(&mut self, part: Part) -> Option<T> {
         let (value, wanted) = match (part, self.look()?) {

@@ -98,10 +98,10 @@ pub fn assert_no_leaks_in<T>(builder: SystemBuilder, test: impl FnOnce(&System) 
 /// - all threads have ended.
 ///
 /// The error names the actors that are alive at the check, and with
-/// [`remember_actors`](SystemBuilder::remember_actors) also those that exited earlier. It also
+/// [`remember_actors`](SystemBuilder::remember_actors) also actors that exited earlier. It also
 /// lists indirect leaks: the actors whose handles are in a leaked state, and the children of a
 /// supervisor whose handle was kept. You cannot check a simulation's system, because the simulation
-/// holds it.
+/// keeps a clone of the system.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -135,14 +135,14 @@ impl LeakCheck {
         LeakCheck::default()
     }
 
-    /// Allows handles, asks and clones of the system to be left.
+    /// Allows handles, asks and clones of the system to outlive the shutdown.
     pub fn allow_handles(mut self) -> LeakCheck {
         self.handles = true;
         self
     }
 
-    /// Allows messages to be dropped unhandled when their actors exit: those that a `ready` hook
-    /// defers, or that were queued for an actor that was killed.
+    /// Allows messages to be dropped unhandled when their actors exit: messages that a `ready` hook
+    /// defers, and messages that were queued for a killed actor.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -286,9 +286,9 @@ pub enum Leak {
     /// The actor had not stopped within the shutdown timeout, and was killed.
     #[non_exhaustive]
     NotStopped {
-        /// Which actor.
+        /// The actor.
         actor: ActorLabel,
-        /// True if it blocks its thread, so that even the kill could not end it.
+        /// True if the actor blocks its thread, so that even the kill could not stop it.
         stuck: bool,
     },
     /// A hook or a handler of an actor failed while the system shut down.
@@ -296,17 +296,17 @@ pub enum Leak {
     /// An actor exited before it had handled its queued messages.
     #[non_exhaustive]
     Unhandled {
-        /// Which actor.
+        /// The actor.
         actor: ActorLabel,
-        /// Their variant.
+        /// The variant of the unhandled messages.
         message: &'static str,
-        /// Their number.
+        /// The number of unhandled messages.
         count: u64,
     },
     /// The memory of an actor is still held.
     #[non_exhaustive]
     Held {
-        /// Which actor.
+        /// The actor.
         actor: ActorLabel,
         /// The number of handles, recipients, asks and futures that hold it.
         by: usize,
@@ -314,7 +314,7 @@ pub enum Leak {
     /// There are still clones of the [`System`](crate::System).
     #[non_exhaustive]
     Clones {
-        /// Their number.
+        /// The number of clones.
         count: usize,
     },
     /// Something that cannot be named holds the system: handles of actors that had exited before
@@ -323,11 +323,11 @@ pub enum Leak {
     /// A thread has not ended.
     #[non_exhaustive]
     Thread {
-        /// Its name.
+        /// The name of the thread.
         name: String,
     },
-    /// The number of events that were not seen, as there were too many during the
-    /// shutdown. Crashes and unhandled messages may be among them.
+    /// The number of events that the check missed, because there were too many during the shutdown.
+    /// Crashes and unhandled messages may be among them.
     Missed(u64),
 }
 
@@ -383,8 +383,8 @@ fn plural<'a>(count: usize, one: &'a str, many: &'a str) -> &'a str {
     if count == 1 { one } else { many }
 }
 
-/// The error of [`LeakCheck::check`](crate::testing::test_kit::LeakCheck::check): a
-/// list of [`Leak`]s, which prints as lines.
+/// The error of [`LeakCheck::check`](crate::testing::test_kit::LeakCheck::check): a list of
+/// [`Leak`]s, which is displayed with a line for each leak.
 #[derive(Debug, Clone)]
 pub struct Leaks {
     pub(crate) system: Box<str>,

@@ -24,15 +24,15 @@ use crate::testing::sim::simulation::Sim;
 /// How long an ask is waited for by default, in virtual time.
 const PATIENCE: Duration = Duration::from_secs(24 * 3600);
 
-/// Compares an actor with a model of it, which the test writes. Both get the same
-/// random messages of the protocol, and the test compares the answers of the actor
-/// with the model. When they disagree, the error has the shortest sequence of
-/// messages that was found. Requires the feature `proptest`.
+/// A model-based property test, which compares an actor with a simpler model that you write, for
+/// example a `Vec` for an actor that keeps a stack. Both get the same random messages of the
+/// protocol, and the test checks the actor's answers against the model. When they disagree, the
+/// error has the shortest sequence of messages that was found. Requires the feature `proptest`.
 ///
 /// Derive `Arbitrary` for the enum (with the crate `proptest-derive`, with `#[proptest(skip)]` on
 /// messages that only the actor itself sends), or pass a strategy for its messages to
 /// [`of`](ModelTest::of). The actor runs in a simulation, in virtual time, and must not crash. The
-/// messages are the same in each run; another [`seed`](ModelTest::seed) gives others.
+/// messages are the same in each run, so change the [`seed`](ModelTest::seed) to try others.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -77,8 +77,7 @@ pub struct Answer {
     at: Duration,
 }
 
-/// The error of an actor and its model that disagree, returned by
-/// [`ModelTest::run`].
+/// The error that [`ModelTest::run`] returns if the actor and its model disagree.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -163,7 +162,7 @@ impl<P: Protocol + Debug + Clone> ModelTest<P> {
     }
 
     /// Sets how long the test waits for the reply to an ask, in virtual time. The default is one
-    /// day. An ask that is answered only after a later message counts as unanswered.
+    /// day. An ask that is answered only after a later message is considered unanswered.
     pub fn patience(self, patience: Duration) -> ModelTest<P> {
         ModelTest { patience, ..self }
     }
@@ -173,9 +172,9 @@ impl<P: Protocol + Debug + Clone> ModelTest<P> {
         ModelTest { seed, ..self }
     }
 
-    /// Compares the actor that `state` makes with the model that `model` makes. Both
-    /// are new for each sequence. `step` gets the model, a message, and its answer. It
-    /// changes the model as the message should, and asserts that the answer is right.
+    /// Compares the actor that `state` makes with the model that `model` makes. Both are created
+    /// again for each sequence. `step` gets the model, a message, and the actor's answer. In
+    /// `step`, apply the message to the model, and assert that the answer is right.
     ///
     /// # Panics
     /// If the actor and the model disagree, or the actor crashes. The panic message shows the
@@ -308,16 +307,16 @@ impl Answer {
     /// Takes the reply.
     ///
     /// # Panics
-    /// If there is none, or it has another type.
+    /// If the actor did not answer that way, or the value has another type.
     #[track_caller]
     pub fn reply<T: Any>(&mut self) -> T {
         self.answered.expect(Part::Reply)
     }
 
-    /// Takes the error of `#[reply(T, error = E)]` that it was answered with.
+    /// Takes the error of `#[reply(T, error = E)]` that the ask was answered with.
     ///
     /// # Panics
-    /// If there is none, or it has another type.
+    /// If the actor did not answer that way, or the value has another type.
     #[track_caller]
     pub fn error<E: Any>(&mut self) -> E {
         self.answered.expect(Part::Error)
@@ -327,7 +326,7 @@ impl Answer {
     /// returned it.
     ///
     /// # Panics
-    /// If it was not answered, or with another type.
+    /// If the ask was not answered, or the answer has another type.
     #[track_caller]
     pub fn result<T: Any, E: Any>(&mut self) -> Result<T, E> {
         match self.answered.look() {
@@ -336,7 +335,7 @@ impl Answer {
         }
     }
 
-    /// Returns true if it was answered, with a reply or with its error.
+    /// Returns true if the ask was answered, with a reply or with the error of its variant.
     #[must_use]
     pub fn is_answered(&self) -> bool {
         matches!(

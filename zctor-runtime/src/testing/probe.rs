@@ -85,12 +85,11 @@ impl<P: Protocol> Drop for Owner<P> {
 }
 
 impl<P: Protocol> Probe<P> {
-    /// Spawns a probe. On a system that is shutting down it is dead from the start,
-    /// like any actor.
+    /// Spawns a probe. Like any actor, the probe never starts if the system is shutting down.
     ///
-    /// The probe of a supervisor receives its messages, but starts no children: the
-    /// accessors of its handle return actors that never start, and `start_…` returns
-    /// the error that there is no such child.
+    /// The probe of a supervisor receives its messages, but starts no children: the accessors of
+    /// its handle return actors that never start, and `start_…` fails because there is no such
+    /// child. To have children, use [`supervising`](Probe::supervising).
     #[must_use]
     pub fn new(system: &System) -> Probe<P> {
         Probe::with(system, ProbeBehavior)
@@ -202,7 +201,7 @@ impl<P: Protocol> Probe<P> {
         self
     }
 
-    /// Returns a handle of its actor.
+    /// Returns the probe's typed handle, such as a `CounterHandle`. Pass it to the code under test.
     #[must_use]
     pub fn handle(&self) -> P::Handle
     where
@@ -211,7 +210,7 @@ impl<P: Protocol> Probe<P> {
         P::Handle::from(self.actor.handle.clone())
     }
 
-    /// Returns the generic handle of its actor.
+    /// Returns the probe's generic [`Handle`].
     #[must_use]
     pub fn actor(&self) -> &Handle<P> {
         &self.actor.handle
@@ -272,8 +271,8 @@ impl<P: Protocol> Probe<P> {
         self.wanted(Wanted::Next(kind))
     }
 
-    /// Waits for the next message of this kind. Messages before it can still be taken
-    /// later.
+    /// Waits for the next message of this kind. Earlier messages of other kinds are kept, so you
+    /// can still take them later.
     ///
     /// ```
     /// use zctor::prelude::*;

@@ -317,14 +317,14 @@ impl<P: Protocol> Got<P> {
         self.kind
     }
 
-    /// Returns when the probe received it, as the time since the probe was made, by
-    /// the clock of its system.
+    /// Returns when the probe received the message, as the time since the probe was spawned, by the
+    /// clock of the probe's system.
     #[must_use]
     pub fn at(&self) -> Duration {
         self.at
     }
 
-    /// Returns true if the caller waits for a reply now.
+    /// Returns true if the message is an ask whose caller is still waiting for the reply.
     #[must_use]
     pub fn is_awaited(&self) -> bool {
         self.port.0.as_ref().is_some_and(|port| port.is_awaited())
@@ -371,7 +371,7 @@ impl<P: Protocol> Got<P> {
     /// It does not wait for a free slot in the mailbox.
     ///
     /// # Errors
-    /// If that actor has exited or its mailbox is full. The error contains the message, and the
+    /// If the actor `to` has exited or its mailbox is full. The error contains the message, and the
     /// message's caller gets [`AskError::NoReply`].
     ///
     /// # Panics

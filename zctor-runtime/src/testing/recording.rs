@@ -127,8 +127,8 @@ impl<P: Protocol> Recorded<P> {
         self.at
     }
 
-    /// Returns the number of the incarnation that handled it: 1, and one more after
-    /// each restart.
+    /// Returns the incarnation of the actor that handled the message. The first incarnation is 1,
+    /// and each restart adds one.
     #[must_use]
     pub fn incarnation(&self) -> u64 {
         self.incarnation
@@ -152,7 +152,7 @@ impl<P: Protocol> Recording<P> {
         Recording::latest(usize::MAX)
     }
 
-    /// Makes a recording that keeps only the latest messages, up to this number.
+    /// Makes a recording that keeps only the latest `most` messages.
     #[must_use]
     pub fn latest(most: usize) -> Recording<P> {
         Recording(Arc::new(Mutex::new(Inner {
@@ -203,7 +203,8 @@ impl<P: Protocol> Recording<P> {
     /// the other messages are still handled.
     ///
     /// # Panics
-    /// If a handler has to wait for something outside of it, or panics.
+    /// If a handler panics, or has to wait for something external, such as another actor's reply.
+    /// For a handler that waits, use [`replay_async`](Recording::replay_async).
     #[track_caller]
     pub fn replay<S>(&self, state: &mut S) -> Vec<Handled<P>>
     where

@@ -1,5 +1,5 @@
-//! State that tests wait on: a lock with the tasks that wait for a change, and waits with a time
-//! limit.
+//! State that tests wait on: a lock with the tasks that wait for a change, and waits with a
+//! timeout.
 
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};

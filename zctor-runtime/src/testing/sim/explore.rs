@@ -25,18 +25,18 @@ const BUDGET: Budget = Budget {
     steps: 3_000_000,
 };
 
-/// Runs a scenario in a simulation, once for each seed, over all cores.
+/// Runs a scenario in a simulation, once for each seed. The seeds run in parallel on all cores.
 ///
-/// A scenario fails if it panics, returns an error, breaks an invariant
-/// ([`SimSystem::always`]), or never ends. Exploration stops at the first seed
-/// that fails, looks for the shortest run that fails in the same way, and panics
-/// with a report: the failure, the choices out of turn, each message in order, and
-/// the command that repeats the run.
+/// A scenario fails if it panics, returns an error, breaks an invariant ([`SimSystem::always`]), or
+/// never ends. Exploration stops at the first seed that fails, looks for the shortest run that
+/// fails in the same way, and panics with a report: the failure, the scheduling choices that the
+/// failure needs, each message in order, and the command that repeats the run. See [Reading a
+/// report](crate::testing::sim#reading-a-report).
 ///
-/// With the environment variable `ZCTOR_SIM_SEED`, only that seed is run; with
-/// `ZCTOR_SIM_REPLAY`, the run of a report.
+/// To run only one seed, set the environment variable `ZCTOR_SIM_SEED`. To repeat the shortest run
+/// of a report, set `ZCTOR_SIM_REPLAY` as the report shows.
 ///
-/// [`Explorer`] also sets faults, other schedules and limits.
+/// Use [`Explorer`] to inject faults, choose another schedule, or set limits.
 ///
 /// # Panics
 /// If a seed fails.
@@ -161,28 +161,29 @@ impl Explorer {
         self
     }
 
-    /// Limits the virtual time of a run: one that goes on longer fails. No limit by
-    /// default.
+    /// Sets a timeout for each run, in virtual time. A run that takes longer fails. By default
+    /// there is no timeout.
     pub fn time_limit(mut self, limit: Duration) -> Explorer {
         self.setup.limits.time = Some(limit);
         self
     }
 
-    /// Limits the steps of a run: one that takes this many fails. 1,000,000 by
-    /// default.
+    /// Limits the number of steps in each run. A run that reaches the limit fails, so that an
+    /// endless loop of messages does not hang the test. The default is 1,000,000.
     pub fn step_limit(mut self, limit: u64) -> Explorer {
         self.setup.limits.steps = Some(limit);
         self
     }
 
-    /// Sets the number of threads. One for each core by default; 0 counts as one.
+    /// Sets the number of threads. The default is one for each core, and 0 is treated as 1.
     pub fn threads(mut self, threads: usize) -> Explorer {
         self.threads = Some(NonZeroUsize::new(threads).unwrap_or(NonZeroUsize::MIN));
         self
     }
 
-    /// Counts the crash of an actor as a failure, unless a fault was the cause. For
-    /// actors that check themselves by assertions.
+    /// Makes a run fail when an actor crashes, unless an injected fault caused the crash. Use this
+    /// if your handlers contain assertions, because otherwise a failed assertion only crashes its
+    /// actor.
     pub fn fail_on_crash(mut self) -> Explorer {
         self.fail_on_crash = true;
         self
@@ -191,7 +192,7 @@ impl Explorer {
     /// Runs all seeds.
     ///
     /// # Panics
-    /// With the report if one fails.
+    /// If a seed fails. The panic message is the report.
     #[track_caller]
     pub fn check<F, O>(self, scenario: impl Fn(SimSystem) -> F + Sync)
     where
@@ -206,11 +207,11 @@ impl Explorer {
     /// Runs all seeds.
     ///
     /// # Errors
-    /// The report of the first seed that fails, in the order in which they were
-    /// given, however many threads there are.
+    /// Returns the report of the first seed that fails. "First" refers to the order in which the
+    /// seeds were given, so the result does not depend on the number of threads.
     ///
     /// # Panics
-    /// If `ZCTOR_SIM_SEED` is no seed, or `ZCTOR_SIM_REPLAY` no replay.
+    /// If `ZCTOR_SIM_SEED` or `ZCTOR_SIM_REPLAY` is set to a value that cannot be parsed.
     pub fn run<F, O>(
         mut self,
         scenario: impl Fn(SimSystem) -> F + Sync,

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use crate::id::ActorId;
 
-/// A fault at a given message or step of a simulation: injected by
-/// [`SimSystem::inject`](crate::testing::sim::SimSystem::inject), or drawn by
-/// [`Faults`](crate::testing::sim::Faults).
+/// A fault at a given message or step of a simulation. Inject one with
+/// [`SimSystem::inject`](crate::testing::sim::SimSystem::inject), or let
+/// [`Faults`](crate::testing::sim::Faults) choose faults at random.
 ///
 /// Messages of an actor are counted from 1, over all its incarnations. A fault
 /// whose message or step has passed, or never comes, has no effect.
@@ -83,41 +83,40 @@ impl Fault {
         }
     }
 
-    /// The handler of the `message`-th message of `actor` panics, before it
-    /// has done anything.
+    /// Makes the handler of the `message`-th message of `actor` panic, before the handler has done
+    /// anything.
     pub const fn panic(actor: ActorId, message: u64) -> Fault {
         Fault::new(FaultKind::Panic, actor, message, Duration::ZERO)
     }
 
-    /// `actor` is killed while it handles its `message`-th message.
+    /// Kills `actor` while it handles its `message`-th message.
     pub const fn kill(actor: ActorId, message: u64) -> Fault {
         Fault::new(FaultKind::Kill, actor, message, Duration::ZERO)
     }
 
-    /// `actor` does nothing for `so_long` before it takes its `message`-th
-    /// message, as if its thread were blocked.
+    /// Stalls `actor` for the duration `so_long` before it takes its `message`-th message, as if
+    /// its thread were blocked.
     #[doc(alias = "slow")]
     pub const fn hold(actor: ActorId, message: u64, so_long: Duration) -> Fault {
         Fault::new(FaultKind::Hold, actor, message, so_long)
     }
 
-    /// The `message`-th message that is sent to `actor` never arrives, if it is
-    /// a tell. Its sender is not told. Messages that are refused are not counted.
+    /// Loses the `message`-th message that is sent to `actor`, if that message is a tell. The
+    /// sender gets no error. Messages that the mailbox refuses are not counted.
     #[doc(alias = "drop")]
     pub const fn lose(actor: ActorId, message: u64) -> Fault {
         Fault::new(FaultKind::Lose, actor, message, Duration::ZERO)
     }
 
-    /// The `message`-th message that is sent to `actor` arrives later by `by`,
-    /// if it is a tell, and so perhaps behind others of the same sender. Until
-    /// then it keeps the actor alive, as a handle does, and then it waits for
-    /// room. If the actor was stopped meanwhile the message is dropped, and
-    /// counted as dropped.
+    /// Delays the `message`-th message that is sent to `actor` by the duration `by`, if that
+    /// message is a tell. Later messages of the same sender may overtake it. During the delay the
+    /// message keeps the actor alive, as a handle does, and afterwards it waits if the mailbox is
+    /// full. If the actor was stopped meanwhile, the message is dropped, and counted as dropped.
     pub const fn delay(actor: ActorId, message: u64, by: Duration) -> Fault {
         Fault::new(FaultKind::Delay, actor, message, by)
     }
 
-    /// The clock jumps ahead at this step of the run, so that all timers that
+    /// Moves the clock ahead by the duration `by` at this step of the run, so that all timers that
     /// are due meanwhile fire late.
     pub const fn jump(step: u64, by: Duration) -> Fault {
         Fault::new(FaultKind::Jump, ActorId::NONE, step, by)

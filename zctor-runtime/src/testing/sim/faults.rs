@@ -7,9 +7,9 @@ use crate::protocol::Protocol;
 use crate::testing::sim::fault::FaultKind;
 use crate::testing::sim::models::nanos;
 
-/// The random faults of a simulation, and their probabilities: with `one_in` of
-/// 200, each message has a chance of 1 in 200. By default there are none. The
-/// seed decides which fault happens when.
+/// The random faults of a simulation, and their probabilities. For example, with a `one_in` of 200,
+/// each message has a chance of 1 in 200. By default there are no faults. The seed decides which
+/// fault happens when.
 ///
 /// ```
 /// use std::time::Duration;
@@ -69,7 +69,7 @@ impl Faults {
         self
     }
 
-    /// Makes a handler of `P` panic, for 1 in `one_in` messages. 0 is never.
+    /// Makes a handler of `P` panic, for 1 in `one_in` messages. A `one_in` of 0 means never.
     pub fn panic<P: Protocol>(self, one_in: u32) -> Faults {
         self.with::<P>(FaultKind::Panic, one_in, Duration::ZERO)
     }

@@ -1,13 +1,11 @@
-//! Simulated systems: the same actors on one thread, in virtual time, in an
-//! order that a seed decides.
+//! Deterministic simulation: runs your actors unchanged on one thread, in virtual time, in an order
+//! that a seed decides.
 //!
-//! Nothing waits in a simulation. When no actor can run, the clock jumps to
-//! the next timer, so an hour takes milliseconds. When several can run, the
-//! seed decides which one does: a run can be repeated, and many seeds show
-//! many orders.
+//! Nothing waits in a simulation. When no actor can run, the clock jumps to the next timer, so an
+//! hour takes milliseconds. When several actors can run, the seed decides which one does. So the
+//! same seed repeats a run exactly, and many seeds try many interleavings.
 //!
-//! It comes with the feature `test` of zctor, which belongs in the
-//! dev-dependencies.
+//! This module needs zctor's feature `test`, so enable the feature in your dev-dependencies.
 //!
 //! ```
 //! use std::time::Duration;
@@ -45,8 +43,8 @@
 //!
 //! # Reading a report
 //!
-//! [`explore`] runs a scenario for many seeds, and panics with a report when one
-//! fails. Two tellers put money on one account here; each asks for the balance
+//! [`explore`] runs a scenario for many seeds, and panics with a report when one fails. In this
+//! example two tellers deposit money in one account. They race, because each asks for the balance
 //! and then sets it:
 //!
 //! ```standalone_crate
@@ -119,50 +117,49 @@
 //!   ZCTOR_SIM_SEED=0 cargo test two_deposits -- --exact
 //! ```
 //!
-//! - **The failure** comes first: the panic, or the error that the scenario
-//!   returned, with its place in the source.
-//! - **The shortest run** fails in the same way with as few decisions as
-//!   possible. *In turn* means that the actor runs next that has been ready for
-//!   the longest time. Each choice out of turn that is left, and each
-//!   [fault](Faults), is one that the failure needs: begin there.
-//! - **The trace** has a line for each message when its actor begins to handle
-//!   it: the virtual time, the actor, the message, and its sender. *Outside* is
-//!   the scenario itself. Fields that are not `Debug` are shown as `_`, and long
-//!   ones are cut. Lines without a sender are [events](crate::EventKind) of the
-//!   actor, such as its end.
-//! - **Read it from the end**: the balance is 20, as the last `Set` says. Teller#3
-//!   had asked for the balance before Teller#2 set it. So the account needs one
-//!   message that adds, in place of two that read and write.
-//! - **The commands** run the failing test again, the first one only this run:
-//!   add prints or a debugger, and it goes the same way each time.
+//! - **The failure** comes first: the panic, or the error that the scenario returned, with its
+//!   source location.
+//! - **The shortest run** fails in the same way with as few decisions as possible. An actor runs
+//!   *in turn* if it has been ready for the longest time, and *out of turn* otherwise. The failure
+//!   needs each remaining choice out of turn and each remaining [fault](Faults), so look at these
+//!   first.
+//! - **The trace** has a line for each message when its actor begins to handle it: the virtual
+//!   time, the actor, the message, and its sender. *Outside* is the scenario itself. Fields that
+//!   are not `Debug` are shown as `_`, and long ones are truncated. Lines without a sender are
+//!   [events](crate::EventKind) of the actor, such as its exit.
+//! - **Read the trace from the end**: the balance is 20, as the last `Set` says. Teller#3 had asked
+//!   for the balance before Teller#2 set it. So the account needs one message that adds, instead of
+//!   two messages that read and write.
+//! - **The commands** run the failing test again, and the first command repeats only the shortest
+//!   run. You can add prints or use a debugger, because the run is the same each time.
 //!
-//! Only the library is simulated, and not threads that an actor starts, clocks
-//! that it reads itself ([`Context::now`](crate::Context::now) is the simulated
-//! one), and the iteration order of its `HashMap`s.
+//! Only zctor is simulated. A run may not repeat if an actor starts threads, reads a real clock, or
+//! depends on the iteration order of a `HashMap`. For example, use
+//! [`Context::now`](crate::Context::now), which returns the virtual time, instead of
+//! `Instant::now`.
 //!
 //! # Several nodes
 //!
-//! [`SimSystem::node`] adds a machine to a simulation. Each [`SimNode`] has a system,
-//! a clock and a [`Disk`] of its own, and can be killed, crashed, frozen and
-//! restarted. Nodes talk by [`Connection`]s, whose faults a [`Route`] sets.
+//! [`SimSystem::node`] adds a machine to a simulation. Each [`SimNode`] has its own system, clock
+//! and [`Disk`], and can be killed, crashed, frozen and restarted. Nodes communicate over
+//! [`Connection`]s, and a [`Route`] injects network faults into them.
 //!
-//! In a trace, the line of an actor begins with its node, and a sender on another
-//! node of a cluster reads `from Shop#4 on b`. A message to a replicated actor has
-//! one line where it is sent, and one for each replica that handles it. The
-//! library's own messages are hidden, unless the environment has
-//! `ZCTOR_SIM_TRACE=all`.
+//! In a trace, the line of an actor begins with its node, and a sender on another node of a cluster
+//! reads `from Shop#4 on b`. A message to a replicated actor has one line where it is sent, and one
+//! for each replica that handles it. The library's own messages are hidden, unless you set the
+//! environment variable `ZCTOR_SIM_TRACE=all`.
 //!
-//! # How a run goes
+//! # How a run works
 //!
-//! A simulation replaces the threads, the clock and the random numbers of a
-//! system. It goes in steps. In each it chooses one of the tasks that are ready
-//! (an actor, a future in the background, or the scenario itself), polls it
-//! once, and checks the [invariants](SimSystem::always). An actor handles one
-//! message in a step. Faults happen at the message or step that they name.
+//! A simulation replaces the threads, the clock and the random numbers of a system. In each step
+//! the simulation chooses one of the tasks that are ready (an actor, a future in the background, or
+//! the scenario itself), polls the task once, and checks the [invariants](SimSystem::always). An
+//! actor handles one message in a step. Faults happen at the message or step that they name.
 //!
-//! Every decision is kept as a difference from taking turns, so a run with fewer
-//! decisions is simpler, and the simplest run has none. This is how the shortest
-//! run is found and [repeated](Replay).
+//! A run is recorded as its decisions: its faults, and the steps at which a task ran out of turn. A
+//! run with fewer decisions is simpler, and the simplest run has none. To find the shortest run, an
+//! exploration removes decisions as long as the failure stays the same. A [`Replay`] contains the
+//! decisions that remain.
 //!
 //! In the source, begin with `executor.rs`, which has the loop's body;
 //! `schedule.rs` decides which task runs next, and `simulation.rs` has the loop.

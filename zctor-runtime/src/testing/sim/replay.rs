@@ -1,4 +1,4 @@
-//! The decisions of a run, as a text that repeats it.
+//! The decisions of a run, as a string that repeats it.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,12 +6,13 @@ use std::str::FromStr;
 use crate::testing::sim::fault::Fault;
 use crate::util::ordered_map::OrderedMap;
 
-/// The decisions of a simulation: its seed, the tasks that ran out of turn, and
-/// the faults. [`explore`](crate::testing::sim::explore) returns those of a run
-/// that fails. They are written as a text, and parsed from it.
+/// The decisions of a simulation: its seed, the tasks that ran out of turn, and the faults.
+/// [`explore`](crate::testing::sim::explore) reports the decisions of a run that fails. A replay
+/// converts to a string with `Display`, and back with `FromStr`.
 ///
-/// `3:1` says that the second of the ready tasks ran at step 3. At all other steps
-/// the task runs that has been ready for the longest time.
+/// For example, `3:1` in that string says that the second of the ready tasks ran at step 3. At all
+/// other steps, tasks run *in turn*: the simulation picks the task that has been ready for the
+/// longest time.
 ///
 /// ```
 /// use zctor::sim::{Replay, Sim};
@@ -46,7 +47,7 @@ impl Replay {
         self.seed
     }
 
-    /// Returns the faults, without those that the scenario itself
+    /// Returns the faults of the run, except for faults that the scenario itself
     /// [injects](crate::testing::sim::SimSystem::inject).
     pub fn faults(&self) -> &[Fault] {
         &self.faults

@@ -91,14 +91,14 @@ impl Found {
         self.seed
     }
 
-    /// Returns the text of the panic or of the error.
+    /// Returns the panic message or the error message.
     #[must_use]
     pub fn failure(&self) -> &str {
         &self.short_failure.text
     }
 
-    /// Returns the decisions that repeat the simplest run that was found: the one
-    /// with the fewest choices out of turn and faults, and of these the shortest.
+    /// Returns the decisions that repeat the simplest run that was found. The simplest run has the
+    /// fewest faults and choices out of turn, and among such runs the fewest steps.
     #[must_use]
     pub fn replay(&self) -> &Replay {
         &self.replay

@@ -14,8 +14,8 @@ use crate::testing::sim::system::SimSystem;
 use crate::testing::sim::trace::Trace;
 use crate::util::lock::lock;
 
-/// The return value of a scenario of [`explore`](crate::testing::sim::explore):
-/// nothing, or a `Result` whose error is a failure.
+/// The return value of a scenario of [`explore`](crate::testing::sim::explore): `()`, or a
+/// `Result`. An `Err` makes the run fail.
 ///
 /// ```
 /// use zctor::sim::Outcome;

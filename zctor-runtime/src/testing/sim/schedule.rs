@@ -16,30 +16,28 @@ use crate::util::ordered_map::OrderedMap;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub enum Schedule {
-    /// Any task, each with the same probability.
+    /// Picks one of the ready tasks at random, each with the same probability.
     #[default]
     Random,
-    /// The task that has been ready for the longest time.
+    /// Picks the task that has been ready for the longest time.
     RoundRobin,
-    /// The task with the highest priority. The priority of a task is drawn when it
-    /// is first ready. At `depth - 1` steps, which are drawn among the first `steps`
-    /// of the run, the task that would run gets a priority below all that were drawn
-    /// at first. The order among tasks whose priority has dropped is random as well.
+    /// Probabilistic concurrency testing (PCT): picks the task with the highest priority. A task
+    /// gets a random priority when it is first ready. At `depth - 1` random steps among the first
+    /// `steps` of the run, the task that would run gets a priority below all initial priorities.
+    /// The order among tasks whose priority has dropped is random as well.
     ///
-    /// A bug that shows when `depth` steps come in a certain order is found by
-    /// one seed with a chance of at least 1 in `n * k^(depth - 1)`, however rare
-    /// that order is otherwise (Burckhardt, Kothari, Musuvathi, Nagarakatte: *A
-    /// Randomized Scheduler with Probabilistic Guarantees of Finding Bugs*,
-    /// ASPLOS 2010). Here `k` is `steps`, and a run must not have more; `n`
-    /// counts everything that is scheduled in the run: its actors, each future
-    /// that runs beside them (pipes, streams, blocking work, delayed messages),
-    /// and the scenario itself. The futures beside one actor have one priority
-    /// together, and which of them runs is drawn at each step.
+    /// A bug that shows when `depth` steps come in a certain order is found by one seed with a
+    /// chance of at least 1 in `n * k^(depth - 1)`, however rare that order is otherwise
+    /// (Burckhardt, Kothari, Musuvathi, Nagarakatte: *A Randomized Scheduler with Probabilistic
+    /// Guarantees of Finding Bugs*, ASPLOS 2010). Here `k` is `steps`, and a run must not have more
+    /// steps. `n` counts everything that is scheduled in the run: its actors, each future that runs
+    /// in the background (pipes, streams, blocking work, delayed messages), and the scenario
+    /// itself. The background futures of one actor share a priority, and each step picks one of
+    /// them at random.
     ///
-    /// With strict priorities, an actor that polls in a loop would never let the
-    /// actor run that it waits for. So a task that was ready while others ran for
-    /// `steps` steps, or for 1000 if that is more, goes before them. This does not
-    /// happen in a run of at most `steps` steps.
+    /// With strict priorities, an actor that polls in a loop would starve the actor that it waits
+    /// for. So a task that was ready while others ran for `steps` steps, or for 1000 if that is
+    /// more, runs first. This does not happen in a run of at most `steps` steps.
     #[non_exhaustive]
     Pct {
         /// The number of steps that have to come in a certain order: mostly 1 to 3.

@@ -26,22 +26,21 @@ use crate::testing::sim::wake_flag::WakeFlag;
 
 /// A simulation: a system on this thread, in virtual time.
 ///
-/// Its actors run while [`run`](Sim::run), [`block_on`](Sim::block_on),
-/// [`advance`](Sim::advance), [`run_until_idle`](Sim::run_until_idle), or a
-/// `.wait()` on this thread is in progress, and at no other time. In handlers
-/// `.wait()` is refused, also in those of `thread = dedicated`, which a
-/// simulation runs on its one thread: `.await` works on both.
+/// Its actors run while [`run`](Sim::run), [`block_on`](Sim::block_on), [`advance`](Sim::advance),
+/// [`run_until_idle`](Sim::run_until_idle), or a `.wait()` on this thread is in progress, and at no
+/// other time. In handlers `.wait()` is refused, even with `thread = dedicated`, because a
+/// simulation runs all actors on one thread. Use `.await`, which works in simulated and real
+/// systems.
 ///
-/// While a `Sim` lives, every `.wait()` on its thread drives it; one that can
-/// never end, as nothing is left to run, panics. So wait for other systems on another thread.
+/// While a `Sim` exists, every `.wait()` on its thread drives the simulation. A `.wait()` panics if
+/// it can never finish because nothing is left to run, so wait for other systems on another thread.
 ///
-/// An actor handles one message in a step; then the schedule decides again which
-/// actor runs. Messages that it sends in one step, without an `.await`, are
-/// queued together: no message of another actor comes between them, as it may
-/// with threads. Tells that are [delayed](Faults::delay), also by no time at all,
-/// show such orders.
+/// An actor handles one message in a step, and then the schedule decides again which actor runs.
+/// Messages that an actor sends in one step, without an `.await`, are queued together. With real
+/// threads, a message of another actor could come between them. To test such interleavings,
+/// [delay](Faults::delay) tells: even a delay of zero is enough.
 ///
-/// Its drop shuts the system down, in virtual time.
+/// Dropping a `Sim` shuts the system down, in virtual time.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -102,8 +101,7 @@ impl SimBuilder {
         self
     }
 
-    /// Repeats a run: the schedule and the faults are those of `replay`, whatever
-    /// else is set.
+    /// Repeats a run. The schedule and the faults of `replay` override the other settings.
     pub fn replay(mut self, replay: Replay) -> SimBuilder {
         self.0.seed = replay.seed();
         self.0.replay = Some(replay);
@@ -116,20 +114,22 @@ impl SimBuilder {
         self
     }
 
-    /// Records a [`Trace`]. Crashes are in it, and not on stderr.
+    /// Records a [`Trace`]. Crashes then appear in the trace instead of on stderr.
     pub fn trace(mut self, trace: bool) -> SimBuilder {
         self.0.traces = trace;
         self
     }
 
-    /// Limits the virtual time since the start. A run that goes on longer is an
-    /// error. Actors with periodic timers would otherwise run for ever.
+    /// Sets a timeout, in virtual time since the start. A run that takes longer fails with
+    /// [`Stalled`]. Set a timeout if actors have periodic timers, because a stuck scenario would
+    /// otherwise run forever.
     pub fn time_limit(mut self, limit: Duration) -> SimBuilder {
         self.0.limits.time = Some(limit);
         self
     }
 
-    /// Limits the number of steps since the start. A run that takes more is an error.
+    /// Limits the number of steps since the start. A run that takes more steps fails with
+    /// [`Stalled`].
     pub fn step_limit(mut self, limit: u64) -> SimBuilder {
         self.0.limits.steps = Some(limit);
         self
@@ -150,7 +150,7 @@ impl Sim {
         Sim::builder(seed).build()
     }
 
-    /// Makes the settings of a simulation.
+    /// Returns a builder for a simulation with this seed, to set faults, a schedule or limits.
     pub fn builder(seed: u64) -> SimBuilder {
         SimBuilder(Setup {
             seed,
@@ -188,13 +188,12 @@ impl Sim {
     /// The clock jumps whenever nothing can run.
     ///
     /// # Errors
-    /// [`Stalled`] if nothing can run, no timer is set, and the future is still
-    /// not ready, so that it never would be; or if a limit of the builder is
-    /// exceeded. The future is dropped then.
+    /// Returns [`Stalled`] if the future can never finish, because nothing can run and no timer is
+    /// set. Also returns `Stalled` if a limit of the builder is exceeded. In both cases the future
+    /// is dropped.
     ///
     /// # Panics
-    /// If an invariant is broken: see [`SimSystem::always`]. A panic of the future
-    /// is passed on.
+    /// If an invariant is broken: see [`SimSystem::always`]. A panic of the future is propagated.
     ///
     /// ```
     /// # use zctor::prelude::*;

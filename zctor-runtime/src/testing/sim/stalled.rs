@@ -1,4 +1,4 @@
-//! The error of a simulation that cannot go on.
+//! The error of a simulation that cannot continue.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,12 +8,11 @@ use crate::deadlock::cycle::{Awaited, Step, WaitCycle};
 use crate::id::ActorLabel;
 use crate::system::inner::SystemInner;
 
-/// The error of a simulation that does not end: nothing can run and no timer is
-/// set, but the future that it was run for is not ready; or a limit is exceeded.
-/// See [`Sim::run`](crate::testing::sim::Sim::run).
+/// The error of a simulation whose scenario does not finish. Either nothing can run and no timer is
+/// set, or a time or step limit is exceeded. See [`Sim::run`](crate::testing::sim::Sim::run).
 ///
-/// It lists the actors that wait for others: asks that are pending in a handler,
-/// also those whose reply is deferred.
+/// The error lists the actors that wait for other actors: each ask that is pending in a handler,
+/// including asks whose reply is deferred.
 #[derive(Debug, Clone)]
 pub struct Stalled {
     why: StallReason,
@@ -71,7 +70,7 @@ impl Stalled {
         }
     }
 
-    /// Returns the virtual time at which it stalled.
+    /// Returns the virtual time at which the simulation stalled.
     #[must_use]
     pub fn elapsed(&self) -> Duration {
         self.elapsed
@@ -92,10 +91,9 @@ impl Stalled {
         waits.map(|wait| (&wait.step.who, &wait.awaited, wait.step.message))
     }
 
-    /// Returns actors that wait for one another in a cycle, if there are any.
-    /// Waits for a deferred reply count as well, so this need not be a
-    /// [`Deadlock`](crate::AskError::Deadlock), which is reported only when no
-    /// other actor or thread can answer.
+    /// Returns actors that wait for one another in a cycle, if there are any. Waits for a deferred
+    /// reply are included, so the cycle need not be a [`Deadlock`](crate::AskError::Deadlock),
+    /// which is reported only when no other actor or thread can answer.
     #[must_use]
     pub fn cycle(&self) -> Option<WaitCycle> {
         for start in &self.waits {

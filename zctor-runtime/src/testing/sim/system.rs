@@ -39,11 +39,11 @@ pub struct SimSystem {
 }
 
 impl SimSystem {
-    /// Adds an invariant: from now on `holds` must return true after every step.
-    /// The simulation panics, with `name`, when it does not.
+    /// Adds an invariant: from now on `holds` must return true after every step. If `holds` returns
+    /// false, the simulation panics with a message that contains `name`.
     ///
-    /// It can check anything that actors make visible: counts, events, or values
-    /// that they share with the test.
+    /// An invariant can check anything that actors make visible: counts, events, or values that
+    /// they share with the test.
     ///
     /// ```should_panic
     /// use std::sync::Arc;
@@ -74,9 +74,9 @@ impl SimSystem {
         });
     }
 
-    /// Adds a condition: `holds` must return true after some step within this
-    /// virtual time. The simulation goes on until it does, also when its future is
-    /// ready. It panics, with `name`, when the time is over.
+    /// Adds a condition: `holds` must return true after some step within the given virtual time.
+    /// The simulation continues until the condition holds, even if the scenario has finished. If
+    /// the time expires first, the simulation panics with a message that contains `name`.
     ///
     /// ```
     /// use std::time::Duration;

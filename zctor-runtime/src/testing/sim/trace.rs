@@ -17,11 +17,11 @@ pub(crate) const SHOW_ALL: &str = "ZCTOR_SIM_TRACE";
 /// The messages, events and faults of a simulation, in order. A simulation
 /// records them with [`SimBuilder::trace`](crate::testing::sim::SimBuilder::trace).
 ///
-/// The text has a line for each entry. The same seed gives the same text, byte
-/// for byte, on any machine, if the actors depend on nothing else.
+/// A printed trace has a line for each entry. The same seed gives the same output, byte for byte,
+/// on any machine, if the actors depend on nothing outside the simulation.
 ///
-/// The library's own messages, such as the heartbeats of replicas, are left out
-/// unless the environment has `ZCTOR_SIM_TRACE=all`.
+/// The library's own messages, such as the heartbeats of replicas, are left out unless you set the
+/// environment variable `ZCTOR_SIM_TRACE=all`.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -276,20 +276,20 @@ impl TraceEntry {
         self.at
     }
 
-    /// Returns the number of the step in which it happened.
+    /// Returns the number of the step in which this entry was recorded.
     #[must_use]
     pub fn step(&self) -> u64 {
         self.step
     }
 
-    /// Returns the name of the [node](crate::testing::sim::SimNode) on which it happened.
+    /// Returns the name of the [node](crate::testing::sim::SimNode) that this entry concerns.
     #[must_use]
     pub fn node(&self) -> Option<&str> {
         self.node.as_deref()
     }
 
-    /// Returns the actor that it happened to. None if it happened to a node or the
-    /// simulation as a whole.
+    /// Returns the actor that this entry concerns, or `None` if the entry concerns a node or the
+    /// whole simulation.
     #[must_use]
     pub fn actor(&self) -> Option<&ActorLabel> {
         self.actor.as_ref()
@@ -301,7 +301,7 @@ impl TraceEntry {
         self.incarnation
     }
 
-    /// Returns the variant of the message, if this is one.
+    /// Returns the variant of the message, or `None` if this entry is not a message.
     #[must_use]
     pub fn message(&self) -> Option<&'static str> {
         match self.what {
@@ -310,10 +310,10 @@ impl TraceEntry {
         }
     }
 
-    /// Returns the fields of the message as the trace shows them: those that are
-    /// not `Debug` as `_`, long ones cut. None if the message has none that can be
-    /// shown, or this is no message. For a batch, they are those of its first
-    /// message.
+    /// Returns the fields of the message as the trace shows them. A field that is not `Debug`
+    /// appears as `_`, and a long field is truncated. Returns `None` if the message has no field
+    /// that can be shown, or this entry is not a message. For a batch, returns the fields of the
+    /// first message.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -338,9 +338,9 @@ impl TraceEntry {
         Some(contents.first()?.trim_start()).filter(|first| !first.is_empty())
     }
 
-    /// Returns the sender of the message, which may be its receiver. None if it
-    /// was sent from outside of all actors, if a replica handles it, or if this is
-    /// no message.
+    /// Returns the sender of the message, which may be the receiver itself. Returns `None` if the
+    /// message was sent from outside of all actors, if a replica handles the message, or if this
+    /// entry is not a message.
     #[must_use]
     pub fn from(&self) -> Option<&ActorLabel> {
         let EntryKind::Message { from, .. } = &self.what else {
@@ -352,7 +352,7 @@ impl TraceEntry {
         }
     }
 
-    /// Returns the event, if this is one.
+    /// Returns the event, or `None` if this entry is not an event.
     #[must_use]
     pub fn event(&self) -> Option<&EventKind> {
         match &self.what {

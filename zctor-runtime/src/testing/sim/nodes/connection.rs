@@ -9,7 +9,7 @@ use crate::testing::sim::models::network::{Address, Network, SocketId};
 use crate::testing::sim::nodes::node::SimNode;
 use crate::testing::sim::nodes::process::Process;
 
-/// A port at which a node accepts connections until this is dropped. See
+/// A port at which a node accepts connections until the listener is dropped. See
 /// [`Route`](crate::testing::sim::Route) for an example.
 pub struct Listener {
     process: Process,
@@ -20,9 +20,9 @@ pub struct Listener {
 /// prefix of the bytes that were written, in pieces of any length. See
 /// [`Route`](crate::testing::sim::Route) for its faults, and an example.
 ///
-/// One task can read while another writes. The drop closes the connection; if bytes
-/// are unread then, or arrive later, it is reset, and the last writes may be lost.
-/// All calls fail once the process that made it has ended.
+/// One task can read while another writes. Dropping a `Connection` closes it. If bytes are still
+/// unread, or arrive later, the connection is reset, and the last writes may be lost. All calls
+/// fail once the process that opened or accepted the connection has exited.
 pub struct Connection {
     process: Process,
     socket: SocketId,
@@ -50,19 +50,21 @@ impl SimNode {
     /// Starts to accept connections at `port`.
     ///
     /// # Errors
-    /// `AddrInUse` if the port has a listener; another error if the process has ended.
+    /// Fails with `AddrInUse` if the port already has a listener, and with another error if the
+    /// node's process has exited.
     pub fn listen(&self, port: u16) -> io::Result<Listener> {
         let (process, address) = (self.calling_process(), (self.index, port));
         process.network(|network| network.listen(address))??;
         Ok(Listener { process, address })
     }
 
-    /// Opens a connection to a port of the node with this name. It has no time limit:
-    /// it waits while a route is silent or that node has no power. A drop cancels it.
+    /// Opens a connection to a port of the node with this name. There is no timeout: the call waits
+    /// while a route is [silent](crate::testing::sim::Route::silence) or the other node has no
+    /// power. Drop the future to cancel the attempt.
     ///
     /// # Errors
-    /// `HostUnreachable` if no node has the name; `ConnectionRefused` if the port has
-    /// no listener; another error if the process of this node has ended.
+    /// Fails with `HostUnreachable` if no node has the name, with `ConnectionRefused` if the port
+    /// has no listener, and with another error if this node's process has exited.
     pub async fn connect(&self, node: &str, port: u16) -> io::Result<Connection> {
         let process = self.calling_process();
         let peer = self
@@ -84,10 +86,10 @@ impl SimNode {
 }
 
 impl Listener {
-    /// Waits for the next connection. It is cancel safe.
+    /// Waits for the next connection. This method is cancel safe.
     ///
     /// # Errors
-    /// If the process has ended.
+    /// If the node's process has exited.
     pub async fn accept(&self) -> io::Result<Connection> {
         poll_fn(|cx| self.poll_accept(cx)).await
     }
@@ -115,18 +117,20 @@ impl Connection {
         &self.peer
     }
 
-    /// Reads some bytes, and returns their number: 0 at the end. It is cancel safe.
+    /// Reads some bytes, and returns their number, or 0 at the end of the stream. This method is
+    /// cancel safe.
     ///
     /// # Errors
-    /// `ConnectionReset` if the connection broke, after the bytes that had arrived.
+    /// Fails with `ConnectionReset` if the connection broke. The bytes that had already arrived are
+    /// read first.
     pub async fn read(&self, buffer: &mut [u8]) -> io::Result<usize> {
         poll_fn(|cx| self.poll_read(cx, buffer)).await
     }
 
-    /// Writes all bytes. If it is cancelled, a part of them may have been written.
+    /// Writes all bytes. If the future is dropped, some of the bytes may already have been written.
     ///
     /// # Errors
-    /// `ConnectionReset` if the connection broke; `BrokenPipe` after a
+    /// Fails with `ConnectionReset` if the connection broke, and with `BrokenPipe` after a
     /// [`shutdown`](Connection::shutdown).
     pub async fn write_all(&self, mut bytes: &[u8]) -> io::Result<()> {
         while !bytes.is_empty() {
@@ -142,14 +146,16 @@ impl Connection {
         })
     }
 
-    /// Writes some of the bytes, and returns their number. Pending while the window is full.
+    /// Writes some of the bytes, and returns their number. Returns `Pending` while the
+    /// [window](crate::testing::sim::Route::set_window) is full.
     pub fn poll_write(&self, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         self.process.poll_network(cx, |network, waker| {
             network.write(self.socket, bytes, waker)
         })
     }
 
-    /// Ends this direction: the peer reads all bytes, and then the end.
+    /// Closes the write half of the connection. The peer reads the remaining bytes, and then the
+    /// end of the stream.
     pub fn shutdown(&self) {
         let _ = self
             .process

@@ -11,16 +11,17 @@ use crate::testing::sim::models::disk::{DiskState, Faults};
 use crate::testing::sim::nodes::node::SimNode;
 use crate::testing::sim::nodes::process::Process;
 
-/// The disk of a node: files by name, which outlast its process.
+/// The simulated disk of a node. Its files are identified by name, and survive a restart of the
+/// node.
 ///
-/// A [crash](SimNode::crash) keeps the writes that were [synced](DiskFile::sync). For
-/// each later write the seed decides: it is kept, lost, or torn, so a later write may
-/// survive an earlier one. A torn write is cut at any byte, or lacks any of its sectors of
-/// 512 bytes, and may leave zeros or garbage where it has grown the file. Bytes that no
-/// such write covers stay as they are.
+/// A [crash](SimNode::crash) keeps the writes that were [synced](DiskFile::sync). For each unsynced
+/// write the seed decides whether the write is kept, lost or torn, so a write may survive although
+/// an earlier one is lost. A torn write is cut at any byte, or lacks any of its sectors of 512
+/// bytes, and may leave zeros or garbage where it has grown the file. Bytes that no unsynced write
+/// covers are unchanged.
 ///
-/// Creating, renaming and removing a file are atomic, and durable after [`Disk::sync`].
-/// Before that, a crash may undo any of them; only the changes of one name keep their order.
+/// Creating, renaming and removing a file are atomic, and durable after [`Disk::sync`]. Before the
+/// sync, a crash may undo any of these changes. Only changes to the same name keep their order.
 ///
 /// ```
 /// use zctor::sim;
@@ -45,7 +46,7 @@ pub struct Disk(SimNode);
 
 /// An open file of a [`Disk`]. A clone is the same file.
 ///
-/// All calls fail once the process that opened it has ended, and with `NotFound` once
+/// All calls fail once the process that opened the file has exited. They fail with `NotFound` once
 /// the file is removed or replaced.
 #[derive(Clone)]
 pub struct DiskFile {
@@ -95,7 +96,7 @@ impl Disk {
     /// Opens a file, and creates it if there is none with this name.
     ///
     /// # Errors
-    /// If the process of the node has ended.
+    /// If the node's process has exited.
     pub fn open(&self, name: &str) -> io::Result<DiskFile> {
         let process = self.0.calling_process();
         let file = process
@@ -107,7 +108,7 @@ impl Disk {
     /// Renames a file, and replaces any file that has the new name.
     ///
     /// # Errors
-    /// If there is no such file, or the process of the node has ended.
+    /// If there is no such file, or the node's process has exited.
     pub fn rename(&self, from: &str, to: &str) -> io::Result<()> {
         self.0
             .calling_process()
@@ -117,7 +118,7 @@ impl Disk {
     /// Removes a file.
     ///
     /// # Errors
-    /// If there is no such file, or the process of the node has ended.
+    /// If there is no such file, or the node's process has exited.
     pub fn remove(&self, name: &str) -> io::Result<()> {
         self.0
             .calling_process()
@@ -132,7 +133,7 @@ impl Disk {
         process.disk_operation(|disk| disk.sync_directory(last))
     }
 
-    /// Like [`sync`](Disk::sync), but in no time.
+    /// Like [`sync`](Disk::sync), but completes immediately.
     pub fn sync_now(&self) -> io::Result<()> {
         self.0
             .calling_process()
@@ -146,9 +147,10 @@ impl Disk {
         self.with_state(|disk| disk.operations)
     }
 
-    /// Lets so many more [operations](Disk::operations) pass, and [crashes](SimNode::crash)
-    /// the node in place of the next one, which returns an error. The calling task finishes
-    /// its poll without disk and network. The count goes on across restarts.
+    /// Allows this number of further [operations](Disk::operations), and then
+    /// [crashes](SimNode::crash) the node instead of performing the next operation, which returns
+    /// an error. The calling task finishes its poll, but can no longer reach the disk or the
+    /// network. The count continues across restarts.
     ///
     /// ```
     /// let sim = zctor::sim::Sim::new(1);
@@ -166,14 +168,14 @@ impl Disk {
         self.with_state(|disk| disk.faults.crash_at = disk.operations.checked_add(operations));
     }
 
-    /// Makes the next write return an error, after any number of its bytes.
+    /// Makes the next write return an error, after it has written a random number of its bytes.
     pub fn fail_next_write(&self) {
         self.with_state(|disk| disk.faults.fail_write = true);
     }
 
-    /// Makes the next sync return an error. The writes that it covers stay visible until a
-    /// crash, but are kept, lost or torn on the disk, and no later sync repairs that.
-    /// Changes of names stay unsynced.
+    /// Makes the next sync return an error. The writes that the failed sync covers stay visible
+    /// until a crash. On the disk each of them is kept, lost or torn, and a later sync does not
+    /// repair the damage. Changes to file names stay unsynced.
     pub fn fail_next_sync(&self) {
         self.with_state(|disk| disk.faults.fail_sync = true);
     }
@@ -190,8 +192,8 @@ impl Disk {
         self.with_state(|disk| disk.names())
     }
 
-    /// Sets the size of all files together beyond which none can grow: 1 GiB by
-    /// default. Files are kept in memory, twice, and removed ones until the next
+    /// Sets the capacity of the disk, which limits the total size of its files. The default is 1
+    /// GiB. The simulation keeps each file in memory twice, and keeps removed files until the next
     /// [`sync`](Disk::sync).
     pub fn set_capacity(&self, bytes: u64) {
         self.0.note(format_args!("its disk holds {bytes} bytes"));
@@ -222,10 +224,11 @@ impl DiskFile {
             .disk(|disk| Ok(disk.bytes(self.file)?.len() as u64))
     }
 
-    /// Truncates the file, or extends it with zeros. This needs a sync, like a write.
+    /// Truncates the file, or extends it with zeros. Like a write, the change is durable only after
+    /// a sync.
     ///
     /// # Errors
-    /// `StorageFull` if the disk has no room.
+    /// Fails with `StorageFull` if the disk is full.
     pub fn set_size(&self, bytes: u64) -> io::Result<()> {
         self.process
             .disk_operation(|disk| disk.resize(self.file, clamped(bytes)))
@@ -243,24 +246,26 @@ impl DiskFile {
         })
     }
 
-    /// Writes all bytes at `offset`. A gap behind the end is filled with zeros.
+    /// Writes all bytes at `offset`. If `offset` is past the end of the file, the gap is filled
+    /// with zeros.
     ///
     /// # Errors
-    /// `StorageFull` if the disk has no room. The bytes that fit are written.
+    /// Fails with `StorageFull` if the disk is full. The bytes that fit are still written.
     pub fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
         self.process
             .disk_operation(|disk| disk.write(self.file, clamped(offset), bytes))
     }
 
-    /// Waits for the [delay](Disk::set_sync_delay) of the disk, and then makes the
-    /// writes durable that came before its first poll. If it is cancelled, none are.
+    /// Waits for the [delay](Disk::set_sync_delay) of the disk, and then makes durable all writes
+    /// that preceded the future's first poll. If the future is dropped earlier, it makes no write
+    /// durable.
     pub async fn sync(&self) -> io::Result<()> {
         let last = self.process.wait_for_sync().await?;
         self.process
             .disk_operation(|disk| disk.sync_file(self.file, last))
     }
 
-    /// Makes all writes durable in no time, for storage libraries that cannot await.
+    /// Makes all writes durable immediately, for storage libraries that cannot await.
     pub fn sync_now(&self) -> io::Result<()> {
         self.process
             .disk_operation(|disk| disk.sync_file(self.file, u64::MAX))

@@ -15,12 +15,11 @@ use crate::testing::sim::system::SimSystem;
 use crate::util::lock::lock;
 
 /// A simulated machine with one process: a [`System`], a clock, connections and a
-/// [disk](SimNode::disk). [`SimSystem::node`] makes it. A clone is the same node.
+/// [disk](SimNode::disk). Create a node with [`SimSystem::node`]. A clone is the same node.
 ///
-/// The scenario runs outside of all nodes, and outlives them. The instants of each
-/// node have an offset that the seed decides, so those of two nodes cannot be
-/// compared. The numbers of actors are unique in the whole simulation. Nodes are
-/// killed when the simulation ends.
+/// The scenario runs outside of all nodes, and outlives them. The instants of each node have an
+/// offset that the seed decides, so do not compare the instants of two nodes. Actor ids are unique
+/// in the whole simulation. Nodes are killed when the simulation ends.
 ///
 /// ```
 /// use std::time::Duration;
@@ -46,7 +45,7 @@ pub struct SimNode {
 }
 
 impl SimSystem {
-    /// Returns the node with this name. The first call for a name makes and starts it.
+    /// Returns the node with this name. The first call for a name creates and starts the node.
     #[must_use]
     pub fn node(&self, name: &str) -> SimNode {
         let sim = Arc::clone(&self.executor);
@@ -88,14 +87,14 @@ impl SimNode {
         lock(&self.system).clone()
     }
 
-    /// Returns true if the node's process has not ended. It may be frozen.
+    /// Returns true if the node's process has not exited. A frozen node is alive.
     #[must_use]
     pub fn is_alive(&self) -> bool {
         !self.process().is_terminated()
     }
 
-    /// Ends the process, like `SIGKILL`: peers see its connections close, and the
-    /// disk keeps all writes.
+    /// Kills the process, like `SIGKILL`: peers see its connections close, and the disk keeps all
+    /// writes.
     ///
     /// No handler or stop hook runs any more. Values are dropped, but their
     /// destructors reach neither the disk nor the network.
@@ -104,18 +103,18 @@ impl SimNode {
         self.sim.kill_node(self.index);
     }
 
-    /// Cuts the power. Like [`kill`](SimNode::kill), but writes that were not synced
-    /// may be lost or torn, and peers hear nothing. After a restart, the node resets
-    /// each old connection on which a peer has sent more.
+    /// Cuts the power. Like [`kill`](SimNode::kill), but writes that were not synced may be lost or
+    /// torn, and peers are not notified. After a restart, the node resets each old connection on
+    /// which a peer has sent more bytes.
     pub fn crash(&self) {
         self.sim.cut_power(self.index);
         self.sim.kill_node(self.index);
     }
 
-    /// Starts a new process with an empty system. A node that is alive
-    /// [crashes](SimNode::crash) first. The clock, the disk and the routes stay.
+    /// Starts a new process with an empty system. A node that is alive [crashes](SimNode::crash)
+    /// first. The clock, the disk and the routes are kept.
     ///
-    /// It has no effect in a destructor that the end of this node runs.
+    /// The call has no effect in a destructor that runs because this node is exiting.
     pub fn restart(&self) {
         if self.is_alive() {
             self.crash();
@@ -128,13 +127,13 @@ impl SimNode {
         }
     }
 
-    /// Suspends the process, like `SIGSTOP`: no task runs and no timer fires. Its
-    /// clock goes on, and connections and bytes still arrive in its buffers.
+    /// Suspends the process, like `SIGSTOP`: no task runs and no timer fires. The node's clock
+    /// keeps running, and connections and bytes still arrive in the node's buffers.
     pub fn freeze(&self) {
         self.switch(Status::Running, Status::Frozen, "freezes");
     }
 
-    /// Resumes a frozen process. Timers that are overdue fire at once.
+    /// Resumes a frozen process. Timers that are overdue fire immediately.
     pub fn thaw(&self) {
         self.switch(Status::Frozen, Status::Running, "thaws");
         self.sim.fire_timers();
@@ -171,8 +170,9 @@ impl SimNode {
         self.with_clock(|clock, now| clock.set_wall(now, time));
     }
 
-    /// Lets the node's clock drift: it counts `rate` seconds in a second of the simulation.
-    /// This applies to instants, to the time of day, and to all timers.
+    /// Lets the node's clock drift: the clock advances by `rate` seconds in each second of the
+    /// simulation. For example, with 1.01 it runs 1 % fast. This applies to instants, to the time
+    /// of day, and to all timers.
     ///
     /// # Panics
     /// If `rate` is not between 0.01 and 100.

@@ -12,8 +12,9 @@ use crate::testing::sim::system::SimSystem;
 
 const FOREIGN: &str = "the node belongs to another simulation";
 
-/// One direction between two nodes, made by [`SimNode::route_to`]. Its settings apply
-/// to all their connections, whichever node opened them, and outlast restarts.
+/// One direction of the network between two nodes, returned by [`SimNode::route_to`]. Use it to
+/// inject latency, partitions and broken connections. Its settings apply to all connections between
+/// the two nodes, whichever node opened them, and survive restarts.
 ///
 /// ```
 /// use zctor::sim;
@@ -57,8 +58,8 @@ impl SimNode {
 }
 
 impl Route {
-    /// Sets the range from which the travel time of each later write is drawn: 100 µs
-    /// to 1 ms by default. The bytes of a connection stay in order.
+    /// Sets the range from which the latency of each later write is drawn: 100 µs to 1 ms by
+    /// default. The bytes of a connection stay in order.
     ///
     /// # Panics
     /// If the range is empty.
@@ -69,15 +70,16 @@ impl Route {
         self.change(|route| route.delay = delay);
     }
 
-    /// Sets the number of bytes of a connection that can be written and not yet read:
-    /// 256 KiB by default. A write beyond that waits.
+    /// Sets the number of bytes of a connection that can be written and not yet read: 256 KiB by
+    /// default. A write waits while this window is full.
     pub fn set_window(&self, bytes: usize) {
         self.note(format_args!("has a window of {bytes} bytes"));
         self.with_network(|network, from, to| network.set_window(from, to, bytes));
     }
 
-    /// Lets nothing arrive, and tells neither node. The bytes arrive after
-    /// [`heal`](Route::heal), as TCP would send them again.
+    /// Blocks all traffic in this direction without notifying either node, like a firewall that
+    /// drops packets. The bytes arrive after [`heal`](Route::heal), because TCP would retransmit
+    /// them.
     pub fn silence(&self) {
         self.note(format_args!("falls silent"));
         self.change(|route| route.silent = true);
@@ -89,14 +91,15 @@ impl Route {
         self.change(RouteState::heal);
     }
 
-    /// Breaks all connections between the two nodes; new ones can be opened. The
-    /// receiver learns of it at once, and the sender by the route back.
+    /// Breaks all connections between the two nodes. New connections can still be opened. The
+    /// receiving node of this route notices immediately, and the sending node is notified over the
+    /// opposite route.
     pub fn cut(&self) {
         self.note(format_args!("is cut"));
         self.with_network(Network::cut);
     }
 
-    /// Lets `bytes` more bytes arrive, and breaks the connection that carries the next.
+    /// Lets `bytes` more bytes arrive, and then breaks the connection that carries the next byte.
     pub fn cut_after(&self, bytes: usize) {
         self.note(format_args!("will be cut after {bytes} bytes"));
         self.change(|route| route.cut_after = Some(bytes));
@@ -143,7 +146,7 @@ impl SimSystem {
         });
     }
 
-    /// [Heals](Route::heal) all routes. Their delays and windows stay.
+    /// [Heals](Route::heal) all routes. Their delays and windows are unchanged.
     pub fn heal(&self) {
         self.executor.note(None, format_args!("all routes heal"));
         self.executor.with_network(|network| {

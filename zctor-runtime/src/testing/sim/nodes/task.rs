@@ -6,14 +6,14 @@ use std::task::{Context, Poll};
 
 use crate::testing::sim::nodes::node::SimNode;
 
-/// The output of a task of [`SimNode::spawn`]: none if the process ended before the
-/// task did. The task goes on when this is dropped.
+/// A future of the output of a task, returned by [`SimNode::spawn`]. It resolves to `None` if the
+/// node's process exited before the task finished. Dropping this future does not cancel the task.
 pub struct SimTask<T>(oneshot::AsyncReceiver<T>);
 
 impl SimNode {
-    /// Runs a future as a task of this node, which freezes and ends with its process.
+    /// Runs a future as a task of this node, so the task freezes and exits with the node's process.
     ///
-    /// A panic of the task is a panic of the simulation, so it can make assertions.
+    /// If the task panics, the simulation panics, so you can use assertions in the task.
     pub fn spawn<T: Send + 'static>(
         &self,
         future: impl Future<Output = T> + Send + 'static,
