@@ -39,10 +39,10 @@ pub struct Config {
 }
 
 impl Config {
-    /// Returns the settings of a node without seeds, which starts a cluster of its own.
+    /// Returns the settings of a node without seeds, which starts a new cluster.
     ///
-    /// The name is unique in the cluster. It has 1 to 255 ASCII letters, digits, `-`, `_` and `.`.
-    /// With TLS it is the name in the node's certificate.
+    /// The name must be unique in the cluster. It has 1 to 255 ASCII letters, digits, `-`, `_` and
+    /// `.`. With TLS it is the name in the node's certificate.
     pub fn new(name: impl Into<String>, link: impl Link) -> Self {
         Self {
             name: typed::setting(name),

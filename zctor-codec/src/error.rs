@@ -6,7 +6,7 @@ use zctor::extend::guard::plain;
 
 /// The reason for which a value cannot be encoded or decoded.
 ///
-/// Its text is cut at about 1,000 bytes and has no control characters, so you can log it.
+/// Its message is truncated to about 1,000 bytes and has no control characters, so you can log it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CodecError(Box<str>);
 

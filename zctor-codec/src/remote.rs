@@ -50,19 +50,20 @@ pub trait Remote: Protocol<Handle: From<Handle<Self>> + Deref<Target = Handle<Se
 
 /// Returns the name and the tag of each variant of `P` that is not `#[internal]`.
 ///
-/// The tag identifies the variant in an encoded message, so it stays when the name changes.
+/// The tag identifies the variant in an encoded message, so the tag stays the same when the variant
+/// is renamed.
 #[must_use]
 pub fn tags<P: Remote>() -> &'static [(&'static str, &'static str)] {
     P::ZCTOR_TAGS
 }
 
-/// The keeper of an ask's port on the sender's side. See [`Remote::into_port`].
+/// Keeps the reply port of an ask on the sender's side. See [`Remote::into_port`].
 pub trait PortSink {
     /// Takes the port, and the codec of the reply that it waits for.
     fn take<T: TypedPort>(&mut self, port: T, codec: ReplyCodec<T::Reply, T::Error>);
 }
 
-/// The maker of an ask's port on the receiver's side. See [`Remote::decode`].
+/// Creates the reply port of an ask on the receiver's side. See [`Remote::decode`].
 pub trait PortSource {
     /// Returns true if the message comes from a log that has already accepted it.
     ///

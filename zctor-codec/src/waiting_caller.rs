@@ -11,9 +11,9 @@ use crate::values::ReplyCodec;
 
 /// The caller of an ask of any type, who waits for a reply that arrives as bytes.
 ///
-/// A route keeps this while the encoded message is away. When the reply arrives, call
-/// [`decode`](WaitingCaller::decode) and then [`settle`](WaitingCaller::settle). If this is dropped
-/// instead, the caller gets an error.
+/// A route keeps this value until the reply to the encoded message arrives. Then call
+/// [`decode`](WaitingCaller::decode) and then [`settle`](WaitingCaller::settle). If the value is
+/// dropped instead, the caller gets an error.
 pub struct WaitingCaller(Box<dyn AnyCaller>);
 
 impl WaitingCaller {

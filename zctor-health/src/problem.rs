@@ -75,7 +75,7 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// Returns a problem by which requests fail or hang now.
+    /// Returns a critical problem: one that makes requests fail or hang now.
     #[must_use]
     pub fn critical(text: impl Into<String>) -> Problem {
         Problem {
@@ -98,7 +98,7 @@ impl Problem {
         }
     }
 
-    /// Sets the line below the headline, for figures and advice.
+    /// Sets the line below the headline, for measured values and advice.
     #[must_use]
     pub fn detail(mut self, detail: impl Into<String>) -> Problem {
         self.detail = detail.into();

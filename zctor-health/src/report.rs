@@ -29,7 +29,7 @@ pub struct Row {
     pub panel: Panel,
     /// The mark of the row. It does not affect the health of the system.
     pub severity: Severity,
-    /// One text for each column.
+    /// One string for each column.
     pub cells: Vec<String>,
 }
 

@@ -32,7 +32,7 @@ pub struct HealthProblem {
     pub severity: Severity,
     /// The headline, which names the cause.
     pub text: String,
-    /// The line below the headline, with figures or the text of an error.
+    /// The line below the headline, with measured values or an error message.
     pub detail: String,
     /// The number of equal problems that this one stands for, at least 1.
     pub count: usize,

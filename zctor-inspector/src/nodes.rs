@@ -59,7 +59,8 @@ pub(crate) struct Read {
 }
 
 impl Reader {
-    /// Asks for a path with its query, and returns at once.
+    /// Requests `target`, a path with its query, and returns immediately. `reply` gets the
+    /// response.
     pub fn read(&self, target: String, reply: impl FnOnce(Document) + Send + 'static) {
         match self.0.try_reserve() {
             Ok(place) => place.send(Read {

@@ -31,7 +31,7 @@ use serde::Serialize;
 ///
 /// # Errors
 ///
-/// Fails if `out` does.
+/// Fails if writing to `out` fails.
 pub fn json<S: Serialize + ?Sized>(state: &S, out: &mut dyn fmt::Write) -> fmt::Result {
     match serde_json::to_writer_pretty(Text(out), state) {
         Ok(()) => Ok(()),

@@ -48,7 +48,7 @@ pub trait SpawnKeyed: Protocol {
     }
 
     /// Like [`keyed`](SpawnKeyed::keyed), but the factory is async and can fail. Use it to load a
-    /// state. Messages for the key queue up meanwhile, and other keys go on.
+    /// state. Messages for the key queue up meanwhile, and the actors of other keys keep running.
     ///
     /// If the factory fails, the waiting callers get `AskError::Stopped` with its error as the
     /// `source()`. The next message tries again, after a backoff.
@@ -160,12 +160,14 @@ impl<P: KeyedActor> KeyedBuilder<P> {
         self
     }
 
-    /// Limits the number of keys that have a state. By default there is no limit, and 0 counts as 1.
+    /// Limits the number of keys that have a state. By default there is no limit, and 0 is treated
+    /// as 1.
     ///
     /// To start another key, the least recently used idle actor stops. If all are busy, the new key
     /// waits with its messages, for at most the [`start_timeout`](KeyedBuilder::start_timeout). As
     /// many keys as `limit` may wait, or 10,000 if that is more. Beyond that, a message to an
-    /// inactive key is refused: an ask fails with `AskError::Unavailable`, and a tell is given back.
+    /// inactive key is refused: an ask fails with `AskError::Unavailable`, and a tell returns its
+    /// message in an error.
     #[doc(alias = "capacity")]
     #[doc(alias = "lru")]
     pub fn max_active(mut self, limit: usize) -> Self {

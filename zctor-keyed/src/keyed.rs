@@ -13,7 +13,7 @@ use crate::key::{AsKey, KeyedActor};
 /// The actors of the enum `P`, one for each key. [`keyed`](crate::SpawnKeyed::keyed) returns it.
 ///
 /// Cloning is cheap, so put a clone into the state of your web server. Each call of `keyed` makes
-/// separate actors, also for the same enum.
+/// separate actors, even for the same enum.
 ///
 /// # Guarantees
 ///
@@ -81,8 +81,8 @@ impl<P: KeyedActor> Keyed<P> {
         self.kind.counts.admitted.load(Relaxed)
     }
 
-    /// Returns the keys that [`active_count`](Keyed::active_count) counts, in the order in which their actors were made. Keys that start or
-    /// stop during the call may be included or not.
+    /// Returns the keys that [`active_count`](Keyed::active_count) counts, in the order in which
+    /// their actors were created. Keys that start or stop during the call may be included or not.
     #[must_use]
     pub fn active_keys(&self) -> Vec<P::Key> {
         let actors = self.kind.directory.entries().filter(OnDemand::is_active);

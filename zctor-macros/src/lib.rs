@@ -335,7 +335,7 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 }
 
 /// Makes an enum a supervisor: an actor that starts other actors, its children, restarts them when
-/// they exit, and stops them in order. The semantics are those of Erlang/OTP's `supervisor`.
+/// they exit, and stops them in order. It behaves like Erlang/OTP's `supervisor`.
 ///
 /// Each variant with `#[child]` declares a child: the variant's first field is the enum of an actor
 /// or of another supervisor. Children are started in the order of declaration and stopped in

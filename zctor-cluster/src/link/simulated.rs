@@ -15,8 +15,8 @@ const PORT: u16 = 1;
 /// The link between the nodes of a [simulation](zctor::sim). It needs the feature `test`.
 ///
 /// An address is the name of a [`SimNode`], and the link uses port 1 of that node. The faults of
-/// nodes and of their [routes](zctor::sim::Route) apply to the link. Give the simulation a time
-/// limit, because heartbeats keep a cluster running forever.
+/// nodes and of their [routes](zctor::sim::Route) apply to the link. Set the simulation's
+/// `time_limit`, because heartbeats keep a cluster running forever.
 #[derive(Clone, Debug)]
 pub struct Simulated(SimNode);
 

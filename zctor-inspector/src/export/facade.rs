@@ -21,9 +21,9 @@ const SHORTEST_PERIOD: Duration = Duration::from_millis(10);
 /// Copies the metrics of a system to the global recorder of the crate `metrics`: now, after each
 /// `period` (10 ms at least), and a last time when the publisher is dropped or the system has ended.
 ///
-/// The series are those of [`prometheus_text`](crate::prometheus_text), with the system's name in
-/// the label `system`. The facade's counters are integers, so sums of seconds are gauges. Only
-/// the results of the checks need a running inspector. The publisher does not keep the system
+/// The series are the same as in [`prometheus_text`](crate::prometheus_text), with the system's
+/// name in the label `system`. The facade's counters are integers, so sums of seconds are gauges.
+/// Only the results of the checks need a running inspector. The publisher does not keep the system
 /// running.
 ///
 /// # Errors

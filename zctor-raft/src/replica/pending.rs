@@ -12,7 +12,8 @@ use super::ReplicaError;
 ///
 /// # Cancel safety
 ///
-/// If it is dropped, a start is undone. Any other call that has begun may still take effect.
+/// If the future of a replica's start is dropped, the start is undone. Any other call that has
+/// begun may still take effect.
 #[doc(alias = "ReplicaFuture")]
 pub type Pending<T> = zctor::extend::Pending<T, ReplicaError>;
 

@@ -21,9 +21,9 @@ impl<P: Protocol> Context<P> {
     /// [`zctor::arena`](crate::memory::arena); [`MessageArena`] describes the use in async
     /// handlers.
     ///
-    /// An actor that never calls this pays nothing for it. A second call in a handler reuses the
-    /// same memory if the first arena was already dropped. Otherwise it returns a new arena, and
-    /// the memory of the one that is dropped last is kept.
+    /// An actor that never calls this method pays nothing for arenas. A second call in a handler
+    /// reuses the same memory if the first arena was already dropped. Otherwise it returns a new
+    /// arena, and the memory of the one that is dropped last is kept.
     ///
     /// Needs the feature `arena` of zctor.
     ///
@@ -138,7 +138,7 @@ impl<P: Protocol> Context<P> {
     /// let mill = Mill::spawn(&system, MillState);
     /// assert_eq!(mill.grind(1000).wait()?, 0);
     /// assert!(mill.grind(1_000_000).wait()? >= 1000); // the memory of the first message is kept
-    /// assert_eq!(mill.grind(1000).wait()?, 0); // that of the second was too large, and is freed
+    /// assert_eq!(mill.grind(1000).wait()?, 0); // the second message's memory was too large, and is freed
     /// # system.shutdown().wait() }
     /// ```
     pub fn set_arena_limit(&mut self, bytes: usize) {

@@ -112,8 +112,8 @@ impl<P: Protocol> Context<P> {
         self.cell.any().stats()
     }
 
-    /// Returns the time on the system's clock. Use this and not `Instant::now`, so that the
-    /// actor also runs in simulated time.
+    /// Returns the time on the system's clock. Use this method instead of `Instant::now`, so that
+    /// the actor also runs in simulated time.
     #[must_use]
     pub fn now(&self) -> Instant {
         not_replicated!("now", clock);

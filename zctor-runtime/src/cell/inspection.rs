@@ -22,7 +22,7 @@ const MAX_STATE: usize = 64 << 10;
 pub struct StateText {
     /// The text, of 64 KiB at most.
     pub text: String,
-    /// True if the text was longer.
+    /// True if the text was truncated.
     pub cut: bool,
 }
 

@@ -48,8 +48,8 @@ pub(crate) enum Watcher {
     Observer(Arc<dyn Observer>),
 }
 
-/// Is told of the exits of an actor. The call is made on the actor's thread, so it comes after all
-/// messages that the actor has sent.
+/// A listener for the exits of an actor. It is called on the actor's thread, so the call comes
+/// after all messages that the actor has sent.
 #[cfg_attr(not(feature = "extend"), allow(unreachable_pub))]
 pub trait Observer: Send + Sync {
     /// Reports the exit of an incarnation. `for_good` is false if a supervisor may restart the

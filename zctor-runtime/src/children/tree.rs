@@ -196,19 +196,19 @@ impl Node {
         }
     }
 
-    /// Returns its name among its siblings. The root has none.
+    /// Returns the actor's name among its siblings, or `None` for the root.
     #[must_use]
     pub fn name(&self) -> Option<&str> {
         self.name.as_deref()
     }
 
-    /// Returns the name of its enum.
+    /// Returns the name of the actor's enum.
     #[must_use]
     pub fn protocol(&self) -> &'static str {
         self.protocol
     }
 
-    /// Returns its strategy, if it is a supervisor.
+    /// Returns the restart strategy, or `None` if the actor is not a supervisor.
     #[must_use]
     pub fn strategy(&self) -> Option<Strategy> {
         self.supervises.map(|rules| rules.strategy)
@@ -226,7 +226,7 @@ impl Node {
         self.child.map(|child| child.shutdown)
     }
 
-    /// Returns its state, in a running tree.
+    /// Returns the state of the child, in a running tree.
     #[must_use]
     pub fn state(&self) -> Option<ChildState> {
         self.now.map(|now| now.state)
@@ -244,7 +244,7 @@ impl Node {
         self.now.map(|now| now.incarnation)
     }
 
-    /// Returns its children, in start order.
+    /// Returns the actor's children, in start order.
     #[must_use]
     pub fn children(&self) -> &[Node] {
         &self.children

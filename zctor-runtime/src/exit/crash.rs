@@ -237,24 +237,25 @@ impl Crash {
         }
     }
 
-    /// Returns true if it was a panic, not a returned error.
+    /// Returns true if a panic caused the crash, and false if a returned error did.
     #[must_use]
     pub fn is_panic(&self) -> bool {
         matches!(*self.0.cause, Cause::Panic(..))
     }
 
-    /// Returns the source location of the panic, as `file:line:column`. None for a returned error,
-    /// and without [`capture_backtraces`](crate::System::capture_backtraces).
+    /// Returns the source location of the panic, as `file:line:column`. Returns `None` for a
+    /// returned error, and without [`capture_backtraces`](crate::System::capture_backtraces).
     #[must_use]
     pub fn location(&self) -> Option<&str> {
         Some(&self.site()?.location)
     }
 
-    /// Returns the backtrace of the panic. None if there is no [`location`](Crash::location), or
-    /// another panic at that location got one less than a second before.
+    /// Returns the backtrace of the panic. Returns `None` if there is no
+    /// [`location`](Crash::location), or if another panic at that location got a backtrace less
+    /// than a second earlier.
     ///
-    /// Its symbols are resolved when it is first printed, which can take a large part of a second:
-    /// do not print it in a handler.
+    /// Do not print the backtrace in a handler, because its symbols are resolved when it is first
+    /// printed, which can take a large part of a second.
     #[must_use]
     pub fn backtrace(&self) -> Option<&Backtrace> {
         self.site()?.backtrace.as_ref()

@@ -12,7 +12,7 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Calls code of users, such as a handler or a `Serialize` impl, and catches its panic.
+/// Calls user code, such as a handler or a `Serialize` impl, and catches its panic.
 ///
 /// # Errors
 ///
@@ -28,7 +28,7 @@ pub fn catch<T>(call: impl FnOnce() -> T) -> Result<T, String> {
     })
 }
 
-/// Drops a value of users, and ignores a panic in its `Drop`.
+/// Drops a user's value, and ignores a panic in its `Drop`.
 pub fn dispose<T>(value: T) {
     let _ = catch(|| drop(value));
 }

@@ -56,7 +56,7 @@ pub async fn call_handler<P: HandledBy<S>, S>(
 }
 
 /// Returns true if the state's handler for this variant can await: it is an `async fn`, or it was
-/// written without `#[handlers]` and returns a future of its own.
+/// written without `#[handlers]` and returns a custom future.
 #[must_use]
 pub fn is_async<P: HandledBy<S>, S>(variant: &Variant) -> bool {
     const { P::HOLDS }.awaits(variant.method())

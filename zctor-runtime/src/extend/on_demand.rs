@@ -81,7 +81,8 @@ pub trait Activator: Sized + Send + Sync + 'static {
 ///
 /// The actor has one mailbox and one ID for all of its *activations*, each of which has a new
 /// state. When an activation stops, crashes or is killed, the remaining and all later messages go
-/// to the next one, in order. Messages to an active actor cost the same as those to a spawned one.
+/// to the next one, in order. Messages to an active actor cost the same as messages to a spawned
+/// actor.
 ///
 /// An inactive actor has no state and is not in the system's list of actors. This value does not
 /// count as a handle.
@@ -92,7 +93,7 @@ pub trait Activator: Sized + Send + Sync + 'static {
 ///   current activation, and [`started`](Handle::started) begins one.
 /// - Dropping the last handle does not stop an activation. Stop it in [`Activator::idle`].
 /// - A killed activation that blocks its thread is waited for, however long that takes, because the
-///   next one must not run beside it. Only a shutdown gives it up.
+///   next one must not run concurrently with it. Only a shutdown abandons the blocked activation.
 ///
 /// If an activation crashes before it has handled a message, the queued messages are dropped, as
 /// after an error of [`Activator::activate`].

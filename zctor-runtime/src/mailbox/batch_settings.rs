@@ -49,7 +49,7 @@ impl BatchPlan {
     /// Checks the limits.
     ///
     /// # Errors
-    /// If one of them is zero.
+    /// If the size or the time is zero.
     pub const fn check(&self) -> Result<(), InvalidBatch> {
         if self.max == 0 {
             return Err(InvalidBatch::NoRoom);
@@ -129,7 +129,7 @@ pub enum InvalidBatch {
 }
 
 impl InvalidBatch {
-    /// Returns the text of the error.
+    /// Returns the error message.
     #[must_use]
     pub const fn text(self) -> &'static str {
         match self {

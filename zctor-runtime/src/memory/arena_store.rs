@@ -124,7 +124,7 @@ impl Store {
     /// Returns the stored data: a `&T`, `&[T]` or `&str`.
     ///
     /// # Errors
-    /// If another arena has stored it, or this one before its last reset.
+    /// If the data was stored in another arena, or in this arena before its last reset.
     pub fn get<T: Storable + ?Sized>(&self, stored: Stored<T>) -> Result<&T, ArenaError> {
         let range = stored.range(self.key)?;
         T::of(&self.columns, range).ok_or(ArenaError::Reset)

@@ -42,8 +42,8 @@ impl PoolStats {
         self.idle
     }
 
-    /// Returns the number of objects in use. (An object whose [`Pooled`](crate::Pooled) was forgotten
-    /// with [`std::mem::forget`] counts for ever.)
+    /// Returns the number of objects in use. (An object whose [`Pooled`](crate::Pooled) was
+    /// forgotten with [`std::mem::forget`] is counted forever.)
     #[must_use]
     pub fn held(&self) -> u64 {
         self.taken - self.returned - self.dropped - self.detached

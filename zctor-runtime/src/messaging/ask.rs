@@ -159,8 +159,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// It is delayed only where an awaited ask would wait: by a full mailbox or a rate limit with
     /// `overflow = wait`. The ask then waits in the background, while the handler continues. Asks
     /// that one actor forwards to the same target still arrive in order (rate-limited asks only
-    /// among those of their variant), but messages that the handler sends to the target in another
-    /// way may overtake them.
+    /// among the asks of the same variant), but messages that the handler sends to the target in
+    /// another way may overtake them.
     ///
     /// ```
     /// use zctor::prelude::*;

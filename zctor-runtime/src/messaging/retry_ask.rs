@@ -91,7 +91,7 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
         }
     }
 
-    /// Converts it into an [`Ask`], which cannot be retried.
+    /// Converts this ask into an [`Ask`], which cannot be retried.
     pub fn once(mut self) -> Ask<P, T, E> {
         self.ask.take().unwrap_or_else(|| self.make())
     }

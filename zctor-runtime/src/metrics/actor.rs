@@ -29,10 +29,10 @@ pub struct ActorMetrics {
     pub handling_count: u64,
     /// The message that the actor is handling now.
     pub in_hand: Option<InHand>,
-    /// The variants that wait in its mailbox, each with its number of messages.
+    /// The variants that wait in the actor's mailbox, each with its number of messages.
     pub mail: Vec<(&'static str, u64)>,
-    /// The age of its oldest waiting message. If metrics are sampled it may be too low, at most by
-    /// the time between two snapshots.
+    /// The age of the oldest waiting message. If metrics are sampled, the age may be too low, at
+    /// most by the time between two snapshots.
     pub oldest_mail: Option<Duration>,
     /// A key that identifies the oldest waiting message. Compare it between two snapshots to see
     /// whether that message has left the mailbox, which a sampled age does not show.

@@ -24,8 +24,8 @@ pub struct ProtocolMetrics {
     pub spawned: u64,
     /// The number of restarts.
     pub restarts: u64,
-    /// The number of dropped messages: those of all variants, and values of topics and recipients
-    /// that were dropped before a message was made of them.
+    /// The number of dropped messages: the messages of all variants, and values of topics and
+    /// recipients that were dropped before a message was made of them.
     pub dropped: u64,
     /// The number of messages that were refused, and returned to their senders, including those
     /// that `or_drop` then discarded.
@@ -57,7 +57,7 @@ pub struct MessageMetrics {
     /// is counted in `errors` instead.
     ///
     /// A returned tell is counted when its error is dropped or taken apart, because until then
-    /// [`or_drop`](crate::OrDrop::or_drop) can declare that its loss is no failure.
+    /// [`or_drop`](crate::OrDrop::or_drop) can declare that its loss is not a failure.
     pub failures: Failures,
     /// The part of `handled` that were asks whose handler was not called, because the caller had
     /// gone.

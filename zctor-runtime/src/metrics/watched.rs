@@ -11,11 +11,11 @@ const RECENT: usize = 32;
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Watched {
-    /// The times of its handlers.
+    /// The run times of the actor's handlers.
     pub handling: Times,
-    /// The times of its messages in the mailbox.
+    /// The times that the actor's messages waited in the mailbox.
     pub waiting: Times,
-    /// Its last 32 messages, the oldest first.
+    /// The actor's last 32 messages, the oldest first.
     pub recent: Vec<HandledMessage>,
 }
 

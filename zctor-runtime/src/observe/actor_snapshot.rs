@@ -18,9 +18,9 @@ pub struct ActorSnapshot {
     /// The actor's supervisor, its pool, or the actor that spawned it with `spawn_child`. The
     /// parent is in the same snapshot, and has a lower id.
     pub parent: Option<ActorId>,
-    /// Its name among the children of its supervisor or pool.
+    /// The actor's name among the children of its supervisor or pool.
     pub child_name: Option<ChildName>,
-    /// Its role in the tree.
+    /// The actor's role in the tree.
     pub role: Role,
     /// The actor's lifecycle stage.
     pub state: ActorState,
@@ -29,9 +29,10 @@ pub struct ActorSnapshot {
     pub hook: Option<&'static str>,
     /// True if the actor has a dedicated thread.
     pub dedicated: bool,
-    /// The capacity of its mailbox, if that is bounded. A pool has none; its workers may.
+    /// The capacity of the actor's mailbox, or `None` if the mailbox is unbounded. A pool has no
+    /// capacity, although its workers may have one.
     pub capacity: Option<usize>,
-    /// Its message counts and its age. The counts of a pool do not include its workers.
+    /// The actor's message counts and age. The counts of a pool do not include its workers.
     pub stats: Stats,
     /// The number of messages that have left its mailbox, and wait in or behind an open batch.
     /// `stats` counts them as queued, but `metrics` does not.

@@ -93,7 +93,7 @@ pub(crate) fn foreign_label(text: &str) -> ActorLabel {
 }
 
 impl ExitReport {
-    /// Describes `reason`, with texts of a limited length.
+    /// Describes `reason`, with strings of a limited length.
     #[must_use]
     pub fn of(reason: &ExitReason) -> ExitReport {
         ExitReport::from(match reason {

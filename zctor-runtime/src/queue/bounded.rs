@@ -32,7 +32,7 @@ impl<T> Bounded<T> {
     /// ```
     ///
     /// # Panics
-    /// If `capacity` is zero, or more than the address space has room for.
+    /// If `capacity` is zero, or too large for the address space.
     #[must_use]
     pub fn new(capacity: usize) -> Bounded<T> {
         assert!(capacity > 0, "a queue needs room for at least one item");

@@ -245,7 +245,7 @@ pub enum InvalidBreaker {
 }
 
 impl InvalidBreaker {
-    /// Returns the text of the error.
+    /// Returns the error message.
     #[must_use]
     pub const fn text(self) -> &'static str {
         match self {

@@ -39,13 +39,13 @@ use crate::util::lock::lock;
 ///
 /// | | resilience4j 2 | Polly 8 | Pekko 1 | zctor |
 /// |---|---|---|---|---|
-/// | opens by | share of a window of calls or time | share of a window of time | failures in a row | any of these |
+/// | opens by | failure rate in a window of calls or time | failure rate in a window of time | failures in a row | any of these |
 /// | at exactly the threshold | opens | opens | opens | opens |
-/// | half-open tries | 10 calls, judged by their share | one call | one call | `trials` at a time, `successes` in all; one failure opens it |
+/// | half-open tries | 10 calls, judged by their failure rate | one call | one call | `trials` at a time, `successes` in all; one failure opens it |
 /// | leaves the open state | with the next call (or by a timer) | with the next call | by a timer | with the next call |
 /// | late results of an earlier state | count in the present one | count in the present one | count only if it is in that state again | do not count |
 /// | ignored errors | count as neither | count as successes | count as successes | count as neither |
-/// | slow calls | a share of their own | do not count | longer than the call timeout: failures | failures, or in a window a share of their own |
+/// | slow calls | a separate rate | do not count | longer than the call timeout: failures | failures, or in a window a separate rate |
 ///
 /// ```
 /// use std::time::Duration;

@@ -109,7 +109,7 @@ pub enum InvalidRate {
 }
 
 impl InvalidRate {
-    /// Returns the text of the error.
+    /// Returns the error message.
     #[must_use]
     pub const fn text(self) -> &'static str {
         match self {

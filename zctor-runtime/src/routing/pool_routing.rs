@@ -56,7 +56,7 @@ impl<P: Spawn> ActorPool<P> {
     /// let clerks = builder.size(2).spawn(&system)?;
     /// let busy = clerks.next();
     /// for _ in 0..3 {
-    ///     busy.wait()?; // the first of them takes for ever
+    ///     busy.wait()?; // the first of them takes forever
     /// }
     /// for _ in 0..10 {
     ///     clerks.least_loaded().serve().wait()?;

@@ -183,7 +183,7 @@ impl<T: Clone + Send + 'static> Topic<T> {
 }
 
 impl<T> Topic<T> {
-    /// Returns its name, if it has one.
+    /// Returns the topic's name, if it has one.
     #[must_use]
     pub fn name(&self) -> Option<&str> {
         self.subscribers.name().map(|name| &**name)
@@ -298,13 +298,13 @@ impl TopicError {
         &self.name
     }
 
-    /// Returns the type of its values.
+    /// Returns the name of the type of the topic's values.
     #[must_use]
     pub fn carries(&self) -> &'static str {
         self.carries
     }
 
-    /// Returns the type that it was looked up with.
+    /// Returns the name of the type that the topic was looked up with.
     #[must_use]
     pub fn wanted(&self) -> &'static str {
         self.wanted

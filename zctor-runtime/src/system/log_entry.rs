@@ -34,8 +34,8 @@ pub struct LogEntry<'a> {
 }
 
 impl<'a> LogEntry<'a> {
-    /// Returns the entry of a failure. Its thread waits a moment for it to be written, so timers
-    /// must not report one.
+    /// Returns an entry at the level `ERROR`, for a failure. The reporting thread waits a moment
+    /// for the entry to be written, so timers must not report an error.
     pub fn error(kind: &'static str) -> Self {
         LogEntry {
             level: Level::Error,
@@ -48,7 +48,7 @@ impl<'a> LogEntry<'a> {
         }
     }
 
-    /// Returns the entry of a problem in spite of which the work continues.
+    /// Returns an entry at the level `WARN`, for a problem that does not stop the work.
     pub fn warn(kind: &'static str) -> Self {
         let level = Level::Warn;
         LogEntry {
@@ -57,7 +57,7 @@ impl<'a> LogEntry<'a> {
         }
     }
 
-    /// Returns the entry of an ordinary change, which stderr does not get.
+    /// Returns an entry at the level `INFO`, for an ordinary change. It is not written to stderr.
     pub fn info(kind: &'static str) -> Self {
         let level = Level::Info;
         LogEntry {
@@ -67,7 +67,8 @@ impl<'a> LogEntry<'a> {
         .only_traced()
     }
 
-    /// Keeps the report from stderr, because the program learns of it in another way.
+    /// Does not write the report to stderr. Use it if the program learns of the problem in another
+    /// way.
     pub fn only_traced(mut self) -> Self {
         self.on_stderr = false;
         self

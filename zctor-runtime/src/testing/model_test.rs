@@ -91,7 +91,7 @@ pub struct Answer {
 /// #[handlers]
 /// impl StackActor for StackState {
 ///     fn push(&mut self, value: u8) { self.0.push(value) }
-///     // The wrong end, as one sees with two values that differ.
+///     // The bug: this pops from the wrong end, which shows once two values differ.
 ///     fn pop(&mut self) -> Option<u8> {
 ///         (!self.0.is_empty()).then(|| self.0.remove(0))
 ///     }

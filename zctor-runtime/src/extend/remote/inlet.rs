@@ -58,8 +58,8 @@ impl<P: Protocol> Inlet<P> {
         Err(why)
     }
 
-    /// Waits until the mailbox has room, and returns the number of messages that it takes then:
-    /// `usize::MAX` if it refuses none, and 0 if it is closed.
+    /// Waits until the mailbox has a free slot, and returns how many messages the mailbox can then
+    /// accept: `usize::MAX` if it never refuses a message, and 0 if it is closed.
     pub fn credit(&self) -> impl Future<Output = usize> + Send + use<P> {
         let cell = Arc::clone(&self.0);
         async move {
