@@ -34,11 +34,11 @@ pub struct Snapshot {
     /// The supervisors and pools without a parent that have failed permanently, the oldest first.
     /// Nothing restarts them, so the program usually needs a restart.
     ///
-    /// A failure is left out while a root with the same protocol and name is alive, and is forgotten
-    /// when such a root has started. A supervisor that is one of many, for example one for each
-    /// connection, is not listed: that is assumed for a protocol once one of its roots has exited in
-    /// an orderly way, or two unnamed roots or more than 16 roots were alive together. The latest 16
-    /// failures of each protocol are kept.
+    /// A failure is left out while a root with the same protocol and name is alive, and is
+    /// forgotten when such a root has started. A supervisor that is one of many, for example one
+    /// for each connection, is not listed: that is assumed for a protocol once three of its roots
+    /// have exited in an orderly way, or two unnamed roots or more than 16 roots were alive
+    /// together. The latest 16 failures of each protocol are kept.
     pub failed_roots: Vec<FailedRoot>,
     /// Sorted pairs of parent and child.
     edges: Vec<(ActorId, ActorId)>,
