@@ -165,7 +165,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// # fn main() -> zctor::Result<()> {
     /// let server = TcpListener::bind("127.0.0.1:0")?;
     /// let system = System::new()?;
-    /// // These sockets block: that is allowed on a thread of its own.
+    /// // These sockets block: that is allowed on a dedicated thread.
     /// let client = Client::builder_from(connect(server.local_addr()?))
     ///     .name("client")
     ///     .mailbox(8)
