@@ -45,9 +45,9 @@ use crate::testing::waitable::{LIMIT, TimedWait, Waitable};
 ///
 /// #[actor]
 /// enum Shop { #[reply(String)] Buy }
-/// struct Counter { stock: StockHandle }
+/// struct ShopState { stock: StockHandle }
 /// #[handlers]
-/// impl ShopActor for Counter {
+/// impl ShopActor for ShopState {
 ///     async fn buy(&mut self) -> Result<String, Failure> {
 ///         let left = self.stock.take(1).await?;
 ///         Ok(format!("{left} left"))
@@ -56,7 +56,7 @@ use crate::testing::waitable::{LIMIT, TimedWait, Waitable};
 ///
 /// let sim = Sim::new(1);
 /// let stock = Probe::<Stock>::new(sim.system());
-/// let shop = Shop::spawn(sim.system(), Counter { stock: stock.handle() });
+/// let shop = Shop::spawn(sim.system(), ShopState { stock: stock.handle() });
 ///
 /// let bought = shop.buy().send();
 /// let take = stock.expect(StockKind::Take).wait();
@@ -85,12 +85,11 @@ impl<P: Protocol> Drop for Owner<P> {
 }
 
 impl<P: Protocol> Probe<P> {
-    /// Spawns a probe. On a system that is shutting down it is dead from the start,
-    /// like any actor.
+    /// Spawns a probe. Like any actor, the probe never starts if the system is shutting down.
     ///
-    /// The probe of a supervisor receives its messages, but starts no children: the
-    /// accessors of its handle return actors that never start, and `start_…` returns
-    /// the error that there is no such child.
+    /// The probe of a supervisor receives its messages, but starts no children: the accessors of
+    /// its handle return actors that never start, and `start_…` fails because there is no such
+    /// child. To have children, use [`supervising`](Probe::supervising).
     #[must_use]
     pub fn new(system: &System) -> Probe<P> {
         Probe::with(system, ProbeBehavior)
@@ -109,17 +108,17 @@ impl<P: Protocol> Probe<P> {
     /// #[actor] enum Stock { #[reply(u32)] Count }
     /// #[supervisor] enum Shop { #[child] Stock(Stock), #[reply(bool)] Buy }
     ///
-    /// struct Premises { stock: Probe<Stock> }
-    /// impl ShopChildren for Premises {
+    /// struct ShopState { stock: Probe<Stock> }
+    /// impl ShopChildren for ShopState {
     ///     fn stock(&mut self, _: &ShopHandle) -> Child<Stock> { self.stock.child() }
     /// }
     /// #[handlers]
-    /// impl ShopActor for Premises { fn buy(&mut self) -> bool { false } }
+    /// impl ShopActor for ShopState { fn buy(&mut self) -> bool { false } }
     ///
     /// let sim = Sim::new(1);
     /// let stock = Probe::new(sim.system());
-    /// let premises = Premises { stock: stock.clone() };
-    /// let shop = Probe::<Shop>::supervising(sim.system(), premises);
+    /// let state = ShopState { stock: stock.clone() };
+    /// let shop = Probe::<Shop>::supervising(sim.system(), state);
     ///
     /// let bought = shop.handle().buy().send();
     /// shop.expect(ShopKind::Buy).wait().reply(true);
@@ -164,14 +163,14 @@ impl<P: Protocol> Probe<P> {
     ///
     /// #[derive(Clone, Debug, PartialEq)]
     /// #[actor] enum Counter { Add(i64), #[reply(i64)] Get }
-    /// #[derive(Default)] struct Tally(i64);
-    /// #[handlers] impl CounterActor for Tally {
+    /// #[derive(Default)] struct CounterState(i64);
+    /// #[handlers] impl CounterActor for CounterState {
     ///     fn add(&mut self, by: i64) { self.0 += by }
     ///     fn get(&self) -> i64 { self.0 }
     /// }
     ///
     /// let sim = Sim::new(1);
-    /// let counter = Counter::spawn(sim.system(), Tally::default());
+    /// let counter = Counter::spawn(sim.system(), CounterState::default());
     /// let spy = Probe::spy(&counter);
     /// spy.handle().add(5).unwrap();
     /// assert_eq!(spy.handle().get().wait().unwrap(), 5);
@@ -202,7 +201,7 @@ impl<P: Protocol> Probe<P> {
         self
     }
 
-    /// Returns a handle of its actor.
+    /// Returns the probe's typed handle, such as a `CounterHandle`. Pass it to the code under test.
     #[must_use]
     pub fn handle(&self) -> P::Handle
     where
@@ -211,7 +210,7 @@ impl<P: Protocol> Probe<P> {
         P::Handle::from(self.actor.handle.clone())
     }
 
-    /// Returns the generic handle of its actor.
+    /// Returns the probe's generic [`Handle`].
     #[must_use]
     pub fn actor(&self) -> &Handle<P> {
         &self.actor.handle
@@ -228,14 +227,14 @@ impl<P: Protocol> Probe<P> {
     ///
     /// #[actor] enum Stock { Take(u32) }
     /// #[supervisor] enum Shop { #[child] Stock(Stock) }
-    /// struct Premises { stock: Probe<Stock> }
-    /// impl ShopChildren for Premises {
+    /// struct ShopState { stock: Probe<Stock> }
+    /// impl ShopChildren for ShopState {
     ///     fn stock(&mut self, _: &ShopHandle) -> Child<Stock> { self.stock.child() }
     /// }
     ///
     /// let sim = Sim::new(1);
     /// let stock = Probe::new(sim.system());
-    /// let shop = Shop::start(sim.system(), Premises { stock: stock.clone() }).wait().unwrap();
+    /// let shop = Shop::start(sim.system(), ShopState { stock: stock.clone() }).wait().unwrap();
     /// shop.stock().take(3).unwrap();
     /// assert!(matches!(stock.next().wait().message(), Stock::Take(3)));
     /// ```
@@ -272,8 +271,8 @@ impl<P: Protocol> Probe<P> {
         self.wanted(Wanted::Next(kind))
     }
 
-    /// Waits for the next message of this kind. Messages before it can still be taken
-    /// later.
+    /// Waits for the next message of this kind. Earlier messages of other kinds are kept, so you
+    /// can still take them later.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -326,12 +325,12 @@ impl<P: Protocol> Probe<P> {
     /// use zctor::test::Probe;
     ///
     /// #[actor] enum Oracle { #[reply(u32)] Answer }
-    /// struct Deep;
-    /// #[handlers] impl OracleActor for Deep { fn answer(&self) -> u32 { 42 } }
+    /// struct OracleState;
+    /// #[handlers] impl OracleActor for OracleState { fn answer(&self) -> u32 { 42 } }
     ///
     /// let sim = Sim::new(1);
     /// let probe = Probe::<Oracle>::new(sim.system());
-    /// probe.pass_to(&Oracle::spawn(sim.system(), Deep));
+    /// probe.pass_to(&Oracle::spawn(sim.system(), OracleState));
     /// assert_eq!(probe.handle().answer().wait().unwrap(), 42);
     /// assert_eq!(probe.received(), [OracleKind::Answer]);
     /// ```
