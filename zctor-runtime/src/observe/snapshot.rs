@@ -34,11 +34,11 @@ pub struct Snapshot {
     /// The supervisors and pools without a parent that have failed permanently, the oldest first.
     /// Nothing restarts them, so the program usually needs a restart.
     ///
-    /// A failure is left out while a root with the same protocol and name is alive, and is forgotten
-    /// when such a root has started. A supervisor that is one of many, for example one for each
-    /// connection, is not listed: that is assumed for a protocol once one of its roots has exited in
-    /// an orderly way, or two unnamed roots or more than 16 roots were alive together. The latest 16
-    /// failures of each protocol are kept.
+    /// A failure is left out while a root with the same protocol and name is alive, and is
+    /// forgotten when such a root has started. A supervisor that is one of many, for example one
+    /// for each connection, is not listed: that is assumed for a protocol once three of its roots
+    /// have exited in an orderly way, or two unnamed roots or more than 16 roots were alive
+    /// together. The latest 16 failures of each protocol are kept.
     pub failed_roots: Vec<FailedRoot>,
     /// Sorted pairs of parent and child.
     edges: Vec<(ActorId, ActorId)>,
@@ -56,16 +56,16 @@ impl System {
     /// use zctor::prelude::*;
     ///
     /// #[actor] enum Lamp { On }
-    /// struct Bulb;
-    /// #[handlers] impl LampActor for Bulb { fn on(&mut self) {} }
+    /// struct LampState;
+    /// #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// #[supervisor] enum House { #[child] Hall(Lamp) }
-    /// struct Plan;
-    /// impl HouseChildren for Plan {
-    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(Bulb) }
+    /// struct HouseState;
+    /// impl HouseChildren for HouseState {
+    ///     fn hall(&mut self, _: &HouseHandle) -> Child<Lamp> { Lamp::child(LampState) }
     /// }
     /// # fn main() -> zctor::Result<()> {
     /// let system = System::new()?;
-    /// let house = House::start(&system, Plan).wait()?;
+    /// let house = House::start(&system, HouseState).wait()?;
     ///
     /// let snapshot = system.snapshot();
     /// let hall = snapshot.children(house.id()).next().unwrap();

@@ -1,0 +1,75 @@
+//! The ways to open a store that many processes share.
+
+use std::ffi::OsStr;
+
+use zctor::System;
+use zctor_cluster::Cluster;
+
+use super::Store;
+use crate::backend::Backend;
+use crate::backend::location::Location;
+use crate::backend::postgres::{Postgres, Target};
+use crate::backend::roster::Registry;
+use crate::engine::call::Access;
+use crate::error::{Pending, StoreError};
+use crate::nodes::{loopback, start};
+
+impl Store {
+    /// Like [`open`](Store::open), but the processes of a PostgreSQL store forward their calls over
+    /// this cluster, so they can run on many machines. It needs the feature `postgres`.
+    ///
+    /// The cluster needs no seeds, because nodes find one another in the database. Its
+    /// [`failure_timeout`](zctor_cluster::Config::failure_timeout) is the time after which the keys of
+    /// a frozen node are taken over. With a SQLite location, the cluster is not used.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`open`](Store::open).
+    ///
+    /// # Examples
+    ///
+    /// ```no_run
+    /// use zctor::System;
+    /// use zctor_cluster::link::{Direct, Tls};
+    /// use zctor_cluster::{Cluster, Config};
+    /// use zctor_durable::Store;
+    ///
+    /// async fn open(system: &System, pod: &str, ip: &str, tls: Tls) -> zctor::Result<Store> {
+    ///     let link = Direct::new(format!("{ip}:7400")).tls(tls);
+    ///     let cluster = Cluster::join(system, Config::new(pod, link).leave_at_shutdown()).await?;
+    ///     Ok(Store::join(&cluster, std::env::var("DATABASE_URL")?).await?)
+    /// }
+    /// ```
+    pub fn join(cluster: &Cluster, location: impl AsRef<OsStr>) -> Pending<Store> {
+        let (location, owned) = (Location::parse(location.as_ref()), cluster.clone());
+        Pending::named(cluster.system(), "opening the store".to_owned(), async move {
+            match location? {
+                Location::File(path) => Store::on_file(owned.system(), path).await,
+                Location::Postgres(target) => {
+                    let postgres = Postgres::connect(owned.system(), target).await?;
+                    Store::shared(&owned, loopback::host_name(), postgres).await
+                }
+            }
+        })
+    }
+
+    pub(super) async fn on_loopback(system: &System, target: Target) -> Result<Store, StoreError> {
+        let postgres = Postgres::connect(system, target).await?;
+        let cluster = loopback::cluster(system).await?;
+        let store = Store::shared(&cluster, loopback::host_name(), postgres).await;
+        if store.is_err() {
+            let _ = cluster.leave().await;
+        }
+        store
+    }
+
+    /// Starts one node of a store.
+    pub(crate) async fn shared(
+        cluster: &Cluster,
+        host: String,
+        backend: impl Backend + Registry + Clone,
+    ) -> Result<Store, StoreError> {
+        let (engine, relay) = start::join(cluster, host, backend).await?;
+        Ok(Store::new(cluster.system(), engine, Access::Shared(relay)))
+    }
+}
