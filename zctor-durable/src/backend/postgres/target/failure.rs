@@ -1,0 +1,197 @@
+//! The reasons why a connection was not made, with their remedies.
+
+use std::error::Error;
+use std::io::ErrorKind;
+use std::time::Duration;
+use std::{fmt, io};
+
+use rustls::{AlertDescription, CertificateError};
+use tokio_postgres::error::{DbError, SqlState};
+use zctor::extend::guard::plain;
+
+#[derive(Debug)]
+pub(super) enum Failures {
+    /// A certificate or key could not be loaded.
+    Files(String),
+    Servers(Vec<(String, Failure)>),
+}
+
+#[derive(Debug)]
+pub(super) enum Failure {
+    Lookup(io::Error),
+    Timeout(Duration),
+    Driver(tokio_postgres::Error),
+}
+
+impl Failure {
+    pub(super) fn is_unreachable(&self) -> bool {
+        match self {
+            Failure::Lookup(_) | Failure::Timeout(_) => true,
+            Failure::Driver(error) => io_error(error).is_some_and(|error| {
+                use ErrorKind::*;
+                let kinds = [ConnectionRefused, AddrNotAvailable, NetworkUnreachable];
+                kinds.contains(&error.kind())
+            }),
+        }
+    }
+
+    /// Returns true if the handshake has failed, or if `pg_hba.conf` has refused the connection.
+    pub(super) fn may_depend_on_tls(&self) -> bool {
+        let Failure::Driver(error) = self else {
+            return false;
+        };
+        error.code() == Some(&SqlState::INVALID_AUTHORIZATION_SPECIFICATION)
+            || tls_error(error).is_some()
+            || error.to_string().contains("TLS handshake")
+            || error.as_db_error().is_some_and(demands_tls)
+    }
+}
+
+fn io_error(error: &tokio_postgres::Error) -> Option<&io::Error> {
+    error.source()?.downcast_ref()
+}
+
+fn tls_error(error: &tokio_postgres::Error) -> Option<&rustls::Error> {
+    io_error(error)?.get_ref()?.downcast_ref()
+}
+
+fn demands_tls(error: &DbError) -> bool {
+    let message = error.message();
+    message.contains("no encryption") || message.contains("SSL required")
+}
+
+/// PgBouncer gives all of its errors one code, so their texts are compared too.
+fn remedy_for_server(error: &DbError) -> &'static str {
+    let (code, says) = (error.code(), |text| error.message().contains(text));
+    if *code == SqlState::INVALID_PASSWORD || says("authentication failed") {
+        "check the user name and the password, and in a URL write a `%` in them as %25"
+    } else if *code == SqlState::INVALID_CATALOG_NAME || says("no such database") {
+        "check the name of the database, or create it with `CREATE DATABASE`"
+    } else if *code == SqlState::TOO_MANY_CONNECTIONS || says("no more connections") {
+        "close other connections, raise `max_connections` or the role's limit, or use PgBouncer"
+    } else if *code == SqlState::CANNOT_CONNECT_NOW {
+        "try again when the server is ready"
+    } else if says("client certificate") {
+        "give a certificate that the server trusts, with `sslcert` and `sslkey`"
+    } else if demands_tls(error) {
+        "connect with `sslmode=require`, or allow this client in the server's pg_hba.conf"
+    } else if says("pg_hba.conf") {
+        "allow this client in the server's pg_hba.conf"
+    } else if says("unsupported startup parameter") {
+        "remove `options` from the URL, and use `ALTER ROLE … SET` instead"
+    } else {
+        "check the user, the database and the `options` of the URL"
+    }
+}
+
+fn explain_tls(error: &rustls::Error) -> String {
+    use CertificateError::*;
+    let remedy = match error {
+        rustls::Error::InvalidCertificate(UnknownIssuer | BadSignature) => {
+            return "the server's certificate has an unknown issuer; set `sslrootcert` to the file \
+                of the authority that has signed it, which your provider publishes"
+                .to_owned();
+        }
+        rustls::Error::InvalidCertificate(NotValidForName | NotValidForNameContext { .. }) => {
+            "connect to one of its subject alternative names, or skip this check with \
+             `sslmode=verify-ca`"
+        }
+        rustls::Error::InvalidCertificate(
+            Expired | ExpiredContext { .. } | NotValidYet | NotValidYetContext { .. },
+        ) => "renew the server's certificate, or correct this machine's clock",
+        rustls::Error::InvalidCertificate(_) => {
+            "the server needs an X.509 version 3 certificate that is not an authority's, or else \
+             `sslrootcert` must have the server's own certificate"
+        }
+        rustls::Error::AlertReceived(
+            AlertDescription::UnknownCA
+            | AlertDescription::BadCertificate
+            | AlertDescription::CertificateExpired
+            | AlertDescription::CertificateRequired
+            | AlertDescription::DecryptError,
+        ) => "give a certificate that the server trusts, with `sslcert` and `sslkey`",
+        _ => "the server must support TLS 1.2 or 1.3",
+    };
+    format!("TLS has failed: {}; {remedy}", plain(error))
+}
+
+/// tokio-postgres does not expose the kinds of its errors, so some are known by their texts.
+fn explain(error: &tokio_postgres::Error) -> String {
+    if let Some(error) = error.as_db_error() {
+        return format!("{}; {}", plain(error.message()), remedy_for_server(error));
+    }
+    if let Some(error) = tls_error(error) {
+        return explain_tls(error);
+    }
+    let cause = error.source().map_or_else(|| plain(error), plain);
+    let text = match (&*cause, io_error(error).map(io::Error::kind)) {
+        ("database does not allow writes", _) => {
+            "the server is read-only; connect to the primary instead of a standby, or turn off \
+             `default_transaction_read_only`"
+        }
+        ("server does not support TLS", _) => {
+            "the server does not offer TLS; turn on `ssl` there, or on a trusted network connect \
+             with `sslmode=disable`"
+        }
+        ("password missing", _) => {
+            "the server asks for a password; put it into the URL or into PGPASSWORD"
+        }
+        ("server did not use channel binding", _) => {
+            "`channel_binding=require` needs TLS and a SCRAM password, and the server did not use \
+             both; turn them on, or remove the parameter"
+        }
+        (_, Some(ErrorKind::ConnectionRefused)) => {
+            "the connection was refused; check the host and the port, and that the server runs"
+        }
+        (_, Some(ErrorKind::NotFound)) => {
+            "the socket does not exist; check the folder and the port, and that the server runs"
+        }
+        _ => return format!("{cause}; check that a PostgreSQL server listens at this address"),
+    };
+    text.to_owned()
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Failure::Lookup(error) => write!(
+                f,
+                "the host was not found ({error}); check its name, and this machine's DNS"
+            ),
+            Failure::Timeout(limit) => write!(
+                f,
+                "the server did not answer within {limit:?}; check the host, the port and \
+                 firewalls, or raise `connect_timeout`"
+            ),
+            Failure::Driver(error) => f.write_str(&explain(error)),
+        }
+    }
+}
+
+impl fmt::Display for Failures {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Failures::Files(text) => f.write_str(text),
+            Failures::Servers(all) => match &all[..] {
+                [(_, only)] => only.fmt(f),
+                _ => {
+                    f.write_str("no server accepts writes")?;
+                    (all.iter()).try_for_each(|(server, why)| write!(f, ". At {server}, {why}"))
+                }
+            },
+        }
+    }
+}
+
+impl Error for Failures {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        let Failures::Servers(all) = self else {
+            return None;
+        };
+        match &all.first()?.1 {
+            Failure::Lookup(error) => Some(error),
+            Failure::Timeout(_) => None,
+            Failure::Driver(error) => Some(error),
+        }
+    }
+}

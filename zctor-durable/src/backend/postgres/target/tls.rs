@@ -1,0 +1,186 @@
+//! [`Tls`]: libpq's parameters for TLS, and the files that they name.
+
+use std::env;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use rustls::crypto::{CryptoProvider, ring};
+use rustls::pki_types::pem::{self, PemObject};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::{ClientConfig, InconsistentKeys};
+
+use super::parameters::Parameters;
+use super::verifier::{Trust, Verifier};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Mode {
+    Disable,
+    Allow,
+    Prefer,
+    Require,
+    VerifyCa,
+    VerifyFull,
+}
+
+const MODES: [(&str, Mode); 7] = [
+    ("disable", Mode::Disable),
+    ("allow", Mode::Allow),
+    ("prefer", Mode::Prefer),
+    ("require", Mode::Require),
+    ("verify-ca", Mode::VerifyCa),
+    ("verify-full", Mode::VerifyFull),
+    // The word of Node.js, which is in many URLs for Heroku.
+    ("no-verify", Mode::Require),
+];
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Roots {
+    /// Any certificate is accepted.
+    None,
+    System,
+    File(PathBuf),
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Tls {
+    pub(super) mode: Mode,
+    pub(super) roots: Roots,
+    /// The files of the client's certificate and key.
+    identity: Option<(PathBuf, PathBuf)>,
+}
+
+impl Tls {
+    pub(super) fn new(parameters: &Parameters) -> Result<Tls, String> {
+        let mode = parameters.choice("sslmode", &MODES)?;
+        let (mode, roots) = match (mode, parameters.get("sslrootcert")) {
+            (None | Some(Mode::VerifyFull), Some("system")) | (Some(Mode::VerifyFull), None) => {
+                (Mode::VerifyFull, Roots::System)
+            }
+            // Anyone can get a certificate from a public authority, so only its name proves anything.
+            (_, Some("system")) => {
+                return Err("`sslrootcert=system` needs `sslmode=verify-full`".into());
+            }
+            (Some(Mode::VerifyCa), None) => {
+                return Err(
+                    "`sslmode=verify-ca` needs the authority's file in `sslrootcert`; for a \
+                    public authority, use `sslmode=verify-full`"
+                        .into(),
+                );
+            }
+            (mode, file) => (
+                mode.unwrap_or(Mode::Prefer),
+                file.map(path).transpose()?.map_or(Roots::None, Roots::File),
+            ),
+        };
+        let identity = match (parameters.get("sslcert"), parameters.get("sslkey")) {
+            (Some(certificate), Some(key)) => Some((path(certificate)?, path(key)?)),
+            (None, None) => None,
+            _ => {
+                return Err(
+                    "a client certificate needs both `sslcert` and `sslkey`; the file of \
+                    the server's authority belongs in `sslrootcert`"
+                        .into(),
+                );
+            }
+        };
+        Ok(Tls {
+            mode,
+            roots,
+            identity,
+        })
+    }
+
+    pub(super) fn is_required(&self) -> bool {
+        self.mode >= Mode::Require
+    }
+
+    /// Reads the files, unless TLS is disabled. This blocks.
+    pub(super) fn load(&self) -> Result<ClientConfig, String> {
+        // The process may have no default provider, or two to choose from.
+        #[allow(
+            deprecated,
+            reason = "zctor-cluster uses ring too, which is a far smaller build"
+        )]
+        let provider = Arc::new(ring::default_provider());
+        let is_used = self.mode != Mode::Disable;
+        let verifier = Verifier {
+            trust: if is_used { self.trust()? } else { None },
+            checks_name: self.mode == Mode::VerifyFull,
+            algorithms: provider.signature_verification_algorithms,
+        };
+        let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
+            .with_safe_default_protocol_versions()
+            .map_err(|error| error.to_string())?
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(verifier));
+        let mut config = match self.identity.as_ref().filter(|_| is_used) {
+            Some((certificate, key)) => {
+                let identity = SingleCertAndKey::from(identity(certificate, key, &provider)?);
+                builder.with_client_cert_resolver(Arc::new(identity))
+            }
+            None => builder.with_no_client_auth(),
+        };
+        // As libpq does. `sslnegotiation=direct` needs it.
+        config.alpn_protocols = vec![b"postgresql".to_vec()];
+        Ok(config)
+    }
+
+    fn trust(&self) -> Result<Option<Trust>, String> {
+        match &self.roots {
+            Roots::None => Ok(None),
+            Roots::System => {
+                let trust = Trust::new(rustls_native_certs::load_native_certs().certs);
+                let missing = "this machine has no root certificates; install the package \
+                    ca-certificates, or give a file in `sslrootcert`";
+                trust.map(Some).ok_or_else(|| missing.to_owned())
+            }
+            Roots::File(file) => Trust::new(certificates("sslrootcert", file)?)
+                .map(Some)
+                .ok_or_else(|| format!("`sslrootcert` {file:?} has no valid certificate")),
+        }
+    }
+}
+
+fn path(value: &str) -> Result<PathBuf, String> {
+    // Errors show the path, so it must not be a key.
+    if value.contains("-----BEGIN") {
+        return Err("`sslrootcert`, `sslcert` and `sslkey` take paths, not contents".into());
+    }
+    Ok(match (value.strip_prefix("~/"), env::home_dir()) {
+        (Some(rest), Some(home)) => home.join(rest),
+        _ => value.into(),
+    })
+}
+
+/// The other errors of the parser quote lines of the file, which may be a key.
+fn unreadable(parameter: &str, file: &Path, expected: &str, error: &pem::Error) -> String {
+    match error {
+        pem::Error::Io(error) => format!("cannot read `{parameter}` {file:?}: {error}"),
+        _ => format!("`{parameter}` {file:?} must be a PEM file with {expected}"),
+    }
+}
+
+fn certificates(parameter: &str, file: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
+    let read = CertificateDer::pem_file_iter(file).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    let read = read.and_then(|all| match all.is_empty() {
+        true => Err(pem::Error::NoItemsFound),
+        false => Ok(all),
+    });
+    read.map_err(|error| unreadable(parameter, file, "a certificate", &error))
+}
+
+fn identity(chain: &Path, file: &Path, provider: &CryptoProvider) -> Result<CertifiedKey, String> {
+    let key = PrivateKeyDer::from_pem_file(file)
+        .map_err(|error| unreadable("sslkey", file, "a key without a passphrase", &error))?;
+    let key = (provider.key_provider.load_private_key(key))
+        .map_err(|error| format!("cannot use `sslkey` {file:?}: {error}"))?;
+    let identity = CertifiedKey::new(certificates("sslcert", chain)?, key);
+    // Other errors are left to the server, which accepts version 1 certificates too.
+    match identity.keys_match() {
+        Err(rustls::Error::InconsistentKeys(InconsistentKeys::KeyMismatch)) => Err(format!(
+            "`sslkey` {file:?} is not the key of `sslcert` {chain:?}"
+        )),
+        _ => Ok(identity),
+    }
+}
