@@ -9,6 +9,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use futures_util::TryStreamExt;
+use tokio::task::AbortHandle;
 use tokio::time::timeout;
 use tokio_postgres::{Client, Error, Row};
 
@@ -18,17 +19,9 @@ use super::statement::Statement;
 
 pub(super) struct Connection {
     client: Client,
+    task: AbortHandle,
     /// The server has warned of a cancelled wait during the current statement.
     is_unreplicated: Arc<AtomicBool>,
-}
-
-async fn within<T>(
-    limit: Duration,
-    step: impl Future<Output = Result<T, Error>>,
-) -> Result<T, Fault> {
-    Ok(timeout(limit, step)
-        .await
-        .map_err(|_| Fault::Silent(limit))??)
 }
 
 impl Connection {
@@ -36,9 +29,10 @@ impl Connection {
         let is_unreplicated = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&is_unreplicated);
         let on_notice = move |notice| _ = flag.fetch_or(is_about_cancelled_wait(&notice), Relaxed);
-        let client = target.connect(on_notice).await.map_err(Fault::Unsent)?;
+        let (client, task) = target.connect(on_notice).await.map_err(Fault::Unsent)?;
         Ok(Connection {
             client,
+            task,
             is_unreplicated,
         })
     }
@@ -47,15 +41,28 @@ impl Connection {
         self.client.is_closed()
     }
 
+    async fn within<T>(
+        &self,
+        limit: Duration,
+        step: impl Future<Output = Result<T, Error>>,
+    ) -> Result<T, Fault> {
+        let Ok(result) = timeout(limit, step).await else {
+            // This closes the socket. The task would else wait for the answer forever.
+            self.task.abort();
+            return Err(Fault::Silent(limit));
+        };
+        Ok(result?)
+    }
+
     /// Runs a statement as one transaction. The rows arrive before its commit, so this waits until
     /// the server is ready for the next one.
     pub(super) async fn query(&self, statement: &Statement<'_>) -> Result<Vec<Row>, Fault> {
         self.is_unreplicated.store(false, Relaxed);
         let (sql, patience) = (statement.sql(), statement.patience);
         let sent = self.client.query_typed_raw(&sql, statement.parameters());
-        let mut stream = pin!(within(patience, sent).await?);
+        let mut stream = pin!(self.within(patience, sent).await?);
         let mut rows = Vec::new();
-        while let Some(row) = within(patience, stream.try_next()).await? {
+        while let Some(row) = self.within(patience, stream.try_next()).await? {
             rows.push(row);
         }
         if self.is_unreplicated.load(Relaxed) {
@@ -72,6 +79,6 @@ impl Connection {
     }
 
     pub(super) async fn run_script(&self, sql: &str, patience: Duration) -> Result<(), Fault> {
-        within(patience, self.client.batch_execute(sql)).await
+        self.within(patience, self.client.batch_execute(sql)).await
     }
 }

@@ -48,7 +48,7 @@ pub(crate) struct Postgres {
     shared: Arc<Shared>,
 }
 
-/// What the tasks on the thread need. They must not keep the thread itself alive.
+/// The state of the tasks on the thread. They must not keep the thread itself alive.
 struct Shared {
     pool: Pool,
     /// Quoted for SQL.

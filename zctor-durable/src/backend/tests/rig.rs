@@ -125,7 +125,7 @@ pub(super) fn on_memory_and_sqlite(case: fn(Join)) {
     case(&|| {
         let (system, tables) = (system(), Arc::clone(&tables));
         let session = lock(&tables).join(0);
-        let backend = Box::new(Memory { system, tables });
+        let backend = Box::new(Memory::new(system, tables));
         Node {
             sim,
             backend,
@@ -259,5 +259,18 @@ pub(super) fn claim(shard: u8, epoch: i64) -> Change {
 }
 
 pub(super) fn on_memory(case: fn(JoinAs)) {
-    let _ = case; // MEMORY
+    let (sim, tables) = (Sim::new(0), Arc::<Mutex<Tables>>::default());
+    case(&|process| {
+        let backend = Box::new(Memory::new(
+            sim.system().for_services(),
+            Arc::clone(&tables),
+        ));
+        let session = sim.block_on(backend.join(new_node(), contact(process), 0));
+        let (sim, session) = (Some(&sim), session.unwrap().unwrap());
+        Node {
+            sim,
+            backend,
+            session,
+        }
+    });
 }

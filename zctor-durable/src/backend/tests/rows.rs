@@ -216,27 +216,21 @@ fn survey_counts_each_kind_and_lists_crowded_actors(join: Join) {
 
 fn revived_message_is_stored_only_if_it_was_a_dead_letter(join: Join) {
     let node = join();
-    let letters = [
-        tell("K", "a", "s", 1),
-        timer("K", "a", "t", 2, 0),
-        timer("K", "b", "t", 3, 0),
-    ];
-    node.write(&letters.clone().map(dead));
-    let mut writes = Vec::from(letters.clone().map(Write::Revive));
-    writes.push(Write::Revive(tell("K", "a", "s", 4)));
-    writes.extend([tell("K", "a", "s", 5), timer("K", "b", "t", 6, 0)].map(put));
+    let tells = [1, 2, 3, 4, 5].map(|id| tell("K", "a", "s", id));
+    let revive = |at: usize| Write::Revive(tells[at].clone());
+    node.write(&[0, 2, 3].map(|at| dead(tells[at].clone())));
+    let mut later = tells[3].clone();
+    later.attempts += 1;
+    let mut writes = Vec::from([0, 1, 2, 3].map(revive));
+    writes.extend([later.clone(), tells[4].clone()].map(put));
     node.write(&writes);
-    let timers = Cursor::Timers {
-        until: 0,
-        after: None,
-    };
-    assert_eq!(ids(&node.scan(Cursor::Tells, 9)), [1, 5]);
-    assert_eq!(ids(&node.scan(timers, 9)), [2, 6]);
+    let page = node.scan(Cursor::Tells, 9);
+    assert_eq!((ids(&page), &page.messages[2]), (vec![1, 3, 4, 5], &later));
     assert_eq!(node.wait(node.backend.dead_letters(0, 9)), []);
 
-    node.write(&[Write::Message(letters[0].slot(), None)]);
-    node.write(&[Write::Revive(letters[0].clone())]);
-    assert_eq!(ids(&node.scan(Cursor::Tells, 9)), [5]);
+    node.write(&[Write::Message(tells[0].slot(), None)]);
+    node.write(&[revive(0)]);
+    assert_eq!(ids(&node.scan(Cursor::Tells, 9)), [3, 4, 5]);
 }
 
 fn reads_of_one_call_are_answered_in_their_order(join: Join) {

@@ -46,7 +46,7 @@ pub(crate) async fn copy(path: PathBuf, target: Target) -> Result<Counts, StoreE
         let source = spawn_blocking(move || Source::open(&path)).await;
         let source = source.map_err(panicked)??;
         let transfer = Transfer {
-            client: target.connect(drop).await?,
+            client: target.connect(drop).await?.0,
             schema: schema::identifier(target.schema()),
         };
         let counts = transfer.run(source, target.schema()).await;

@@ -64,7 +64,7 @@ BEGIN
         END IF;
     END LOOP;
     IF message_kinds IS NOT NULL THEN
-        -- A revived timer may have the place of another message, and one statement cannot write a
+        -- A revived message may have the place of another one, and a statement cannot write a
         -- row twice. So each revived message has a statement, and all others share the last one.
         FOR i IN 1..revived + 1 LOOP
             CONTINUE WHEN i = ANY (skipped);

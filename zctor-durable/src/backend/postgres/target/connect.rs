@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use tokio::net::lookup_host;
-use tokio::task::spawn_blocking;
+use tokio::task::{AbortHandle, spawn_blocking};
 use tokio::time::timeout;
 use tokio_postgres::config::{SslMode, SslNegotiation};
 use tokio_postgres::error::DbError;
@@ -38,9 +38,9 @@ impl Route {
     pub(super) async fn connect(
         &self,
         on_notice: impl Fn(DbError) + Send + 'static,
-    ) -> Result<Client, Failures> {
+    ) -> Result<(Client, AbortHandle), Failures> {
         let (client, mut connection) = self.first_writable().await?;
-        tokio::spawn(async move {
+        let task = tokio::spawn(async move {
             // After an error, the client's calls fail because the connection is dropped.
             while let Some(Ok(message)) = poll_fn(|cx| connection.poll_message(cx)).await {
                 if let AsyncMessage::Notice(notice) = message {
@@ -48,7 +48,7 @@ impl Route {
                 }
             }
         });
-        Ok(client)
+        Ok((client, task.abort_handle()))
     }
 
     async fn first_writable(&self) -> Result<Connected, Failures> {

@@ -18,6 +18,7 @@ use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 use std::{env, fmt};
 
+use tokio::task::AbortHandle;
 use tokio_postgres::config::{ChannelBinding, SslNegotiation, TargetSessionAttrs};
 use tokio_postgres::error::DbError;
 use tokio_postgres::{Client, Config};
@@ -75,10 +76,11 @@ impl Target {
     }
 
     /// Connects to a writable server, and spawns the connection's task on the current tokio runtime.
+    /// The task outlives the client until each statement is answered, unless it is aborted.
     pub(crate) async fn connect(
         &self,
         on_notice: impl Fn(DbError) + Send + 'static,
-    ) -> Result<Client, StoreError> {
+    ) -> Result<(Client, AbortHandle), StoreError> {
         let connected = self.route.connect(on_notice).await;
         connected.map_err(|why| StoreError::caused(format_args!("cannot connect to {self}"), why))
     }

@@ -113,3 +113,24 @@ fn purge_skips_locked_receipts_and_finds_them_in_its_next_round() {
     node.commit(3, 60_000, &[receipt("a", "new", i64::MAX)]);
     assert!(!node.has_receipt("a", "locked"));
 }
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn nodes_that_replace_what_others_purge_all_commit() {
+    let (schema, url) = &new_store();
+    thread::scope(|scope| {
+        for process in 0..3 {
+            scope.spawn(move || {
+                let (node, key) = (join(url, process), &process.to_string());
+                // The receipts outlive their own commit, and expire for any node that is ahead.
+                for now in 0..40 {
+                    let brief = |id: u32| receipt(key, &id.to_string(), now + 1);
+                    let writes = Vec::from_iter((0..50).map(brief));
+                    assert_eq!(node.commit(now, now, &writes), Commit::Applied);
+                }
+            });
+        }
+    });
+    let latest = format!("SELECT count(*) FROM {schema}.zctor_receipts WHERE expires = 40");
+    assert_eq!(SERVER.sql(&latest), "150");
+}

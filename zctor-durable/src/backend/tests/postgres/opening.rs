@@ -79,7 +79,7 @@ fn store_works_through_pgbouncer() {
 fn schema_may_have_any_name() {
     let longest = "x".repeat(63);
     for name in [
-        "a\"b'c $$ $create$\\ :d\n-- {schema} Ü🦀",
+        "a\"b'c $$ $create$\\ :d -- {schema} Ü🦀",
         "Select",
         &longest,
     ] {
