@@ -1,11 +1,12 @@
 //! The nodes of a store that many processes share.
 //!
 //! The database decides who owns a shard: see `backend/roster.rs`. Each node has a *steward*, a task
-//! that keeps its fence moving, reads the roster, and claims and releases shards. Its decisions are
-//! the pure functions of `watch.rs` and `balance.rs`. The `router.rs` takes each call to the owner of
-//! its key, on another node through that node's `gateway.rs`. Begin with `steward.rs`.
+//! that keeps its fence moving, reads the roster, and commits the changes of `decisions.rs`, whose
+//! rules are the pure functions of `watch.rs` and `balance.rs`. `router.rs` takes each call to the
+//! owner of its key, on another node through that node's `gateway.rs`. Begin with `steward.rs`.
 
 mod balance;
+mod decisions;
 mod directory;
 mod gateway;
 mod health;

@@ -15,13 +15,13 @@ use zctor::extend::guard::{lock, plain};
 use zctor::extend::{ShutdownHook, ShutdownPhase};
 use zctor_cluster::Cluster;
 
-use super::balance;
+use super::decisions::Decisions;
 use super::directory::Directory;
 use super::links::Links;
 use super::node::Node;
 use super::shards::Held;
-use super::watch::{self, TICK, Watch};
-use crate::backend::roster::{Change, Member, Registry, Roster, SHARDS};
+use super::watch::{self, TICK};
+use crate::backend::roster::{Change, Registry, Roster};
 use crate::backend::rows::Write;
 use crate::engine::shared::{Work, now};
 use crate::engine::tenure::Term;
@@ -37,11 +37,10 @@ const LAST_CALLS: Duration = Duration::from_secs(5);
 pub(super) struct Steward {
     node: Arc<Node>,
     registry: Arc<dyn Registry>,
-    failure_timeout: Duration,
     term: Arc<Term>,
     links: Links,
     held: Held,
-    watch: Watch,
+    decisions: Decisions,
     /// The commit number at the last tick, and the time of that tick.
     beaten: (i64, Instant),
     /// True if this node's fence has moved in the last tick.
@@ -70,11 +69,10 @@ impl Steward {
         };
         Steward {
             registry,
-            failure_timeout: cluster.failure_timeout(),
             term,
             links: Links::new(Arc::clone(&node), cluster.clone()),
             held: Held::new(Arc::clone(&node)),
-            watch: Watch::default(),
+            decisions: Decisions::new(Arc::clone(&node), cluster.failure_timeout()),
             beaten: (0, system.now()),
             can_commit: true,
             looked_at: system.now(),
@@ -139,7 +137,8 @@ impl Steward {
         if self.look().await.is_err() || self.term.end.get().is_some() {
             return false;
         }
-        let (before, changes) = (self.node.directory(), self.decide());
+        let before = self.node.directory();
+        let changes = self.decisions.decide(self.term.node, &before, &self.held);
         if changes.is_empty() {
             return self.held.is_draining();
         }
@@ -236,7 +235,7 @@ impl Steward {
         } else {
             Duration::ZERO
         };
-        self.watch.look(&roster.members, counted);
+        self.decisions.watch.look(&roster.members, counted);
         self.links.follow(&roster.members);
         let directory = Arc::new(Directory {
             members: roster.members,
@@ -270,52 +269,6 @@ impl Steward {
             node.changed.notify_waiters();
         }
         Ok(())
-    }
-
-    fn decide(&self) -> Vec<Change> {
-        let (node, directory, me) = (&*self.node, self.node.directory(), self.term.node);
-        let Some(own) = directory.member(me) else {
-            // The commit finds out what has become of the fence.
-            return vec![Change::Beat];
-        };
-        let mut changes = Vec::new();
-        for member in directory.members.iter().filter(|it| it.node != me) {
-            let is_linked = node.reaches(member);
-            if self
-                .watch
-                .is_dead(member.node, is_linked, self.failure_timeout)
-            {
-                let Member { node, number, .. } = *member;
-                changes.push(Change::Revoke { node, number });
-            }
-        }
-        let is_leaving = node.engine.system.is_shutting_down();
-        let hosted = Vec::from_iter(lock(&node.hosted).keys().cloned());
-        for kind in &hosted {
-            let is_fit =
-                |it: &&Member| it.node != me && self.watch.is_lively(it.node) && node.reaches(it);
-            let mut hosts = Vec::from_iter(directory.hosts(kind).filter(is_fit).map(|it| it.node));
-            if is_leaving {
-                // The last host keeps its shards, so that its actors handle their queued messages.
-                self.held
-                    .close(kind, if hosts.is_empty() { 0 } else { SHARDS });
-                continue;
-            }
-            hosts.push(me);
-            let plan = balance::plan(me, &hosts, &directory.owners(kind));
-            self.held.close(kind, plan.surplus);
-            changes.extend(plan.claims.into_iter().map(|shard| Change::Claim {
-                kind: Arc::clone(kind),
-                shard,
-                epoch: directory.holder(kind, shard).epoch,
-            }));
-        }
-        changes.extend(self.held.releases());
-        let kinds = if is_leaving { Vec::new() } else { hosted };
-        if own.kinds != kinds {
-            changes.push(Change::Host(kinds));
-        }
-        changes
     }
 
     fn report_takeovers(&self, changes: &[Change], before: &Directory, after: &Directory) {

@@ -1,0 +1,95 @@
+//! The changes that a node makes after a look at the roster: takeovers, claims and releases.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use zctor::extend::guard::lock;
+
+use super::balance;
+use super::directory::Directory;
+use super::node::Node;
+use super::shards::Held;
+use super::watch::Watch;
+use crate::backend::roster::{Change, Member, SHARDS};
+
+/// A node that reaches at most half of the hosts leaves free shards to them for so long, because
+/// most callers could not reach those shards here.
+const DEFERENCE: Duration = Duration::from_millis(500);
+
+pub(super) struct Decisions {
+    node: Arc<Node>,
+    failure_timeout: Duration,
+    pub(super) watch: Watch,
+    /// For each kind, the time since which this node has had shards to claim.
+    free_since: BTreeMap<Arc<str>, Instant>,
+}
+
+impl Decisions {
+    pub(super) fn new(node: Arc<Node>, failure_timeout: Duration) -> Decisions {
+        Decisions {
+            node,
+            failure_timeout,
+            watch: Watch::default(),
+            free_since: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the changes for the fence row `me`, and closes the shards that are to leave.
+    pub(super) fn decide(&mut self, me: i64, directory: &Directory, held: &Held) -> Vec<Change> {
+        let Some(own) = directory.member(me) else {
+            // The commit finds out what has become of the fence.
+            return vec![Change::Beat];
+        };
+        let is_dead = |member: &&Member| {
+            let is_linked = self.node.reaches(member);
+            member.node != me
+                && self
+                    .watch
+                    .is_dead(member.node, is_linked, self.failure_timeout)
+        };
+        let dead = directory.members.iter().filter(is_dead);
+        let mut changes = Vec::from_iter(
+            dead.map(|&Member { node, number, .. }| Change::Revoke { node, number }),
+        );
+        let is_leaving = self.node.engine.system.is_shutting_down();
+        let hosted = Vec::from_iter(lock(&self.node.hosted).keys().cloned());
+        for kind in &hosted {
+            let others = directory.hosts(kind).filter(|it| it.node != me);
+            let lively = others.filter(|it| self.watch.is_lively(it.node));
+            let (reached, unreached): (Vec<_>, Vec<_>) =
+                lively.partition(|it| self.node.reaches(it));
+            if is_leaving {
+                // The last host keeps its shards, so that its actors handle their queued messages.
+                held.close(kind, if reached.is_empty() { 0 } else { SHARDS });
+                continue;
+            }
+            let hosts = Vec::from_iter(reached.iter().map(|it| it.node).chain([me]));
+            let plan = balance::plan(me, &hosts, &directory.owners(kind));
+            held.close(kind, plan.surplus);
+            if self.may_claim(kind, &plan.claims, hosts.len() > unreached.len()) {
+                changes.extend(plan.claims.into_iter().map(|shard| Change::Claim {
+                    kind: Arc::clone(kind),
+                    shard,
+                    epoch: directory.holder(kind, shard).epoch,
+                }));
+            }
+        }
+        changes.extend(held.releases());
+        let kinds = if is_leaving { Vec::new() } else { hosted };
+        if own.kinds != kinds {
+            changes.push(Change::Host(kinds));
+        }
+        changes
+    }
+
+    fn may_claim(&mut self, kind: &Arc<str>, shards: &[u8], reaches_most: bool) -> bool {
+        let now = self.node.engine.system.now();
+        let since = self.free_since.remove(kind).unwrap_or(now);
+        let may_claim = reaches_most || now.saturating_duration_since(since) >= DEFERENCE;
+        if !may_claim && !shards.is_empty() {
+            self.free_since.insert(Arc::clone(kind), since);
+        }
+        may_claim
+    }
+}
