@@ -1,4 +1,4 @@
-//! Locations that must connect. The unit tests of `location` and `target` have many more forms.
+//! Locations that must connect. The unit tests of `location` and `endpoint` have many more forms.
 
 use std::env;
 

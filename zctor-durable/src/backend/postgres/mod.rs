@@ -6,6 +6,7 @@
 
 mod connection;
 pub(crate) mod copy;
+mod endpoint;
 mod errors;
 mod io_thread;
 mod nodes;
@@ -13,7 +14,6 @@ mod pool;
 mod reads;
 pub(crate) mod schema;
 mod statement;
-mod target;
 mod writes;
 
 use std::future::ready;
@@ -28,11 +28,11 @@ use zctor::extend::LogEntry;
 use zctor::extend::guard::lock;
 
 use self::connection::Connection;
+pub(crate) use self::endpoint::{Target, check_schema};
 use self::errors::Fault;
 use self::io_thread::IoThread;
 use self::pool::{Pool, Purpose};
 use self::reads::Seen;
-pub(crate) use self::target::{Target, check_schema};
 use self::writes::Purge;
 use super::batch::Batch;
 use super::roster::{Contact, Registry, Roster};
