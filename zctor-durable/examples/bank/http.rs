@@ -23,6 +23,8 @@ pub fn router(wallets: Durable<Wallet>) -> Router {
         .route("/accounts/{key}", get(balance))
         .route("/accounts/{key}/deposit/{cents}", post(deposit))
         .route("/accounts/{key}/transfer/{to}/{cents}", post(transfer))
+        // For probes. It asks no wallet, because an outage of the database must not restart all nodes.
+        .route("/healthz", get(async || "ok\n"))
         .with_state(wallets)
 }
 

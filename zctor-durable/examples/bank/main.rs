@@ -8,42 +8,41 @@
 //! curl http://127.0.0.1:3000/accounts/bob
 //! ```
 //!
-//! `wallet.rs` has the actor, and `http.rs` the routes. On Ctrl-C or SIGTERM the service finishes
-//! the open requests, stops the actors, and closes the store.
+//! With PostgreSQL, start as many copies as you like. Each of them serves every account:
+//!
+//! ```sh
+//! bank --store postgres://bank@localhost/bank --listen 127.0.0.1:3001
+//! bank --store postgres://bank@localhost/bank --listen 127.0.0.1:3002
+//! ```
+//!
+//! Copies on several machines also need a name, an address and a certificate each, as in
+//! `--node bank-0 --link 10.0.0.5:7400 --tls /etc/bank/tls`.
+//!
+//! `wallet.rs` has the actor, `http.rs` the routes, and `options.rs` the command line. On Ctrl-C or
+//! SIGTERM the service finishes the open requests, hands its accounts to the other nodes, and closes
+//! the store.
 
 mod http;
+mod options;
 mod wallet;
 
-use std::ffi::OsString;
 use std::future::Future;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::Parser;
 use tokio::net::TcpListener;
 use zctor::Metrics;
 use zctor::prelude::*;
+use zctor_cluster::Cluster;
 use zctor_durable::prelude::*;
 
+use crate::options::Options;
 use crate::wallet::{Wallet, WalletState};
-
-/// Serves accounts whose balances survive the process.
-#[derive(Parser)]
-#[command(name = "bank")]
-struct Options {
-    /// The SQLite file, which is created if it does not exist.
-    #[arg(long, value_name = "PATH_OR_URL", default_value = "bank.db")]
-    store: OsString,
-    /// The address of the service. Port 0 picks a free port.
-    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:3000")]
-    listen: String,
-    /// Serve the inspector, with metrics for Prometheus at /metrics.
-    #[arg(long, value_name = "ADDRESS", num_args = 0..=1, default_missing_value = "127.0.0.1:7070")]
-    inspect: Option<String>,
-}
 
 #[tokio::main]
 async fn main() -> ExitCode {
-    match serve(Options::parse()).await {
+    match run(Options::parse()).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("bank: {error}");
@@ -52,12 +51,7 @@ async fn main() -> ExitCode {
     }
 }
 
-async fn serve(options: Options) -> zctor::Result<()> {
-    let signal = shutdown_signal()?;
-    let listener = TcpListener::bind(&options.listen).await;
-    let listener =
-        listener.map_err(|error| format!("cannot listen on {}: {error}", options.listen))?;
-
+async fn run(options: Options) -> zctor::Result<()> {
     let system = match options.inspect {
         // With metrics, the inspector also shows handler times and failed requests.
         Some(_) => System::builder()
@@ -66,12 +60,27 @@ async fn serve(options: Options) -> zctor::Result<()> {
             .build()?,
         None => System::on_tokio()?,
     };
+    let served = serve(&system, &options).await;
+    // The web server stops first, so that open requests still find their wallets. The shutdown runs
+    // after an error too, because the other nodes would otherwise have to wait for a timeout.
+    let stopped = system.shutdown().await;
+    served.and(stopped)
+}
+
+async fn serve(system: &System, options: &Options) -> zctor::Result<()> {
+    let mut signal = Box::pin(shutdown_signal()?);
+    let listener = TcpListener::bind(&options.listen).await;
+    let listener =
+        listener.map_err(|error| format!("cannot listen on {}: {error}", options.listen))?;
     if let Some(address) = &options.inspect {
-        let inspector = zctor_inspector::serve(&system, address)?;
+        let inspector = zctor_inspector::serve(system, address)?;
         println!("inspector: {}", inspector.url());
     }
-    let store = Store::open(&system, &options.store).await?;
-    let wallets = Wallet::durable(&store, |_key| WalletState::default()).await?;
+    // The start waits for the database, and must not delay a signal.
+    let wallets = tokio::select! {
+        wallets = start_wallets(system, options) => wallets?,
+        () = &mut signal => return Ok(()),
+    };
 
     let url = format!("http://{}", listener.local_addr()?);
     println!(
@@ -81,12 +90,26 @@ the accounts are in {store}; try:
   curl -X POST {url}/accounts/alice/transfer/bob/30 -H 'Idempotency-Key: rent-1'
   curl -X POST '{url}/accounts/bob/deposit/5?after_ms=10000'
   curl {url}/accounts/bob",
-        store = options.store.display()
+        store = options.printable_store()
     );
     axum::serve(listener, http::router(wallets))
         .with_graceful_shutdown(signal)
         .await?;
-    system.shutdown().await
+    Ok(())
+}
+
+async fn start_wallets(system: &System, options: &Options) -> zctor::Result<Durable<Wallet>> {
+    let store = match options.cluster()? {
+        Some(config) => Store::join(&Cluster::join(system, config).await?, &options.store).await?,
+        None => Store::open(system, &options.store).await?,
+    };
+    if options.caller_only {
+        return Ok(Wallet::durable_client(&store).await?);
+    }
+    let wallets = Wallet::durable_builder()
+        .keep_receipts(Duration::from_secs(options.keep_receipts))
+        .build(&store, |_key| WalletState::default());
+    Ok(wallets.await?)
 }
 
 /// Returns a future that waits for Ctrl-C, or for SIGTERM where it exists.

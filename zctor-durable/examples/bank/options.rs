@@ -1,0 +1,78 @@
+//! The command line.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use clap::Parser;
+use zctor_cluster::Config;
+use zctor_cluster::link::{Direct, Tls};
+
+/// Serves accounts whose balances survive the process.
+#[derive(Parser)]
+#[command(name = "bank")]
+pub struct Options {
+    /// A SQLite file, which is created if it does not exist, or a `postgres://` URL.
+    #[arg(long, value_name = "PATH_OR_URL", default_value = "bank.db")]
+    pub store: OsString,
+    /// The address of the service. Port 0 picks a free port.
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:3000")]
+    pub listen: String,
+    /// Serve the inspector, with metrics for Prometheus at /metrics.
+    #[arg(long, value_name = "ADDRESS", num_args = 0..=1, default_missing_value = "127.0.0.1:7070")]
+    pub inspect: Option<String>,
+    /// For how long an `Idempotency-Key` is remembered.
+    #[arg(long, value_name = "SECONDS", default_value_t = 24 * 60 * 60)]
+    pub keep_receipts: u64,
+    /// Run no wallets, and forward each request to another node. Needs PostgreSQL.
+    #[arg(long, conflicts_with = "keep_receipts")]
+    pub caller_only: bool,
+
+    /// The unique name of this node. With --tls it is the name in the node's certificate.
+    #[arg(long, value_name = "NAME", requires = "link")]
+    #[arg(help_heading = MACHINES)]
+    node: Option<String>,
+    /// The address on which this node listens for other nodes, such as 10.0.0.5:7400.
+    #[arg(long, value_name = "ADDRESS", requires = "node")]
+    #[arg(help_heading = MACHINES)]
+    link: Option<String>,
+    /// The address at which other nodes reach this node, if it differs from --link.
+    #[arg(long, value_name = "ADDRESS", requires = "link")]
+    #[arg(help_heading = MACHINES)]
+    advertise: Option<String>,
+    /// The folder with ca.crt, tls.crt and tls.key. A link beyond loopback needs it.
+    #[arg(long, value_name = "DIR", requires = "link")]
+    #[arg(help_heading = MACHINES)]
+    tls: Option<PathBuf>,
+}
+
+const MACHINES: &str = "Nodes on several machines";
+
+impl Options {
+    /// Returns the settings of this node, if it has a link. It needs no seeds, because the nodes
+    /// find one another in the database.
+    pub fn cluster(&self) -> zctor::Result<Option<Config>> {
+        let (Some(name), Some(address)) = (&self.node, &self.link) else {
+            return Ok(None);
+        };
+        let mut link = Direct::new(address);
+        if let Some(address) = &self.advertise {
+            link = link.advertise(address);
+        }
+        if let Some(dir) = &self.tls {
+            let [ca, certificate, key] = ["ca.crt", "tls.crt", "tls.key"].map(|it| dir.join(it));
+            link = link.tls(Tls::from_files(ca, certificate, key)?);
+        }
+        Ok(Some(Config::new(name, link).leave_at_shutdown()))
+    }
+
+    /// Returns the location of the store, unless it could contain a password.
+    pub fn printable_store(&self) -> String {
+        let text = self.store.display().to_string();
+        let is_sqlite = text.starts_with("sqlite:") || Path::new(&self.store).is_file();
+        // A password comes before `@`, or after `password=`.
+        if !is_sqlite && text.contains(['@', '=']) {
+            return "the database".to_owned();
+        }
+        text
+    }
+}
