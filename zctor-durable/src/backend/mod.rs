@@ -6,8 +6,10 @@
 //! replaced can write nothing more.
 
 pub(crate) mod batch;
+pub(crate) mod location;
 pub(crate) mod memory;
-#[cfg_attr(not(feature = "postgres"), allow(dead_code))]
+#[cfg(feature = "postgres")]
+pub(crate) mod postgres;
 pub(crate) mod roster;
 pub(crate) mod rows;
 pub(crate) mod sqlite;
