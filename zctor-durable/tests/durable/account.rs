@@ -1,9 +1,11 @@
 //! The actor of the explorations, whose state has a log of all that it has handled.
 
 use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
 
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
+use zctor::sim::SimSystem;
 use zctor_durable::prelude::*;
 
 use crate::MS;
@@ -23,6 +25,42 @@ pub enum Order {
     Close,
     /// Pays, and then fails.
     Fail(String),
+}
+
+pub fn pick<T: Clone>(sim: &SimSystem, choices: &[T]) -> T {
+    choices[sim.random() as usize % choices.len()].clone()
+}
+
+impl Order {
+    /// Returns a random order, or `None` for a query.
+    pub fn random(sim: &SimSystem, keys: &[&str]) -> Option<Order> {
+        let to = pick(sim, keys).to_owned();
+        let delay = pick(sim, &[0, 3, 20, 2_000]);
+        Some(match sim.random() % 12 {
+            0..=1 => Order::Deposit(1_000),
+            2..=4 => Order::Pay(to),
+            5 => Order::Remind(delay),
+            6 => Order::Snooze(delay),
+            7 => Order::Close,
+            8 => Order::Fail(to),
+            _ => return None,
+        })
+    }
+}
+
+/// The resource that notes which node has last handled a command of each key.
+#[derive(Clone, Default)]
+pub struct Whereabouts(Arc<Mutex<BTreeMap<String, String>>>);
+
+impl Whereabouts {
+    pub fn of(&self, key: &str) -> Option<String> {
+        self.0.lock().unwrap().get(key).cloned()
+    }
+
+    fn note(&self, key: &str, system: &System) {
+        let mut nodes = self.0.lock().unwrap();
+        nodes.insert(key.to_owned(), system.name().to_owned());
+    }
 }
 
 /// Calls are told apart by their numbers.
@@ -65,6 +103,15 @@ pub struct AccountState {
     pub inherited: BTreeMap<String, Vec<Entry>>,
 }
 
+impl AccountState {
+    pub fn new(key: String) -> AccountState {
+        AccountState {
+            key,
+            ..AccountState::default()
+        }
+    }
+}
+
 fn fail_at_times(ctx: &Context<Account>) -> zctor::Result<()> {
     match ctx.system().random() % 10 {
         0 => Err(std::io::Error::other("bad luck").into()),
@@ -80,6 +127,7 @@ impl AccountActor for AccountState {
         order: Order,
         ctx: &mut Context<Account>,
     ) -> zctor::Result<Vec<Entry>> {
+        ctx.resource::<Whereabouts>().note(&self.key, &ctx.system());
         self.log.push(Entry::Call(call, order.clone()));
         let from = self.key.clone();
         match &order {

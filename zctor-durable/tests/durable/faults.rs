@@ -6,12 +6,11 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use zctor::prelude::*;
 use zctor::sim::{Explorer, Schedule, SimNode, SimSystem};
 use zctor_durable::prelude::*;
 use zctor_durable::sim::Database;
 
-use crate::account::{ARCHIVE, Account, AccountState, Order};
+use crate::account::{ARCHIVE, Account, AccountState, Order, Whereabouts, pick};
 use crate::history::{self, Answer, Call};
 use crate::support::{rounds, within};
 use crate::{HOUR, MS, SECOND};
@@ -48,10 +47,6 @@ struct Bank {
     limits: (usize, Duration),
 }
 
-fn pick<T: Clone>(sim: &SimSystem, choices: &[T]) -> T {
-    choices[sim.random() as usize % choices.len()].clone()
-}
-
 impl Bank {
     async fn start(&self) {
         let number = self.starts.fetch_add(1, SeqCst);
@@ -59,10 +54,8 @@ impl Bank {
         let store = self.database.open(&node.system());
         let builder = Account::durable_builder().max_attempts(u32::MAX);
         let builder = builder.max_active(self.limits.0).idle(self.limits.1);
-        let accounts = builder.build(&store, |key| AccountState {
-            key,
-            ..AccountState::default()
-        });
+        let builder = builder.resource(Whereabouts::default());
+        let accounts = builder.build(&store, AccountState::new);
         let accounts = accounts.await.unwrap();
         self.processes
             .lock()
@@ -112,20 +105,6 @@ impl Bank {
         }
     }
 
-    fn order(&self) -> Option<Order> {
-        let to = pick(&self.sim, &KEYS).to_owned();
-        let delay = pick(&self.sim, &[0, 3, 20, 2_000]);
-        Some(match self.sim.random() % 12 {
-            0..=1 => Order::Deposit(1_000),
-            2..=4 => Order::Pay(to),
-            5 => Order::Remind(delay),
-            6 => Order::Snooze(delay),
-            7 => Order::Close,
-            8 => Order::Fail(to),
-            _ => return None,
-        })
-    }
-
     /// Sends a command, or a query if there is no order.
     async fn attempt(&self, key: &str, number: u32, order: Option<Order>, has_id: bool) -> Answer {
         let Process { node, accounts } = self.process(pick(&self.sim, &[0, 0, 1]));
@@ -144,20 +123,14 @@ impl Bank {
                 ask.await
             }
         });
-        match answer.await {
-            Some(Ok(log)) => Answer::Log(log),
-            Some(Err(AskError::Unavailable { .. } | AskError::Rejected { .. })) => {
-                Answer::NotApplied
-            }
-            _ => Answer::Unknown,
-        }
+        Answer::of(answer.await)
     }
 
     async fn client(self: Arc<Self>, client: u32) -> Vec<Call> {
         let (mut calls, mut troubles) = (Vec::new(), Vec::new());
         for number in client * CALLS..(client + 1) * CALLS {
             self.pause(5 * MS).await;
-            let (key, order) = (pick(&self.sim, &KEYS), self.order());
+            let (key, order) = (pick(&self.sim, &KEYS), Order::random(&self.sim, &KEYS));
             if self.sim.random().is_multiple_of(4) {
                 let trouble = Arc::clone(&self).make_trouble(key);
                 troubles.push(self.sim.node("clients").spawn(trouble));

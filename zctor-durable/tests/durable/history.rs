@@ -4,6 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use zctor::AskError;
+
 use crate::account::{ARCHIVE, AccountState, Entry, Order};
 
 #[derive(Debug)]
@@ -11,6 +13,19 @@ pub enum Answer {
     Log(Vec<Entry>),
     NotApplied,
     Unknown,
+}
+
+impl Answer {
+    /// Reads the result of an ask, which is `None` if the caller's process has ended.
+    pub fn of(result: Option<Result<Vec<Entry>, AskError>>) -> Answer {
+        match result {
+            Some(Ok(log)) => Answer::Log(log),
+            Some(Err(AskError::Unavailable { .. } | AskError::Rejected { .. })) => {
+                Answer::NotApplied
+            }
+            _ => Answer::Unknown,
+        }
+    }
 }
 
 /// A call with all its retries.
@@ -45,7 +60,8 @@ pub fn check(calls: &[Call], states: &[AccountState]) {
     assert_eq!(money, deposits.sum::<u64>(), "money is not conserved");
     check_tells(&logs);
     for (key, log) in &logs {
-        check_timers(log);
+        let lost = pending_timers(log);
+        assert!(lost.is_empty(), "the timers {lost:?} are lost: {log:?}");
         check_order(calls.iter().filter(|call| call.key == key).collect(), log);
     }
 }
@@ -69,7 +85,8 @@ fn check_tells(logs: &Logs) {
     assert_eq!(handled, sent, "tells are not handled once and in order");
 }
 
-fn check_timers(log: &[Entry]) {
+/// Returns the calls whose timers are still set. Panics if a timer has fired that was not set.
+pub fn pending_timers(log: &[Entry]) -> BTreeSet<&u32> {
     let (mut pending, mut alarm) = (BTreeSet::new(), None);
     for entry in log {
         match entry {
@@ -83,10 +100,7 @@ fn check_timers(log: &[Entry]) {
             _ => {}
         }
     }
-    assert!(
-        pending.is_empty(),
-        "the timers {pending:?} are lost: {log:?}"
-    );
+    pending
 }
 
 /// Returns the log in the state after `len` entries.

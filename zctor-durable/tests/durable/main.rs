@@ -1,7 +1,8 @@
 //! The promises of durable actors. Most tests run in a simulation, also those on a SQLite file, so
 //! their times are exact.
 //!
-//! `scripts/put-bugs-back` checks that the explorations of `faults` find the bugs in `tests/bugs`.
+//! `scripts/put-bugs-back` checks that the explorations of `faults` and `nodes::faults` find the bugs
+//! in `tests/bugs`.
 
 mod account;
 mod async_handlers;
@@ -12,6 +13,7 @@ mod faults;
 mod format;
 mod health;
 mod history;
+mod nodes;
 mod notebook;
 mod outages;
 mod receipts;

@@ -1,0 +1,97 @@
+//! The panels, series and check of a shared store.
+
+use zctor_health::collect;
+
+use super::fleet::{Fleet, on_fleet};
+use crate::SECOND;
+use crate::notebook::Step::*;
+use crate::notebook::{lines, run};
+
+fn panel(fleet: &Fleet, name: &str, title: &str, columns: &[&str]) -> Vec<Vec<String>> {
+    let rows = collect(&fleet.system(name)).rows.into_iter();
+    let ours = rows.filter(|row| row.panel.title == title);
+    let ours = ours.inspect(|row| assert_eq!(row.panel.columns, columns));
+    ours.map(|row| row.cells).collect()
+}
+
+fn shards(fleet: &Fleet, name: &str) -> Vec<Vec<String>> {
+    let columns = ["Node", "Kind", "Shards", "Link"];
+    let mut rows = panel(fleet, name, "Durable shards", &columns);
+    rows.sort();
+    rows
+}
+
+/// Returns how many shards have moved between two nodes, as the panel of a node has it.
+fn moved(fleet: &Fleet, name: &str, from: &str, to: &str) -> u32 {
+    let columns = ["When", "Kind", "Shards", "From", "To"];
+    let rows = panel(fleet, name, "Shard moves", &columns).into_iter();
+    let ours = rows.filter(|row| row[1] == "Notebook" && row[3] == from && row[4] == to);
+    ours.map(|row| row[2].parse::<u32>().unwrap()).sum()
+}
+
+#[test]
+fn panels_of_each_node_show_all_shards_and_their_moves() {
+    on_fleet(async |fleet| {
+        fleet.hosts(["a"]).await;
+        fleet.caller("web").await;
+        let b = fleet.host("b").await;
+        fleet.until_even("Notebook", &["a", "b"]).await;
+        fleet.sleep(SECOND).await;
+        for name in ["a", "b", "web"] {
+            let rows = shards(&fleet, name);
+            assert_eq!(rows[0][..3], ["a", "Notebook", "128"]);
+            assert_eq!(rows[1][..3], ["b", "Notebook", "128"]);
+            assert_eq!(moved(&fleet, name, "a", "b"), 128, "on {name}");
+        }
+        b.node.kill();
+        fleet.sleep(3 * SECOND).await;
+        for name in ["a", "web"] {
+            let rows = shards(&fleet, name);
+            assert_eq!(rows[0][..3], ["a", "Notebook", "256"]);
+            assert!(rows.iter().all(|row| row[0] != "b"), "{rows:?}");
+            assert_eq!(moved(&fleet, name, "b", "a"), 128, "on {name}");
+        }
+    });
+}
+
+#[test]
+fn series_count_forwarded_and_open_calls() {
+    on_fleet(async |fleet| {
+        let [a, b] = fleet.hosts(["a", "b"]).await;
+        let ([local], [remote]) = (a.keys().await, b.keys().await);
+        let before = fleet.series("a", "forwarded_calls_total");
+        for key in [&local, &remote] {
+            run(&a.notebooks, key, &[Write(1)]).await;
+            lines(&a.notebooks, key).await;
+        }
+        assert_eq!(fleet.series("a", "forwarded_calls_total"), before + 2);
+        let call = a.notebooks.get(&remote).linger(vec![], 2 * SECOND).send();
+        fleet.sleep(SECOND).await;
+        assert_eq!(fleet.series("a", "open_calls"), 1);
+        call.await.unwrap();
+        fleet.sleep(SECOND).await;
+        assert_eq!(fleet.series("a", "open_calls"), 0);
+        assert_eq!(collect(&fleet.system("a")).problems, []);
+    });
+}
+
+#[test]
+fn shards_without_an_owner_are_a_problem_after_5_seconds() {
+    on_fleet(async |fleet| {
+        fleet.hosts(["a"]).await;
+        fleet.caller("web").await;
+        fleet.sleep(SECOND).await;
+        fleet.shut_down("a").await;
+        fleet.sleep(4 * SECOND).await;
+        assert_eq!(fleet.shard_problems("web"), [""; 0]);
+        fleet.sleep(2 * SECOND).await;
+        let problems = fleet.shard_problems("web");
+        assert!(
+            matches!(&problems[..], [it] if it.contains("Notebook")),
+            "{problems:?}"
+        );
+        fleet.hosts(["b"]).await;
+        fleet.sleep(SECOND).await;
+        assert_eq!(fleet.shard_problems("web"), [""; 0]);
+    });
+}

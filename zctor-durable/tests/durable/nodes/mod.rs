@@ -1,0 +1,14 @@
+//! A store that many nodes share. Heartbeats never rest, so these tests keep simulated time short.
+
+mod balance;
+mod bank;
+mod callers;
+mod calls;
+mod failover;
+mod faults;
+mod fleet;
+mod health;
+mod load;
+mod outages;
+mod troubles;
+mod upgrades;
