@@ -16,14 +16,14 @@ use serde::Serialize;
 /// enum Login { Attempt }
 ///
 /// #[derive(serde::Serialize)]
-/// struct Account {
+/// struct LoginState {
 ///     tries: u32,
 ///     #[serde(skip)]
 ///     password: String,
 /// }
 ///
 /// #[handlers(inspect = zctor_inspector::json)]
-/// impl LoginActor for Account {
+/// impl LoginActor for LoginState {
 ///     fn attempt(&mut self) { self.tries += 1 }
 /// }
 /// # fn main() {}
@@ -31,7 +31,7 @@ use serde::Serialize;
 ///
 /// # Errors
 ///
-/// Fails if `out` does.
+/// Fails if writing to `out` fails.
 pub fn json<S: Serialize + ?Sized>(state: &S, out: &mut dyn fmt::Write) -> fmt::Result {
     match serde_json::to_writer_pretty(Text(out), state) {
         Ok(()) => Ok(()),

@@ -335,7 +335,7 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 }
 
 /// Makes an enum a supervisor: an actor that starts other actors, its children, restarts them when
-/// they exit, and stops them in order. The semantics are those of Erlang/OTP's `supervisor`.
+/// they exit, and stops them in order. It behaves like Erlang/OTP's `supervisor`.
 ///
 /// Each variant with `#[child]` declares a child: the variant's first field is the enum of an actor
 /// or of another supervisor. Children are started in the order of declaration and stopped in
@@ -474,7 +474,7 @@ pub fn __documented(_: TokenStream, item: TokenStream) -> TokenStream {
 ///
 /// | argument | meaning |
 /// |---|---|
-/// | none | the actor of `impl CounterActor for State` is `Counter` |
+/// | none | the actor of `impl CounterActor for CounterState` is `Counter` |
 /// | `#[handlers(Counter)]` | names the actor's enum, if the trait has another name |
 /// | `#[handlers(crate = path)]` | the path to zctor, if it is renamed or re-exported |
 /// | `#[handlers(inspect)]` | lets `System::state_of` and the inspector read the state, formatted with `{:#?}` |

@@ -49,7 +49,7 @@ impl BatchPlan {
     /// Checks the limits.
     ///
     /// # Errors
-    /// If one of them is zero.
+    /// If the size or the time is zero.
     pub const fn check(&self) -> Result<(), InvalidBatch> {
         if self.max == 0 {
             return Err(InvalidBatch::NoRoom);
@@ -109,13 +109,13 @@ pub(crate) fn reduced_capacity(capacity: usize, used: usize) -> Option<usize> {
 ///
 /// #[actor]
 /// enum Disk { #[batch] Write(Vec<u8>) }
-/// struct Platter;
+/// struct DiskState;
 /// #[handlers]
-/// impl DiskActor for Platter { fn write(&mut self, batch: Batch<Vec<u8>>) { drop(batch) } }
+/// impl DiskActor for DiskState { fn write(&mut self, batch: Batch<Vec<u8>>) { drop(batch) } }
 ///
 /// # fn main() -> zctor::Result<()> {
 /// # let system = System::new()?;
-/// let disk = Disk::spawn(&system, Platter);
+/// let disk = Disk::spawn(&system, DiskState);
 /// assert_eq!(disk.configure_write(0, Duration::from_millis(1)), Err(InvalidBatch::NoRoom));
 /// # system.shutdown().wait() }
 /// ```
@@ -129,7 +129,7 @@ pub enum InvalidBatch {
 }
 
 impl InvalidBatch {
-    /// Returns the text of the error.
+    /// Returns the error message.
     #[must_use]
     pub const fn text(self) -> &'static str {
         match self {
