@@ -4,6 +4,7 @@
 //! each [`Call`] to a [`Relay`], which finds the owner of the key, and makes one [`Attempt`] after
 //! the other until the call has an outcome.
 
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -35,6 +36,10 @@ pub(crate) trait Inbox: Send + Sync {
 pub(crate) trait Relay: Send + Sync {
     /// Lets this node take shards of a kind.
     fn host(&self, kind: Arc<str>, inbox: Arc<dyn Inbox>);
+
+    /// Notes that this node calls a kind, and waits a moment for a way to each of its shards. A node
+    /// that shuts down takes no shards, so a message that is sent right before would else be lost.
+    fn prepare(&self, kind: Arc<str>) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
 
     /// # Errors
     /// The reason why a call of so many bytes is refused now.

@@ -66,6 +66,7 @@ pub trait SpawnDurable: Protocol {
                     Self::NAME
                 )));
             };
+            relay.prepare(Self::KIND.into()).await;
             let proxies = Proxies {
                 system: owned.system,
                 relay,
@@ -233,6 +234,7 @@ impl<P: DurableActor> DurableBuilder<P> {
                 Access::Sole(_) => Handles::Direct(actors),
                 Access::Shared(relay) => {
                     relay.host(Arc::clone(&name), inbox);
+                    relay.prepare(Arc::clone(&name)).await;
                     let (system, actors) = (store.system, Some(actors));
                     Handles::Proxies(Arc::new(Proxies {
                         system,

@@ -89,7 +89,10 @@ fn describe_shards(
     directory: &Directory,
     report: &mut Report,
 ) -> Vec<(String, String)> {
-    let kinds = BTreeSet::from_iter(directory.members.iter().flat_map(|it| &it.kinds));
+    // A kind that this node calls may have no host left.
+    let called = lock(&node.called).clone();
+    let hosted = directory.members.iter().flat_map(|it| &it.kinds);
+    let kinds = BTreeSet::from_iter(hosted.chain(&called));
     let owners = Vec::from_iter(kinds.into_iter().map(|it| (it, directory.owners(it))));
     let mut troubles = Vec::new();
     let mut members = Vec::from_iter(&directory.members);

@@ -1,8 +1,9 @@
 //! [`Node`]: the state that the tasks of one node share.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use tokio::sync::Notify;
 use zctor::extend::guard::lock;
@@ -14,11 +15,16 @@ use crate::backend::roster::{Contact, Member};
 use crate::engine::call::Inbox;
 use crate::engine::shared::Engine;
 
+/// The longest that the start of a kind waits for its shards. Later, each call waits for its own.
+const START: Duration = Duration::from_secs(1);
+
 pub(super) struct Node {
     pub(super) engine: Arc<Engine>,
     pub(super) contact: Contact,
     /// The kinds whose actors run here.
     pub(super) hosted: Mutex<BTreeMap<Arc<str>, Arc<dyn Inbox>>>,
+    /// The kinds for which this node has handles.
+    pub(super) called: Mutex<BTreeSet<Arc<str>>>,
     pub(super) directory: Mutex<Arc<Directory>>,
     /// The gateways that can be reached, by their processes.
     pub(super) gateways: Mutex<BTreeMap<i64, GatewayHandle>>,
@@ -46,6 +52,7 @@ impl Node {
             engine,
             contact,
             hosted: Mutex::default(),
+            called: Mutex::default(),
             directory: Mutex::default(),
             gateways: Mutex::default(),
             changed: Notify::new(),
@@ -73,5 +80,20 @@ impl Node {
 
     pub(super) fn reaches(&self, member: &Member) -> bool {
         self.is(member) || lock(&self.gateways).contains_key(&member.contact.process)
+    }
+
+    /// Waits until each shard of a kind has an owner that this node reaches, but at most for `START`.
+    pub(super) async fn until_reachable(&self, kind: &str) {
+        let reachable = async {
+            loop {
+                let (changed, directory) = (self.changed.notified(), self.directory());
+                let owner = |shard| directory.owner(kind, shard);
+                if (0..=u8::MAX).all(|shard| owner(shard).is_some_and(|it| self.reaches(it.0))) {
+                    return;
+                }
+                changed.await;
+            }
+        };
+        let _ = self.engine.system.timeout(START, reachable).await;
     }
 }

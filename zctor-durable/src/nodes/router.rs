@@ -4,7 +4,7 @@
 //! all repetitions, are futures of one task, which sends them in the order in which they came.
 
 use std::future::poll_fn;
-use std::pin::pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
@@ -41,6 +41,11 @@ impl Relay for Router {
     fn host(&self, kind: Arc<str>, inbox: Arc<dyn Inbox>) {
         lock(&self.node.hosted).insert(kind, inbox);
         self.node.review.notify_one();
+    }
+
+    fn prepare(&self, kind: Arc<str>) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        lock(&self.node.called).insert(Arc::clone(&kind));
+        Box::pin(async move { self.node.until_reachable(&kind).await })
     }
 
     fn admit(&self, bytes: usize) -> Result<(), RouteError> {
