@@ -42,15 +42,19 @@ impl Store {
     /// ```
     pub fn join(cluster: &Cluster, location: impl AsRef<OsStr>) -> Pending<Store> {
         let (location, owned) = (Location::parse(location.as_ref()), cluster.clone());
-        Pending::named(cluster.system(), "opening the store".to_owned(), async move {
-            match location? {
-                Location::File(path) => Store::on_file(owned.system(), path).await,
-                Location::Postgres(target) => {
-                    let postgres = Postgres::connect(owned.system(), target).await?;
-                    Store::shared(&owned, loopback::host_name(), postgres).await
+        Pending::named(
+            cluster.system(),
+            "opening the store".to_owned(),
+            async move {
+                match location? {
+                    Location::File(path) => Store::on_file(owned.system(), path).await,
+                    Location::Postgres(target) => {
+                        let postgres = Postgres::connect(owned.system(), target).await?;
+                        Store::shared(&owned, loopback::host_name(), postgres).await
+                    }
                 }
-            }
-        })
+            },
+        )
     }
 
     pub(super) async fn on_loopback(system: &System, target: Target) -> Result<Store, StoreError> {

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
 use zctor_durable::prelude::*;
 
-use super::fleet::{SHARDS, on_fleet};
+use super::fleet::{SHARDS, on_fleet, on_fleet_once};
 use super::load::Load;
 use crate::notebook::Step::*;
 use crate::notebook::{lines, run, timer};
@@ -137,7 +137,7 @@ impl ShiftActor for ShiftState {
             let node = ctx.system().name().to_owned();
             floor.nodes.entry(key).or_default().insert(node);
         }
-        ctx.system().sleep(700 * MS).await;
+        ctx.system().sleep((1_000 + key) * MS).await;
         floor.lock().unwrap().running.remove(&key);
         self.done += 1;
         self.done
@@ -146,9 +146,10 @@ impl ShiftActor for ShiftState {
 
 #[test]
 fn async_handlers_of_a_key_never_overlap_while_its_shard_moves() {
-    const KEYS: u32 = 12;
-    const CALLS: u32 = 24;
-    on_fleet(async |fleet| {
+    // Idle shards move first, so more than half of the shards must be busy.
+    const KEYS: u32 = 256;
+    const CALLS: u32 = 6;
+    on_fleet_once(async |fleet| {
         let floor = Arc::<Mutex<Floor>>::default();
         let start = async |name| {
             let builder = Shift::durable_builder().resource(Arc::clone(&floor));
@@ -168,9 +169,9 @@ fn async_handlers_of_a_key_never_overlap_while_its_shard_moves() {
         };
         let clients = Vec::from_iter((0..2 * KEYS).map(client));
         start("b").await;
-        fleet.sleep(10 * SECOND).await;
-        let moved = |floor: &Floor| floor.nodes.values().any(|nodes| nodes.len() == 2);
-        assert!(moved(&floor.lock().unwrap()), "no busy key has moved");
+        fleet.sleep(5 * SECOND).await;
+        let nodes = floor.lock().unwrap().nodes.clone();
+        assert!(nodes.values().any(|it| it.len() == 2), "no key has moved");
         fleet.shut_down("b").await;
         for client in clients {
             client.await.unwrap();

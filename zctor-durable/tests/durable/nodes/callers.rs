@@ -59,7 +59,7 @@ fn caller_on_a_store_of_one_process_is_an_error() {
     on_both(async |rig| {
         let store = rig.open().await;
         let error = Notebook::durable_client(&store).await.unwrap_err();
-        assert!(error.to_string().contains("PostgreSQL"), "{error}");
+        assert!(error.to_string().contains("`Notebook::durable`"), "{error}");
         // The refusal has not claimed the kind.
         let notebooks = rig.notebooks(&store, |builder| builder).await;
         assert_eq!(run(&notebooks, "k", &[Write(1)]).await, [1]);

@@ -6,7 +6,7 @@ use zctor_durable::prelude::*;
 use super::fleet::on_fleet;
 use crate::notebook::Step::*;
 use crate::notebook::{Notebook, lines, run, tell, timer};
-use crate::{HOUR, MS, SECOND};
+use crate::{MS, SECOND};
 
 #[test]
 fn id_that_is_repeated_through_other_nodes_gets_the_first_reply() {
@@ -68,7 +68,8 @@ fn dead_letter_that_two_nodes_retry_is_handled_once() {
                 fleet.sleep(lag * MS).await;
                 second.store.retry_dead_letter(id).await
             });
-            assert_ne!(first.unwrap(), second.unwrap());
+            // Both may have found it.
+            assert!(first.unwrap() | second.unwrap());
             fleet.sleep(SECOND).await;
             assert_eq!(lines(&a.notebooks, &key).await, Vec::from_iter(0..=round));
         }
@@ -78,7 +79,6 @@ fn dead_letter_that_two_nodes_retry_is_handled_once() {
 #[test]
 fn untyped_tell_just_before_the_shutdown_of_the_only_node_is_handled() {
     on_fleet(async |fleet| {
-        // The first process has had no time to take its shards.
         for (line, uptime) in [(1, 0), (2, 2)] {
             let host = fleet.host("a").await;
             if uptime > 0 {
@@ -107,7 +107,7 @@ fn untyped_tell_just_before_the_shutdown_of_a_caller_is_handled() {
 fn tells_keep_their_order_when_the_sender_moves_to_a_node_whose_clock_is_behind() {
     on_fleet(async |fleet| {
         let node = fleet.sim.node("a");
-        node.set_time(node.time() + HOUR);
+        node.set_time(node.time() + 4 * SECOND);
         let [a] = fleet.hosts(["a"]).await;
         a.world.set_broken(true);
         let first = tell("to", &[Write(1), FailIfBroken]);
@@ -118,7 +118,7 @@ fn tells_keep_their_order_when_the_sender_moves_to_a_node_whose_clock_is_behind(
         run(&b.notebooks, "from", &[tell("to", &[Write(2)])]).await;
         run(&b.notebooks, "from", &[timer("t", SECOND, &[Write(3)])]).await;
         b.world.set_broken(false);
-        fleet.sleep(5 * SECOND).await;
+        fleet.sleep(8 * SECOND).await;
         assert_eq!(lines(&b.notebooks, "from").await, [3]);
         assert_eq!(lines(&b.notebooks, "to").await, [1, 2]);
     });

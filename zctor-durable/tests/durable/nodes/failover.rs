@@ -92,6 +92,7 @@ fn timer_of_a_killed_node_fires_without_a_request() {
         let [key] = b.keys().await;
         let steps = [timer("t", 500 * MS, &[NoteAfterCommit])];
         run(&a.notebooks, &key, &steps).await;
+        a.world.take();
         b.node.kill();
         fleet.sleep(2 * SECOND).await;
         assert_eq!(a.world.take(), ["committed"]);
@@ -117,7 +118,8 @@ fn nodes_that_reach_only_the_database_keep_their_shards_and_exchange_tells() {
         let call = a.notebooks.get(&on_b).append(9).timeout(SECOND);
         let error = fails_with(call.await, &["reach"]);
         assert!(matches!(error, AskError::Unavailable { .. }), "{error}");
-        assert_eq!(fleet.shard_problems("a").len(), 1);
+        let is_reported = || fleet.shard_problems("a").len() == 1;
+        fleet.until("a problem", 6 * SECOND, is_reported).await;
 
         fleet.sim.heal();
         assert_eq!(run(&a.notebooks, &on_b, &[Write(3)]).await, [1, 3]);

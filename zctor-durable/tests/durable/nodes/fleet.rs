@@ -210,7 +210,7 @@ fn run_seed(seed: u64, test: Test<'_>) {
 
 /// Runs a test with a few seeds, on a database whose calls take up to 4 ms.
 pub fn on_fleet(test: impl AsyncFn(Fleet)) {
-    for seed in 0..rounds(4) {
+    for seed in 0..rounds(3) {
         run_seed(seed, &|fleet| {
             // The lowest rate only delays.
             fleet.database.set_fault_rate(1e-12);

@@ -82,9 +82,9 @@ fn shards_without_an_owner_are_a_problem_after_5_seconds() {
         fleet.caller("web").await;
         fleet.sleep(SECOND).await;
         fleet.shut_down("a").await;
-        fleet.sleep(4 * SECOND).await;
-        assert_eq!(fleet.shard_problems("web"), [""; 0]);
-        fleet.sleep(2 * SECOND).await;
+        let is_reported = || !fleet.shard_problems("web").is_empty();
+        let reported = fleet.until("a problem", 6 * SECOND, is_reported);
+        assert!(fleet.timed(reported).await.1 > 4 * SECOND);
         let problems = fleet.shard_problems("web");
         assert!(
             matches!(&problems[..], [it] if it.contains("Notebook")),

@@ -1,5 +1,7 @@
 //! A database that no node reaches, and the calls that wait for it.
 
+use std::time::Duration;
+
 use zctor::AskError;
 use zctor_durable::prelude::*;
 
@@ -60,7 +62,8 @@ fn call_without_a_timeout_waits_for_a_minute() {
     on_fleet_once(async |fleet| {
         let [a] = fleet.hosts(["a"]).await;
         fleet.database.set_down(true);
-        let (result, took) = fleet.timed(a.notebooks.get("k").append(9)).await;
+        let call = a.notebooks.get("k").append(9).timeout(Duration::MAX);
+        let (result, took) = fleet.timed(call).await;
         let error = fails_with(result, &["failed on purpose"]);
         assert!(matches!(error, AskError::Unavailable { .. }), "{error}");
         assert!(took.abs_diff(MINUTE) <= 2 * SECOND, "{took:?}");
