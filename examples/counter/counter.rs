@@ -12,10 +12,10 @@ pub enum Counter {
     Get,
 }
 
-struct Tally(i64);
+struct CounterState(i64);
 
 #[handlers]
-impl CounterActor for Tally {
+impl CounterActor for CounterState {
     fn add(&mut self, by: i64) {
         self.0 += by
     }
@@ -26,7 +26,7 @@ impl CounterActor for Tally {
 
 fn main() -> zctor::Result<()> {
     let system = System::new()?;
-    let counter = Counter::spawn(&system, Tally(0));
+    let counter = Counter::spawn(&system, CounterState(0));
     counter.add(5)?;
     println!("{}", counter.get().wait()?);
     system.shutdown().wait()
