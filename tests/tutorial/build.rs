@@ -8,9 +8,9 @@
 //! | a `rust` block | the whole of the file that the text has named last, such as `src/cart.rs` |
 //! | a `diff` block | a change to that file |
 //! | "Delete" before the name of a file | the file is removed |
-//! | a `console` block | commands after `$`, or `^C`, each with its output |
+//! | a `console` block | commands after `$`, or `^C` or `^\`, each with its output |
 //! | a `text` block | lines that the program that was started last prints |
-//! | an `sh` block | commands that set the crate up; `Cargo.toml` here replaces them |
+//! | an `sh` block | commands that set the crate or PostgreSQL up; `Cargo.toml` and `reader.rs` replace them |
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -65,6 +65,8 @@ impl Project {
     fn step(&mut self, command: &str) -> String {
         if command == "^C" {
             "Step::Interrupt".to_owned()
+        } else if command == "^\\" {
+            "Step::Kill".to_owned()
         } else if command.ends_with("cargo run") {
             format!("Step::Run({command:?}, {}::main)", self.module("main"))
         } else if command == "cargo test" {
@@ -112,7 +114,7 @@ impl Project {
             return steps;
         }
         let test = format!("{}_gives_what_it_shows", page.replace('-', "_"));
-        let attributes = r#"#[test] #[ignore = "needs curl"]"#;
+        let attributes = r#"#[test] #[ignore = "needs curl, and one page PostgreSQL"]"#;
         format!("{attributes}\nfn {test}() {{ follow({test:?}, &[\n{steps}]) }}\n")
     }
 }

@@ -5,6 +5,10 @@
 
 #![cfg(unix)]
 
+#[path = "../../zctor-durable/tests/support/postgres.rs"]
+mod postgres;
+
+use std::cell::LazyCell;
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::path::Path;
@@ -18,7 +22,9 @@ include!(concat!(env!("OUT_DIR"), "/pages.rs"));
 /// The number of the step that a child process runs.
 const STEP: &str = "TUTORIAL_STEP";
 /// The ports that the pages name.
-const PORTS: [u16; 8] = [3000, 3001, 3002, 3003, 7070, 7401, 7402, 7403];
+const PORTS: [u16; 5] = [3000, 3001, 3002, 3003, 7070];
+/// The database that the pages name. A server of the test takes its place.
+const DATABASE: &str = "postgres://postgres@127.0.0.1:5544/postgres";
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 enum Step {
@@ -28,6 +34,8 @@ enum Step {
     Shell(&'static str),
     /// Ctrl-C for the program that was started last.
     Interrupt,
+    /// The sudden end of the program that was started last.
+    Kill,
     /// A look at the output of the program that was started last.
     Read,
 }
@@ -169,6 +177,7 @@ fn follow(test: &str, steps: &[(&str, Step, &[&str])]) {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test);
     _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).unwrap();
+    let database = LazyCell::new(postgres::Server::start);
     let mut programs: Vec<(&str, Program)> = Vec::new();
     for (number, (place, step, shown)) in steps.iter().enumerate() {
         let shown: Vec<_> = shown.iter().map(|line| addresses.replace(line)).collect();
@@ -179,8 +188,12 @@ fn follow(test: &str, steps: &[(&str, Step, &[&str])]) {
         match step {
             Step::Run(command, _) => {
                 programs.retain(|(earlier, _)| earlier != command);
-                let words = addresses.replace(command);
-                child.envs(words.split(' ').filter_map(|word| word.split_once('=')));
+                for (name, value) in command.split(' ').filter_map(|word| word.split_once('=')) {
+                    match value {
+                        DATABASE => child.env(name, database.url()),
+                        _ => child.env(name, addresses.replace(value)),
+                    };
+                }
                 let program = Program::start(child);
                 program.expect(&shown, place);
                 programs.push((command, program));
@@ -193,6 +206,7 @@ fn follow(test: &str, steps: &[(&str, Step, &[&str])]) {
                 program.expect(&shown, place);
                 assert!(program.child.wait().unwrap().success(), "{place}");
             }
+            Step::Kill => drop(programs.pop().expect(place)),
             Step::Read => programs.last().expect(place).1.expect(&shown, place),
         }
     }
