@@ -7,12 +7,10 @@
 #[doc = include_str!("durable.md")]
 pub mod durable {}
 
-#[cfg(feature = "postgres")]
 #[doc = include_str!("links.md")]
 #[doc = include_str!("durable-nodes.md")]
 pub mod durable_nodes {}
 
-#[cfg(feature = "postgres")]
 #[doc = include_str!("links.md")]
 #[doc = include_str!("durable-postgres.md")]
 pub mod durable_postgres {}
