@@ -1,5 +1,8 @@
 //! [`Store`]: the database of durable actors.
 
+#[cfg(feature = "postgres")]
+mod joining;
+
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::fmt;
@@ -9,11 +12,14 @@ use std::sync::{Arc, Mutex};
 use zctor::System;
 use zctor::extend::guard::lock;
 
+use crate::backend::location::Location;
 use crate::backend::memory::{Memory, Tables};
-use crate::backend::sqlite::{Sqlite, location};
+use crate::backend::sqlite::Sqlite;
 use crate::backend::{Backend, Session};
+use crate::engine::call::Access;
 use crate::engine::shared::{Engine, now};
 use crate::engine::start::start;
+use crate::engine::tenure::{Holdings, Tenure, Term};
 use crate::error::{Pending, StoreError};
 
 /// The database in which durable actors keep their states, tells, timers and receipts.
@@ -22,36 +28,54 @@ use crate::error::{Pending, StoreError};
 /// [`ctx.tell`](crate::DurableContext::tell) reaches only actors of the same store. Cloning is cheap.
 ///
 /// The store stays open until its system shuts down. The shutdown lets the actors handle their queued
-/// messages, commits their changes, and closes the file.
+/// messages, commits their changes, and closes the file. On PostgreSQL it hands its keys over to the
+/// other nodes.
 #[derive(Clone)]
 pub struct Store {
     /// The system of the actors. It does not keep them running.
     pub(crate) system: System,
     pub(crate) engine: Arc<Engine>,
+    pub(crate) access: Access,
     /// The dead letters that are being retried or discarded.
     pub(crate) claimed_letters: Arc<Mutex<BTreeSet<i64>>>,
 }
 
 impl Store {
-    /// Opens a SQLite file, and creates it if it does not exist. `location` is a path, or a URL such
-    /// as `sqlite://data/wallets.db`. The file must be on a local disk.
+    /// Opens a store, and creates it if it does not exist. `location` is one of these:
+    ///
+    /// | location | store |
+    /// |---|---|
+    /// | a path, or `sqlite://data/wallets.db` | a SQLite file on a local disk, for one process |
+    /// | `postgres://user:password@host/database` | PostgreSQL, for any number of processes. It needs the feature `postgres` |
+    ///
+    /// With PostgreSQL, the process listens on a free port of loopback, so that the other processes of
+    /// this machine can forward calls to it. On several machines or pods, call `Store::join` instead.
     ///
     /// # Errors
     ///
-    /// Fails, and leaves the file as it is, if it is not a store, has a newer format, or is open in
-    /// another process. Also fails if its folder is missing or cannot be written.
+    /// Fails, and leaves the database as it is, if it is not a store or has a newer format. A file must
+    /// not be open in another process, and its folder must exist. A server must be up and writable, and
+    /// the store must have no live node on another machine. No error shows the password.
     pub fn open(system: &System, location: impl AsRef<OsStr>) -> Pending<Store> {
-        let (path, owned) = (location::path_of(location.as_ref()), system.unowned());
+        let (location, owned) = (Location::parse(location.as_ref()), system.unowned());
         Pending::named(system, "opening the store".to_owned(), async move {
-            let (path, services, now) = (path?, owned.for_services(), now(&owned));
-            let opened = services
-                .clone()
-                .spawn_blocking(move || Sqlite::open(services, &path, now));
-            let opened = opened
-                .await
-                .map_err(|error| StoreError::caused("the store was not opened", error))?;
-            opened.map(|(sqlite, session)| Store::on(&owned, sqlite, session))
+            match location? {
+                Location::File(path) => Store::on_file(&owned, path).await,
+                #[cfg(feature = "postgres")]
+                Location::Postgres(target) => Store::on_loopback(&owned, target).await,
+            }
         })
+    }
+
+    async fn on_file(system: &System, path: PathBuf) -> Result<Store, StoreError> {
+        let (services, now) = (system.for_services(), now(system));
+        let opened = services
+            .clone()
+            .spawn_blocking(move || Sqlite::open(services, &path, now));
+        let opened = opened
+            .await
+            .map_err(|error| StoreError::caused("the store was not opened", error))?;
+        opened.map(|(sqlite, session)| Store::on(system, sqlite, &session))
     }
 
     /// Returns an empty store in memory, for tests. It behaves like a file, but is lost with the
@@ -63,21 +87,22 @@ impl Store {
 
     pub(crate) fn on_tables(system: &System, tables: Arc<Mutex<Tables>>) -> Store {
         let session = lock(&tables).join(now(system));
-        let services = system.for_services();
-        Store::on(
-            system,
-            Memory {
-                system: services,
-                tables,
-            },
-            session,
-        )
+        Store::on(system, Memory::new(system.for_services(), tables), &session)
     }
 
-    fn on(system: &System, backend: impl Backend, session: Session) -> Store {
+    /// Starts the one process of a store.
+    fn on(system: &System, backend: impl Backend, session: &Session) -> Store {
+        let term = Term::new(session.node);
+        let tenure = Tenure::new(&term, 0);
+        let engine = start(system, backend, session, &term, Holdings::all(&tenure));
+        Store::new(system, engine, Access::Sole(tenure))
+    }
+
+    fn new(system: &System, engine: Arc<Engine>, access: Access) -> Store {
         Store {
             system: system.unowned(),
-            engine: start(system, backend, session),
+            engine,
+            access,
             claimed_letters: Arc::default(),
         }
     }
@@ -91,7 +116,8 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// Fails if the file exists or cannot be written, and for a store in memory.
+    /// Fails if the file exists or cannot be written, and for a store in memory. Also fails on
+    /// PostgreSQL, which has its own backups.
     pub fn backup(&self, path: impl Into<PathBuf>) -> Pending<()> {
         let (engine, path) = (Arc::clone(&self.engine), path.into());
         let backup = async move { engine.backend.backup(path).await };
@@ -101,6 +127,6 @@ impl Store {
 
 impl fmt::Debug for Store {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Store({})", self.engine.session.store_id)
+        write!(f, "Store({})", self.engine.store_id)
     }
 }

@@ -20,9 +20,9 @@ use crate::protocol::{Fault, Kind, Protocol};
 /// #[derive(Debug, PartialEq)]
 /// #[actor]
 /// enum Egg { #[reply(u32)] Boil { minutes: u64 }, #[internal] Done }
-/// #[derive(Default)] struct Pot { boiled: u32 }
+/// #[derive(Default)] struct EggState { boiled: u32 }
 /// #[handlers]
-/// impl EggActor for Pot {
+/// impl EggActor for EggState {
 ///     fn boil(&mut self, minutes: u64, ctx: &mut Context<Egg>) -> Result<u32, Failure> {
 ///         if minutes == 0 { return Err(Failure::msg("it stays raw")) }
 ///         ctx.send_after(Duration::from_secs(60 * minutes), Egg::Done);
@@ -31,18 +31,18 @@ use crate::protocol::{Fault, Kind, Protocol};
 ///     fn done(&mut self, ctx: &mut Context<Egg>) { self.boiled += 1; ctx.stop() }
 /// }
 ///
-/// let mut pot = Pot::default();
-/// let mut handled = Egg::handle(&mut pot, Egg::Boil { minutes: 4 });
+/// let mut state = EggState::default();
+/// let mut handled = Egg::handle(&mut state, Egg::Boil { minutes: 4 });
 /// assert_eq!(handled.reply::<u32>(), 0);
 /// assert_eq!(handled.timers()[0].after(), Duration::from_secs(240));
 /// assert_eq!(handled.timers()[0].message(), &Egg::Done);
 /// assert!(!handled.is_stopping());
 ///
-/// let failed = Egg::handle(&mut pot, Egg::Boil { minutes: 0 });
+/// let failed = Egg::handle(&mut state, Egg::Boil { minutes: 0 });
 /// assert_eq!(failed.failure().unwrap().to_string(), "it stays raw");
 ///
-/// assert!(Egg::handle(&mut pot, Egg::Done).is_stopping());
-/// assert_eq!(pot.boiled, 1);
+/// assert!(Egg::handle(&mut state, Egg::Done).is_stopping());
+/// assert_eq!(state.boiled, 1);
 /// ```
 #[must_use = "it says what the handler has done"]
 pub struct Handled<P: Protocol> {
@@ -64,17 +64,17 @@ impl<P: Protocol> Handled<P> {
     /// Takes the reply. A deferred reply may have been sent since the call.
     ///
     /// # Panics
-    /// If there is no reply (yet), or it has another type. The panic message says why.
+    /// If there is no reply yet, or the reply is not a `T`. The panic message says why.
     #[track_caller]
     pub fn reply<T: Any>(&mut self) -> T {
         self.answered.expect(Part::Reply)
     }
 
-    /// Takes the reply if there is one. There is none as long as a deferred reply was
-    /// not sent, after the reply was taken, and when the handler has failed.
+    /// Takes the reply if there is one. Returns `None` if a deferred reply has not been sent yet,
+    /// the reply was already taken, or the handler failed.
     ///
     /// # Panics
-    /// If it has another type.
+    /// If the reply is not a `T`.
     #[track_caller]
     pub fn try_reply<T: Any>(&mut self) -> Option<T> {
         self.answered.take(Part::Reply)
@@ -84,23 +84,23 @@ impl<P: Protocol> Handled<P> {
     /// with.
     ///
     /// # Panics
-    /// If it was not answered with an error, or the error has another type.
+    /// If the ask was not answered with an error, or the error is not an `E`.
     #[track_caller]
     pub fn error<E: Any>(&mut self) -> E {
         self.answered.expect(Part::Error)
     }
 
-    /// Returns the failure with which its actor would have crashed: the error that the
-    /// handler has returned, or passed to [`Context::fail`](crate::Context::fail). If
-    /// the handler panics, the test panics.
+    /// Returns the failure with which the actor would have crashed: the error that the handler has
+    /// returned, or passed to [`Context::fail`](crate::Context::fail). If the handler panics, the
+    /// test panics.
     #[must_use]
     pub fn failure(&self) -> Option<&Failure> {
         self.failure.as_ref()
     }
 
-    /// Returns the messages that the state has sent to itself: first those sent with
-    /// [`Context::send`](crate::Context::send), then those sent through a handle. Asks among them
-    /// fail with `NoReply`.
+    /// Returns the messages that the state has sent to itself: first the messages of
+    /// [`Context::send`](crate::Context::send), then the messages sent through a handle. Asks among
+    /// them fail with `NoReply`.
     #[must_use]
     pub fn sent(&self) -> &[P] {
         &self.sent
@@ -112,15 +112,15 @@ impl<P: Protocol> Handled<P> {
         std::mem::take(&mut self.sent)
     }
 
-    /// Returns the timers that were set and not cancelled, in the order in which they
-    /// fire. Always empty for a message of a recording, whose context keeps its
-    /// timers.
+    /// Returns the timers that were set and not cancelled, in the order in which they fire. The
+    /// list is always empty for a replayed message of a recording, because the replay's context
+    /// keeps the timers.
     #[must_use]
     pub fn timers(&self) -> &[SetTimer<P>] {
         &self.timers
     }
 
-    /// Takes the timers.
+    /// Takes the [timers](Handled::timers), for example to handle their messages next.
     pub fn take_timers(&mut self) -> Vec<SetTimer<P>> {
         std::mem::take(&mut self.timers)
     }
@@ -153,20 +153,20 @@ impl<P: Protocol> fmt::Debug for Handled<P> {
 ///
 /// #[derive(Debug, PartialEq)]
 /// #[actor] enum Clock { Wind, #[internal] Tick }
-/// struct Works;
+/// struct ClockState;
 /// #[handlers]
-/// impl ClockActor for Works {
+/// impl ClockActor for ClockState {
 ///     fn wind(&mut self, ctx: &mut Context<Clock>) {
 ///         ctx.timer("tick").every(Duration::from_secs(1), || Clock::Tick);
 ///     }
 ///     fn tick(&mut self) {}
 /// }
 ///
-/// let mut handled = Clock::handle(&mut Works, Clock::Wind);
+/// let mut handled = Clock::handle(&mut ClockState, Clock::Wind);
 /// let tick = handled.take_timers().remove(0);
 /// assert_eq!(tick.every(), Some(Duration::from_secs(1)));
 /// assert_eq!(tick.name(), Some("tick".into()));
-/// let _ = Clock::handle(&mut Works, tick.into_message());
+/// let _ = Clock::handle(&mut ClockState, tick.into_message());
 /// ```
 #[derive(Debug)]
 pub struct SetTimer<P> {
@@ -177,13 +177,13 @@ pub struct SetTimer<P> {
 }
 
 impl<P> SetTimer<P> {
-    /// Returns the time from the call of the handler until it fires.
+    /// Returns the time from the call of the handler until the timer fires.
     #[must_use]
     pub fn after(&self) -> Duration {
         self.after
     }
 
-    /// Returns the period of a periodic timer.
+    /// Returns the period, or `None` if the timer fires only once.
     #[must_use]
     pub fn every(&self) -> Option<Duration> {
         self.every
@@ -195,13 +195,13 @@ impl<P> SetTimer<P> {
         self.name
     }
 
-    /// Returns the message that it sends.
+    /// Returns the message that the timer sends.
     #[must_use]
     pub fn message(&self) -> &P {
         &self.message
     }
 
-    /// Takes the message that it sends.
+    /// Takes the message that the timer sends.
     #[must_use]
     pub fn into_message(self) -> P {
         self.message
@@ -270,7 +270,7 @@ impl Answered {
     /// Takes the reply or the declared error.
     ///
     /// # Panics
-    /// If it has another type.
+    /// If the reply is not a `T`.
     #[track_caller]
     pub(crate) fn take<T: Any>(&mut self, part: Part) -> Option<T> {
         let (value, wanted) = match (part, self.look()?) {

@@ -7,9 +7,9 @@ use crate::protocol::Protocol;
 use crate::testing::sim::fault::FaultKind;
 use crate::testing::sim::models::nanos;
 
-/// The random faults of a simulation, and their probabilities: with `one_in` of
-/// 200, each message has a chance of 1 in 200. By default there are none. The
-/// seed decides which fault happens when.
+/// The random faults of a simulation, and their probabilities. For example, with a `one_in` of 200,
+/// each message has a chance of 1 in 200. By default there are no faults. The seed decides which
+/// fault happens when.
 ///
 /// ```
 /// use std::time::Duration;
@@ -19,9 +19,9 @@ use crate::testing::sim::models::nanos;
 /// #[actor]
 /// enum Log { Note(u32), #[reply(usize)] Count }
 /// #[derive(Default)]
-/// struct Book(Vec<u32>);
+/// struct LogState(Vec<u32>);
 /// #[handlers]
-/// impl LogActor for Book {
+/// impl LogActor for LogState {
 ///     fn note(&mut self, number: u32) { self.0.push(number) }
 ///     fn count(&self) -> usize { self.0.len() }
 /// }
@@ -31,7 +31,7 @@ use crate::testing::sim::models::nanos;
 ///     .delay::<Log>(10, Duration::from_millis(5))
 ///     .at_most(3);
 /// Explorer::new(0..50).faults(faults).check(|system| async move {
-///     let log = Log::spawn(&system, Book::default());
+///     let log = Log::spawn(&system, LogState::default());
 ///     (0..10).for_each(|number| log.note(number).unwrap());
 ///     let count = log.count().await.unwrap();
 ///     assert!((7..=10).contains(&count), "{count}");
@@ -69,7 +69,7 @@ impl Faults {
         self
     }
 
-    /// Makes a handler of `P` panic, for 1 in `one_in` messages. 0 is never.
+    /// Makes a handler of `P` panic, for 1 in `one_in` messages. A `one_in` of 0 means never.
     pub fn panic<P: Protocol>(self, one_in: u32) -> Faults {
         self.with::<P>(FaultKind::Panic, one_in, Duration::ZERO)
     }
