@@ -292,6 +292,8 @@ pub mod guide {
     #[doc = "[speed]: crate::guide::speed"]
     #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
     #[doc = "[durable]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html"]
+    #[doc = "[durable-nodes]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable_nodes/index.html"]
+    #[doc = "[durable-postgres#where-one-database-ends]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable_postgres/index.html#where-one-database-ends"]
     #[doc = include_str!("../docs/comparison.md")]
     pub mod comparison {}
 
