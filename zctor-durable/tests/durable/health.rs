@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use zctor::sim::Sim;
+use zctor_cluster::link::Simulated;
+use zctor_cluster::{Cluster, Config};
 use zctor_durable::sim::Database;
 use zctor_health::Report;
 
@@ -87,6 +89,10 @@ fn kind_that_no_enum_claims_is_logged_once() {
 fn manual_names_all_series_and_no_others() {
     on_file(async |rig| {
         run(&rig.start().await, "a", &[Write(1)]).await;
+        // A file and a shared store each have series that the other lacks.
+        let config = Config::new("a", Simulated::new(&rig.node));
+        let cluster = Cluster::join(&rig.node.system(), config).await.unwrap();
+        let _wallets = wallets(&Database::new().join(&cluster).await.unwrap()).await;
         let samples = rig.report().await.samples;
         let exported = samples.iter().map(|sample| sample.series.name);
         let documented = include_str!("../../../docs/prometheus.md").split('`');
