@@ -8,6 +8,14 @@
 pub mod durable {}
 
 #[doc = include_str!("links.md")]
+#[doc = include_str!("durable-nodes.md")]
+pub mod durable_nodes {}
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("durable-postgres.md")]
+pub mod durable_postgres {}
+
+#[doc = include_str!("links.md")]
 #[doc = include_str!("durable-storage.md")]
 pub mod durable_storage {}
 
