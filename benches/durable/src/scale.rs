@@ -8,7 +8,7 @@ use rusqlite::Connection;
 use zctor::prelude::*;
 use zctor_durable::prelude::*;
 
-use crate::servers::resident_mib;
+use crate::process::resident_mib;
 
 #[actor(durable, key = String)]
 enum Reminder {

@@ -1,139 +1,66 @@
-//! Starts each contender as a process of its own, and speaks its dialect of the bank's routes.
+//! Starts each node of a contender as a process of its own.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use tokio::net::TcpListener;
-use zctor::prelude::*;
-use zctor_durable::prelude::*;
-
+use crate::address::{Address, Request};
 use crate::client::Client;
-use crate::wallet::{Wallet, WalletState};
-use crate::{http, restate, sql};
+use crate::process::{cpu_time, resident_mib};
 
 /// Restate's default ports.
 const INGRESS: u16 = 8080;
 const ADMIN: u16 = 9070;
 
-/// The main function of a server's process.
-pub async fn serve(name: &str, folder: &Path) {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    println!("{}", listener.local_addr().unwrap().port());
-    let (file, system) = (folder.join("bank.db"), System::on_tokio().unwrap());
-    let router = match name {
-        "zctor" => {
-            let store = Store::open(&system, &file).await.unwrap();
-            http::router(
-                Wallet::durable(&store, |_| WalletState::default())
-                    .await
-                    .unwrap(),
-            )
-        }
-        "restate" => return restate::serve(listener).await,
-        _ => sql::router(&file, name == "group commit"),
-    };
-    axum::serve(listener, router).await.unwrap();
-}
-
-#[derive(Clone, Copy)]
-pub struct Address {
-    pub port: u16,
-    is_restate: bool,
-}
-
-impl Address {
-    /// Returns the line and the body of a request.
-    pub fn deposit(self, key: u64, cents: u64) -> (String, String) {
-        if self.is_restate {
-            return (format!("POST /Account/k{key}/deposit"), cents.to_string());
-        }
-        (
-            format!("POST /accounts/k{key}/deposit/{cents}"),
-            String::new(),
-        )
-    }
-
-    pub fn transfer(self, key: u64, to: u64) -> (String, String) {
-        if self.is_restate {
-            return (
-                format!("POST /Account/k{key}/transfer"),
-                format!("[\"k{to}\",1]"),
-            );
-        }
-        (
-            format!("POST /accounts/k{key}/transfer/k{to}/1"),
-            String::new(),
-        )
-    }
-
-    pub fn balance(self, key: u64) -> String {
-        if self.is_restate {
-            return format!("POST /Account/k{key}/balance");
-        }
-        format!("GET /accounts/k{key}")
-    }
-}
-
+#[derive(Default)]
 pub struct Server {
     pub address: Address,
     processes: Vec<Child>,
 }
 
 impl Server {
-    pub async fn start(name: &str, folder: &Path, restate: Option<&str>) -> Server {
-        let mut command = Command::new(std::env::current_exe().unwrap());
-        command
-            .args(["serve", name])
-            .arg(folder)
-            .stdout(Stdio::piped());
-        let mut child = command.spawn().unwrap();
-        let line = BufReader::new(child.stdout.as_mut().unwrap())
-            .lines()
-            .next();
-        let port = line.unwrap().unwrap().parse().unwrap();
-        let mut server = Server {
-            address: Address {
-                port,
-                is_restate: false,
-            },
-            processes: vec![child],
-        };
-        if let Some(program) = restate.filter(|_| name == "restate") {
-            server.start_restate(program, folder).await;
+    /// Starts processes until there are `nodes` of them. `arguments` are those of the mode `serve`.
+    pub fn grow(&mut self, nodes: usize, arguments: &[&str]) {
+        while self.processes.len() < nodes {
+            let mut command = Command::new(std::env::current_exe().unwrap());
+            command.arg("serve").args(arguments);
+            command.stdin(Stdio::piped()).stdout(Stdio::piped());
+            let mut child = command.spawn().unwrap();
+            let output = BufReader::new(child.stdout.as_mut().unwrap());
+            let line = output.lines().next();
+            self.processes.push(child);
+            let line = line.expect("the server has exited").unwrap();
+            self.address.ports.push(line.parse().unwrap());
         }
-        server
     }
 
-    async fn start_restate(&mut self, program: &str, folder: &Path) {
+    /// Puts Restate in front of the one process, which has its handlers.
+    pub async fn start_restate(&mut self, program: &str, folder: &Path) {
         let mut command = Command::new(program);
         command.args(["--bind-ip", "127.0.0.1", "--advertised-host", "127.0.0.1"]);
         command
             .env("RESTATE_DISABLE_TELEMETRY", "true")
             .env("RESTATE_LOG_FILTER", "error");
-        self.processes.push(
-            command
-                .current_dir(folder)
-                .stdout(Stdio::null())
-                .spawn()
-                .unwrap(),
-        );
-        let deployment = format!("{{\"uri\":\"http://127.0.0.1:{}\"}}", self.address.port);
+        command.current_dir(folder).stdout(Stdio::null());
+        self.processes.push(command.spawn().unwrap());
+        let deployment = format!("{{\"uri\":\"http://127.0.0.1:{}\"}}", self.address.ports[0]);
         until_answered(ADMIN, "POST /deployments", &deployment).await;
         self.address = Address {
-            port: INGRESS,
+            ports: vec![INGRESS],
             is_restate: true,
         };
-        until_answered(INGRESS, &self.address.balance(0), "").await;
+        let (line, body) = self.address.spell(Request::Balance { key: 0 });
+        until_answered(INGRESS, &line, &body).await;
     }
 
     /// Returns the resident memory of its processes, in MiB.
     pub fn memory(&self) -> u64 {
-        self.processes
-            .iter()
-            .map(|child| resident_mib(child.id()))
-            .sum()
+        self.processes.iter().map(Child::id).map(resident_mib).sum()
+    }
+
+    pub fn cpu_time(&self) -> Duration {
+        self.processes.iter().map(Child::id).map(cpu_time).sum()
     }
 }
 
@@ -162,12 +89,4 @@ impl Drop for Server {
             let _ = child.kill().and_then(|()| child.wait());
         }
     }
-}
-
-/// Returns 0 on systems other than Linux.
-pub fn resident_mib(process: u32) -> u64 {
-    let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap_or_default();
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
-    let kib = line.and_then(|line| line.split_whitespace().next()?.parse().ok());
-    kib.unwrap_or(0) >> 10
 }

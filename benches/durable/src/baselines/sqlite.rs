@@ -1,4 +1,4 @@
-//! The bank's routes on plain SQL: with one transaction for each request, which is what people write,
+//! The bank's routes on SQLite: with one transaction for each request, which is what people write,
 //! and with a hand-written group commit, which has no other guarantee and is the limit.
 
 use std::path::Path;

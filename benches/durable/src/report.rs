@@ -1,0 +1,63 @@
+//! The tables of a comparison.
+
+use crate::load::{Figures, Row};
+
+/// With 256 clients on PostgreSQL, zctor's rate divided by that of each baseline must reach this.
+const TARGETS: [(&str, f64); 3] = [
+    ("restate", 5.0),
+    ("transaction", 3.0),
+    ("group commit", 0.5),
+];
+
+pub struct Column {
+    pub name: &'static str,
+    /// One for each row, or None if the server has no such request.
+    pub cells: Vec<Option<Figures>>,
+}
+
+pub fn rates(rows: &[Row], columns: &[Column]) {
+    let names = Vec::from_iter(columns.iter().map(|column| column.name));
+    println!("\nrequests/s (the first server's divided by it); p50, p99 in ms\n");
+    println!("| request | keys | clients | {} |", names.join(" | "));
+    for (index, row) in rows.iter().enumerate() {
+        print!("| {} | {} | {} |", row.name(), row.keys, row.clients);
+        let mut first = None;
+        for column in columns {
+            if let Some(figures) = &column.cells[index] {
+                let rate = figures.per_second;
+                let ratio = *first.get_or_insert(rate) / rate;
+                let [p50, p99] = [figures.p50, figures.p99].map(|time| time.as_secs_f64() * 1e3);
+                print!(" {rate:.0} ({ratio:.2}); {p50:.1}, {p99:.1}");
+            }
+            print!(" |");
+        }
+        println!();
+    }
+}
+
+pub fn targets(rows: &[Row], columns: &[Column]) {
+    let rate = |name: &str, index: usize| {
+        let column = columns.iter().find(|column| column.name == name)?;
+        Some(column.cells[index].as_ref()?.per_second)
+    };
+    let heads = TARGETS.map(|(name, target)| format!("{name}, target {target}"));
+    println!("\nzctor's rate divided by each baseline's, with 256 clients\n");
+    println!("| server | request | keys | {} |", heads.join(" | "));
+    let names = columns.iter().map(|column| column.name);
+    for name in names.filter(|name| name.starts_with("zctor")) {
+        for (index, row) in rows.iter().enumerate() {
+            let Some(own) = rate(name, index).filter(|_| row.clients == 256) else {
+                continue;
+            };
+            print!("| {name} | {} | {} |", row.name(), row.keys);
+            for (baseline, target) in TARGETS {
+                match rate(baseline, index).map(|other| own / other) {
+                    Some(ratio) if ratio >= target => print!(" {ratio:.2} |"),
+                    Some(ratio) => print!(" {ratio:.2} MISSED |"),
+                    None => print!(" not run |"),
+                }
+            }
+            println!();
+        }
+    }
+}
