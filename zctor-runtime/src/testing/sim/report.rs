@@ -24,14 +24,14 @@ pub(crate) const SEED: &str = "ZCTOR_SIM_SEED";
 /// use zctor::sim::Explorer;
 ///
 /// #[actor] enum Desk { Reserve }
-/// #[derive(Default)] struct Seats(u32);
-/// #[handlers] impl DeskActor for Seats {
+/// #[derive(Default)] struct DeskState(u32);
+/// #[handlers] impl DeskActor for DeskState {
 ///     fn reserve(&mut self) { self.0 += 1 }
 /// }
 ///
 /// let found = Explorer::new(0..100)
 ///     .run(|system| async move {
-///         let desk = Desk::spawn(&system, Seats::default());
+///         let desk = Desk::spawn(&system, DeskState::default());
 ///         desk.reserve().unwrap();
 ///         if desk.stats().handled() == 0 {
 ///             return Err("looked too early");
@@ -91,14 +91,14 @@ impl Found {
         self.seed
     }
 
-    /// Returns the text of the panic or of the error.
+    /// Returns the panic message or the error message.
     #[must_use]
     pub fn failure(&self) -> &str {
         &self.short_failure.text
     }
 
-    /// Returns the decisions that repeat the simplest run that was found: the one
-    /// with the fewest choices out of turn and faults, and of these the shortest.
+    /// Returns the decisions that repeat the simplest run that was found. The simplest run has the
+    /// fewest faults and choices out of turn, and among such runs the fewest steps.
     #[must_use]
     pub fn replay(&self) -> &Replay {
         &self.replay
