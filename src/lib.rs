@@ -257,6 +257,7 @@ pub mod guide {
     #[doc = include_str!("../docs/flow-control.md")]
     pub mod flow_control {}
 
+    #[doc = "[concepts]: crate::guide::concepts"]
     #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
     #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/tokio.md"))]
     pub mod tokio {}

@@ -15,7 +15,7 @@ use crate::error::StoreError;
 pub(crate) enum Lost {
     /// It is not stored, and never will be.
     Aborted(StoreError),
-    /// The same, and the database would refuse its rows again.
+    /// Like `Aborted`, but the database would refuse its rows again.
     Refused(StoreError),
     Unknown(StoreError),
 }

@@ -38,7 +38,7 @@ impl Decisions {
     /// Returns the changes for the fence row `me`, and closes the shards that are to leave.
     pub(super) fn decide(&mut self, me: i64, directory: &Directory, held: &Held) -> Vec<Change> {
         let Some(own) = directory.member(me) else {
-            // The commit finds out what has become of the fence.
+            // The commit shows whether the fence is revoked or missing.
             return vec![Change::Beat];
         };
         let is_dead = |member: &&Member| {
