@@ -3,7 +3,6 @@
 import shutil
 import sys
 import time
-import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -91,8 +90,7 @@ def going_back(stage: Stage) -> Iterator[dict[str, int]]:
 
 def move_on(stage: Stage, saved: dict[str, int]) -> None:
     """Changes every account, so that each state in memory differs from the backup."""
-    paths = {account: f"/accounts/{account}/deposit/7" for account in saved}
-    changed = stage.ask_all("POST", paths, str(uuid.uuid4()))
+    changed = stage.ask_all(saved, "POST", "/deposit/7")
     compare_balances("changed", changed, {account: cents + 7 for account, cents in saved.items()})
 
 
@@ -101,11 +99,15 @@ def restore_files(stage: Stage) -> None:
     server, backup = stage.server, stage.folder / "backup"
     with going_back(stage) as saved:
         server.back_up(backup)
+        # The backup then has a node that is gone, and lacks one that runs.
+        stage.fleet.terminate(stage.fleet.nodes[0])
+        stage.fleet.start(stage.fleet.nodes[0])
         move_on(stage, saved)
         server.kill()
         shutil.rmtree(server.data)
         backup.rename(server.data)
-        server.start()
+        # The reads are then waiting before a heartbeat can notice the restore.
+        server.start(waits=False)
 
 
 def restore_dump(stage: Stage) -> None:

@@ -37,6 +37,16 @@ def kill(stage: Stage) -> None:
     stage.wait_for_even_shards()
 
 
+def kill_all(stage: Stage) -> None:
+    """Starts the new processes at once, while the rows of the old ones still own all shards."""
+    stage.load.progress()
+    begun = time.monotonic()
+    stage.fleet.kill()
+    stage.fleet.start(*stage.fleet.nodes)
+    stage.time_recovery("all keys answer after", begun)
+    stage.wait_for_even_shards()
+
+
 def freeze(stage: Stage) -> None:
     fleet, load, node = stage.fleet, stage.load, random.choice(stage.fleet.owners)
     # The node has its meters in memory, and the others then change them.

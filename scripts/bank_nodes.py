@@ -55,9 +55,8 @@ class Node:
             self.process.wait()
         self.process = None
 
-    def terminate(self) -> None:
+    def wait_for_exit(self) -> None:
         assert self.process
-        self.signal(signal.SIGTERM)
         if status := self.process.wait(PATIENCE):
             sys.exit(f"{self.name} has exited with status {status} on SIGTERM")
         self.process = None
@@ -107,11 +106,15 @@ class Fleet:
         with self.lock:
             self.in_service.remove(node)
 
-    def terminate(self, node: Node) -> None:
-        """Stops a node as Kubernetes does: the last requests arrive, and may be open at SIGTERM."""
-        self.withdraw(node)
-        wait_until(f"{node.name} has read its requests", node.has_read_all_requests)
-        node.terminate()
+    def terminate(self, *nodes: Node) -> None:
+        """Stops nodes as Kubernetes does: the last requests arrive, and may be open at SIGTERM."""
+        for node in nodes:
+            self.withdraw(node)
+            wait_until(f"{node.name} has read its requests", node.has_read_all_requests)
+        for node in nodes:
+            node.signal(signal.SIGTERM)
+        for node in nodes:
+            node.wait_for_exit()
 
     def kill(self) -> None:
         with self.lock:

@@ -107,7 +107,9 @@ class Server:
             self.process = subprocess.Popen(
                 command, stdout=log, stderr=log, user=USER, group=USER, cwd="/", env=ENVIRONMENT
             )
-        wait_until(f"{program} starts", self.is_ready)
+
+    def wait_until_ready(self) -> None:
+        wait_until(f"{self.log.stem} is ready", self.is_ready)
 
     def is_ready(self) -> bool:
         if self.process and self.process.poll() is not None:
@@ -135,8 +137,10 @@ class Postgres(Server):
         self.sql(f"CREATE ROLE bank LOGIN PASSWORD '{PASSWORD}'")
         self.sql("GRANT CREATE ON DATABASE postgres TO bank")
 
-    def start(self) -> None:
+    def start(self, waits: bool = True) -> None:
         self.launch("postgres", "-D", self.data, "-p", self.port.number)
+        if waits:
+            self.wait_until_ready()
 
     def is_ready(self) -> bool:
         return super().is_ready() and attempt("pg_isready", *self.login).returncode == 0
@@ -209,3 +213,4 @@ class Bouncer(Server):
 
     def start(self) -> None:
         self.launch("pgbouncer", self.settings)
+        self.wait_until_ready()

@@ -3,20 +3,23 @@
 import json
 import sys
 import time
-from collections.abc import Iterator
+import uuid
+from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from bank_audits import AuditedLoad
-from bank_clients import compare_balances
+from bank_clients import Response, compare_balances
 from bank_nodes import Fleet
 from bank_postgres import SECRET, Postgres, give_to_servers, url
-from kv_harness import Port, wait_until
+from kv_harness import Port, spawn, wait_until
 
 GONE_BACK = "the database has gone back"
 # Deposits to this account are not checked.
 SCRATCH = "scratch"
+# The requests that are open at a time while all accounts are checked.
+PARALLEL = 32
 
 
 @dataclass
@@ -71,8 +74,7 @@ class Stage:
         self.load.progress()
         expected = self.settle()
         self.check_served(expected)
-        for node in self.fleet.nodes:
-            self.fleet.terminate(node)
+        self.fleet.terminate(*self.fleet.nodes)
         compare_balances("stored", self.stored(), expected)
         self.check_logs()
         print(f"  {self.load.summary()}")
@@ -96,25 +98,24 @@ class Stage:
             sys.exit(f"the store has dead letters: {dead}")
         return self.load.all_balances(self.stored())
 
-    def ask_all(self, method: str, paths: dict[str, str], id: str = "") -> dict[str, int]:
+    def ask_all(self, accounts: Iterable[str], method: str, route: str = "") -> dict[str, int]:
         """Sends a request for each account until it is answered, and returns the balances."""
-        balances: dict[str, int] = {}
-        for account, path in paths.items():
+        responses: dict[str, Response] = {}
+        id, names = str(uuid.uuid4()), list(accounts)
 
-            def is_answered(account: str = account, path: str = path) -> bool:
-                response = self.fleet.request(method, path, id)
-                if response.status == 200:
-                    balances[account] = int(response.body)
-                elif response.is_answer():
-                    sys.exit(f"{method} {path} got {response}")
-                return response.is_answer()
+        def ask(share: list[str]) -> None:
+            for account in share:
+                responses[account] = self.load.send(method, f"/accounts/{account}{route}", id)
 
-            self.load.wait_until(f"{account} answers", is_answered)
-        return balances
+        for first in range(PARALLEL):
+            spawn(ask, names[first::PARALLEL])
+        self.load.wait_until("all accounts answer", lambda: len(responses) == len(names))
+        if failed := {account: it for account, it in responses.items() if it.status != 200}:
+            sys.exit(f"these requests have failed: {failed}")
+        return {account: int(it.body) for account, it in responses.items()}
 
     def check_served(self, expected: dict[str, int]) -> None:
-        served = self.ask_all("GET", {account: f"/accounts/{account}" for account in expected})
-        compare_balances("served", served, expected)
+        compare_balances("served", self.ask_all(expected, "GET"), expected)
 
     def check_logs(self) -> None:
         for node in self.fleet.nodes:
