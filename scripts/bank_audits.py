@@ -1,6 +1,7 @@
 """More clients of the example bank, which check each read and each call that has no idempotency key."""
 
 import random
+import time
 import uuid
 from dataclasses import dataclass, field
 from functools import partial
@@ -119,6 +120,9 @@ class AuditedLoad(Load):
             self.check_sheet(sheet, int(response.body))
         elif response.is_answer():
             self.problems.append(f"{path} got {response}")
+        else:
+            # Without a pause, an outage would use up thousands of sheets.
+            time.sleep(0.05)
         self.count("calls without a key" + ("" if response.status == 200 else " that failed"))
 
     def check_sheet(self, sheet: Sheet, cents: int) -> None:

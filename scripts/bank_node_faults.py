@@ -8,6 +8,7 @@ import time
 
 from bank_clients import Call
 from bank_stage import Stage
+from kv_harness import spawn
 
 # The default of zctor-cluster, in seconds.
 FAILURE_TIMEOUT = 5
@@ -33,6 +34,28 @@ def kill(stage: Stage) -> None:
     node.kill()
     fleet.withdraw(node)
     stage.time_recovery("the killed node's keys answer after", begun, target=2)
+    fleet.start(node)
+    stage.wait_for_even_shards()
+
+
+def kill_in_commit(stage: Stage) -> None:
+    """Has a commit land after its node's death, so that other nodes repeat calls that were applied."""
+    fleet, load, server = stage.fleet, stage.load, stage.server
+    node = random.choice(fleet.owners)
+    load.stop()
+    fleet.withdraw(node)
+
+    def block_commits() -> None:
+        server.sql("LOCK zctor.zctor_states IN SHARE MODE; SELECT pg_sleep(0.6)")
+
+    locker = spawn(block_commits)
+    locked = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
+    load.wait_until("commits are blocked", lambda: server.sql(locked) or not locker.is_alive())
+    callers = [spawn(load.call_once, [load.new_sheet()]) for _ in range(16)]
+    time.sleep(0.25)
+    node.kill()
+    load.wait_until("the calls are answered", lambda: not any(it.is_alive() for it in callers))
+    load.start()
     fleet.start(node)
     stage.wait_for_even_shards()
 
