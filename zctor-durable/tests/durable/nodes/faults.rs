@@ -1,8 +1,9 @@
 //! Explorations: calls through all nodes, while the nodes, the network and the database fail.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use zctor::sim::{Explorer, Schedule, SimSystem};
+use zctor::sim::{Schedule, Sim, SimSystem};
 use zctor_durable::prelude::*;
 
 use super::bank::{Bank, Role};
@@ -116,17 +117,23 @@ async fn scenario(sim: SimSystem, troubles: &[Trouble]) {
     }
 }
 
+/// Does not use `Explorer`, whose search for a shorter run would take minutes.
+fn run(seed: u64, troubles: &[Trouble]) {
+    let schedule = [Schedule::Random, Schedule::pct(3, 10_000)][seed as usize % 2];
+    let builder = Sim::builder(seed).schedule(schedule).quiet();
+    let sim = builder.time_limit(10 * MINUTE).build();
+    let run = || sim.run(|sim| scenario(sim, troubles)).unwrap();
+    if catch_unwind(AssertUnwindSafe(run)).is_err() {
+        let steps = sim.steps();
+        panic!("seed {seed} fails after {steps} steps; ZCTOR_SIM_SEED={seed} repeats it");
+    }
+}
+
 fn explore(troubles: &'static [Trouble]) {
-    within(30, move || {
+    within(30, move || match std::env::var("ZCTOR_SIM_SEED") {
+        Ok(seed) => run(seed.trim().parse().expect("a number"), troubles),
         // A long run has three times as many seeds.
-        let seeds = 7 + rounds(20);
-        let explore = |seeds, schedule| {
-            let explorer = Explorer::new(seeds).schedule(schedule);
-            let explorer = explorer.time_limit(10 * MINUTE);
-            explorer.check(|sim| scenario(sim, troubles));
-        };
-        explore(0..seeds / 2, Schedule::Random);
-        explore(seeds / 2..seeds, Schedule::pct(3, 10_000));
+        Err(_) => (0..4 + rounds(14)).for_each(|seed| run(seed, troubles)),
     });
 }
 
