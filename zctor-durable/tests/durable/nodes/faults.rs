@@ -70,11 +70,11 @@ async fn call_through_troubles(bank: &Arc<Bank>, troubles: &[Trouble]) -> Vec<Ca
             made.push(clients.spawn(async move { bank.make_trouble(trouble, key).await }));
         }
     }
+    let mut calls = Vec::new();
     for trouble in made {
-        trouble.await.unwrap();
+        calls.extend(trouble.await.unwrap());
     }
     bank.fleet.database.set_fault_rate(0.0);
-    let mut calls = Vec::new();
     for task in tasks {
         calls.push(task.await.unwrap());
     }

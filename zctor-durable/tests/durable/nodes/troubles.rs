@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering::SeqCst;
 
 use super::bank::{Bank, Process, Role};
+use crate::history::{Answer, Call};
 use crate::{MS, SECOND};
 
 #[derive(Clone, Copy)]
@@ -28,7 +29,8 @@ pub enum Trouble {
 
 impl Bank {
     /// Makes trouble, mostly for the node that has `key`, and while that node handles a call.
-    pub async fn make_trouble(&self, trouble: Trouble, key: &str) {
+    /// Returns the calls that the trouble has made itself.
+    pub async fn make_trouble(&self, trouble: Trouble, key: &'static str) -> Vec<Call> {
         self.pause(8 * MS).await;
         let (fleet, other) = (&self.fleet, self.any_process().await);
         let victim = self.victim(key).await;
@@ -59,6 +61,7 @@ impl Bank {
                 node.freeze();
                 self.last().await;
                 node.thaw();
+                return vec![self.query_after_thaw(&victim, key).await];
             }
             Trouble::Separate | Trouble::BreakConnections if other.node.name() == name => {}
             Trouble::Separate => {
@@ -96,6 +99,22 @@ impl Bank {
                 true => victim.accounts.get(key).kill(),
                 false => victim.accounts.get(key).stop(),
             },
+        }
+        Vec::new()
+    }
+
+    /// Queries a node that may not know yet that it was taken over.
+    async fn query_after_thaw(&self, process: &Process, key: &'static str) -> Call {
+        let (account, begun) = (process.accounts.get(key), self.fleet.sim.steps());
+        let read = async move { account.read().timeout(SECOND).await.map(|state| state.log) };
+        let answer = Answer::of(process.node.spawn(read).await);
+        Call {
+            key,
+            number: u32::MAX,
+            is_query: true,
+            begun,
+            ended: self.fleet.sim.steps(),
+            answer,
         }
     }
 
