@@ -117,7 +117,7 @@ struct ShiftState {
     done: u32,
 }
 
-/// What the handlers of all nodes have noted.
+/// The notes of the handlers of all nodes.
 #[derive(Default)]
 struct Floor {
     running: BTreeSet<u32>,
