@@ -122,7 +122,7 @@ impl Membership {
         self.seed_problem(now, problem);
     }
 
-    /// Dials a node as if a peer had listed it.
+    /// Dials a node that the program has found.
     pub(crate) fn connect(&mut self, now: Duration, name: &str, address: &str) {
         if is_name(name) && is_address(address) && name != self.local.node.name() {
             let contact = Contact {
@@ -130,7 +130,7 @@ impl Membership {
                 address: address.to_owned(),
                 instance: None,
             };
-            self.targets.learn(now, &contact);
+            self.targets.list(now, &contact);
         }
     }
 

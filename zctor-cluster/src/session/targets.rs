@@ -52,6 +52,8 @@ pub(super) struct Target {
     pub(super) retry: Retry,
     queue: Queue,
     listing: Option<Listing>,
+    /// A peer is connected to the node, as far as this node knows, until then.
+    seen_until: Duration,
     loss: Option<Loss>,
     next_report: Duration,
 }
@@ -113,8 +115,11 @@ impl Targets {
     /// last error. The wait outlasts the listing of a node that has left meanwhile.
     pub(super) fn unreached(&self, now: Duration) -> impl Iterator<Item = (&str, &End)> {
         let patience = 2 * self.timing.handshake();
-        let is_unreached =
-            move |target: &&Target| target.is_listed(now) && target.retry.is_problem(now, patience);
+        let is_unreached = move |target: &&Target| {
+            target.is_listed(now)
+                && now < target.seen_until
+                && target.retry.is_problem(now, patience)
+        };
         let unreached = self.iter().filter(is_unreached);
         unreached.filter_map(|target| Some((&*target.name, target.retry.failure.as_ref()?)))
     }
@@ -153,14 +158,21 @@ impl Targets {
 
     /// Adds a node that a peer has named. A node that has left since is soon forgotten.
     pub(super) fn learn(&mut self, now: Duration, contact: &Contact) {
-        let (instance, expires) = (contact.instance, now + 2 * self.timing.handshake());
-        if let Some(target) = self.entry(contact) {
-            target.listing = Some(Listing { instance, expires });
-            target.next_report = target.next_report.min(now + problems::WINDOW);
-            if target.queue == Queue::Slow {
-                (target.queue, target.retry.due) = (Queue::Listed, now);
-            }
+        if let Some(target) = self.list(now, contact) {
+            target.seen_until = target.listing.as_ref().map_or(now, |it| it.expires);
         }
+    }
+
+    /// Like [`learn`](Self::learn), but no peer need be connected to the node.
+    pub(super) fn list(&mut self, now: Duration, contact: &Contact) -> Option<&mut Target> {
+        let (instance, expires) = (contact.instance, now + 2 * self.timing.handshake());
+        let target = self.entry(contact)?;
+        target.listing = Some(Listing { instance, expires });
+        target.next_report = target.next_report.min(now + problems::WINDOW);
+        if target.queue == Queue::Slow {
+            (target.queue, target.retry.due) = (Queue::Listed, now);
+        }
+        Some(target)
     }
 
     /// Returns true if the node that answers at `address` is the one that was dialed.
@@ -220,7 +232,7 @@ impl Targets {
             .flatten();
         let problem = source.map(|source| {
             let name = &target.name;
-            let others = match target.loss.is_none() {
+            let others = match target.loss.is_none() && !target.seen_until.is_zero() {
                 true => ", as others do",
                 false => "",
             };
