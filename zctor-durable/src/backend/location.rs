@@ -53,11 +53,16 @@ impl Location {
             },
             #[cfg(not(feature = "postgres"))]
             true => Err(StoreError::new(
-                "a store in PostgreSQL needs the feature `postgres` of zctor-durable; run \
-                 `cargo add zctor-durable --features postgres`",
+                "a store in PostgreSQL needs the feature `postgres` of zctor-durable; add \
+                 `features = [\"postgres\"]` to that dependency",
             )),
         }
     }
+}
+
+/// Returns true if the text says that it means a file, as `sqlite://data/a.db` does.
+pub(crate) fn is_file_url(location: &OsStr) -> bool {
+    has_file_scheme(unwrapped(&location.to_string_lossy()))
 }
 
 /// Removes what is copied along with a location, as in `export DATABASE_URL="…"` or `psql '…'`.

@@ -38,11 +38,11 @@ pub(crate) trait Relay: Send + Sync {
     fn host(&self, kind: Arc<str>, inbox: Arc<dyn Inbox>);
 
     /// Notes that this node calls a kind, and waits a moment for a way to each of its shards. A node
-    /// that shuts down takes no shards, so a message that is sent right before would else be lost.
+    /// that shuts down takes no shards, so a message that is sent right before would otherwise be lost.
     fn prepare(&self, kind: Arc<str>) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
 
     /// # Errors
-    /// The reason why a call of so many bytes is refused now.
+    /// The reason why a call of this size is refused now.
     fn admit(&self, bytes: usize) -> Result<(), RouteError>;
 
     fn send(self: Arc<Self>, call: Call);
@@ -73,11 +73,13 @@ pub(crate) enum CallId {
     Given(Arc<str>),
     /// Made up so that the relay can repeat the call.
     Automatic(Arc<str>),
+    /// An automatic ID that needs no receipt, and only identifies the call to its handler.
+    Unrecorded(Arc<str>),
 }
 
 impl CallId {
     pub(crate) fn text(&self) -> &Arc<str> {
-        let (CallId::Given(text) | CallId::Automatic(text)) = self;
+        let (CallId::Given(text) | CallId::Automatic(text) | CallId::Unrecorded(text)) = self;
         text
     }
 }
@@ -109,7 +111,7 @@ pub(crate) enum Miss {
 impl Miss {
     /// Returns the miss of an attempt that was dropped before its transaction was queued.
     pub(crate) fn dropped() -> Miss {
-        Miss::Passing("its actor has stopped, or has no room for it".to_owned())
+        Miss::Passing("its actor has stopped, or its mailbox is full".to_owned())
     }
 }
 

@@ -17,6 +17,9 @@ use crate::error::StoreError;
 const MIN_PAUSE: Duration = Duration::from_millis(10);
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 
+/// A batch of several transactions has at most this size. No heartbeat passes while it is uploaded.
+const MAX_BATCH: usize = 8 << 20;
+
 /// The outcome of a batch.
 enum Outcome {
     Stored,
@@ -43,7 +46,7 @@ impl Committer {
     ) {
         let (mut rest, mut size) = (transactions, usize::MAX);
         while !rest.is_empty() {
-            size = size.min(rest.len());
+            size = fitting(&rest[..size.min(rest.len())]);
             rest[..size].iter().for_each(Transaction::check_term);
             let (batch, needs_fence) = gather(&rest[..size], self.engine.now());
             let outcome = match self.store(&batch, needs_fence).await {
@@ -191,8 +194,8 @@ impl Committer {
         outcome
     }
 
-    /// Ends the term, because the states in memory may be out of date. The one process of a store has
-    /// no other, whereas the node of a shared store joins again.
+    /// Ends the term, because the states in memory may be out of date. A node of a shared store then
+    /// joins again. The only process of a store stops for good.
     fn give_up(&self, fence: Fence) -> StoreError {
         let is_sole = self.engine.holdings.sole.is_some();
         let error = StoreError::new(match (is_sole, fence.is_revoked) {
@@ -220,6 +223,16 @@ impl Committer {
         }
         error
     }
+}
+
+/// Returns how many of the first transactions fit into one batch, and at least 1.
+fn fitting(transactions: &[Transaction]) -> usize {
+    let mut bytes = 0;
+    let fits = |transaction: &&Transaction| {
+        bytes += transaction.bytes();
+        bytes <= MAX_BATCH
+    };
+    transactions.iter().take_while(fits).count().max(1)
 }
 
 /// Returns the batch of the transactions that may still be stored, and whether one needs the fence.

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use super::call::Inbox;
 use super::lanes::{Finished, Lanes};
-use super::shared::{Engine, Work};
+use super::shared::{Engine, Work, millis};
 use super::tenure::Owned;
 use crate::backend::batch::Batch;
 use crate::backend::roster::Shards;
@@ -23,6 +23,11 @@ const PAGE: usize = 512;
 
 /// The milliseconds after which a scan that has failed is repeated.
 const RETRY: i64 = 250;
+
+/// A scan of a shared store can be slow although it finds little, because it passes over the rows of
+/// other nodes, and over deleted rows that an old snapshot keeps. Commits wait meanwhile, so after
+/// two scans of over this many milliseconds, a sweep pauses for four times as long.
+const SLOW_SCAN: i64 = 100;
 
 /// Timers are counted against their rate in periods of so many milliseconds.
 const PERIOD: i64 = 100;
@@ -39,6 +44,10 @@ struct Sweep {
     due: Option<i64>,
     /// The current sweep waits until then.
     paused_until: i64,
+    /// The milliseconds of that pause, if it is longer than usual.
+    long_pause: i64,
+    /// The milliseconds that the last scan took.
+    last_scan: i64,
     /// The number of the current period, and the timers that have fired in it.
     fired: (i64, usize),
     /// The last sweep has passed over a timer because its actor had no room.
@@ -58,7 +67,7 @@ impl Sweep {
             self.due?
         };
         // A pause that seems longer than any is from before the clock was set back.
-        let is_paused = self.paused_until <= now + RETRY;
+        let is_paused = self.paused_until <= now + RETRY + self.long_pause;
         Some(if is_paused {
             at.max(self.paused_until)
         } else {
@@ -93,6 +102,8 @@ impl Courier {
                 cursor: None,
                 due: Some(0),
                 paused_until: 0,
+                long_pause: 0,
+                last_scan: 0,
                 fired: (0, 0),
                 has_skipped: false,
             };
@@ -220,9 +231,17 @@ impl Courier {
             after,
             limit,
         };
+        let begun = self.engine.system.now();
         match self.engine.backend.scan(scan).await {
             Ok(page) => {
                 self.engine.meters.scanned(None);
+                let took = millis(self.engine.system.now().saturating_duration_since(begun));
+                // One slow scan may be a busy machine, or a pause of this process.
+                let was_slow = std::mem::replace(&mut sweep.last_scan, took).min(took);
+                if was_slow > SLOW_SCAN && !page.has_more && self.engine.holdings.sole.is_none() {
+                    sweep.long_pause = 4 * was_slow;
+                    sweep.paused_until = self.engine.now() + sweep.long_pause;
+                }
                 self.deliver_page(sweep, &page, &owned, now);
             }
             Err(error) => {

@@ -151,6 +151,8 @@ pub(super) struct Status<'a> {
     pub(super) kinds: &'a BTreeMap<Arc<str>, u64>,
     /// The kinds that run on any node of a shared store.
     pub(super) hosted: &'a BTreeSet<Arc<str>>,
+    /// True while the program may still start enums.
+    pub(super) is_starting: bool,
     pub(super) unreadable: Vec<String>,
     pub(super) ended: Option<&'a StoreError>,
 }
@@ -239,7 +241,9 @@ fn describe_kinds(status: &Status<'_>, report: &mut Report) {
         report.sample(TELLS, &[("kind", &name)], kind.tells as f64);
         report.sample(LATE, &[("kind", &name)], kind.late_timers as f64);
         let mut severity = Severity::Warning;
-        if !status.kinds.contains_key(&kind.kind) && !status.hosted.contains(&kind.kind) {
+        let is_claimed =
+            status.kinds.contains_key(&kind.kind) || status.hosted.contains(&kind.kind);
+        if !is_claimed && !status.is_starting {
             let detail = format!("start its actors, or give a renamed enum `#[tag({name:?})]`");
             let problem = Problem::warning(format!("no enum claims the stored kind {name}"));
             report.problem(ROWS, problem.detail(detail));

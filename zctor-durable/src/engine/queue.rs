@@ -43,9 +43,10 @@ impl<T> Queue<T> {
         Ok(weight)
     }
 
+    /// Takes all items. The result is empty only if the queue is closed.
     pub(crate) fn poll_all(&self, cx: &Context<'_>) -> Poll<Vec<T>> {
         let mut state = lock(&self.0);
-        if state.items.is_empty() {
+        if state.items.is_empty() && !state.is_closed {
             state.waker = Some(cx.waker().clone());
             return Poll::Pending;
         }
@@ -57,6 +58,9 @@ impl<T> Queue<T> {
     pub(crate) fn close(&self) -> Vec<T> {
         let mut state = lock(&self.0);
         state.is_closed = true;
-        std::mem::take(&mut state.items)
+        let (items, waker) = (std::mem::take(&mut state.items), state.waker.take());
+        drop(state);
+        waker.into_iter().for_each(Waker::wake);
+        items
     }
 }

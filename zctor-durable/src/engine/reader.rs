@@ -11,12 +11,15 @@ use super::shared::Engine;
 use crate::backend::Survey;
 
 /// The time in which a program is expected to start all its durable enums.
-const GRACE: Duration = Duration::from_secs(30);
+pub(super) const GRACE: Duration = Duration::from_secs(30);
 
 /// Reads all that was requested meanwhile in one call.
 pub(super) async fn read(engine: Arc<Engine>) {
     loop {
         let requests = poll_fn(|cx| engine.reads.poll_all(cx)).await;
+        if requests.is_empty() {
+            return;
+        }
         let (reads, callers): (Vec<_>, Vec<_>) = requests.into_iter().unzip();
         let found = engine.backend.read(reads).await;
         let found = found
@@ -35,8 +38,7 @@ pub(super) async fn survey_after_grace(engine: Arc<Engine>) {
 
 pub(super) async fn survey(engine: Arc<Engine>, opened: Instant) {
     let mut reported = BTreeSet::new();
-    loop {
-        poll_fn(|cx| engine.surveys.poll_all(cx)).await;
+    while !poll_fn(|cx| engine.surveys.poll_all(cx)).await.is_empty() {
         let begun = engine.system.now();
         let survey = engine.backend.survey(engine.now(), engine.lowest_backlog());
         // After an error, the next sender that is refused asks again.

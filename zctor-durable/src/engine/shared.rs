@@ -36,6 +36,8 @@ pub(crate) enum Work {
     Look(Arc<str>),
     /// This node has new shards of this kind.
     Gained(Arc<str>),
+    /// The store has failed to open.
+    Close,
 }
 
 /// A read, and its caller.

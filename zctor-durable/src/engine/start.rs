@@ -22,6 +22,7 @@ pub(crate) fn start(
     let engine = Arc::new(Engine::new(system, Box::new(backend), session, holdings));
     let work = "the commits of a durable store".to_owned();
     let shutdown = system.shutdown_hook(ShutdownPhase::Replicas, work);
+    let opened = engine.system.now();
     let reported = Arc::clone(&engine);
     let health = zctor_health::register(system, move |report| {
         let engine = &reported;
@@ -34,6 +35,9 @@ pub(crate) fn start(
             survey: &engine.findings.survey(),
             kinds: &lock(&engine.kinds).clone(),
             hosted: &engine.findings.hosted(),
+            // The start of each enum of a shared store can take a second.
+            is_starting: engine.holdings.sole.is_none()
+                && engine.system.now().saturating_duration_since(opened) < reader::GRACE,
             unreadable: engine.findings.unreadable(),
             ended: engine.ended.get(),
         };
@@ -45,7 +49,6 @@ pub(crate) fn start(
         writer.await;
     });
     engine.system.spawn(reader::read(Arc::clone(&engine)));
-    let opened = engine.system.now();
     engine
         .system
         .spawn(reader::survey(Arc::clone(&engine), opened));

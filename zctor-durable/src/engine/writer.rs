@@ -22,13 +22,14 @@ pub(super) async fn run(engine: Arc<Engine>, term: Arc<Term>, mut shutdown: Shut
     let mut committer = Committer::new(Arc::clone(&engine), term);
     let mut courier = Courier::new(Arc::clone(&engine));
     let mut tell_changes = 0;
-    while let Some(work) = next_work(&engine, &mut shutdown, courier.pause()).await {
+    'work: while let Some(work) = next_work(&engine, &mut shutdown, courier.pause()).await {
         let mut transactions = Vec::with_capacity(work.len());
         for work in work {
             match work {
                 Work::Commit(transaction) => transactions.push(transaction),
                 Work::Finished(finished) => courier.finished(finished),
                 Work::Register(kind, inbox) => courier.register(kind, inbox),
+                Work::Close => break 'work,
                 Work::Begin(term) => committer.term = term,
                 Work::Look(kind) => courier.look(&kind, false),
                 Work::Gained(kind) => {
@@ -96,5 +97,6 @@ impl Drop for Closes {
     fn drop(&mut self) {
         drop(self.0.work.close());
         drop(self.0.reads.close());
+        drop(self.0.surveys.close());
     }
 }

@@ -131,7 +131,10 @@ where
         given.map_or(Ok(()), |id| check_id(id)).map_err(invalid)?;
         self.prepare(variant, &attempt.tenure, ctx).await?;
         let digest = || zctor_codec::digest(&attempt.body).cast_signed();
-        let record = id.as_ref().map(|id| (id.text(), digest()));
+        let recorded = id
+            .as_ref()
+            .filter(|id| !matches!(id, CallId::Unrecorded(_)));
+        let record = recorded.map(|id| (id.text(), digest()));
         // An automatic ID is new, unless an earlier attempt has an unknown outcome.
         if let Some((id, digest)) = record
             && (given.is_some() || attempt.doubt.is_some())
@@ -160,7 +163,7 @@ where
         let decoded = ports::decode::<P>(&attempt.body, Some(Actor::of(&ctx.handle())));
         let (envelope, take_reply) =
             decoded.map_err(|error| invalid(format!("the message cannot be decoded: {error}")))?;
-        staged(ctx).origin = given.cloned().map(Origin::Request);
+        staged(ctx).origin = id.as_ref().map(|id| Origin::Request(Arc::clone(id.text())));
         let caller = attempt.caller.as_deref_mut();
         let reply = self.transact(envelope, ctx, || hold_reply(take_reply, caller));
         let reply = reply.await.map_err(|refusal| match refusal {

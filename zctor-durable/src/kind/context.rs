@@ -62,7 +62,8 @@ pub trait DurableContext<P: Protocol> {
     /// Pass it to another service as its idempotency key.
     ///
     /// Stored tells, ticks of timers, and calls with [`.id(…)`](crate::DurableAsk::id) have one.
-    /// Other calls have none, because a repetition of theirs cannot be recognized.
+    /// On SQLite, other calls have none, because a repetition of theirs cannot be recognized. On
+    /// PostgreSQL each command has one, which covers the repetitions that its handle makes.
     fn message_id(&mut self) -> Option<String>
     where
         P: DurableActor;

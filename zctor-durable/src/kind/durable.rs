@@ -34,6 +34,9 @@ impl<P: DurableActor> Durable<P> {
     /// Each method of the handle is an ask, which returns when the handler's changes are stored.
     /// The untyped `tell`, recipients and topics only queue a message in memory.
     ///
+    /// On PostgreSQL, calls that are under way at the same time can be reordered when their key moves,
+    /// so await each call if the order matters. `stop` and `kill` act only on an actor in this node.
+    ///
     /// A key may have 512 bytes when it is encoded. Messages to a longer one fail.
     #[must_use = "the actor starts with its first message"]
     pub fn get(&self, key: impl AsKey<P::Key>) -> P::Handle {

@@ -13,7 +13,7 @@ use super::shards::Held;
 use super::watch::Watch;
 use crate::backend::roster::{Change, Member, SHARDS};
 
-/// A node that reaches at most half of the hosts leaves free shards to them for so long, because
+/// A node that reaches at most half of the hosts leaves free shards to them for this time, because
 /// most callers could not reach those shards here.
 const DEFERENCE: Duration = Duration::from_millis(500);
 
@@ -42,7 +42,8 @@ impl Decisions {
             return vec![Change::Beat];
         };
         let is_dead = |member: &&Member| {
-            let is_linked = self.node.reaches(member);
+            // Nothing waits for a node without shards, so it gets the whole failure timeout.
+            let is_linked = self.node.reaches(member) || !directory.has_shards(member.node);
             member.node != me
                 && self
                     .watch
@@ -60,8 +61,11 @@ impl Decisions {
             let (reached, unreached): (Vec<_>, Vec<_>) =
                 lively.partition(|it| self.node.reaches(it));
             if is_leaving {
-                // The last host keeps its shards, so that its actors handle their queued messages.
-                held.close(kind, if reached.is_empty() { 0 } else { SHARDS });
+                // The last host keeps its shards, so that its actors handle their queued messages. Of
+                // nodes that leave together, that is the last one to withdraw its kinds.
+                if own.kinds.is_empty() && !reached.is_empty() {
+                    held.close(kind, SHARDS);
+                }
                 continue;
             }
             let hosts = Vec::from_iter(reached.iter().map(|it| it.node).chain([me]));

@@ -41,6 +41,23 @@ impl Directory {
         self.members.iter().filter(hosts)
     }
 
+    /// Returns true if both have the same members, with the same kinds and shards.
+    pub(super) fn has_same_roles(&self, other: &Directory) -> bool {
+        fn role(member: &Member) -> (i64, &[Arc<str>]) {
+            (member.node, &member.kinds)
+        }
+        self.shards == other.shards
+            && self
+                .members
+                .iter()
+                .map(role)
+                .eq(other.members.iter().map(role))
+    }
+
+    pub(super) fn has_shards(&self, node: i64) -> bool {
+        self.shards.values().flatten().any(|it| it.node == node)
+    }
+
     /// Returns true if no shard can have moved between this directory and one with these members.
     pub(super) fn is_current(&self, members: &[Member]) -> bool {
         let mark = |member: &Member| (member.node, member.moved_at);

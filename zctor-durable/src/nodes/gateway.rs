@@ -6,13 +6,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use zctor::extend::guard::lock;
 use zctor::{Reply, handlers};
+use zctor_cluster::ClusterEvent;
 
 use super::node::Node;
 use super::wire::{Answer, Gateway, GatewayActor, Request};
 use crate::engine::call::{Attempt, CallId, Caller, Doubt, Miss};
 use crate::engine::shared::Work;
 use crate::json::shard_of;
+
+const MAX_PROBLEMS: usize = 32;
 
 pub(super) struct GatewayState(pub(super) Arc<Node>);
 
@@ -30,6 +34,15 @@ impl GatewayActor for GatewayState {
                 "its key is moving to another node".to_owned(),
             ));
         };
+        // Callers that time out make room on their own node, but their messages stay queued here.
+        let bytes = request.body.len();
+        if let Err(load) = self.0.counts.received.admit(bytes) {
+            let name = &contact.name;
+            return reply.send(Answer::Passing(format!(
+                "{load} on the node `{name}`, which is the limit"
+            )));
+        }
+        self.0.counts.received.add(bytes);
         let id = match request.is_id_automatic {
             true => CallId::Automatic,
             false => CallId::Given,
@@ -43,6 +56,8 @@ impl GatewayActor for GatewayState {
             }),
             body: request.body[..].into(),
             caller: Some(Box::new(Forwarded {
+                node: Arc::clone(&self.0),
+                bytes,
                 reply: Some(reply),
                 held: Bytes::new(),
             })),
@@ -64,10 +79,25 @@ impl GatewayActor for GatewayState {
     fn review(&mut self) {
         self.0.review.notify_one();
     }
+
+    fn noticed(&mut self, event: ClusterEvent) {
+        let problems = &mut *lock(&self.0.problems);
+        match event {
+            ClusterEvent::Problem { text, .. } => problems.push_back(text),
+            ClusterEvent::Joined { node, .. } => {
+                let mark = format!("`{}`", node.name());
+                problems.retain(|text| !text.contains(&mark));
+            }
+            _ => {}
+        }
+        problems.drain(..problems.len().saturating_sub(MAX_PROBLEMS));
+    }
 }
 
 /// The caller on another node.
 struct Forwarded {
+    node: Arc<Node>,
+    bytes: usize,
     reply: Option<Reply<Answer>>,
     held: Bytes,
 }
@@ -92,6 +122,7 @@ impl Caller for Forwarded {
 
 impl Drop for Forwarded {
     fn drop(&mut self) {
+        self.node.counts.received.remove(self.bytes);
         if let Some(reply) = self.reply.take() {
             reply.send(Miss::dropped().into());
         }

@@ -17,7 +17,7 @@ const GRACE: Duration = Duration::from_secs(5);
 const SHARDS: Check = Check::new(
     "store_shards",
     "Shards",
-    "a shard has had no owner for 5 s, or its owner cannot be reached",
+    "a shard has had no owner for 5 s, or a node of the store cannot be reached",
 );
 
 const NODES: Panel = Panel::new("Durable shards", &["Node", "Kind", "Shards", "Link"]);
@@ -73,7 +73,7 @@ fn describe_counts(node: &Node, report: &mut Report) {
         (TAKEOVERS, &counts.takeovers),
         (REJOINS, &counts.rejoins),
         (FORWARDED, &counts.forwarded),
-        (OPEN, &counts.open_calls),
+        (OPEN, &counts.open.calls),
     ] {
         report.sample(series, &[], count.load(Relaxed) as f64);
     }
@@ -123,12 +123,16 @@ fn describe_shards(
                 [&*name, "only calls", "0", link].map(str::to_owned),
             );
         }
-        if total > 0 && !node.reaches(member) {
-            let address = plain(&member.contact.address);
-            troubles.push((
-                format!("the keys on node `{name}` cannot be reached"),
-                format!("it has {total} shards, and this node has no link to it at {address}"),
-            ));
+        if !node.reaches(member) {
+            let detail = format!("{total} shards are on {}", node.unreached(member));
+            // A node without shards cannot reach the keys of this one.
+            troubles.push(match total {
+                0 => (format!("node `{name}` cannot be reached"), detail),
+                _ => (
+                    format!("the keys on node `{name}` cannot be reached"),
+                    detail,
+                ),
+            });
         }
     }
     for (kind, owners) in owners {

@@ -1,7 +1,6 @@
 //! [`Journey`]: one call with all of its attempts, and the decision whether to make another.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
 use std::time::{Duration, Instant};
 
 use zctor::extend::{LogEntry, RouteError, Unanswered};
@@ -10,10 +9,10 @@ use super::node::Node;
 use crate::engine::call::{Call, CallId, Caller, Miss};
 use crate::json::shard_of;
 
-/// A call without a timeout is repeated for so long.
+/// A call without a timeout is repeated for this time.
 const LONGEST: Duration = Duration::from_secs(60);
 
-/// A call that cannot be delivered fails at most so long before its timeout, so that its caller
+/// A call that cannot be delivered fails at most this time before its timeout, so that its caller
 /// learns the cause, and that nothing was applied.
 const MARGIN: Duration = Duration::from_millis(250);
 
@@ -36,10 +35,7 @@ pub(super) struct Journey {
 
 impl Journey {
     pub(super) fn new(node: Arc<Node>, call: Call, number: u64) -> Journey {
-        node.counts.open_calls.fetch_add(1, Relaxed);
-        node.counts
-            .open_bytes
-            .fetch_add(call.body.len() as u64, Relaxed);
+        node.counts.open.add(call.body.len());
         let begun = node.engine.system.now();
         Journey {
             shard: shard_of(&call.to.key),
@@ -75,18 +71,19 @@ impl Journey {
         self.doubt.map(|sent| self.since(sent))
     }
 
-    /// Returns the ID for an attempt. One on this node needs none of its own, because this node
-    /// learns the outcome of its commits.
+    /// Returns the ID of a command. An attempt on this node needs no receipt for an automatic ID,
+    /// because this node learns the outcome of its own commits.
     pub(super) fn id(&self, is_forwarded: bool) -> Option<CallId> {
         if self.call.variant.is_query() {
             return None;
         }
         // No ID of a user's has this process's random number.
         let automatic = || format!("~{:x}-{:x}", self.node.contact.process, self.number).into();
-        match &self.call.id {
-            Some(id) => Some(CallId::Given(Arc::clone(id))),
-            None => (is_forwarded || self.doubt.is_some()).then(|| CallId::Automatic(automatic())),
-        }
+        Some(match &self.call.id {
+            Some(id) => CallId::Given(Arc::clone(id)),
+            None if is_forwarded || self.doubt.is_some() => CallId::Automatic(automatic()),
+            None => CallId::Unrecorded(automatic()),
+        })
     }
 
     pub(super) fn begin_attempt(&mut self) {
@@ -105,7 +102,7 @@ impl Journey {
                 return Some((self, cause));
             }
             Err(Miss::Final(RouteError::OutcomeUnknown(cause)))
-                if self.id(is_forwarded).is_some() =>
+                if !matches!(self.id(is_forwarded), Some(CallId::Unrecorded(_))) =>
             {
                 let first = *self.doubt.get_or_insert(self.sent);
                 if self.since(first) < LONGEST {
@@ -165,10 +162,6 @@ impl Journey {
 
 impl Drop for Journey {
     fn drop(&mut self) {
-        let counts = &self.node.counts;
-        counts.open_calls.fetch_sub(1, Relaxed);
-        counts
-            .open_bytes
-            .fetch_sub(self.call.body.len() as u64, Relaxed);
+        self.node.counts.open.remove(self.call.body.len());
     }
 }

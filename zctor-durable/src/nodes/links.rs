@@ -60,7 +60,7 @@ impl Links {
         }
     }
 
-    /// Has the other nodes read the roster now. If that is lost, they do so at their next tick.
+    /// Asks the other nodes to read the roster now. If that is lost, they do so at their next tick.
     pub(super) fn announce(&self) {
         let gateways = Vec::from_iter(lock(&self.node.gateways).values().cloned());
         for gateway in gateways {

@@ -1,14 +1,15 @@
 //! [`Node`]: the state that the tasks of one node share.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::Notify;
-use zctor::extend::guard::lock;
+use zctor::extend::guard::{lock, plain};
 
 use super::directory::Directory;
+use super::load::Load;
 use super::moves::Moves;
 use super::wire::GatewayHandle;
 use crate::backend::roster::{Contact, Member};
@@ -32,6 +33,8 @@ pub(super) struct Node {
     pub(super) changed: Notify,
     /// Wakes the steward before its next tick.
     pub(super) review: Notify,
+    /// The latest problems of the cluster, which say why a link is missing.
+    pub(super) problems: Mutex<VecDeque<String>>,
     pub(super) moves: Mutex<Moves>,
     pub(super) counts: Counts,
 }
@@ -42,8 +45,10 @@ pub(super) struct Counts {
     pub(super) takeovers: AtomicU64,
     pub(super) rejoins: AtomicU64,
     pub(super) forwarded: AtomicU64,
-    pub(super) open_calls: AtomicU64,
-    pub(super) open_bytes: AtomicU64,
+    /// The calls from this node that have no outcome yet.
+    pub(super) open: Load,
+    /// The calls from other nodes that this node holds, even if their callers have gone.
+    pub(super) received: Load,
 }
 
 impl Node {
@@ -57,6 +62,7 @@ impl Node {
             gateways: Mutex::default(),
             changed: Notify::new(),
             review: Notify::new(),
+            problems: Mutex::default(),
             moves: Mutex::default(),
             counts: Counts::default(),
         }
@@ -80,6 +86,15 @@ impl Node {
 
     pub(super) fn reaches(&self, member: &Member) -> bool {
         self.is(member) || lock(&self.gateways).contains_key(&member.contact.process)
+    }
+
+    /// Says that a member cannot be reached, with the cause if the cluster has reported one.
+    pub(super) fn unreached(&self, member: &Member) -> String {
+        let (name, address) = (plain(&member.contact.name), plain(&member.contact.address));
+        let (problems, mark) = (lock(&self.problems), format!("`{name}`"));
+        let cause = problems.iter().rev().find(|text| text.contains(&mark));
+        let cause = cause.map_or_else(String::new, |text| format!(" ({text})"));
+        format!("the node `{name}`, which cannot be reached at {address}{cause}")
     }
 
     /// Waits until each shard of a kind has an owner that this node reaches, but at most for `START`.

@@ -1,7 +1,8 @@
 //! Takes each call to the owner of its key, and repeats it until it has an outcome.
 //!
 //! A call to a key of this node goes into the mailbox on its caller's thread. All other calls, and
-//! all repetitions, are futures of one task, which sends them in the order in which they came.
+//! all repetitions, are futures of one task, which begins them in the order in which they came. A later
+//! call can overtake one that is repeated.
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
@@ -16,7 +17,7 @@ use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
 use zctor::AskError;
 use zctor::extend::RouteError;
-use zctor::extend::guard::{lock, plain};
+use zctor::extend::guard::lock;
 
 use super::journey::Journey;
 use super::node::Node;
@@ -25,10 +26,6 @@ use crate::backend::roster::Member;
 use crate::engine::call::{Attempt, Call, CallId, Caller, Doubt, Inbox, Miss, Relay};
 use crate::engine::queue::Queue;
 use crate::engine::shared::millis;
-
-/// The most calls of one node that have no outcome yet, and the bytes of their messages.
-const MAX_CALLS: u64 = 65_536;
-const MAX_BYTES: u64 = 256 << 20;
 
 pub(super) struct Router {
     node: Arc<Node>,
@@ -49,19 +46,11 @@ impl Relay for Router {
     }
 
     fn admit(&self, bytes: usize) -> Result<(), RouteError> {
-        let counts = &self.node.counts;
-        let (calls, open) = (
-            counts.open_calls.load(Relaxed),
-            counts.open_bytes.load(Relaxed),
-        );
-        if calls < MAX_CALLS && open + bytes as u64 <= MAX_BYTES {
-            return Ok(());
-        }
-        Err(RouteError::Unavailable(format!(
-            "{calls} calls with {} MiB wait for durable actors on this node, which is the limit; \
-             try again later",
-            open >> 20
-        )))
+        self.node.counts.open.admit(bytes).map_err(|load| {
+            RouteError::Unavailable(format!(
+                "{load} on this node, which is the limit; try again later"
+            ))
+        })
     }
 
     fn send(self: Arc<Self>, call: Call) {
@@ -90,7 +79,7 @@ impl Router {
         }
     }
 
-    /// Puts a call into the mailbox of its key. Gives it back if the key is not on this node.
+    /// Puts a call into the mailbox of its key. Returns the call if the key is not on this node.
     fn try_here(self: &Arc<Self>, mut journey: Journey) -> Option<Journey> {
         let (engine, to) = (&self.node.engine, journey.call.to.clone());
         let owned = engine.holdings.of(&to.kind);
@@ -186,10 +175,8 @@ impl Router {
                 None => "its key is moving to another node".to_owned(),
             });
         };
-        let gateway = self.node.gateway(owner).ok_or_else(|| {
-            let (name, address) = (plain(&owner.contact.name), plain(&owner.contact.address));
-            format!("its key is on the node `{name}`, which cannot be reached at {address}")
-        })?;
+        let unreached = || format!("its key is on {}", self.node.unreached(owner));
+        let gateway = self.node.gateway(owner).ok_or_else(unreached)?;
         let id = journey.id(true);
         let request = Request {
             kind: to.kind.to_string(),

@@ -69,6 +69,10 @@ impl Held {
         self.closed().next().is_some()
     }
 
+    pub(super) fn has_releases(&self) -> bool {
+        self.releases().next().is_some()
+    }
+
     /// Returns the releases of the closed shards whose last transactions are queued.
     pub(super) fn releases(&self) -> impl Iterator<Item = Change> {
         let drained = self.closed().filter(|(.., tenure)| !tenure.is_busy());

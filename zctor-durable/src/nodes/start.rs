@@ -1,18 +1,22 @@
 //! Joins a shared store, and starts the tasks of the node.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use zctor::extend::spawn_service;
 use zctor_cluster::Cluster;
 
+use super::directory::Directory;
 use super::gateway::GatewayState;
 use super::node::Node;
+use super::pace::Pace;
 use super::router::Router;
 use super::steward::{Steward, new_id};
+use super::watch::TICK;
 use super::wire::{Gateway, gateway_name};
 use super::{health, links, loopback};
 use crate::backend::Backend;
-use crate::backend::roster::{Contact, Registry};
+use crate::backend::roster::{Contact, Registry, Roster};
 use crate::engine::call::Relay;
 use crate::engine::shared::{Engine, now};
 use crate::engine::start::start;
@@ -44,28 +48,64 @@ pub(crate) async fn join(
         health::register(&node),
     );
     let steward = Steward::new(Arc::clone(&node), registry.clone(), cluster, term);
-    let (quit, must_quit) = oneshot::async_channel();
-    engine.system.spawn(Arc::clone(&router).run());
-    engine
-        .system
-        .spawn(links::wake_receivers(Arc::clone(&node)));
+    cluster.subscribe(gateway.recipient(Gateway::Noticed));
+    let (opened, is_opened) = oneshot::async_channel();
+    let pace = Pace::new(Arc::clone(&node), is_opened);
     engine.system.spawn(async move {
         let _health = health;
-        steward.run(must_quit).await;
+        steward.run(pace).await;
         gateway.stop();
     });
 
+    registered.map_err(|error| StoreError::caused("the store cannot use this cluster", error))?;
     // Nodes that start at the same moment see one another only if both commit meanwhile.
-    let checked = match registered {
-        Ok(()) => loopback::check(&engine.system, &*registry, &node.contact).await,
-        Err(error) => Err(StoreError::caused(
-            "the store cannot use this cluster",
-            error,
-        )),
-    };
-    if let Err(error) = checked {
-        let _ = quit.send(());
-        return Err(error);
-    }
+    loopback::check(&engine.system, &*registry, &node.contact).await?;
+    check_links(&node, &*registry, cluster.failure_timeout()).await?;
+    let _ = opened.send(());
+    engine.system.spawn(Arc::clone(&router).run());
+    engine.system.spawn(links::wake_receivers(node));
     Ok((engine, router))
+}
+
+/// Fails if other nodes have the shards, and this node reaches none of them. It could serve no key,
+/// so a rollout with a wrong certificate or address must stop at its first pod.
+async fn check_links(
+    node: &Node,
+    registry: &dyn Registry,
+    failure_timeout: Duration,
+) -> Result<(), StoreError> {
+    // By then, an owner that has died is taken over, and the cluster has reported its problem.
+    let (system, limit) = (
+        &node.engine.system,
+        failure_timeout.max(Duration::from_secs(3)),
+    );
+    let begun = system.now();
+    loop {
+        let Roster {
+            members, shards, ..
+        } = registry.roster(true).await?;
+        let shards = Arc::new(shards);
+        let directory = Directory { members, shards };
+        let changed = node.changed.notified();
+        let owners = directory
+            .members
+            .iter()
+            .filter(|it| directory.has_shards(it.node));
+        let owners = Vec::from_iter(owners);
+        let Some(first) = owners
+            .first()
+            .filter(|_| !owners.iter().any(|it| node.reaches(it)))
+        else {
+            return Ok(());
+        };
+        if system.now().saturating_duration_since(begun) >= limit {
+            return Err(StoreError::new(format_args!(
+                "this node reaches none of the nodes that run the store's actors, such as {}; check \
+                 its certificate and its cluster name, that its own name is unique, and that the \
+                 network lets nodes connect",
+                node.unreached(first)
+            )));
+        }
+        let _ = system.timeout(TICK, changed).await;
+    }
 }

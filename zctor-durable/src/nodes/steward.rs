@@ -4,21 +4,18 @@
 //! Its changes go through the same queue and fence as the actors' transactions, and it waits for their
 //! outcome before it reads again.
 
-use std::future::poll_fn;
-use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use zctor::extend::guard::{lock, plain};
-use zctor::extend::{ShutdownHook, ShutdownPhase};
 use zctor_cluster::Cluster;
 
 use super::decisions::Decisions;
 use super::directory::Directory;
 use super::links::Links;
 use super::node::Node;
+use super::pace::Pace;
 use super::shards::Held;
 use super::watch::{self, TICK};
 use crate::backend::roster::{Change, Registry, Roster};
@@ -28,11 +25,12 @@ use crate::engine::tenure::Term;
 use crate::engine::transaction::{Chain, Transaction};
 use crate::error::StoreError;
 
-/// The pause between two rounds while shards move.
-const STEP: Duration = Duration::from_millis(10);
-
-/// The longest that a node stays for its own open calls, after its actors have stopped.
-const LAST_CALLS: Duration = Duration::from_secs(5);
+enum Round {
+    Calm,
+    /// The roster has changed, so the next round follows immediately.
+    Moved,
+    Failed,
+}
 
 pub(super) struct Steward {
     node: Arc<Node>,
@@ -46,8 +44,8 @@ pub(super) struct Steward {
     /// True if this node's fence has moved in the last tick.
     can_commit: bool,
     looked_at: Instant,
-    /// The hooks that are not due yet: of the shutdown's beginning, and of the end of the actors.
-    hooks: [Option<ShutdownHook>; 2],
+    /// The highest clock in the last roster.
+    clock: i64,
 }
 
 /// Returns a random ID for a fence row or a process.
@@ -63,10 +61,6 @@ impl Steward {
         term: Arc<Term>,
     ) -> Steward {
         let system = &node.engine.system;
-        let hook = |phase| {
-            let work = "a durable store to hand its shards over".to_owned();
-            Some(system.shutdown_hook(phase, work))
-        };
         Steward {
             registry,
             term,
@@ -76,7 +70,7 @@ impl Steward {
             beaten: (0, system.now()),
             can_commit: true,
             looked_at: system.now(),
-            hooks: [ShutdownPhase::Actors, ShutdownPhase::Clients].map(hook),
+            clock: 0,
             node,
         }
     }
@@ -85,74 +79,55 @@ impl Steward {
         self.node.engine.system.now()
     }
 
-    /// Runs until the system has shut down, or until `quit` gets a value.
-    pub(super) async fn run(mut self, mut quit: oneshot::AsyncReceiver<()>) {
-        let system = self.node.engine.system.clone();
-        // The hook keeps the shutdown waiting, from when it is due until this node has left.
-        let (mut last_calls, mut may_quit) = (None::<(ShutdownHook, Instant)>, true);
+    /// Runs until the system has shut down, or the store has failed to open.
+    pub(super) async fn run(mut self, mut pace: Pace) {
         loop {
-            let is_moving = self.round().await;
-            if let Some((_, since)) = &last_calls
-                && (self.node.counts.open_calls.load(Relaxed) == 0
-                    || self.now().saturating_duration_since(*since) >= LAST_CALLS)
-            {
-                break;
-            }
-            // Many nodes that wake one another must not keep the database busy.
-            system.sleep(STEP).await;
-            if is_moving || last_calls.is_some() {
-                continue;
-            }
-            let node = Arc::clone(&self.node);
-            let waited = self.now().saturating_duration_since(self.beaten.1);
-            let mut tick =
-                pin!(system.timeout(TICK.saturating_sub(waited), node.review.notified()));
-            let must_quit = poll_fn(|cx| {
-                if may_quit && let Poll::Ready(told) = pin!(&mut quit).poll(cx) {
-                    may_quit = false;
-                    return Poll::Ready(told.is_ok());
-                }
-                let [begun, stopped] = &mut self.hooks;
-                if let Some(hook) = stopped.take_if(|hook| hook.poll_due(cx).is_ready()) {
-                    last_calls = Some((hook, system.now()));
-                } else if begun.take_if(|hook| hook.poll_due(cx).is_ready()).is_none() {
-                    return tick.as_mut().poll(cx).map(|_| false);
-                }
-                Poll::Ready(false)
-            });
-            if must_quit.await {
+            let round = self.round().await;
+            let tick = self.beaten.1 + TICK;
+            let (next, draining) = match round {
+                Round::Calm => (tick, self.held.is_draining().then_some(&self.held)),
+                Round::Moved => (self.now(), None),
+                Round::Failed => (tick, None),
+            };
+            if !pace.wait(next, draining).await {
                 break;
             }
         }
         self.held.clear();
         self.commit(&[Change::Leave]).await;
         self.links.announce();
+        if pace.is_abandoned() {
+            let _ = self.node.engine.work.push(Work::Close, 0);
+        }
     }
 
-    /// Returns true if shards are moving, so that the next round should follow soon.
-    async fn round(&mut self) -> bool {
+    async fn round(&mut self) -> Round {
         if self.now().saturating_duration_since(self.beaten.1) >= TICK {
             self.beat().await;
         }
         if self.look().await.is_err() || self.term.end.get().is_some() {
-            return false;
+            return Round::Failed;
         }
         let before = self.node.directory();
         let changes = self.decisions.decide(self.term.node, &before, &self.held);
         if changes.is_empty() {
-            return self.held.is_draining();
+            return Round::Calm;
         }
         if !self.commit(&changes).await {
-            return false;
+            return Round::Failed;
         }
         self.held.released(&changes);
-        self.links.announce();
         if self.look().await.is_err() {
-            return false;
+            return Round::Failed;
         }
         let after = self.node.directory();
         self.report_takeovers(&changes, &before, &after);
-        after.shards != before.shards || after.members.len() < before.members.len()
+        // Changes that were skipped must wake no peer, or two nodes would keep waking each other.
+        if after.has_same_roles(&before) {
+            return Round::Calm;
+        }
+        self.links.announce();
+        Round::Moved
     }
 
     /// Makes sure that this node has a fence, and that it moves.
@@ -258,7 +233,9 @@ impl Steward {
             let others = directory.members.iter().filter(|it| !node.is(it));
             Vec::from_iter(others.map(|it| (it.node, it.clock)))
         };
-        if clocks(&directory) != clocks(&known) {
+        // The highest clock also shows a node that has come and gone between two looks.
+        let is_higher = std::mem::replace(&mut self.clock, roster.clock) != roster.clock;
+        if is_higher || clocks(&directory) != clocks(&known) {
             for kind in self.held.kinds() {
                 let _ = node.engine.work.push(Work::Look(kind), 0);
             }

@@ -5,6 +5,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use zctor::actor;
 use zctor::extend::RouteError;
+use zctor_cluster::ClusterEvent;
 
 use crate::engine::call::Miss;
 
@@ -17,6 +18,8 @@ pub(super) enum Gateway {
     Look { kind: String },
     /// The sender has changed the roster.
     Review,
+    #[internal]
+    Noticed(ClusterEvent),
 }
 
 /// Returns the name under which a process has its gateway in the cluster.
@@ -28,8 +31,9 @@ pub(super) fn gateway_name(process: i64) -> String {
 pub(super) struct Request {
     pub(super) kind: String,
     pub(super) key: String,
-    /// With the epoch, the one tenure under which it may be handled. So a request that was delayed
-    /// cannot come after its own repetition.
+    /// With the epoch, the one tenure under which it may be handled, so it cannot be applied after its
+    /// repetition on the next owner. On the same owner a repetition comes second, because it follows
+    /// the end of a session, and a cluster handles no frame of a session that has ended.
     pub(super) node: i64,
     pub(super) epoch: i64,
     pub(super) id: Option<String>,

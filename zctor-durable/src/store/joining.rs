@@ -7,7 +7,7 @@ use zctor_cluster::Cluster;
 
 use super::Store;
 use crate::backend::Backend;
-use crate::backend::location::Location;
+use crate::backend::location::{Location, is_file_url};
 use crate::backend::postgres::{Postgres, Target};
 use crate::backend::roster::Registry;
 use crate::engine::call::Access;
@@ -20,11 +20,14 @@ impl Store {
     ///
     /// The cluster needs no seeds, because nodes find one another in the database. Its
     /// [`failure_timeout`](zctor_cluster::Config::failure_timeout) is the time after which the keys of
-    /// a frozen node are taken over. With a SQLite location, the cluster is not used.
+    /// a frozen node are taken over. A location that begins with `sqlite://` opens a file, and does not use
+    /// the cluster.
     ///
     /// # Errors
     ///
-    /// Fails like [`open`](Store::open).
+    /// Fails like [`open`](Store::open). Also fails for a plain path, because a malformed URL must not
+    /// give each pod a file of its own. If other nodes run the actors, and this node reaches none of
+    /// them within the failure timeout, the error says so.
     ///
     /// # Examples
     ///
@@ -41,13 +44,21 @@ impl Store {
     /// }
     /// ```
     pub fn join(cluster: &Cluster, location: impl AsRef<OsStr>) -> Pending<Store> {
+        let is_file_url = is_file_url(location.as_ref());
         let (location, owned) = (Location::parse(location.as_ref()), cluster.clone());
         Pending::named(
             cluster.system(),
             "opening the store".to_owned(),
             async move {
                 match location? {
-                    Location::File(path) => Store::on_file(owned.system(), path).await,
+                    Location::File(path) if is_file_url => {
+                        Store::on_file(owned.system(), path).await
+                    }
+                    // The text is not shown, because it may have a password.
+                    Location::File(_) => Err(StoreError::new(
+                        "the store of a cluster must begin with `postgres://`, or with `sqlite://` if \
+                         you really mean a file for this one process",
+                    )),
                     Location::Postgres(target) => {
                         let postgres = Postgres::connect(owned.system(), target).await?;
                         Store::shared(&owned, loopback::host_name(), postgres).await

@@ -23,7 +23,8 @@ fn id_that_is_repeated_through_other_nodes_gets_the_first_reply() {
         let ids = b.world.take();
         assert!(matches!(&ids[..], [id] if id != "none"), "{ids:?}");
         run(&a.notebooks, &key, &[Write(2), NoteId]).await;
-        assert_eq!(b.world.take(), ["none"]);
+        let automatic = b.world.take();
+        assert!(matches!(&automatic[..], [id] if id != "none" && *id != ids[0]));
 
         b.node.kill();
         for host in [&a, &c] {
@@ -32,6 +33,22 @@ fn id_that_is_repeated_through_other_nodes_gets_the_first_reply() {
             assert!(matches!(other, Err(AskError::Rejected { .. })), "{other:?}");
         }
         assert_eq!(lines(&c.notebooks, &key).await, [1, 2]);
+    });
+}
+
+#[test]
+fn call_without_an_id_has_one_message_id_in_all_attempts_on_all_nodes() {
+    on_fleet(async |fleet| {
+        let [a, b] = fleet.hosts(["a", "b"]).await;
+        let [key] = b.keys().await;
+        b.world.take();
+        a.world.take();
+        // Its handler runs on `b`, whose commits fail, and then on `a`.
+        fleet.database.set_cut_off("b", true);
+        assert_eq!(run(&a.notebooks, &key, &[Write(1), NoteId]).await, [1]);
+        let (first, last) = (b.world.take(), a.world.take());
+        assert!(matches!(&last[..], [id] if id != "none"), "{last:?}");
+        assert_eq!(first[..1], last);
     });
 }
 

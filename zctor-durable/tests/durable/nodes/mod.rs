@@ -8,6 +8,7 @@ mod failover;
 mod faults;
 mod fleet;
 mod health;
+mod joining;
 mod load;
 mod outages;
 mod troubles;

@@ -115,3 +115,27 @@ fn calls_beyond_256_mebibytes_are_refused_until_the_open_ones_end() {
         assert_eq!(lines(&notebooks, "k").await, [0_u32; 0]);
     });
 }
+
+#[test]
+fn owner_holds_at_most_256_mebibytes_for_callers_that_have_gone() {
+    const LARGE: usize = (8 << 20) - 1_000;
+    on_fleet_once(async |fleet| {
+        let [a] = fleet.hosts(["a"]).await;
+        let notebook = fleet.caller("web").await.get("k");
+        // The messages stay in the mailbox behind this handler.
+        let _slow = a.notebooks.get("k").linger(Vec::new(), 15 * SECOND).send();
+        let call = || {
+            notebook
+                .run(vec![Cancel("x".repeat(LARGE))])
+                .timeout(200 * MS)
+        };
+        for _ in 0..32 {
+            call().await.unwrap_err();
+        }
+        let error = fails_with(call().await, &["32 calls", "node `a`", "limit"]);
+        assert!(matches!(error, AskError::Unavailable { .. }), "{error}");
+        fleet.sleep(15 * SECOND).await;
+        let large = vec![Write(1), Cancel("x".repeat(LARGE))];
+        assert_eq!(notebook.run(large).await.unwrap(), [1]);
+    });
+}
