@@ -44,7 +44,7 @@ impl Pace {
         }
     }
 
-    /// Returns true if nobody has got the store.
+    /// Returns true if the store has failed to open, or its opening was cancelled.
     pub(super) fn is_abandoned(&self) -> bool {
         self.is_abandoned
     }
