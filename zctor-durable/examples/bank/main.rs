@@ -30,7 +30,6 @@ use std::future::Future;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::Parser;
 use tokio::net::TcpListener;
 use zctor::Metrics;
 use zctor::prelude::*;
@@ -42,7 +41,7 @@ use crate::wallet::{Wallet, WalletState};
 
 #[tokio::main]
 async fn main() -> ExitCode {
-    match run(Options::parse()).await {
+    match run(Options::from_command_line()).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("bank: {error}");

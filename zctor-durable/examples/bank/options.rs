@@ -3,7 +3,8 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use clap::Parser;
+use clap::error::{ContextKind, ErrorKind};
+use clap::{CommandFactory, Parser};
 use zctor_cluster::Config;
 use zctor_cluster::link::{Direct, Tls};
 
@@ -48,6 +49,22 @@ pub struct Options {
 const MACHINES: &str = "Nodes on several machines";
 
 impl Options {
+    /// Parses the arguments, or exits. clap would quote a stray argument, which may be a URL with a
+    /// password.
+    pub fn from_command_line() -> Options {
+        Options::try_parse().unwrap_or_else(|error| {
+            let argument = error.get(ContextKind::InvalidArg).map(ToString::to_string);
+            let is_flag =
+                argument.is_some_and(|it| it.starts_with('-') && !it.contains(['@', '=']));
+            if error.kind() == ErrorKind::UnknownArgument && !is_flag {
+                let text =
+                    "unexpected argument; put `--store` before the store, and quote the store";
+                Options::command().error(error.kind(), text).exit();
+            }
+            error.exit()
+        })
+    }
+
     /// Returns the settings of this node, if it has a link. It needs no seeds, because the nodes
     /// find one another in the database.
     pub fn cluster(&self) -> zctor::Result<Option<Config>> {
