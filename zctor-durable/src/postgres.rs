@@ -4,7 +4,7 @@
 //! program `zctor-durable` calls these functions from a shell:
 //!
 //! ```sh
-//! cargo install zctor-durable --features postgres
+//! cargo install --path ../zctor/zctor-durable --features postgres
 //! zctor-durable schema | psql -v ON_ERROR_STOP=1 "$ADMIN_URL"
 //! zctor-durable copy wallets.db "$DATABASE_URL"
 //! ```
@@ -53,6 +53,8 @@ pub fn schema_sql(schema: &str) -> Result<String, StoreError> {
 /// Fails if the file is missing, is not a store, or is open in a service. Also fails if the schema
 /// has rows or a running node. The copy is one transaction, so after an error you can repeat it. If
 /// only the answer to its commit was lost, the second call says that the store has been copied.
+/// If the commit's wait for a synchronous standby is cancelled, the error says that the outcome is
+/// unknown, because a fail-over could still lose the copy.
 ///
 /// # Cancel safety
 ///

@@ -1,8 +1,8 @@
 //! Moving a SQLite store into PostgreSQL, with the program.
 
-use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{fs, thread};
 
 use zctor_durable::prelude::*;
 
@@ -209,5 +209,25 @@ fn failed_or_killed_copy_leaves_nothing_and_can_be_repeated() {
         assert_eq!(server.sql(states), "0");
         succeeds(&mut copy);
         assert_eq!(server.sql(states), "20003");
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn cancelled_wait_for_a_standby_makes_the_outcome_unknown() {
+    within(10, || {
+        let server = Server::start_with(&[
+            ("synchronous_standby_names", "absent"),
+            ("client_min_messages", "error"),
+        ]);
+        let folder = Folder::new();
+        let mut copy = program(&["copy", &stored_file_in(&folder), &server.url()]);
+        let cancel =
+            "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
+        thread::scope(|scope| {
+            scope.spawn(|| fails(&mut copy, 1, &["is unknown", "standby"]));
+            eventually("the commit waits", || server.sql(cancel) == "t");
+        });
+        fails(&mut copy, 1, &["copied there already"]);
     });
 }

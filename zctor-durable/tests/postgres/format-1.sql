@@ -91,8 +91,8 @@ BEGIN
         END IF;
     END LOOP;
     IF message_kinds IS NOT NULL THEN
-        -- A revived message may have the place of another one, and a statement cannot write a
-        -- row twice. So each revived message has a statement, and all others share the last one.
+        -- A revived message may have the same primary key as another one, and a statement cannot
+        -- write a row twice. So each revived message has a statement, and all others share the last.
         FOR i IN 1..revived + 1 LOOP
             CONTINUE WHEN i = ANY (skipped);
             INSERT INTO "format_1".zctor_messages
@@ -605,7 +605,7 @@ K	f	é	K/a	1	35	1	0	\N	2	\\x00ff
 --
 
 COPY format_1.zctor_nodes (id, commit_number, clock, moved_at, process, slot, revoked, revoked_at, name, address, host, kinds) FROM stdin;
-7541700668668532604	2	1001	2	1	0	f	\N	node-1	127.0.0.1:1	host	{}
+8436257514832195380	2	1001	2	1	0	f	\N	node-1	127.0.0.1:1	host	{}
 \.
 
 
@@ -700,7 +700,7 @@ K	74	0	0
 K	75	0	0
 K	76	0	0
 K	77	0	0
-K	7	7541700668668532604	1
+K	7	8436257514832195380	1
 K	78	0	0
 K	79	0	0
 K	80	0	0
@@ -896,7 +896,7 @@ K	a	3	{"cents":70}
 --
 
 COPY format_1.zctor_store (id, format) FROM stdin;
-07fbf301ae3747749ac29e407186090e	1
+eba090a26f0a435d9ab197fadd6751f3	1
 \.
 
 

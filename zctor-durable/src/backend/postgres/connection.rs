@@ -1,6 +1,7 @@
 //! [`Connection`]: runs statements, and gives up on a server that is silent.
 //!
-//! It never sends a cancel request. A cancelled wait for a standby counts as success on the server.
+//! It never sends a cancel request, because the server reports a commit as successful even if its
+//! wait for a standby was cancelled.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -47,7 +48,7 @@ impl Connection {
         step: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Fault> {
         let Ok(result) = timeout(limit, step).await else {
-            // This closes the socket. The task would else wait for the answer forever.
+            // This closes the socket. Otherwise the task would wait for the answer forever.
             self.task.abort();
             return Err(Fault::Silent(limit));
         };
@@ -58,11 +59,11 @@ impl Connection {
     /// the server is ready for the next one.
     pub(super) async fn query(&self, statement: &Statement<'_>) -> Result<Vec<Row>, Fault> {
         self.is_unreplicated.store(false, Relaxed);
-        let (sql, patience) = (statement.sql(), statement.patience);
+        let (sql, limit) = (statement.sql(), statement.timeout);
         let sent = self.client.query_typed_raw(&sql, statement.parameters());
-        let mut stream = pin!(self.within(patience, sent).await?);
+        let mut stream = pin!(self.within(limit, sent).await?);
         let mut rows = Vec::new();
-        while let Some(row) = self.within(patience, stream.try_next()).await? {
+        while let Some(row) = self.within(limit, stream.try_next()).await? {
             rows.push(row);
         }
         if self.is_unreplicated.load(Relaxed) {
@@ -78,7 +79,7 @@ impl Connection {
         })
     }
 
-    pub(super) async fn run_script(&self, sql: &str, patience: Duration) -> Result<(), Fault> {
-        self.within(patience, self.client.batch_execute(sql)).await
+    pub(super) async fn run_script(&self, sql: &str, limit: Duration) -> Result<(), Fault> {
+        self.within(limit, self.client.batch_execute(sql)).await
     }
 }

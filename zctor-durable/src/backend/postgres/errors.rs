@@ -41,7 +41,7 @@ impl From<Error> for Fault {
 }
 
 /// Returns true for the warnings about a cancelled wait for a standby. Their text may be translated,
-/// and one has no code of its own, so this goes by the place in the server's source.
+/// and one has no code of its own, so this checks the function and the file that sent them.
 pub(super) fn is_about_cancelled_wait(notice: &DbError) -> bool {
     notice.parsed_severity() == Some(Severity::Warning)
         && (notice.routine() == Some("SyncRepWaitForLSN") || notice.file() == Some("syncrep.c"))
@@ -80,7 +80,7 @@ impl Fault {
     pub(super) fn into_failed(self, target: &Target) -> Failed {
         let outcome = match (&self, self.rollback_code()) {
             (Fault::Unsent(_) | Fault::Unfit(_), _) => Failed::Unavailable,
-            (_, Some(code)) if is_about_a_row(code) => Failed::Refused,
+            (_, Some(code)) if is_about_a_row(code) || is_about_size(code) => Failed::Refused,
             (_, Some(_)) => Failed::Unavailable,
             (_, None) => Failed::Unknown,
         };
@@ -120,6 +120,11 @@ fn is_about_a_row(code: &str) -> bool {
     ["21", "22", "23", "54", "XX001", "XX002"]
         .iter()
         .any(|class| code.starts_with(class))
+}
+
+/// A statement timeout or a lack of memory. A smaller batch may pass.
+fn is_about_size(code: &str) -> bool {
+    matches!(code, "57014" | "53200")
 }
 
 fn remedy(code: &str) -> Option<&'static str> {

@@ -74,13 +74,13 @@ impl Postgres {
         let prepared = postgres.ask(Purpose::Write, "open", |connection, shared| {
             schema::prepare(connection, shared.pool.target.schema()).boxed()
         });
-        for setting in prepared.await? {
+        for (setting, event) in prepared.await? {
             let target = &postgres.shared.pool.target;
             system.report(
                 LogEntry::warn("durable"),
                 format_args!(
-                    "`{setting}` is off for the store {target}, so a crash of the server can lose \
-                     commits that were acknowledged; turn it on"
+                    "{setting} for the store {target}, so {event} can lose commits that were \
+                     acknowledged; set it to `on`"
                 ),
             );
         }

@@ -41,18 +41,19 @@ pub(super) async fn fence(
     node: i64,
 ) -> Result<Fence, Fault> {
     let mut select = Statement::new(format!(
-        "SELECT commit_number, revoked, pg_is_in_recovery() FROM {schema}.zctor_nodes WHERE id = $1"
+        "SELECT n.commit_number, n.revoked, is_standby FROM pg_is_in_recovery() is_standby
+         LEFT JOIN {schema}.zctor_nodes n ON n.id = $1"
     ));
-    let Some(row) = connection.query(select.bind(node)).await?.pop() else {
-        return Ok(Fence::MISSING);
-    };
-    // A pooler may have been pointed at a standby, which could lack the fence's revocation.
+    let row = connection.query_one(select.bind(node)).await?;
+    // A pooler may have been pointed at a standby, which could lack the fence or its revocation.
     if row.try_get(2)? {
         let cause = "the server is a standby; connect to the primary";
         return Err(Fault::Unfit(cause.into()));
     }
-    let (number, is_revoked) = (row.try_get(0)?, row.try_get(1)?);
-    Ok(Fence { number, is_revoked })
+    Ok(match (row.try_get(0)?, row.try_get(1)?) {
+        (Some(number), Some(is_revoked)) => Fence { number, is_revoked },
+        _ => Fence::MISSING,
+    })
 }
 
 pub(super) async fn roster(

@@ -16,7 +16,7 @@ use crate::backend::{
 };
 
 /// A survey counts every waiting tell before it answers.
-const SURVEY_PATIENCE: Duration = Duration::from_secs(60);
+const SURVEY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A node and the number of its last commit that was answered.
 pub(super) type Seen = Option<(i64, i64)>;
@@ -151,7 +151,7 @@ pub(super) async fn survey(
     crowded: u64,
 ) -> Result<Survey, Fault> {
     let mut call = Statement::call(schema, "zctor_survey_1");
-    call.patience = SURVEY_PATIENCE;
+    call.timeout = SURVEY_TIMEOUT;
     call.bind(now - LATE).bind(bigint(MAX_LATE));
     let mut survey = Survey::default();
     for row in connection.query(call.bind(bigint(crowded))).await? {

@@ -67,26 +67,42 @@ fn escape(text: &str, prefix: &str, digits: usize) -> String {
     escaped
 }
 
-/// Checks the database, and creates the store if there is none. Returns the names of the settings
-/// that are off, although commits need them to survive a crash.
-pub(super) async fn prepare(connection: &Connection, schema: &str) -> Result<Vec<String>, Fault> {
-    let mut look = Statement::new(
+/// A setting of the server, and the event in which it loses commits.
+type Risk = (&'static str, &'static str);
+
+/// Checks the database, and creates the store if there is none. Returns the settings that can
+/// lose commits.
+pub(super) async fn prepare(connection: &Connection, schema: &str) -> Result<Vec<Risk>, Fault> {
+    let mut select = Statement::new(
         "SELECT current_setting('server_version_num')::integer, current_setting('server_encoding'),
             current_setting('transaction_isolation'),
-            ARRAY(SELECT s FROM unnest(ARRAY['fsync', 'synchronous_commit']) s WHERE current_setting(s) = 'off'),
             EXISTS (SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-                WHERE n.nspname = $1 AND c.relname = 'zctor_store')",
+                WHERE n.nspname = $1 AND c.relname = 'zctor_store'),
+            current_setting('fsync'), current_setting('synchronous_commit'),
+            current_setting('synchronous_standby_names') <> ''",
     );
-    look.bind(schema);
-    let found = connection.query_one(&look).await?;
+    select.bind(schema);
+    let found = connection.query_one(&select).await?;
     check_server(found.try_get(0)?, found.try_get(1)?, found.try_get(2)?)?;
-    if !found.try_get::<_, bool>(4)? {
+    if !found.try_get::<_, bool>(3)? {
         connection.run_script(&sql(schema), CREATION).await?;
     }
     let format = format!("SELECT format FROM {}.zctor_store", identifier(schema));
     let format = connection.query_one(&Statement::new(format)).await?;
     check_format(format.try_get(0)?)?;
-    Ok(found.try_get(3)?)
+    let mut risks = Vec::new();
+    if found.try_get::<_, &str>(4)? == "off" {
+        risks.push(("`fsync` is off", "a crash of the server"));
+    }
+    match (found.try_get(5)?, found.try_get(6)?) {
+        ("off", _) => risks.push(("`synchronous_commit` is off", "a crash of the server")),
+        ("local", true) => risks.push((
+            "`synchronous_commit` is `local`",
+            "a fail-over to its synchronous standby",
+        )),
+        _ => {}
+    }
+    Ok(risks)
 }
 
 pub(super) fn check_format(format: i32) -> Result<(), Fault> {

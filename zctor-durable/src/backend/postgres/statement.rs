@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio_postgres::types::{ToSql, Type};
 
 /// The time for which a server may be silent before its connection is dropped.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A Rust type that has one type in SQL.
 pub(super) trait Value: ToSql + Send + Sync {
@@ -44,7 +44,8 @@ pub(super) struct Statement<'a> {
     text: String,
     is_call: bool,
     parameters: Vec<(Box<dyn ToSql + Send + Sync + 'a>, Type)>,
-    pub(super) patience: Duration,
+    /// Limits each wait for the server, not the whole statement.
+    pub(super) timeout: Duration,
 }
 
 impl<'a> Statement<'a> {
@@ -53,7 +54,7 @@ impl<'a> Statement<'a> {
             text: sql.into(),
             is_call: false,
             parameters: Vec::new(),
-            patience: PATIENCE,
+            timeout: TIMEOUT,
         }
     }
 

@@ -16,7 +16,7 @@ pub(super) const MAX_BYTES: usize = 512 << 20;
 /// The milliseconds after which a purge begins with the oldest receipt again.
 const PURGE_ROUND: u64 = 10_000;
 
-/// The place at which the next purge of receipts begins. The index entries of purged receipts stay
+/// The expiry time at which the next purge begins. The index entries of purged receipts stay
 /// until a vacuum, and a purge that always began with the oldest would walk over all of them.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Purge {
@@ -50,7 +50,7 @@ pub(super) fn bytes(batch: &Batch) -> usize {
     values.sum::<usize>() + batch.rows() * KEYS_OF_A_ROW
 }
 
-/// Returns the outcome, and the place of the next purge.
+/// Returns the outcome, and where the next purge begins.
 pub(super) async fn commit(
     connection: &Connection,
     schema: &str,
@@ -60,7 +60,7 @@ pub(super) async fn commit(
 ) -> Result<(Commit, Purge), Fault> {
     let mut call = Statement::call(schema, "zctor_commit_1");
     // The server is silent while it receives and writes the rows.
-    call.patience += Duration::from_secs(bytes(batch) as u64 >> 20);
+    call.timeout += Duration::from_secs(bytes(batch) as u64 >> 20);
     call.bind(step.node).bind(step.from).bind(step.to);
     call.bind(step.clock);
     let purge = purge.before(batch);

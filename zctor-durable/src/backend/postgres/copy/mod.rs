@@ -7,6 +7,9 @@ mod tables;
 
 use std::path::PathBuf;
 use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use futures_util::SinkExt;
@@ -18,21 +21,23 @@ use tokio_postgres::{Client, Row};
 use zctor::extend::guard::plain;
 
 use self::tables::{TABLES, Table};
-use super::errors::Fault;
+use super::errors::{Fault, is_about_cancelled_wait};
 use super::io_thread::IoThread;
 use super::{Target, schema};
 use crate::backend::sqlite::source::Source;
 use crate::error::StoreError;
 
-/// A live node moves its fence several times a second. One that stands still for all of these looks
-/// was killed, and had no peer to revoke it.
-const LOOKS: u32 = 30;
-const BETWEEN_LOOKS: Duration = Duration::from_millis(100);
+/// A live node moves its fence several times a second. A node whose fence is unchanged in this
+/// many polls is considered dead: it was killed, and had no peer to revoke it.
+const POLLS: u32 = 30;
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Providers give roles limits that suit requests, and that a large table would exceed.
+/// Providers give roles limits that suit requests, and that a large table would exceed. A warning
+/// is the only sign of a cancelled wait for a standby, so the server must send warnings.
 const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED;
     SET LOCAL statement_timeout = 0;
     SET LOCAL idle_in_transaction_session_timeout = '10min';
+    SET LOCAL client_min_messages = warning;
     SET LOCAL lock_timeout = '30s';
     SELECT set_config('synchronous_commit', 'on', true)
     WHERE current_setting('synchronous_commit') = 'off'";
@@ -45,14 +50,32 @@ pub(crate) async fn copy(path: PathBuf, target: Target) -> Result<Counts, StoreE
     let copied = thread.run(async move {
         let source = spawn_blocking(move || Source::open(&path)).await;
         let source = source.map_err(panicked)??;
+        let is_unreplicated = Arc::new(AtomicBool::new(false));
+        let flag = Arc::clone(&is_unreplicated);
+        let on_notice = move |notice| _ = flag.fetch_or(is_about_cancelled_wait(&notice), Relaxed);
         let transfer = Transfer {
-            client: target.connect(drop).await?.0,
+            client: target.connect(on_notice).await?.0,
             schema: schema::identifier(target.schema()),
         };
         let counts = transfer.run(source, target.schema()).await;
-        counts.map_err(|fault| fault.explain("copy into", &target))
+        let counts = counts.map_err(|fault| fault.explain("copy into", &target))?;
+        if is_unreplicated.load(Relaxed) {
+            return Err(unreplicated(&target));
+        }
+        Ok(counts)
     });
     copied.await?
+}
+
+fn unreplicated(target: &Target) -> StoreError {
+    StoreError::new(format_args!(
+        "the outcome of the copy into the store {target} is unknown: the server has committed it, \
+         but the wait for a synchronous standby was cancelled, so a fail-over can lose it"
+    ))
+    .with_remedy(
+        "keep the file, and when `pg_stat_replication` shows that the standbys have caught up, \
+         run the copy again, which says if the store has been copied already",
+    )
 }
 
 fn panicked(error: JoinError) -> StoreError {
@@ -116,8 +139,8 @@ impl Transfer {
         if first.is_empty() {
             return Ok(());
         }
-        for _ in 0..LOOKS {
-            sleep(BETWEEN_LOOKS).await;
+        for _ in 0..POLLS {
+            sleep(POLL_INTERVAL).await;
             let nodes = self.rows(&select).await?;
             if let Some(live) = nodes.iter().find(|row| !first.contains(&fence(row))) {
                 return Err(Fault::Unfit(format!(

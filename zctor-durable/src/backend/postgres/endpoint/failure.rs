@@ -89,7 +89,8 @@ fn explain_tls(error: &rustls::Error) -> String {
     let remedy = match error {
         rustls::Error::InvalidCertificate(UnknownIssuer | BadSignature) => {
             return "the server's certificate has an unknown issuer; set `sslrootcert` to the file \
-                of the authority that has signed it, which your provider publishes"
+                of the authority that has signed it, which your provider publishes (the default \
+                is ~/.postgresql/root.crt, if that file exists)"
                 .to_owned();
         }
         rustls::Error::InvalidCertificate(NotValidForName | NotValidForNameContext { .. }) => {

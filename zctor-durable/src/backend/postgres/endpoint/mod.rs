@@ -13,6 +13,7 @@ mod tests;
 mod tls;
 mod verifier;
 
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
@@ -42,23 +43,31 @@ pub(crate) struct Target {
 impl Target {
     /// Reads what follows the `://` of a URL.
     pub(crate) fn from_url(text: &str) -> Result<Target, StoreError> {
-        let target = syntax::url(text).and_then(|pairs| Target::new(pairs, &variable));
+        let target = syntax::url(text).and_then(Target::in_this_process);
         target.map_err(|why| StoreError::new(format_args!("invalid PostgreSQL URL: {why}")))
     }
 
     /// Reads libpq's `key=value` form.
     pub(crate) fn from_settings(text: &str) -> Result<Target, StoreError> {
-        let target = syntax::settings(text).and_then(|pairs| Target::new(pairs, &variable));
+        let target = syntax::settings(text).and_then(Target::in_this_process);
         target.map_err(|why| StoreError::new(format_args!("invalid PostgreSQL settings: {why}")))
     }
 
-    fn new(pairs: Pairs, environment: Environment<'_>) -> Result<Target, String> {
+    fn in_this_process(pairs: Pairs) -> Result<Target, String> {
+        Target::new(pairs, &variable, env::home_dir().as_deref())
+    }
+
+    fn new(
+        pairs: Pairs,
+        environment: Environment<'_>,
+        home: Option<&Path>,
+    ) -> Result<Target, String> {
         let parameters = Parameters::new(pairs, environment)?;
         let schema = parameters.get("schema").unwrap_or(DEFAULT_SCHEMA);
         check_schema(schema)?;
         let route = Route {
             servers: Server::list(&parameters)?,
-            tls: Tls::new(&parameters)?,
+            tls: Tls::new(&parameters, home)?,
             config: config(&parameters)?,
             timeout: seconds(parameters.number("connect_timeout", 10, 86_400)?),
             latest: AtomicUsize::new(0),

@@ -49,7 +49,6 @@ const ALIASES: &[(&str, &str)] = &[
 const IGNORED: &[&str] = &[
     "client_encoding",
     "connection_limit",
-    "currentschema",
     "fallback_application_name",
     "load_balance_hosts",
     "max_connection_lifetime",
@@ -63,7 +62,6 @@ const IGNORED: &[&str] = &[
     "prepared_statement_cache_size",
     "prepared_statements",
     "preparethreshold",
-    "search_path",
     "socket_timeout",
     "sslcompression",
     "statement-cache-capacity",
@@ -73,6 +71,10 @@ const IGNORED: &[&str] = &[
     "uselibpqcompat",
     "workaround",
 ];
+
+/// Other drivers choose their schema with these. If they were ignored, two services that differ only
+/// in them would share one store.
+const SEARCH_PATHS: &[&str] = &["currentschema", "search_path"];
 
 const WRITES: &str = "a store always connects to a server that can write";
 const FILES: &str = "give `sslcert` and `sslkey` as PEM files without a passphrase";
@@ -91,15 +93,34 @@ const UNSUPPORTED: &[(&str, &[&str], &str)] = &[
     ("sslcrl", &[], "revocation lists are not checked"),
     ("sslcrldir", &[], "revocation lists are not checked"),
     ("require_auth", &[], "`channel_binding=require` demands SCRAM"),
+    ("requiressl", &["0"], "write `sslmode=require`"),
+    ("requirepeer", &[], "the owner of a socket is not checked"),
+    ("sslcertmode", &["allow"], "a client certificate is sent if `sslcert` is given"),
     ("passfile", &[], "put the password into the URL or into PGPASSWORD"),
     ("service", &[], "write the service's parameters into the URL"),
+];
+
+/// libpq's variables for unsupported parameters. Ignoring one could drop a check that the user
+/// relies on. PGPASSFILE is not among them, because a login without its password just fails.
+const UNSUPPORTED_VARIABLES: &[(&str, &str)] = &[
+    ("PGTARGETSESSIONATTRS", "target_session_attrs"),
+    ("PGGSSENCMODE", "gssencmode"),
+    ("PGSSLSNI", "sslsni"),
+    ("PGSSLMINPROTOCOLVERSION", "ssl_min_protocol_version"),
+    ("PGSSLCRL", "sslcrl"),
+    ("PGSSLCRLDIR", "sslcrldir"),
+    ("PGREQUIREAUTH", "require_auth"),
+    ("PGREQUIRESSL", "requiressl"),
+    ("PGREQUIREPEER", "requirepeer"),
+    ("PGSSLCERTMODE", "sslcertmode"),
+    ("PGSERVICE", "service"),
 ];
 
 fn names() -> impl Iterator<Item = &'static str> {
     (HONOURED.iter().map(|(name, _)| *name))
         .chain(ALIASES.iter().map(|(name, _)| *name))
         .chain(UNSUPPORTED.iter().map(|(name, ..)| *name))
-        .chain(IGNORED.iter().copied())
+        .chain(IGNORED.iter().chain(SEARCH_PATHS).copied())
 }
 
 pub(super) fn is_known(name: &str) -> bool {
@@ -113,7 +134,9 @@ pub(super) struct Parameters(BTreeMap<&'static str, String>);
 impl Parameters {
     /// As in libpq, the last of two values counts, and variables fill in what is missing.
     pub(super) fn new(pairs: Pairs, environment: Environment<'_>) -> Result<Parameters, String> {
+        check_variables(&pairs, environment)?;
         let (mut values, mut follows_password) = (BTreeMap::new(), false);
+        let mut has_search_path = false;
         for (written, value) in pairs {
             let name = written.to_ascii_lowercase();
             let alias = ALIASES.iter().find(|(alias, _)| *alias == name);
@@ -124,23 +147,31 @@ impl Parameters {
                 }
                 follows_password |= *name == "password";
                 values.insert(*name, value);
-            } else if let Some((_, harmless, advice)) = UNSUPPORTED.iter().find(|u| u.0 == name) {
-                if !harmless.iter().any(|v| value.eq_ignore_ascii_case(v)) {
-                    let what = if harmless.is_empty() {
-                        ""
-                    } else {
-                        "this value of "
-                    };
-                    return Err(format!("{what}`{name}` is not supported; {advice}"));
-                }
+            } else if UNSUPPORTED.iter().any(|(known, ..)| *known == name) {
+                check_supported(name, &value, &format!("`{name}`"))?;
+            } else if SEARCH_PATHS.contains(&name) {
+                has_search_path = true;
             } else if !IGNORED.contains(&name) {
                 return Err(unknown(&written, follows_password));
             }
         }
-        // `ssl=true` is how JDBC and Node.js ask for TLS. It must not weaken an `sslmode`.
+        let options = values.get("options").map(|text| text.to_ascii_lowercase());
+        let options = options.unwrap_or_default();
+        // As in `options= password=x`. The server would quote it in its error.
+        if options.contains("password=") {
+            return Err("`options` has a password in its value; if it is empty, remove it".into());
+        }
+        if (has_search_path || options.contains("search_path")) && !values.contains_key("schema") {
+            return Err(
+                "`currentSchema` and `search_path` do not choose the schema of a store; add \
+                `schema=NAME`, with a different name for each store in the database"
+                    .into(),
+            );
+        }
+        // `ssl=true` is how JDBC and Node.js ask for verified TLS. An `sslmode` has priority.
         if let Some(ssl) = values.remove("ssl") {
             let mode = match &*ssl.to_ascii_lowercase() {
-                "true" | "1" | "on" => "require".to_owned(),
+                "true" | "1" | "on" => "verify-full".to_owned(),
                 "false" | "0" | "off" => "disable".to_owned(),
                 _ => ssl,
             };
@@ -193,6 +224,29 @@ impl Parameters {
             Some(Ok(number)) if number <= most => Ok(number),
             Some(_) => Err(format!("`{name}` must be a whole number up to {most}")),
         }
+    }
+}
+
+/// As in libpq, a variable applies only if its parameter is not given.
+fn check_variables(pairs: &Pairs, environment: Environment<'_>) -> Result<(), String> {
+    for (variable, name) in UNSUPPORTED_VARIABLES {
+        let is_given = pairs.iter().any(|pair| pair.0.eq_ignore_ascii_case(name));
+        if let Some(value) = environment(variable).filter(|v| !v.is_empty() && !is_given) {
+            check_supported(name, &value, &format!("the variable {variable}"))?;
+        }
+    }
+    Ok(())
+}
+
+fn check_supported(name: &str, value: &str, subject: &str) -> Result<(), String> {
+    match UNSUPPORTED.iter().find(|(known, ..)| *known == name) {
+        Some((_, [], advice)) => Err(format!("{subject} is not supported; {advice}")),
+        Some((_, harmless, advice)) if !harmless.iter().any(|v| value.eq_ignore_ascii_case(v)) => {
+            Err(format!(
+                "this value of {subject} is not supported; {advice}"
+            ))
+        }
+        _ => Ok(()),
     }
 }
 

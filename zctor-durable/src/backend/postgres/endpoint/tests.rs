@@ -8,10 +8,12 @@ fn parse_in(text: &str, variables: &[(&str, &str)]) -> Result<Target, String> {
         Some(rest) => syntax::url(rest)?,
         None => syntax::settings(text)?,
     };
-    Target::new(pairs, &|wanted| {
+    let environment = |wanted: &str| {
         let found = variables.iter().find(|(name, _)| *name == wanted);
         found.map(|(_, value)| (*value).to_owned())
-    })
+    };
+    let home = environment("HOME");
+    Target::new(pairs, &environment, home.as_deref().map(Path::new))
 }
 
 #[track_caller]
@@ -77,8 +79,9 @@ fn parameters_of_providers_and_drivers_are_understood() {
         ("sslmode=verify-full", Mode::VerifyFull, Roots::System),
         ("sslrootcert=system", Mode::VerifyFull, Roots::System),
         ("sslmode=no-verify", Mode::Require, Roots::None),
-        ("sslMode=REQUIRE&ApplicationName=shop&currentSchema=app", Mode::Require, Roots::None),
-        ("ssl=true", Mode::Require, Roots::None),
+        ("sslMode=REQUIRE&ApplicationName=shop&currentSchema=app&schema=app", Mode::Require, Roots::None),
+        ("ssl=true", Mode::VerifyFull, Roots::System),
+        ("ssl=true&sslmode=require", Mode::Require, Roots::None),
         ("ssl=verify-full", Mode::VerifyFull, Roots::System),
         ("sslmode=verify-full&ssl=true", Mode::VerifyFull, Roots::System),
         ("sslmode=allow&gssencmode=disable&options=-c%20a=b", Mode::Allow, Roots::None),
@@ -153,11 +156,68 @@ fn mistakes_are_named_without_the_password() {
         ("host=db password='secret", "not closed"),
         ("host=db password=my secret", "name=value"),
         ("host=db password=my secret=1", "quote the password"),
+        ("host=db options= password=secret", "`options` has a password"),
+        ("postgres://db?options=-c%20a=b;Password=secret", "`options` has a password"),
+        ("postgres://db?currentSchema=staging", "`schema=NAME`"),
+        ("postgres://db?search_path=staging", "`schema=NAME`"),
+        ("postgres://db?options=-csearch_path%3Dstaging", "`schema=NAME`"),
         ("host=db user= password=secret", "without quotes"),
     ] {
         let error = parse_in(typed, &[]).expect_err(typed);
         assert!(error.contains(cause) && !error.contains("secret"), "{typed}: {error}");
     }
+}
+
+#[test]
+fn variables_of_unsupported_parameters_are_refused() {
+    for variable in [
+        ("PGSSLCRL", "secret.crl"),
+        ("PGREQUIREAUTH", "scram-sha-256"),
+        ("PGGSSENCMODE", "require"),
+    ] {
+        let error = parse_in("postgres://ada@db", &[variable]).unwrap_err();
+        assert!(
+            error.contains(variable.0) && !error.contains("secret"),
+            "{error}"
+        );
+    }
+    parse_in(
+        "postgres://ada@db",
+        &[("PGGSSENCMODE", "disable"), ("PGSSLCRL", "")],
+    )
+    .unwrap();
+    parse_in(
+        "postgres://ada@db?gssencmode=disable",
+        &[("PGGSSENCMODE", "require")],
+    )
+    .unwrap();
+}
+
+#[test]
+#[cfg(unix)]
+fn root_certificate_in_the_home_folder_is_the_default() {
+    let home = env::temp_dir().join(format!("zctor-home-{}", std::process::id()));
+    let roots = |query: &str| {
+        let variables = [("HOME", home.to_str().unwrap())];
+        let target = parse_in(&format!("postgres://ada@db?{query}"), &variables).unwrap();
+        target.route.tls.roots.clone()
+    };
+    assert_eq!(roots("sslmode=require"), Roots::None);
+    let file = home.join(".postgresql/root.crt");
+    std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+    std::fs::write(&file, "").unwrap();
+    for query in [
+        "",
+        "sslmode=require",
+        "sslmode=verify-ca",
+        "sslmode=verify-full",
+    ] {
+        assert_eq!(roots(query), Roots::File(file.clone()), "{query}");
+    }
+    assert_eq!(roots("sslmode=no-verify"), Roots::None);
+    assert_eq!(roots("sslrootcert=system"), Roots::System);
+    assert_eq!(roots("sslrootcert=ca.pem"), Roots::File("ca.pem".into()));
+    std::fs::remove_dir_all(home).unwrap();
 }
 
 #[test]

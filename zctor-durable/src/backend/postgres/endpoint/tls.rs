@@ -30,9 +30,17 @@ const MODES: [(&str, Mode); 7] = [
     ("require", Mode::Require),
     ("verify-ca", Mode::VerifyCa),
     ("verify-full", Mode::VerifyFull),
-    // The word of Node.js, which is in many URLs for Heroku.
-    ("no-verify", Mode::Require),
+    (NO_VERIFY, Mode::Require),
 ];
+
+/// The word of Node.js, which is in many URLs for Heroku.
+const NO_VERIFY: &str = "no-verify";
+
+/// libpq's default for `sslrootcert`, in the home folder. It applies in every mode, if it exists.
+const DEFAULT_ROOTS: &str = match cfg!(windows) {
+    true => r"AppData\Roaming\postgresql\root.crt",
+    false => ".postgresql/root.crt",
+};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Roots {
@@ -51,24 +59,28 @@ pub(super) struct Tls {
 }
 
 impl Tls {
-    pub(super) fn new(parameters: &Parameters) -> Result<Tls, String> {
+    pub(super) fn new(parameters: &Parameters, home: Option<&Path>) -> Result<Tls, String> {
         let mode = parameters.choice("sslmode", &MODES)?;
-        let (mode, roots) = match (mode, parameters.get("sslrootcert")) {
-            (None | Some(Mode::VerifyFull), Some("system")) | (Some(Mode::VerifyFull), None) => {
-                (Mode::VerifyFull, Roots::System)
-            }
+        let is_unverified =
+            (parameters.get("sslmode")).is_some_and(|m| m.eq_ignore_ascii_case(NO_VERIFY));
+        let default = home.map(|home| home.join(DEFAULT_ROOTS));
+        let default = default.filter(|file| !is_unverified && file.exists());
+        let (mode, roots) = match (mode, parameters.get("sslrootcert"), default) {
+            (mode, None, Some(file)) => (mode.unwrap_or(Mode::Prefer), Roots::File(file)),
+            (None | Some(Mode::VerifyFull), Some("system"), _)
+            | (Some(Mode::VerifyFull), None, _) => (Mode::VerifyFull, Roots::System),
             // Anyone can get a certificate from a public authority, so only its name proves anything.
-            (_, Some("system")) => {
+            (_, Some("system"), _) => {
                 return Err("`sslrootcert=system` needs `sslmode=verify-full`".into());
             }
-            (Some(Mode::VerifyCa), None) => {
+            (Some(Mode::VerifyCa), None, _) => {
                 return Err(
                     "`sslmode=verify-ca` needs the authority's file in `sslrootcert`; for a \
                     public authority, use `sslmode=verify-full`"
                         .into(),
                 );
             }
-            (mode, file) => (
+            (mode, file, _) => (
                 mode.unwrap_or(Mode::Prefer),
                 file.map(path).transpose()?.map_or(Roots::None, Roots::File),
             ),

@@ -64,8 +64,8 @@ BEGIN
         END IF;
     END LOOP;
     IF message_kinds IS NOT NULL THEN
-        -- A revived message may have the place of another one, and a statement cannot write a
-        -- row twice. So each revived message has a statement, and all others share the last one.
+        -- A revived message may have the same primary key as another one, and a statement cannot
+        -- write a row twice. So each revived message has a statement, and all others share the last.
         FOR i IN 1..revived + 1 LOOP
             CONTINUE WHEN i = ANY (skipped);
             INSERT INTO {schema}.zctor_messages

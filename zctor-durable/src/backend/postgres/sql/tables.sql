@@ -57,7 +57,7 @@ CREATE TABLE {schema}.zctor_messages (
     attempts bigint NOT NULL,
     body bytea NOT NULL,
     PRIMARY KEY (kind, timer, key, lane, position),
-    -- No node would find or delete a row that an edit by hand has put into another place.
+    -- No node would find or delete a row that an edit by hand has given a wrong position or shard.
     CONSTRAINT zctor_messages_place
         CHECK (position = CASE WHEN timer THEN 0 ELSE id END AND shard BETWEEN 0 AND 255)
 ) WITH (

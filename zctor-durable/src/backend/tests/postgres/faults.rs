@@ -81,6 +81,8 @@ fn errors_of_the_server_are_told_apart() {
     };
     for (action, outcome, text) in [
         ("RAISE disk_full", "unavailable", "disk is full"),
+        ("RAISE query_canceled", "refused", "statement_timeout"),
+        ("RAISE out_of_memory", "refused", "out of memory"),
         ("RAISE check_violation", "refused", "23514"),
         (
             "RAISE read_only_sql_transaction",
@@ -124,6 +126,24 @@ fn node_follows_the_primary_to_another_host() {
         "new",
         "the other connections follow too"
     );
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn fence_on_a_standby_fails_even_if_its_row_is_missing() {
+    let (schema, url) = new_store();
+    let node = join(
+        &format!("{url}&options=-csearch_path={schema},pg_catalog"),
+        1,
+    );
+    assert_eq!(block_on(node.backend.fence(0)).unwrap(), Fence::MISSING);
+    // A new connection would skip a real standby, so this one only seems to be in recovery.
+    SERVER.sql(&format!(
+        "CREATE FUNCTION {schema}.pg_is_in_recovery() RETURNS boolean LANGUAGE sql AS 'SELECT true'"
+    ));
+    for id in [0, node.session.node] {
+        assert_says(&block_on(node.backend.fence(id)).unwrap_err(), &["standby"]);
+    }
 }
 
 #[test]

@@ -219,4 +219,16 @@ fn settings_that_can_lose_commits_are_logged() {
         "{unsafe_log}"
     );
     assert_eq!(log(new_store().1), "");
+    let local = format!("{}&options=-csynchronous_commit=local", new_store().1);
+    assert_eq!(log(local), "", "there is no standby to wait for");
+    server.sql("ALTER SYSTEM SET synchronous_standby_names = absent");
+    server.restart();
+    let local_log = log(format!(
+        "{}?options=-csynchronous_commit=local",
+        server.url()
+    ));
+    assert!(
+        local_log.contains("`synchronous_commit` is `local`"),
+        "{local_log}"
+    );
 }
