@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use clap::error::{ContextKind, ErrorKind};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, Parser};
 use zctor_cluster::Config;
 use zctor_cluster::link::{Direct, Tls};
@@ -52,7 +52,7 @@ impl Options {
     /// Parses the arguments, or exits. clap would quote a stray argument, which may be a URL with a
     /// password.
     pub fn from_command_line() -> Options {
-        Options::try_parse().unwrap_or_else(|error| {
+        Options::try_parse().unwrap_or_else(|mut error| {
             let argument = error.get(ContextKind::InvalidArg).map(ToString::to_string);
             let is_flag =
                 argument.is_some_and(|it| it.starts_with('-') && !it.contains(['@', '=']));
@@ -60,6 +60,10 @@ impl Options {
                 let text =
                     "unexpected argument; put `--store` before the store, and quote the store";
                 Options::command().error(error.kind(), text).exit();
+            }
+            let value = error.get(ContextKind::InvalidValue);
+            if value.is_some_and(|it| it.to_string().contains(['@', '='])) {
+                error.insert(ContextKind::InvalidValue, ContextValue::String("…".into()));
             }
             error.exit()
         })
