@@ -221,6 +221,12 @@ pub mod guide {
     // Links between the files are relative. Here these definitions go before
     // those at the end of each file.
     #[doc = "[speed]: crate::guide::speed"]
+    #[doc = "[durable#timers-that-survive-a-restart]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html#timers-that-survive-a-restart"]
+    #[doc = "[inspector]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html"]
+    #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
+    #[doc = "[prometheus]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/prometheus/index.html"]
+    #[doc = "[routing#pools]: crate::guide::routing#pools"]
+    #[doc = "[routing#recipients]: crate::guide::routing#recipients"]
     #[doc = include_str!("../docs/messages.md")]
     pub mod messages {}
 
@@ -231,6 +237,7 @@ pub mod guide {
     #[doc = "[snapshot]: crate::guide::snapshots"]
     #[doc = "[tokio]: crate::guide::tokio"]
     #[doc = "[tracing]: crate::guide::tracing#reports"]
+    #[doc = "[durable#calling-other-services]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html#calling-other-services"]
     #[doc = include_str!("../docs/lifecycle.md")]
     pub mod lifecycle {}
 
@@ -279,6 +286,8 @@ pub mod guide {
     #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
     #[doc = "[replicated actor]: https://docs.rs/zctor-raft"]
     #[doc = "[supervisor]: crate::guide::supervision"]
+    #[doc = "[inspector-checks#stuck-actors]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector_checks/index.html#stuck-actors"]
+    #[doc = "[messages#timeouts-and-cancellation]: crate::guide::messages#timeouts-and-cancellation"]
     #[doc = include_str!("../docs/errors.md")]
     pub mod errors {}
 
