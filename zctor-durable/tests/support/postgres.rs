@@ -101,7 +101,7 @@ impl Server {
             matches!(status.trim(), "ready" | "standby")
         };
         let mut process = self.process.lock().unwrap();
-        *process = Process::start(postgres, &self.folder, is_ready);
+        *process = Process::start(postgres, &self.folder, "QUIT", is_ready);
         process.is_some()
     }
 
@@ -186,7 +186,7 @@ impl Bouncer {
             pgbouncer.arg(folder.write("pgbouncer.ini", &settings));
             let listening = format!("listening on 127.0.0.1:{port}");
             let is_ready = || folder.read("log").contains(&listening);
-            if let Some(_process) = Process::start(pgbouncer, &folder, is_ready) {
+            if let Some(_process) = Process::start(pgbouncer, &folder, "KILL", is_ready) {
                 return Bouncer {
                     _process,
                     port,

@@ -133,21 +133,36 @@ fn give(path: &Path) {
 pub struct Process {
     child: Child,
     cleanup: Cleanup,
+    last_signal: &'static str,
 }
 
 impl Process {
     /// Returns None if the process exits before it is ready, for example because its port is taken.
+    ///
+    /// `last_signal` ends it. A shell starts a background job with QUIT ignored, so that signal ends
+    /// only a program that has a handler for it.
     pub fn start(
         mut command: Command,
         folder: &Folder,
+        last_signal: &'static str,
         is_ready: impl Fn() -> bool,
     ) -> Option<Self> {
         let mut log = fs::File::options();
         let log = log.create(true).append(true).open(folder.path.join("log"));
         command.stdin(Stdio::null()).stdout(Stdio::null());
         let child = command.stderr(log.unwrap()).spawn().unwrap();
-        let cleanup = Cleanup::new(r#"kill -s QUIT "$1""#, child.id().to_string());
-        let (mut process, start) = (Process { child, cleanup }, Instant::now());
+        let cleanup = Cleanup::new(
+            &format!(r#"kill -s {last_signal} "$1""#),
+            child.id().to_string(),
+        );
+        let (mut process, start) = (
+            Process {
+                child,
+                cleanup,
+                last_signal,
+            },
+            Instant::now(),
+        );
         while !is_ready() {
             if process.child.try_wait().unwrap().is_some() {
                 return None;
@@ -171,6 +186,6 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        self.end("QUIT");
+        self.end(self.last_signal);
     }
 }
