@@ -13,6 +13,9 @@ use zctor::extend::guard::lock;
 use crate::backend::roster::Shards;
 use crate::error::StoreError;
 
+/// The reason why a call waits while its shard changes hands.
+pub(crate) const MOVING: &str = "its key is moving to another node";
+
 /// The life of one fence row of this process.
 pub(crate) struct Term {
     pub(crate) node: i64,
@@ -69,7 +72,7 @@ impl Tenure {
         let admit = |handlers| (handlers & CLOSED == 0).then_some(handlers + 1);
         match self.handlers.fetch_update(AcqRel, Acquire, admit) {
             Ok(_) => Ok(Stay(self)),
-            Err(_) => Err("its key is moving to another node".to_owned()),
+            Err(_) => Err(MOVING.to_owned()),
         }
     }
 

@@ -14,6 +14,7 @@ use super::node::Node;
 use super::wire::{Answer, Gateway, GatewayActor, Request};
 use crate::engine::call::{Attempt, CallId, Caller, Doubt, Miss};
 use crate::engine::shared::Work;
+use crate::engine::tenure::MOVING;
 use crate::json::shard_of;
 
 const MAX_PROBLEMS: usize = 32;
@@ -30,9 +31,7 @@ impl GatewayActor for GatewayState {
         let tenure = owned.tenure(shard_of(&request.key));
         let tenure = tenure.filter(|it| (it.term.node, it.epoch) == (request.node, request.epoch));
         let (Some(tenure), Some(inbox)) = (tenure, self.0.inbox(&request.kind)) else {
-            return reply.send(Answer::Passing(
-                "its key is moving to another node".to_owned(),
-            ));
+            return reply.send(Answer::Passing(MOVING.to_owned()));
         };
         // Callers that time out make room on their own node, but their messages stay queued here.
         let bytes = request.body.len();

@@ -55,7 +55,7 @@ impl Pace {
         let node = Arc::clone(&self.node);
         let system = &node.engine.system;
         system.sleep(STEP).await;
-        let has_news = poll_fn(|cx| Poll::Ready(self.poll_events(cx).is_ready())).await;
+        let has_news = poll_fn(|cx| Poll::Ready(self.take_events(cx))).await;
         let mut review = pin!(node.review.notified());
         loop {
             if self.must_leave() {
@@ -67,9 +67,9 @@ impl Pace {
             }
             // Neither a handler nor a call that finishes wakes the steward.
             let is_polling = draining.is_some() || self.actors_stopped_at.is_some();
-            let woken = poll_fn(|cx| match self.poll_events(cx) {
-                Poll::Ready(()) => Poll::Ready(()),
-                Poll::Pending => review.as_mut().poll(cx),
+            let woken = poll_fn(|cx| match self.take_events(cx) {
+                true => Poll::Ready(()),
+                false => review.as_mut().poll(cx),
             });
             let limit = if is_polling { left.min(STEP) } else { left };
             if system.timeout(limit, woken).await.is_ok() {
@@ -78,7 +78,8 @@ impl Pace {
         }
     }
 
-    fn poll_events(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+    /// Returns true if the shutdown has advanced, or the store was abandoned, since the last call.
+    fn take_events(&mut self, cx: &mut Context<'_>) -> bool {
         let mut has_news = self
             .shutdown
             .take_if(|it| it.poll_due(cx).is_ready())
@@ -93,11 +94,7 @@ impl Pace {
             (self.opened, self.is_abandoned) = (None, result.is_err());
             has_news |= self.is_abandoned;
         }
-        if has_news {
-            Poll::Ready(())
-        } else {
-            Poll::Pending
-        }
+        has_news
     }
 
     fn must_leave(&self) -> bool {

@@ -26,6 +26,7 @@ use crate::backend::roster::Member;
 use crate::engine::call::{Attempt, Call, CallId, Caller, Doubt, Inbox, Miss, Relay};
 use crate::engine::queue::Queue;
 use crate::engine::shared::millis;
+use crate::engine::tenure::MOVING;
 
 pub(super) struct Router {
     node: Arc<Node>,
@@ -172,7 +173,7 @@ impl Router {
                 None if directory.hosts(&to.kind).next().is_none() => {
                     format!("no node has started the actors of `{}`", to.kind)
                 }
-                None => "its key is moving to another node".to_owned(),
+                None => MOVING.to_owned(),
             });
         };
         let unreached = || format!("its key is on {}", self.node.unreached(owner));
