@@ -2,7 +2,7 @@
 
 use crate::load::{Figures, Row};
 
-/// With 256 clients on PostgreSQL, zctor's rate divided by that of each baseline must reach this.
+/// With 256 clients on PostgreSQL, zctor's rate divided by each baseline's rate must reach this.
 const TARGETS: [(&str, f64); 3] = [
     ("restate", 5.0),
     ("transaction", 3.0),

@@ -20,7 +20,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// Starts processes until there are `nodes` of them. `arguments` are those of the mode `serve`.
+    /// Starts processes until there are `nodes` of them. The mode `serve` gets the `arguments`.
     pub fn grow(&mut self, nodes: usize, arguments: &[&str]) {
         while self.processes.len() < nodes {
             let mut command = Command::new(std::env::current_exe().unwrap());

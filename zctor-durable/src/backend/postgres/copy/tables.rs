@@ -36,7 +36,7 @@ pub(super) struct Table {
     columns: &'static [(&'static str, Type)],
 }
 
-#[rustfmt::skip]
+#[rustfmt::skip] // Formatting would put each column on a line of its own.
 pub(super) const TABLES: &[Table] = &[
     Table {
         name: "zctor_states",

@@ -80,7 +80,7 @@ const WRITES: &str = "a store always connects to a server that can write";
 const FILES: &str = "give `sslcert` and `sslkey` as PEM files without a passphrase";
 
 /// The name, the values that change nothing, and the advice for all other values.
-#[rustfmt::skip]
+#[rustfmt::skip] // One row for each parameter reads as a table.
 const UNSUPPORTED: &[(&str, &[&str], &str)] = &[
     ("target_session_attrs", &["any", "read-write", "primary"], WRITES),
     ("targetservertype", &["any", "primary", "master"], WRITES),

@@ -26,7 +26,7 @@ fn password(target: &Target) -> &str {
 }
 
 #[test]
-#[rustfmt::skip]
+#[rustfmt::skip] // One row for each case reads as a table.
 fn servers_user_and_database_are_read() {
     for (typed, meant) in [
         ("postgres://ada@db", "ada@db:5432/ada?schema=zctor"),
@@ -65,7 +65,7 @@ fn passwords_are_decoded() {
 }
 
 #[test]
-#[rustfmt::skip]
+#[rustfmt::skip] // One row for each case reads as a table.
 fn parameters_of_providers_and_drivers_are_understood() {
     let file = || Roots::File("ca.pem".into());
     for (query, mode, roots) in [
@@ -113,7 +113,7 @@ fn variables_fill_in_only_what_is_missing() {
 }
 
 #[test]
-#[rustfmt::skip]
+#[rustfmt::skip] // One row for each case reads as a table.
 fn mistakes_are_named_without_the_password() {
     for (typed, cause) in [
         ("postgres://ada:secret/secret@db/shop", "%2F"),
