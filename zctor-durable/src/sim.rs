@@ -63,9 +63,29 @@ impl Database {
         }
     }
 
+    /// Returns another database with the present rows, as a backup or a former primary has them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn copy(&self) -> Database {
+        let copy = Database::new();
+        lock(&copy.0).rows = lock(&self.0).rows.clone();
+        copy
+    }
+
+    /// Sends the calls of the node with this name to another database, or ends that.
+    #[doc(hidden)]
+    pub fn redirect(&self, node: &str, to: Option<&Database>) {
+        let redirected = &mut lock(&self.0).redirected;
+        match to {
+            Some(other) => redirected.insert(node.to_owned(), Arc::clone(&other.0)),
+            None => redirected.remove(node),
+        };
+    }
+
     /// Sets the share of calls that meet a fault, from 0.0 to 1.0. A commit then fails, lands without
-    /// an answer, or lands long after it was given up. Reads fail too. With any rate above zero,
-    /// calls take a few milliseconds, and some hang for seconds.
+    /// an answer, or lands long after it was given up. Reads fail too, and those of
+    /// many nodes can reach a standby that is behind. With any rate above zero, calls take a few
+    /// milliseconds, and some hang for seconds.
     pub fn set_fault_rate(&self, rate: f64) {
         lock(&self.0).fault_rate = rate;
     }
@@ -79,7 +99,7 @@ impl Database {
     /// invariant across keys, such as the sum of all balances.
     #[must_use]
     pub fn waiting_tells(&self) -> usize {
-        lock(&self.0).tells.len()
+        lock(&self.0).rows.tells.len()
     }
 
     /// Returns the stored JSON of a state. `kind` is the enum's name, and `key` is a string key as
@@ -89,6 +109,7 @@ impl Database {
         let (kind, key) = (kind.into(), key.into());
         let tables = lock(&self.0);
         let row = tables
+            .rows
             .states
             .get(&crate::backend::rows::Address { kind, key })?;
         Some(row.json.to_string())

@@ -17,7 +17,8 @@ use crate::backend::memory::{Memory, Tables};
 use crate::backend::sqlite::Sqlite;
 use crate::backend::{Backend, Session};
 use crate::engine::call::Access;
-use crate::engine::shared::{Engine, now};
+use crate::engine::clock::{Clock, wall_time};
+use crate::engine::shared::Engine;
 use crate::engine::start::start;
 use crate::engine::tenure::{Holdings, Tenure, Term};
 use crate::error::{Pending, StoreError};
@@ -68,7 +69,7 @@ impl Store {
     }
 
     async fn on_file(system: &System, path: PathBuf) -> Result<Store, StoreError> {
-        let (services, now) = (system.for_services(), now(system));
+        let (services, now) = (system.for_services(), wall_time(system));
         let opened = services
             .clone()
             .spawn_blocking(move || Sqlite::open(services, &path, now));
@@ -86,7 +87,7 @@ impl Store {
     }
 
     pub(crate) fn on_tables(system: &System, tables: Arc<Mutex<Tables>>) -> Store {
-        let session = lock(&tables).join(now(system));
+        let session = lock(&tables).join(wall_time(system));
         Store::on(system, Memory::new(system.for_services(), tables), &session)
     }
 
@@ -94,7 +95,8 @@ impl Store {
     fn on(system: &System, backend: impl Backend, session: &Session) -> Store {
         let term = Term::new(session.node);
         let tenure = Tenure::new(&term, 0);
-        let engine = start(system, backend, session, &term, Holdings::all(&tenure));
+        let holdings = Holdings::all(&tenure);
+        let engine = start(system, backend, session, &term, holdings, Clock::Wall);
         Store::new(system, engine, Access::Sole(tenure))
     }
 

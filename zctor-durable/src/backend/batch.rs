@@ -1,6 +1,6 @@
 //! [`Batch`]: the writes of many transactions as one.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::roster::Change;
@@ -12,6 +12,8 @@ use super::rows::{Address, Dead, Message, Receipt, Slot, StateRow, Write};
 pub(crate) struct Batch {
     pub(crate) states: BTreeMap<Address, Option<StateRow>>,
     pub(crate) messages: BTreeMap<Slot, Option<Message>>,
+    /// The tells that must be stored before this batch.
+    pub(crate) handled: BTreeSet<Slot>,
     pub(crate) receipts: BTreeMap<(Address, Arc<str>), Receipt>,
     pub(crate) dead: BTreeMap<i64, Option<Dead>>,
     /// By their IDs. They are applied before the messages and the dead letters.
@@ -32,6 +34,7 @@ impl Batch {
             match write {
                 Write::State(address, state) => _ = batch.states.insert(address, state),
                 Write::Message(slot, message) => _ = batch.messages.insert(slot, message),
+                Write::Handled(slot) => _ = batch.handled.insert(slot),
                 Write::Receipt(address, id, receipt) => {
                     _ = batch.receipts.insert((address, id), receipt)
                 }

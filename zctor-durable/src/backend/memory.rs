@@ -1,11 +1,10 @@
 //! A database in memory, which can fail on purpose.
 
 mod nodes;
+mod rows;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::future::ready;
-use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -13,32 +12,22 @@ use std::time::Duration;
 use zctor::System;
 use zctor::extend::guard::lock;
 
-use self::nodes::Nodes;
+use self::rows::Rows;
 use super::batch::Batch;
-use super::roster::{Contact, Registry, Roster};
-use super::rows::{Address, Dead, Lane, Message, Receipt, Slot, StateRow};
+use super::roster::{Applicant, Joined, Registry, Roster, Unreached};
+use super::rows::Dead;
+use super::seen::Seen;
 use super::{
-    Answer, Backend, Commit, Cursor, Failed, Fence, Found, KindSurvey, LATE, MAX_LATE, Page, Read,
-    Scan, Session, Step, Survey,
+    Answer, Backend, Commit, Failed, Fence, Found, Page, Read, Scan, Session, Step, Survey,
 };
 use crate::error::StoreError;
-use crate::json::shard_of;
 
-/// The kind, the time, the key and the name of a timer.
-type DueEntry = (Arc<str>, i64, Arc<str>, Arc<str>);
-
-/// The rows, which outlive the processes of a simulation.
+/// The rows and the faults, which outlive the processes of a simulation.
 #[derive(Default)]
 pub(crate) struct Tables {
-    nodes: Nodes,
-    pub(crate) states: BTreeMap<Address, StateRow>,
-    pub(crate) tells: BTreeMap<Slot, Message>,
-    pub(crate) timers: BTreeMap<Lane, Message>,
-    /// The timers by kind and time.
-    due: BTreeSet<DueEntry>,
-    receipts: BTreeMap<(Address, Arc<str>), Receipt>,
-    expiries: BTreeSet<(i64, Address, Arc<str>)>,
-    dead: BTreeMap<i64, Dead>,
+    pub(crate) rows: Rows,
+    /// An earlier moment of a shared store, as a standby or a former primary has it.
+    standby: Option<Rows>,
     /// Commits that were given up by their senders, and may still land.
     strays: Vec<(Step, Arc<Batch>)>,
     /// The share of calls that meet a fault.
@@ -46,149 +35,14 @@ pub(crate) struct Tables {
     pub(crate) is_down: bool,
     /// The names of the nodes whose calls all fail.
     pub(crate) cut_off: BTreeSet<String>,
-}
-
-fn lane(to: &Address, is_timer: bool, name: &Arc<str>) -> Lane {
-    let (to, name) = (to.clone(), Arc::clone(name));
-    Lane { to, is_timer, name }
+    /// The names of the nodes whose calls reach another database.
+    pub(crate) redirected: BTreeMap<String, Arc<Mutex<Tables>>>,
 }
 
 impl Tables {
     /// Joins as the one process of the store.
     pub(crate) fn join(&mut self, now: i64) -> Session {
-        self.nodes.take_over(now)
-    }
-
-    fn commit(&mut self, step: Step, batch: &Batch) -> Commit {
-        if !self.nodes.raise(step) {
-            return Commit::Fenced(self.nodes.fence(step.node));
-        }
-        for (id, message) in &batch.revived {
-            if self.dead.remove(id).is_some() {
-                self.tells.insert(message.slot(), message.clone());
-            }
-        }
-        for (address, state) in &batch.states {
-            put(&mut self.states, address, state);
-        }
-        for (slot, message) in &batch.messages {
-            if !slot.0.is_timer {
-                put(&mut self.tells, slot, message);
-                continue;
-            }
-            let Lane { to, name, .. } = &slot.0;
-            let entry = |due| (to.kind.clone(), due, to.key.clone(), name.clone());
-            if let Some(old) = put(&mut self.timers, &slot.0, message) {
-                self.due.remove(&entry(old.due));
-            }
-            self.due.extend(message.as_ref().map(|new| entry(new.due)));
-        }
-        for _ in 0..batch.receipts_to_purge() {
-            if self
-                .expiries
-                .first()
-                .is_some_and(|first| first.0 <= batch.now)
-                && let Some((_, address, id)) = self.expiries.pop_first()
-            {
-                self.receipts.remove(&(address, id));
-            }
-        }
-        for (key, receipt) in &batch.receipts {
-            let entry = |expires| (expires, key.0.clone(), key.1.clone());
-            if let Some(old) = self.receipts.insert(key.clone(), receipt.clone()) {
-                self.expiries.remove(&entry(old.expires));
-            }
-            self.expiries.insert(entry(receipt.expires));
-        }
-        for (id, dead) in &batch.dead {
-            put(&mut self.dead, id, dead);
-        }
-        for change in &batch.changes {
-            self.nodes.change(step, change);
-        }
-        Commit::Applied
-    }
-
-    fn read(&self, read: Read) -> Found {
-        match read {
-            Read::Receipt(address, id) => {
-                Found::Receipt(self.receipts.get(&(address, id)).cloned())
-            }
-            Read::Actor(address) => {
-                let timers = self.timers.range(lane(&address, true, &"".into())..);
-                let own = timers.take_while(|(lane, _)| lane.to == address);
-                let names = own.map(|(lane, timer)| (lane.name.clone(), timer.id));
-                Found::Actor(self.states.get(&address).cloned(), names.collect())
-            }
-        }
-    }
-
-    fn scan(&self, scan: &Scan) -> Page {
-        let empty: Arc<str> = "".into();
-        let at = |key: &Arc<str>| Address {
-            kind: scan.kind.clone(),
-            key: key.clone(),
-        };
-        let rows: Box<dyn Iterator<Item = &Message>> = match &scan.after {
-            Cursor::Timers { after, .. } => {
-                let start = match after.clone() {
-                    Some((due, key, name)) => Excluded((scan.kind.clone(), due, key, name)),
-                    None => Included((scan.kind.clone(), i64::MIN, empty.clone(), empty)),
-                };
-                let due = self.due.range((start, Unbounded));
-                let due = due.take_while(|(kind, ..)| *kind == scan.kind);
-                Box::new(due.map(|(_, _, key, name)| &self.timers[&lane(&at(key), true, name)]))
-            }
-            tells => {
-                let start = match tells {
-                    Cursor::Lane(key, name) => (lane(&at(key), false, name), i64::MAX),
-                    // The lanes of timers come after those of all tells to the key.
-                    Cursor::Key(key) => (lane(&at(key), true, &empty), 0),
-                    _ => (lane(&at(&empty), false, &empty), i64::MIN),
-                };
-                let rows = self.tells.range(start..).map(|(_, tell)| tell);
-                Box::new(rows.take_while(|tell| tell.lane.to.kind == scan.kind))
-            }
-        };
-        let rows = rows.filter(|message| scan.shards.contains(shard_of(&message.lane.to.key)));
-        let Ok(page) = Page::of(scan, rows.cloned().map(Ok::<_, Infallible>));
-        page
-    }
-
-    fn survey(&self, now: i64, crowded: u64) -> Survey {
-        let mut kinds: BTreeMap<&Arc<str>, (u64, u64)> = BTreeMap::new();
-        let mut actors: BTreeMap<&Address, u64> = BTreeMap::new();
-        kinds.extend(self.states.keys().map(|address| (&address.kind, (0, 0))));
-        for (lane, _) in self.tells.keys() {
-            kinds.entry(&lane.to.kind).or_default().0 += 1;
-            *actors.entry(&lane.to).or_default() += 1;
-        }
-        for (kind, due, ..) in &self.due {
-            kinds.entry(kind).or_default().1 += u64::from(*due <= now - LATE);
-        }
-        let kinds = kinds.into_iter().map(|(kind, (tells, late))| KindSurvey {
-            kind: kind.clone(),
-            tells,
-            late_timers: late.min(MAX_LATE as u64),
-        });
-        actors.retain(|_, tells| *tells >= crowded);
-        Survey {
-            kinds: kinds.collect(),
-            crowded: Vec::from_iter(actors.into_iter().map(|(to, tells)| (to.clone(), tells))),
-            dead_letters: self.dead.len() as u64,
-            log_bytes: None,
-        }
-    }
-}
-
-fn put<K: Ord + Clone, V: Clone>(
-    table: &mut BTreeMap<K, V>,
-    key: &K,
-    row: &Option<V>,
-) -> Option<V> {
-    match row {
-        Some(row) => table.insert(key.clone(), row.clone()),
-        None => table.remove(key),
+        self.rows.nodes.take_over(now)
     }
 }
 
@@ -197,8 +51,9 @@ fn put<K: Ord + Clone, V: Clone>(
 pub(crate) struct Memory {
     pub(crate) system: System,
     pub(crate) tables: Arc<Mutex<Tables>>,
-    /// The name of its node, in a shared store.
+    /// The name of its node in a shared store, and else empty.
     pub(crate) name: String,
+    seen: Arc<Seen>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -209,17 +64,17 @@ enum Fault {
     Refuses,
     /// It is carried out, and the answer is lost.
     Unanswered,
-    /// The caller gives up, and the commit may land later.
+    /// The caller of a commit gives up, and it may land later. A read goes to the standby.
     Strays,
 }
 
 impl Memory {
     pub(crate) fn new(system: System, tables: Arc<Mutex<Tables>>) -> Memory {
-        let name = String::new();
         Memory {
             system,
             tables,
-            name,
+            name: String::new(),
+            seen: Arc::default(),
         }
     }
 
@@ -254,10 +109,14 @@ impl Memory {
         Box::pin(async move {
             memory.travel().await;
             let result = {
-                let tables = &mut *lock(&memory.tables);
+                let other = lock(&memory.tables).redirected.get(&memory.name).cloned();
+                let tables = &mut *lock(other.as_ref().unwrap_or(&memory.tables));
+                if !memory.name.is_empty() && memory.chance(tables.fault_rate / 2.0) {
+                    tables.standby = Some(tables.rows.clone());
+                }
                 if !tables.strays.is_empty() && memory.chance(0.3) {
                     let (step, batch) = tables.strays.remove(0);
-                    tables.commit(step, &batch);
+                    let _ = tables.rows.commit(step, &batch);
                 }
                 let faults = [
                     Fault::Fails,
@@ -279,13 +138,35 @@ impl Memory {
         })
     }
 
-    fn look<T: Send + 'static>(
+    /// Reads from the primary or, by a fault, from the standby. Like PostgreSQL's `zctor_check_1`, it
+    /// fails there unless the node's last commit has arrived.
+    fn query<T: Send + 'static>(
         &self,
-        look: impl FnOnce(&Tables) -> T + Send + 'static,
+        query: impl FnOnce(&Rows) -> T + Send + 'static,
+    ) -> Answer<T> {
+        let mark = self.seen.mark();
+        self.call(move |tables, fault| {
+            let rows = match (fault, &tables.standby) {
+                (Fault::Fails, _) => return Err(on_purpose()),
+                (Fault::Strays, Some(standby)) => standby,
+                _ => &tables.rows,
+            };
+            if mark.is_some_and(|mark| rows.nodes.fence(mark.node).number < mark.number) {
+                let behind = "the simulated database lacks the last commit of this node";
+                return Err(StoreError::new(behind));
+            }
+            Ok(query(rows))
+        })
+    }
+
+    /// Carries out a call that a standby would refuse.
+    fn on_primary<T: Send + 'static>(
+        &self,
+        call: impl FnOnce(&mut Rows) -> T + Send + 'static,
     ) -> Answer<T> {
         self.call(|tables, fault| match fault {
             Fault::Fails => Err(on_purpose()),
-            _ => Ok(look(tables)),
+            _ => Ok(call(&mut tables.rows)),
         })
     }
 }
@@ -296,62 +177,45 @@ fn on_purpose() -> StoreError {
 
 impl Backend for Memory {
     fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed> {
-        self.call(move |tables, fault| match fault {
-            Fault::None => Ok(tables.commit(step, &batch)),
+        let seen = Arc::clone(&self.seen);
+        let answer = self.call(move |tables, fault| match fault {
+            Fault::None => tables.rows.commit(step, &batch),
             Fault::Fails => Err(Failed::Unavailable(on_purpose())),
             Fault::Refuses => Err(Failed::Refused(on_purpose())),
             Fault::Unanswered => {
-                tables.commit(step, &batch);
+                let _ = tables.rows.commit(step, &batch);
                 Err(Failed::Unknown(on_purpose()))
             }
             Fault::Strays => {
                 tables.strays.push((step, batch));
                 Err(Failed::Unknown(on_purpose()))
             }
-        })
+        });
+        Box::pin(async move { answer.await.inspect(|commit| seen.answered(step, *commit)) })
     }
 
     fn fence(&self, node: i64) -> Answer<Fence> {
-        self.look(move |tables| tables.nodes.fence(node))
+        self.on_primary(move |rows| rows.nodes.fence(node))
     }
 
     fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>> {
-        self.look(|tables| {
-            reads
-                .into_iter()
-                .map(|read| Ok(tables.read(read)))
-                .collect()
-        })
+        self.query(|rows| reads.into_iter().map(|read| Ok(rows.read(read))).collect())
     }
 
     fn scan(&self, scan: Scan) -> Answer<Page> {
-        self.look(move |tables| tables.scan(&scan))
+        self.query(move |rows| rows.scan(&scan))
     }
 
     fn survey(&self, now: i64, crowded: u64) -> Answer<Survey> {
-        self.look(move |tables| tables.survey(now, crowded))
+        self.query(move |rows| rows.survey(now, crowded))
     }
 
     fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>> {
-        self.look(move |tables| {
-            let at = |key| Address {
-                kind: kind.clone(),
-                key,
-            };
-            let start = after.map_or_else(|| Included(at("".into())), |key| Excluded(at(key)));
-            let states = tables.states.range((start, Unbounded));
-            let own = states.take_while(|(address, _)| address.kind == kind);
-            own.take(limit)
-                .map(|(address, _)| address.key.clone())
-                .collect()
-        })
+        self.query(move |rows| rows.keys(&kind, after, limit))
     }
 
     fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>> {
-        self.look(move |tables| {
-            let dead = tables.dead.range(from..).take(limit);
-            dead.map(|(_, dead)| dead.clone()).collect()
-        })
+        self.query(move |rows| rows.dead_letters(from, limit))
     }
 
     fn backup(&self, _: PathBuf) -> Answer<()> {
@@ -371,15 +235,27 @@ impl Backend for Memory {
 }
 
 impl Registry for Memory {
-    fn join(&self, node: i64, contact: Contact, now: i64) -> Answer<Session> {
-        self.call(move |tables, fault| match fault {
-            Fault::Fails => Err(on_purpose()),
-            Fault::Unanswered => tables.nodes.join(node, contact, now).and(Err(on_purpose())),
-            _ => tables.nodes.join(node, contact, now),
+    fn join(&self, applicant: Applicant) -> Answer<Option<Joined>> {
+        let seen = Arc::clone(&self.seen);
+        self.call(move |tables, fault| {
+            if fault == Fault::Fails {
+                return Err(on_purpose());
+            }
+            let joined = tables.rows.nodes.join(applicant)?;
+            if fault == Fault::Unanswered {
+                return Err(on_purpose());
+            }
+            Ok(joined.inspect(|joined| seen.joined(joined.session.node)))
         })
     }
 
+    fn exchange_links(&self, node: i64, unreached: Vec<i64>) -> Answer<Unreached> {
+        self.on_primary(move |rows| rows.nodes.exchange_links(node, unreached))
+    }
+
+    fn leave_server(&self) {}
+
     fn roster(&self, with_shards: bool) -> Answer<Roster> {
-        self.look(move |tables| tables.nodes.roster(with_shards))
+        self.query(move |rows| rows.nodes.roster(with_shards))
     }
 }

@@ -12,6 +12,7 @@ pub(crate) mod memory;
 pub(crate) mod postgres;
 pub(crate) mod roster;
 pub(crate) mod rows;
+pub(crate) mod seen;
 pub(crate) mod sqlite;
 #[cfg(test)]
 mod tests;
@@ -35,9 +36,11 @@ pub(crate) const MAX_LATE: usize = 100_000;
 
 pub(crate) type Answer<T, E = StoreError> = Pin<Box<dyn Future<Output = Result<T, E>> + Send>>;
 
-/// A database. A read sees every commit that has been answered before the read is called.
+/// A database. A read sees every commit of this node that was answered before the read is called, or
+/// else fails: see `seen.rs`.
 pub(crate) trait Backend: Send + Sync + 'static {
     /// Applies the batch and moves the fence in one transaction, if the fence is at `step.from`.
+    /// Refuses the batch if one of its `handled` tells has no row.
     /// The answer `Fenced` is as durable as a commit, so a fail-over cannot take back what it shows.
     fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed>;
     /// Reads a fence row, which shows whether the states in memory are still current.

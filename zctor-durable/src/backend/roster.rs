@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::{Answer, Session};
 
@@ -16,11 +17,41 @@ pub(crate) const MAX_NODES: usize = 1_024;
 
 /// The part of a database that only a shared store has.
 pub(crate) trait Registry: Send + Sync + 'static {
-    /// Adds a fence row with the number 0 and the lowest free slot. In the same transaction, revokes
-    /// the earlier rows of the same process, and may delete rows that were revoked long ago.
-    fn join(&self, node: i64, contact: Contact, now: i64) -> Answer<Session>;
+    /// Adds a fence row with the number 0 and the lowest free slot, or returns None if all are taken.
+    /// In the same transaction, revokes the earlier rows of the same process, and those without shards
+    /// that have stood still for the applicant's `patience`. It may delete rows that were revoked long ago.
+    fn join(&self, applicant: Applicant) -> Answer<Option<Joined>>;
+    /// Stores the processes that a node cannot reach, and returns the lists of all live nodes.
+    fn exchange_links(&self, node: i64, unreached: Vec<i64>) -> Answer<Unreached>;
+    /// Connects again, to another server if there is a choice.
+    fn leave_server(&self);
     /// Reads one moment of the live nodes, and of the shards if `with_shards` is true.
     fn roster(&self, with_shards: bool) -> Answer<Roster>;
+}
+
+/// The processes that each node cannot reach. Nodes of an earlier release are missing.
+pub(crate) type Unreached = BTreeMap<i64, Vec<i64>>;
+
+/// A process that joins, for the first time or again.
+#[derive(Clone, Debug)]
+pub(crate) struct Applicant {
+    /// The ID of its new fence row.
+    pub(crate) node: i64,
+    pub(crate) contact: Contact,
+    /// The ID of the store that it has joined before. It must not continue on another.
+    pub(crate) store_id: Option<String>,
+    pub(crate) patience: Duration,
+    /// The time, for a database that has no clock.
+    pub(crate) now: i64,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Joined {
+    pub(crate) session: Session,
+    /// The names of the database and the schema, which a fail-over does not change.
+    pub(crate) place: String,
+    /// The time of the database's server.
+    pub(crate) now: i64,
 }
 
 /// The way to a process.

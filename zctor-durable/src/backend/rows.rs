@@ -81,6 +81,9 @@ pub(crate) struct Dead {
 pub(crate) enum Write {
     State(Address, Option<StateRow>),
     Message(Slot, Option<Message>),
+    /// Changes nothing, but fails the transaction unless this tell is still stored. So a tell counts
+    /// once, whatever a scan has found.
+    Handled(Slot),
     Receipt(Address, Arc<str>, Receipt),
     Dead(i64, Option<Dead>),
     /// Deletes the dead letter with this message's ID, and stores the message if there was one. So a

@@ -10,8 +10,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::call::Inbox;
+use super::clock::millis;
 use super::lanes::{Finished, Lanes};
-use super::shared::{Engine, Work, millis};
+use super::shared::{Engine, Work};
 use super::tenure::Owned;
 use crate::backend::batch::Batch;
 use crate::backend::roster::Shards;

@@ -5,6 +5,7 @@
 //! loads states and receipts beside them.
 
 pub(crate) mod call;
+pub(crate) mod clock;
 pub(crate) mod commit;
 pub(crate) mod courier;
 pub(crate) mod health;

@@ -1,16 +1,15 @@
 //! [`Engine`]: the state that the actors and the tasks of one store share.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::AtomicI64;
-use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, OnceLock};
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
 use zctor::System;
 use zctor::extend::LogEntry;
 use zctor::extend::guard::lock;
 
 use super::call::Inbox;
+use super::clock::{Clock, millis};
 use super::health::Meters;
 use super::ids::Ids;
 use super::lanes::Finished;
@@ -49,8 +48,7 @@ pub(crate) struct Engine {
     pub(crate) backend: Box<dyn Backend>,
     pub(crate) store_id: String,
     pub(crate) holdings: Holdings,
-    /// The milliseconds by which the clock of the database's server is ahead.
-    pub(crate) skew: AtomicI64,
+    pub(crate) clock: Clock,
     /// The shards of other nodes to which tells were stored.
     pub(crate) posted: Queue<(Arc<str>, Shards)>,
     pub(crate) ids: Ids,
@@ -65,22 +63,13 @@ pub(crate) struct Engine {
     pub(crate) ended: OnceLock<StoreError>,
 }
 
-/// Returns the wall-clock time in milliseconds since 1970.
-pub(crate) fn now(system: &System) -> i64 {
-    millis(system.time().duration_since(UNIX_EPOCH).unwrap_or_default())
-}
-
-/// Returns a duration in whole milliseconds, and small enough to be added to a time.
-pub(crate) fn millis(duration: Duration) -> i64 {
-    duration.as_millis().min(1 << 60) as i64
-}
-
 impl Engine {
     pub(crate) fn new(
         system: &System,
         backend: Box<dyn Backend>,
         session: &Session,
         holdings: Holdings,
+        clock: Clock,
     ) -> Engine {
         let ids = Ids::default();
         ids.begin(session);
@@ -89,7 +78,7 @@ impl Engine {
             backend,
             store_id: session.store_id.clone(),
             holdings,
-            skew: AtomicI64::new(0),
+            clock,
             posted: Queue::default(),
             ids,
             work: Arc::default(),
@@ -104,20 +93,13 @@ impl Engine {
 
     /// Returns the time on which the nodes of the store agree.
     pub(crate) fn now(&self) -> i64 {
-        now(&self.system) + self.skew.load(Relaxed)
+        millis(self.clock.since_1970(&self.system))
     }
 
     /// Returns the time at which a delay expires, rounded up so that no timer fires early.
     pub(crate) fn due_after(&self, delay: Duration) -> i64 {
-        let now = self
-            .system
-            .time()
-            .duration_since(UNIX_EPOCH)
-            .unwrap_or_default();
-        millis(
-            now.saturating_add(delay)
-                .saturating_add(Duration::from_nanos(999_999)),
-        ) + self.skew.load(Relaxed)
+        let due = self.clock.since_1970(&self.system).saturating_add(delay);
+        millis(due.saturating_add(Duration::from_nanos(999_999)))
     }
 
     /// Returns the reason why the store takes no more work.

@@ -6,6 +6,7 @@ use zctor::System;
 use zctor::extend::ShutdownPhase;
 use zctor::extend::guard::lock;
 
+use super::clock::Clock;
 use super::health::{Status, describe};
 use super::shared::Engine;
 use super::tenure::{Holdings, Term};
@@ -18,8 +19,15 @@ pub(crate) fn start(
     session: &Session,
     term: &Arc<Term>,
     holdings: Holdings,
+    clock: Clock,
 ) -> Arc<Engine> {
-    let engine = Arc::new(Engine::new(system, Box::new(backend), session, holdings));
+    let engine = Arc::new(Engine::new(
+        system,
+        Box::new(backend),
+        session,
+        holdings,
+        clock,
+    ));
     let work = "the commits of a durable store".to_owned();
     let shutdown = system.shutdown_hook(ShutdownPhase::Replicas, work);
     let opened = engine.system.now();

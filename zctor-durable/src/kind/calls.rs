@@ -16,7 +16,7 @@ use super::staged::{Origin, Refusal};
 use crate::backend::rows::{Receipt, Write};
 use crate::backend::{Found, Read};
 use crate::engine::call::{Attempt, CallId, Caller, Miss};
-use crate::engine::shared::millis;
+use crate::engine::clock::millis;
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::Lost;
 

@@ -14,7 +14,8 @@ fn put(staged: &mut Staged, old: &Message, new: Option<Message>) {
     if old.lane.is_timer {
         staged.put_timer(old.lane.name.clone(), new);
     } else {
-        staged.changes.writes.push(Write::Message(old.slot(), new));
+        let writes = [Write::Handled(old.slot()), Write::Message(old.slot(), new)];
+        staged.changes.writes.extend(writes);
     }
 }
 

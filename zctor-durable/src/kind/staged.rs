@@ -10,7 +10,7 @@ use super::actor::DurableActor;
 use super::ports;
 use super::shared::{Kind, check_name};
 use crate::backend::rows::{Address, Lane, Message, Write};
-use crate::engine::shared::millis;
+use crate::engine::clock::millis;
 
 /// The most timers of one key. Their names are in memory while the key is active.
 const MAX_TIMERS: usize = 100_000;

@@ -1,6 +1,6 @@
 //! The changes that a node makes after a look at the roster: takeovers, claims and releases.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -10,6 +10,7 @@ use super::balance;
 use super::directory::Directory;
 use super::node::Node;
 use super::shards::Held;
+use super::status::Comparison;
 use super::watch::Watch;
 use crate::backend::roster::{Change, Member, SHARDS};
 
@@ -54,7 +55,19 @@ impl Decisions {
             dead.map(|&Member { node, number, .. }| Change::Revoke { node, number }),
         );
         let is_leaving = self.node.engine.system.is_shutting_down();
-        let hosted = Vec::from_iter(lock(&self.node.hosted).keys().cloned());
+        let (comparison, excluded_by) = {
+            let status = lock(&self.node.status);
+            (status.comparison.clone(), status.excluded_by.clone())
+        };
+        let is_given_up = |kind: &Arc<str>| {
+            let mut hosts = directory.hosts(kind).map(|host| host.contact.process);
+            let is_hosted_in = |group: &BTreeSet<i64>| hosts.any(|host| group.contains(&host));
+            matches!(comparison, Comparison::Failed(_))
+                || excluded_by.as_ref().is_some_and(is_hosted_in)
+        };
+        let kinds = Vec::from_iter(lock(&self.node.hosted).keys().cloned());
+        let (given_up, hosted): (Vec<_>, Vec<_>) = kinds.into_iter().partition(is_given_up);
+        given_up.iter().for_each(|kind| held.close(kind, SHARDS));
         for kind in &hosted {
             let others = directory.hosts(kind).filter(|it| it.node != me);
             let lively = others.filter(|it| self.watch.is_lively(it.node));
@@ -71,7 +84,9 @@ impl Decisions {
             let hosts = Vec::from_iter(reached.iter().map(|it| it.node).chain([me]));
             let plan = balance::plan(me, &hosts, &directory.owners(kind));
             held.close(kind, plan.surplus);
-            if self.may_claim(kind, &plan.claims, hosts.len() > unreached.len()) {
+            if comparison != Comparison::Pending
+                && self.may_claim(kind, &plan.claims, hosts.len() > unreached.len())
+            {
                 changes.extend(plan.claims.into_iter().map(|shard| Change::Claim {
                     kind: Arc::clone(kind),
                     shard,

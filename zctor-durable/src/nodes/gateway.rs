@@ -11,7 +11,8 @@ use zctor::{Reply, handlers};
 use zctor_cluster::ClusterEvent;
 
 use super::node::Node;
-use super::wire::{Answer, Gateway, GatewayActor, Request};
+use super::status::Comparison;
+use super::wire::{Answer, Gateway, GatewayActor, Listing, Request, Standing};
 use crate::engine::call::{Attempt, CallId, Caller, Doubt, Miss};
 use crate::engine::shared::Work;
 use crate::engine::tenure::MOVING;
@@ -77,6 +78,23 @@ impl GatewayActor for GatewayState {
 
     fn review(&mut self) {
         self.0.review.notify_one();
+    }
+
+    fn standing(&mut self) -> Option<Standing> {
+        let status = lock(&self.0.status);
+        let is_serving = matches!(status.comparison, Comparison::Passed { .. })
+            && status.term.end.get().is_none();
+        is_serving.then(|| Standing {
+            process: self.0.contact.process,
+            node: status.term.node,
+            number: status.term.number(),
+            joined_at: status.joined_at,
+            place: self.0.place.clone(),
+        })
+    }
+
+    fn directory(&mut self) -> Listing {
+        Listing::from(&*self.0.directory())
     }
 
     fn noticed(&mut self, event: ClusterEvent) {

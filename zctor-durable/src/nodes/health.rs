@@ -52,6 +52,7 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
     zctor_health::register(system, move |report| {
         let now = node.engine.system.now();
         report.check(SHARDS);
+        describe_status(&node, report);
         describe_counts(&node, report);
         describe_moves(&node, now, report);
         let troubles = describe_shards(&node, &node.directory(), report);
@@ -64,6 +65,33 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
             }
         }
     })
+}
+
+/// Fails `/readyz` while other nodes can serve calls that this one may not.
+fn describe_status(node: &Node, report: &mut Report) {
+    let status = lock(&node.status);
+    let (text, detail) = if let Some(refusal) = status.refusal() {
+        ("this node uses another copy of the store", refusal)
+    } else if status.lacks_database {
+        let cause = node.engine.meters.error();
+        let cause = cause.map_or_else(|| "it gets no answer".to_owned(), |error| error.to_string());
+        (
+            "this node has lost the database, while others commit",
+            cause,
+        )
+    } else if status.excluded_by.is_some() {
+        let detail = "it has handed its shards over; check its network, address and certificate";
+        ("this node is cut off from most nodes", detail.to_owned())
+    } else {
+        return;
+    };
+    report.starting();
+    report.problem(
+        SHARDS,
+        Problem::critical(text)
+            .detail(detail)
+            .explains_unreachable(),
+    );
 }
 
 fn describe_counts(node: &Node, report: &mut Report) {

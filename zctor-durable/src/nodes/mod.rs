@@ -4,8 +4,12 @@
 //! that keeps its fence moving, reads the roster, and commits the changes of `decisions.rs`, whose
 //! rules are the pure functions of `watch.rs` and `balance.rs`. `router.rs` takes each call to the
 //! owner of its key, on another node through that node's `gateway.rs`. Begin with `steward.rs`.
+//!
+//! Two more tasks find a node that should not serve. `partitions.rs` finds one that is cut off from the
+//! `majority.rs`, and `lookout.rs` one that has no database or one of its `copies.rs`.
 
 mod balance;
+mod copies;
 mod decisions;
 mod directory;
 mod gateway;
@@ -13,13 +17,17 @@ mod health;
 mod journey;
 mod links;
 mod load;
+mod lookout;
 pub(crate) mod loopback;
+mod majority;
 mod moves;
 mod node;
 mod pace;
+mod partitions;
 mod router;
 mod shards;
 pub(crate) mod start;
+mod status;
 mod steward;
 mod watch;
 mod wire;

@@ -11,10 +11,12 @@ use zctor::extend::guard::{lock, plain};
 use super::directory::Directory;
 use super::load::Load;
 use super::moves::Moves;
+use super::status::{Comparison, Status};
 use super::wire::GatewayHandle;
 use crate::backend::roster::{Contact, Member};
 use crate::engine::call::Inbox;
 use crate::engine::shared::Engine;
+use crate::engine::tenure::Term;
 
 /// The longest that the start of a kind waits for its shards. Later, each call waits for its own.
 const START: Duration = Duration::from_secs(1);
@@ -22,6 +24,9 @@ const START: Duration = Duration::from_secs(1);
 pub(super) struct Node {
     pub(super) engine: Arc<Engine>,
     pub(super) contact: Contact,
+    /// The names of the store's database and schema.
+    pub(super) place: String,
+    pub(super) status: Mutex<Status>,
     /// The kinds whose actors run here.
     pub(super) hosted: Mutex<BTreeMap<Arc<str>, Arc<dyn Inbox>>>,
     /// The kinds for which this node has handles.
@@ -33,6 +38,9 @@ pub(super) struct Node {
     pub(super) changed: Notify,
     /// Wakes the steward before its next tick.
     pub(super) review: Notify,
+    /// Wakes the lookout before its next round, and after each read of the roster.
+    pub(super) compare: Notify,
+    pub(super) roster_read: Notify,
     /// The latest problems of the cluster, which say why a link is missing.
     pub(super) problems: Mutex<VecDeque<String>>,
     pub(super) moves: Mutex<Moves>,
@@ -52,16 +60,25 @@ pub(super) struct Counts {
 }
 
 impl Node {
-    pub(super) fn new(engine: Arc<Engine>, contact: Contact) -> Node {
+    pub(super) fn new(
+        engine: Arc<Engine>,
+        contact: Contact,
+        place: String,
+        status: Status,
+    ) -> Node {
         Node {
             engine,
             contact,
+            place,
+            status: Mutex::new(status),
             hosted: Mutex::default(),
             called: Mutex::default(),
             directory: Mutex::default(),
             gateways: Mutex::default(),
             changed: Notify::new(),
             review: Notify::new(),
+            compare: Notify::new(),
+            roster_read: Notify::new(),
             problems: Mutex::default(),
             moves: Mutex::default(),
             counts: Counts::default(),
@@ -70,6 +87,19 @@ impl Node {
 
     pub(super) fn directory(&self) -> Arc<Directory> {
         Arc::clone(&lock(&self.directory))
+    }
+
+    pub(super) fn term(&self) -> Arc<Term> {
+        Arc::clone(&lock(&self.status).term)
+    }
+
+    /// Has the lookout compare this node's database with the others' again.
+    pub(super) fn begin_comparison(&self) {
+        let mut status = lock(&self.status);
+        status.comparison = Comparison::Pending;
+        status.comparisons += 1;
+        drop(status);
+        self.compare.notify_one();
     }
 
     pub(super) fn inbox(&self, kind: &str) -> Option<Arc<dyn Inbox>> {

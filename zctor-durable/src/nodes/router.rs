@@ -24,8 +24,8 @@ use super::node::Node;
 use super::wire::{GatewayHandle, Request};
 use crate::backend::roster::Member;
 use crate::engine::call::{Attempt, Call, CallId, Caller, Doubt, Inbox, Miss, Relay};
+use crate::engine::clock::millis;
 use crate::engine::queue::Queue;
-use crate::engine::shared::millis;
 use crate::engine::tenure::MOVING;
 
 pub(super) struct Router {
@@ -84,7 +84,8 @@ impl Router {
     fn try_here(self: &Arc<Self>, mut journey: Journey) -> Option<Journey> {
         let (engine, to) = (&self.node.engine, journey.call.to.clone());
         let owned = engine.holdings.of(&to.kind);
-        let tenure = owned.tenure(journey.shard).filter(|it| !it.is_closed());
+        let tenure = owned.tenure(journey.shard);
+        let tenure = tenure.filter(|tenure| !tenure.is_closed() && tenure.term.end.get().is_none());
         let (Some(tenure), Some(inbox)) = (tenure, self.node.inbox(&to.kind)) else {
             return Some(journey);
         };
@@ -162,6 +163,9 @@ impl Router {
 
     /// Returns the gateway of a key's owner, and the request for it.
     fn address(&self, journey: &Journey) -> Result<(GatewayHandle, Request), String> {
+        if let Some(refusal) = lock(&self.node.status).refusal() {
+            return Err(refusal);
+        }
         let (directory, to) = (self.node.directory(), &journey.call.to);
         let owner = directory.owner(&to.kind, journey.shard);
         let Some((owner, epoch)) = owner.filter(|(owner, _)| !self.node.is(owner)) else {

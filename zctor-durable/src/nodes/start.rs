@@ -1,24 +1,32 @@
 //! Joins a shared store, and starts the tasks of the node.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::pin::pin;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures_util::future::{self, select};
+use zctor::extend::guard::lock;
 use zctor::extend::spawn_service;
 use zctor_cluster::Cluster;
 
 use super::directory::Directory;
 use super::gateway::GatewayState;
+use super::links::Links;
+use super::lookout::Lookout;
 use super::node::Node;
 use super::pace::Pace;
 use super::router::Router;
-use super::steward::{Steward, new_id};
+use super::status::{Comparison, Status};
+use super::steward::{Steward, admitted, new_id};
 use super::watch::TICK;
 use super::wire::{Gateway, gateway_name};
-use super::{health, links, loopback};
+use super::{health, links, loopback, partitions};
 use crate::backend::Backend;
-use crate::backend::roster::{Contact, Registry, Roster};
+use crate::backend::roster::{Applicant, Contact, Joined, Member, Registry, Roster};
 use crate::engine::call::Relay;
-use crate::engine::shared::{Engine, now};
+use crate::engine::clock::{Clock, wall_time};
+use crate::engine::shared::Engine;
 use crate::engine::start::start;
 use crate::engine::tenure::{Holdings, Term};
 use crate::error::StoreError;
@@ -35,11 +43,16 @@ pub(crate) async fn join(
         address: cluster.address(),
         host,
     };
-    let session = registry.join(new_id(system), contact.clone(), now(system));
-    let session = session.await?;
-    let term = Term::new(session.node);
-    let engine = start(system, backend, &session, &term, Holdings::default());
-    let node = Arc::new(Node::new(Arc::clone(&engine), contact));
+    let failure_timeout = cluster.failure_timeout();
+    let Joined {
+        session,
+        place,
+        now,
+    } = enter(cluster, &*registry, &contact).await?;
+    let (term, clock) = (Term::new(session.node), Clock::of_server(system, now));
+    let engine = start(system, backend, &session, &term, Holdings::default(), clock);
+    let status = Status::new(term, session.clock, system.now());
+    let node = Arc::new(Node::new(Arc::clone(&engine), contact, place, status));
 
     let gateway = spawn_service::<Gateway, _>(system, GatewayState(Arc::clone(&node)));
     let registered = cluster.register(&gateway_name(node.contact.process), &gateway);
@@ -47,24 +60,57 @@ pub(crate) async fn join(
         Arc::new(Router::new(Arc::clone(&node))),
         health::register(&node),
     );
-    let steward = Steward::new(Arc::clone(&node), registry.clone(), cluster, term);
+    let links = Arc::new(Mutex::new(Links::new(Arc::clone(&node), cluster.clone())));
+    let steward = Steward::new(
+        Arc::clone(&node),
+        registry.clone(),
+        Arc::clone(&links),
+        failure_timeout,
+    );
+    let lookout = Lookout::new(Arc::clone(&node), registry.clone(), cluster.clone(), links);
+    let watched = (Arc::clone(&node), Arc::clone(&registry));
     cluster.subscribe(gateway.recipient(Gateway::Noticed));
     let (opened, is_opened) = oneshot::async_channel();
     let pace = Pace::new(Arc::clone(&node), is_opened);
     engine.system.spawn(async move {
         let _health = health;
-        steward.run(pace).await;
+        let partitions = partitions::watch(&watched.0, &*watched.1, failure_timeout);
+        let watches = future::join(lookout.run(&gateway), partitions);
+        select(pin!(steward.run(pace)), pin!(watches)).await;
         gateway.stop();
     });
 
     registered.map_err(|error| StoreError::caused("the store cannot use this cluster", error))?;
     // Nodes that start at the same moment see one another only if both commit meanwhile.
     loopback::check(&engine.system, &*registry, &node.contact).await?;
-    check_links(&node, &*registry, cluster.failure_timeout()).await?;
+    check_links(&node, &*registry, failure_timeout).await?;
+    check_copy(&node, &*registry).await?;
     let _ = opened.send(());
     engine.system.spawn(Arc::clone(&router).run());
     engine.system.spawn(links::wake_receivers(node));
     Ok((engine, router))
+}
+
+/// Adds this process's first fence row.
+async fn enter(
+    cluster: &Cluster,
+    registry: &dyn Registry,
+    contact: &Contact,
+) -> Result<Joined, StoreError> {
+    let (system, patience) = (cluster.system(), cluster.failure_timeout());
+    let applicant = || Applicant {
+        node: new_id(system),
+        contact: contact.clone(),
+        store_id: None,
+        patience,
+        now: wall_time(system),
+    };
+    if let Some(joined) = registry.join(applicant()).await? {
+        return Ok(joined);
+    }
+    // The rows may be those of processes that have exited. The first try has noted their numbers.
+    system.sleep(patience + TICK).await;
+    admitted(registry.join(applicant()).await?)
 }
 
 /// Fails if other nodes have the shards, and this node reaches none of them. It could serve no key,
@@ -81,17 +127,8 @@ async fn check_links(
     );
     let begun = system.now();
     loop {
-        let Roster {
-            members, shards, ..
-        } = registry.roster(true).await?;
-        let shards = Arc::new(shards);
-        let directory = Directory { members, shards };
+        let owners = owners(registry).await?;
         let changed = node.changed.notified();
-        let owners = directory
-            .members
-            .iter()
-            .filter(|it| directory.has_shards(it.node));
-        let owners = Vec::from_iter(owners);
         let Some(first) = owners
             .first()
             .filter(|_| !owners.iter().any(|it| node.reaches(it)))
@@ -108,4 +145,45 @@ async fn check_links(
         }
         let _ = system.timeout(TICK, changed).await;
     }
+}
+
+/// Fails if the nodes that this one reaches commit to another copy of the store. Until that is ruled
+/// out it forwards no call, or a copy for staging would send its calls to production.
+async fn check_copy(node: &Node, registry: &dyn Registry) -> Result<(), StoreError> {
+    node.begin_comparison();
+    let mut numbers = BTreeMap::new();
+    loop {
+        let mut owners = owners(registry).await?;
+        owners.retain(|owner| node.reaches(owner));
+        // A node of an earlier release cannot be asked, but its fence moves, or else it is revoked.
+        let has_committed =
+            |owner: &Member| *numbers.entry(owner.node).or_insert(owner.number) < owner.number;
+        let is_shared = owners.is_empty() || owners.iter().any(has_committed);
+        let changed = node.changed.notified();
+        {
+            let status = lock(&node.status);
+            if let Some(refusal) = status.refusal() {
+                return Err(StoreError::new(refusal));
+            }
+            if matches!(status.comparison, Comparison::Passed { is_confirmed } if is_confirmed || is_shared)
+            {
+                return Ok(());
+            }
+        }
+        let _ = node.engine.system.timeout(TICK, changed).await;
+    }
+}
+
+/// Reads the members that have shards.
+async fn owners(registry: &dyn Registry) -> Result<Vec<Member>, StoreError> {
+    let Roster {
+        members, shards, ..
+    } = registry.roster(true).await?;
+    let shards = Arc::new(shards);
+    let directory = Directory { members, shards };
+    let owners = directory
+        .members
+        .iter()
+        .filter(|member| directory.has_shards(member.node));
+    Ok(owners.cloned().collect())
 }

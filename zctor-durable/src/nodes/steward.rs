@@ -4,12 +4,11 @@
 //! Its changes go through the same queue and fence as the actors' transactions, and it waits for their
 //! outcome before it reads again.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use zctor::extend::guard::{lock, plain};
-use zctor_cluster::Cluster;
 
 use super::decisions::Decisions;
 use super::directory::Directory;
@@ -17,10 +16,10 @@ use super::links::Links;
 use super::node::Node;
 use super::pace::Pace;
 use super::shards::Held;
-use super::watch::{self, TICK};
-use crate::backend::roster::{Change, Registry, Roster};
+use super::watch::TICK;
+use crate::backend::roster::{Applicant, Change, Joined, MAX_NODES, Member, Registry, Roster};
 use crate::backend::rows::Write;
-use crate::engine::shared::{Work, now};
+use crate::engine::shared::Work;
 use crate::engine::tenure::Term;
 use crate::engine::transaction::{Chain, Transaction};
 use crate::error::StoreError;
@@ -36,7 +35,8 @@ pub(super) struct Steward {
     node: Arc<Node>,
     registry: Arc<dyn Registry>,
     term: Arc<Term>,
-    links: Links,
+    links: Arc<Mutex<Links>>,
+    failure_timeout: Duration,
     held: Held,
     decisions: Decisions,
     /// The commit number at the last tick, and the time of that tick.
@@ -53,20 +53,30 @@ pub(super) fn new_id(system: &zctor::System) -> i64 {
     (system.random() >> 1).max(1).cast_signed()
 }
 
+/// Returns the result of a join, or the error of a store that is full.
+pub(super) fn admitted(joined: Option<Joined>) -> Result<Joined, StoreError> {
+    joined.ok_or_else(|| {
+        StoreError::new(format_args!(
+            "the store has {MAX_NODES} live nodes, which is the limit; stop some of them"
+        ))
+    })
+}
+
 impl Steward {
     pub(super) fn new(
         node: Arc<Node>,
         registry: Arc<dyn Registry>,
-        cluster: &Cluster,
-        term: Arc<Term>,
+        links: Arc<Mutex<Links>>,
+        failure_timeout: Duration,
     ) -> Steward {
         let system = &node.engine.system;
         Steward {
             registry,
-            term,
-            links: Links::new(Arc::clone(&node), cluster.clone()),
+            term: node.term(),
+            links,
+            failure_timeout,
             held: Held::new(Arc::clone(&node)),
-            decisions: Decisions::new(Arc::clone(&node), cluster.failure_timeout()),
+            decisions: Decisions::new(Arc::clone(&node), failure_timeout),
             beaten: (0, system.now()),
             can_commit: true,
             looked_at: system.now(),
@@ -95,7 +105,7 @@ impl Steward {
         }
         self.held.clear();
         self.commit(&[Change::Leave]).await;
-        self.links.announce();
+        lock(&self.links).announce();
         if pace.is_abandoned() {
             let _ = self.node.engine.work.push(Work::Close, 0);
         }
@@ -104,6 +114,10 @@ impl Steward {
     async fn round(&mut self) -> Round {
         if self.now().saturating_duration_since(self.beaten.1) >= TICK {
             self.beat().await;
+        }
+        // It could not join again, so the roster may be that of another store.
+        if self.term.end.get().is_some() && !self.node.engine.system.is_shutting_down() {
+            return Round::Failed;
         }
         if self.look().await.is_err() || self.term.end.get().is_some() {
             return Round::Failed;
@@ -126,7 +140,7 @@ impl Steward {
         if after.has_same_roles(&before) {
             return Round::Calm;
         }
-        self.links.announce();
+        lock(&self.links).announce();
         Round::Moved
     }
 
@@ -155,14 +169,25 @@ impl Steward {
             counts,
             ..
         } = &*self.node;
-        let id = new_id(&engine.system);
-        match self.registry.join(id, contact.clone(), engine.now()).await {
-            Ok(session) => {
+        let applicant = Applicant {
+            node: new_id(&engine.system),
+            contact: contact.clone(),
+            store_id: Some(engine.store_id.clone()),
+            patience: self.failure_timeout,
+            now: engine.now(),
+        };
+        match self.registry.join(applicant).await.and_then(admitted) {
+            Ok(Joined { session, .. }) => {
                 self.term = Term::new(session.node);
                 engine.ids.begin(&session);
+                // The fence may have ended because this node has reached another server.
+                self.node.begin_comparison();
+                let mut status = lock(&self.node.status);
+                (status.term, status.joined_at) = (Arc::clone(&self.term), session.clock);
+                drop(status);
                 let _ = engine.work.push(Work::Begin(Arc::clone(&self.term)), 0);
                 counts.rejoins.fetch_add(1, Relaxed);
-                self.links.announce();
+                lock(&self.links).announce();
             }
             Err(error) => engine.note_failure(&error, true),
         }
@@ -181,16 +206,10 @@ impl Steward {
     /// Reads the roster, with the shards only if one of them may have moved.
     async fn read(&self, known: &Directory) -> Result<(Roster, bool), StoreError> {
         let engine = &self.node.engine;
-        let before = now(&engine.system);
+        let sent = self.now();
         let roster = self.registry.roster(false).await?;
         if let Some(server) = roster.now {
-            let skew = watch::skew(
-                engine.skew.load(Relaxed),
-                server,
-                before,
-                now(&engine.system),
-            );
-            engine.skew.store(skew, Relaxed);
+            engine.clock.correct(server, sent, self.now());
         }
         if known.is_current(&roster.members) {
             return Ok((roster, false));
@@ -201,6 +220,11 @@ impl Steward {
     /// Reads the roster, and passes it on to the rest of the node.
     async fn look(&mut self) -> Result<(), ()> {
         let (node, known) = (Arc::clone(&self.node), self.node.directory());
+        let number = {
+            let begun = &mut lock(&node.status).reads_begun;
+            *begun += 1;
+            *begun
+        };
         let read = self.read(&known).await;
         let at = self.now();
         let elapsed = at.saturating_duration_since(std::mem::replace(&mut self.looked_at, at));
@@ -211,7 +235,7 @@ impl Steward {
             Duration::ZERO
         };
         self.decisions.watch.look(&roster.members, counted);
-        self.links.follow(&roster.members);
+        lock(&self.links).follow(&roster.members);
         let directory = Arc::new(Directory {
             members: roster.members,
             shards: match has_moved {
@@ -241,11 +265,28 @@ impl Steward {
             }
         }
         *lock(&node.directory) = Arc::clone(&directory);
+        self.note_read(number, &directory);
         if has_moved {
             lock(&node.moves).look(&directory, at);
             node.changed.notify_waiters();
         }
         Ok(())
+    }
+
+    /// Shows the lookout a read of the roster that has succeeded.
+    fn note_read(&self, number: u64, directory: &Directory) {
+        let is_committing = |member: &&Member| self.decisions.watch.is_committing(member.node);
+        let committing = directory.members.iter().filter(is_committing);
+        let mut status = lock(&self.node.status);
+        status.last_read = number;
+        status.committing = committing
+            .map(|member| member.contact.name.clone())
+            .collect();
+        if self.can_commit {
+            (status.in_touch_at, status.lacks_database) = (self.now(), false);
+        }
+        drop(status);
+        self.node.roster_read.notify_waiters();
     }
 
     fn report_takeovers(&self, changes: &[Change], before: &Directory, after: &Directory) {

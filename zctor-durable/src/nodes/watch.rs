@@ -12,25 +12,49 @@ pub(super) const TICK: Duration = Duration::from_millis(300);
 /// has most likely been killed.
 const SUSPECT: Duration = Duration::from_secs(1);
 
-/// The commit number of each member, and the time for which it has stood still.
+#[derive(Clone, Copy, Default)]
+struct Pulse {
+    number: i64,
+    /// The time for which the number has stood still.
+    still: Duration,
+    has_risen: bool,
+}
+
+/// By member.
 #[derive(Default)]
-pub(super) struct Watch(BTreeMap<i64, (i64, Duration)>);
+pub(super) struct Watch(BTreeMap<i64, Pulse>);
 
 impl Watch {
     /// `elapsed` is the time since the last look, if this node could commit meanwhile, and else zero.
     pub(super) fn look(&mut self, members: &[Member], elapsed: Duration) {
         // A long gap means that this node or the database was slow, which is not the others' fault.
         let elapsed = elapsed.min(2 * TICK);
-        let seen = members.iter().map(|member| {
-            let before = self.0.get(&member.node).filter(|it| it.0 == member.number);
-            let still = before.map_or(Duration::ZERO, |(_, still)| *still + elapsed);
-            (member.node, (member.number, still))
+        let seen = members.iter().map(|&Member { node, number, .. }| {
+            let pulse = match self.0.get(&node) {
+                Some(before) if before.number == number => Pulse {
+                    still: before.still + elapsed,
+                    ..*before
+                },
+                before => Pulse {
+                    number,
+                    still: Duration::ZERO,
+                    has_risen: before.is_some_and(|before| before.number < number),
+                },
+            };
+            (node, pulse)
         });
         self.0 = seen.collect();
     }
 
     fn still_for(&self, node: i64) -> Duration {
-        self.0.get(&node).map_or(Duration::ZERO, |it| it.1)
+        self.0
+            .get(&node)
+            .map_or(Duration::ZERO, |pulse| pulse.still)
+    }
+
+    /// Returns true if the member has been seen to commit to this database, and recently.
+    pub(super) fn is_committing(&self, node: i64) -> bool {
+        self.0.get(&node).is_some_and(|pulse| pulse.has_risen) && self.is_lively(node)
     }
 
     pub(super) fn is_lively(&self, node: i64) -> bool {
@@ -40,17 +64,6 @@ impl Watch {
     pub(super) fn is_dead(&self, node: i64, is_linked: bool, failure_timeout: Duration) -> bool {
         let limit = if is_linked { failure_timeout } else { SUSPECT };
         self.still_for(node) >= limit.max(SUSPECT)
-    }
-}
-
-/// Returns the milliseconds by which the database's clock is ahead of this machine's. The server has
-/// read `server` between the local times `before` and `after`. A difference of up to a second from
-/// `known` is ignored, so that the time does not jitter.
-pub(super) fn skew(known: i64, server: i64, before: i64, after: i64) -> i64 {
-    if (before - 1_000..=after + 1_000).contains(&(server - known)) {
-        known
-    } else {
-        server - before.midpoint(after)
     }
 }
 
@@ -88,14 +101,5 @@ mod tests {
         watch.look(&member(1), TICK);
         watch.look(&member(1), 100 * LIMIT);
         assert!(watch.is_lively(7) && !watch.is_dead(7, false, LIMIT));
-    }
-
-    #[test]
-    fn only_a_clock_that_is_off_by_over_a_second_is_corrected() {
-        assert_eq!(skew(0, 10_900, 10_000, 10_010), 0);
-        assert_eq!(skew(0, 12_000, 10_000, 19_000), 0);
-        assert_eq!(skew(0, 70_005, 10_000, 10_010), 60_000);
-        assert_eq!(skew(60_000, 70_500, 10_000, 10_010), 60_000);
-        assert_eq!(skew(60_000, 10_005, 10_000, 10_010), 0);
     }
 }

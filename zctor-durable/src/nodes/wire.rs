@@ -1,12 +1,17 @@
 //! The messages between the nodes of a store. Nodes of different releases exchange them, so add
 //! variants and optional fields only.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use zctor::actor;
 use zctor::extend::RouteError;
 use zctor_cluster::ClusterEvent;
 
+use super::directory::Directory;
+use crate::backend::roster::{Contact, Holder, Member};
+use crate::backend::seen::Mark;
 use crate::engine::call::Miss;
 
 #[actor(remote, evolvable)]
@@ -18,6 +23,11 @@ pub(super) enum Gateway {
     Look { kind: String },
     /// The sender has changed the roster.
     Review,
+    /// None while the receiver does not serve. Nodes that know this variant have a `witness_name`.
+    #[reply(Option<Standing>)]
+    Standing,
+    #[reply(Listing)]
+    Directory,
     #[internal]
     Noticed(ClusterEvent),
 }
@@ -25,6 +35,101 @@ pub(super) enum Gateway {
 /// Returns the name under which a process has its gateway in the cluster.
 pub(super) fn gateway_name(process: i64) -> String {
     format!("zctor-durable/{process:x}")
+}
+
+/// Returns a second name of a node's gateway, which needs no row of that node to be found.
+pub(super) fn witness_name(store_id: &str, node: &str) -> String {
+    // FNV-1a, because a node's name can be as long as the longest name of an actor.
+    let bytes = store_id.bytes().chain([0]).chain(node.bytes());
+    let hash = bytes.fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
+        (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
+    });
+    format!("zctor-durable/witness/{hash:x}")
+}
+
+/// The last commit of a node that was answered.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Standing {
+    pub(super) process: i64,
+    pub(super) node: i64,
+    pub(super) number: i64,
+    pub(super) joined_at: i64,
+    pub(super) place: String,
+}
+
+impl Standing {
+    pub(super) fn mark(&self) -> Mark {
+        let (node, number) = (self.node, self.number);
+        Mark { node, number }
+    }
+}
+
+/// The part of a [`Directory`] that routes calls.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Listing {
+    members: Vec<ListedMember>,
+    /// For each kind, the node and the epoch of each shard.
+    shards: Vec<(String, Vec<(i64, i64)>)>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct ListedMember {
+    node: i64,
+    process: i64,
+    name: String,
+    address: String,
+    host: String,
+    kinds: Vec<String>,
+}
+
+impl From<&Directory> for Listing {
+    fn from(directory: &Directory) -> Listing {
+        let members = directory.members.iter().map(|member| ListedMember {
+            node: member.node,
+            process: member.contact.process,
+            name: member.contact.name.clone(),
+            address: member.contact.address.clone(),
+            host: member.contact.host.clone(),
+            kinds: member.kinds.iter().map(|kind| kind.to_string()).collect(),
+        });
+        let shards = directory.shards.iter().map(|(kind, holders)| {
+            let holders = holders.iter().map(|holder| (holder.node, holder.epoch));
+            (kind.to_string(), holders.collect())
+        });
+        Listing {
+            members: members.collect(),
+            shards: shards.collect(),
+        }
+    }
+}
+
+impl From<Listing> for Directory {
+    fn from(listing: Listing) -> Directory {
+        let members = listing.members.into_iter().map(|member| Member {
+            node: member.node,
+            contact: Contact {
+                process: member.process,
+                name: member.name,
+                address: member.address,
+                host: member.host,
+            },
+            kinds: member.kinds.into_iter().map(Arc::from).collect(),
+            // No row has these, so no decision rests on them, and the steward reads the shards again.
+            number: -1,
+            moved_at: -1,
+            clock: -1,
+        });
+        let shards = listing.shards.into_iter().map(|(kind, holders)| {
+            let holders = holders
+                .into_iter()
+                .map(|(node, epoch)| Holder { node, epoch });
+            (kind.into(), holders.collect())
+        });
+        Directory {
+            members: members.collect(),
+            shards: Arc::new(shards.collect()),
+        }
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]

@@ -3,18 +3,26 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::backend::roster::{Change, Contact, Holder, MAX_NODES, Member, Roster, SHARDS};
+use crate::backend::roster::{
+    Applicant, Change, Contact, Holder, Joined, MAX_NODES, Member, Roster, SHARDS, Unreached,
+};
 use crate::backend::{Fence, Session, Step, first_clock};
 use crate::error::StoreError;
 
+#[derive(Clone)]
 struct Row {
     member: Member,
     slot: u16,
     is_revoked: bool,
+    /// The commit number that a joining node has seen, and the time at which one first saw it.
+    sighting: (i64, i64),
+    unreached: Vec<i64>,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Nodes {
+    /// The ID of a shared store, after its first join.
+    store_id: Option<String>,
     rows: BTreeMap<i64, Row>,
     shards: BTreeMap<Arc<str>, Vec<Holder>>,
 }
@@ -26,19 +34,42 @@ impl Nodes {
         self.add(self.rows.len() as i64 + 1, 0, Contact::default(), now)
     }
 
-    pub(super) fn join(
-        &mut self,
-        node: i64,
-        contact: Contact,
-        now: i64,
-    ) -> Result<Session, StoreError> {
-        for row in self.rows.values_mut() {
+    pub(super) fn join(&mut self, applicant: Applicant) -> Result<Option<Joined>, StoreError> {
+        let Applicant {
+            node, contact, now, ..
+        } = applicant;
+        let store_id = self
+            .store_id
+            .get_or_insert_with(|| format!("memory{node:x}"));
+        if applicant.store_id.is_some_and(|known| known != *store_id) {
+            let other = "the simulated database has another store than at the start of this node";
+            return Err(StoreError::new(other));
+        }
+        let owners = BTreeSet::from_iter(self.shards.values().flatten().map(|holder| holder.node));
+        let patience = i64::try_from(applicant.patience.as_millis()).unwrap_or(i64::MAX);
+        for (id, row) in &mut self.rows {
+            if row.sighting.0 != row.member.number {
+                row.sighting = (row.member.number, now);
+            } else if now - row.sighting.1 >= patience && !owners.contains(id) {
+                row.is_revoked = true;
+            }
             row.is_revoked |= row.member.contact.process == contact.process;
         }
         let taken = BTreeSet::from_iter(self.live().map(|row| row.slot));
         let free = (0..MAX_NODES as u16).find(|slot| !taken.contains(slot));
-        let full = || StoreError::new(format_args!("the store already has {MAX_NODES} nodes"));
-        Ok(self.add(node, free.ok_or_else(full)?, contact, now))
+        Ok(free.map(|slot| Joined {
+            session: self.add(node, slot, contact, now),
+            place: String::new(),
+            now,
+        }))
+    }
+
+    pub(super) fn exchange_links(&mut self, node: i64, unreached: Vec<i64>) -> Unreached {
+        if let Some(row) = self.rows.get_mut(&node) {
+            row.unreached = unreached;
+        }
+        let list = |row: &Row| (row.member.node, row.unreached.clone());
+        self.live().map(list).collect()
     }
 
     fn add(&mut self, node: i64, slot: u16, contact: Contact, now: i64) -> Session {
@@ -58,13 +89,15 @@ impl Nodes {
                 member,
                 slot,
                 is_revoked,
+                sighting: (0, now),
+                unreached: Vec::new(),
             },
         );
         Session {
             node,
             slot,
             clock,
-            store_id: "memory".to_owned(),
+            store_id: self.store_id.as_deref().unwrap_or("memory").to_owned(),
         }
     }
 

@@ -14,9 +14,15 @@ use crate::error::StoreError;
 pub(super) const ISOLATION_REMEDY: &str = "a store needs read committed, so run `ALTER ROLE … SET \
      default_transaction_isolation = 'read committed'` for its role, and restart a pooler";
 
+pub(super) const POLICY_REMEDY: &str = "disable it for the store's tables, or give the store's role a \
+     policy with `USING (true)` on each";
+
 /// The codes that the store's own functions raise.
 const WRONG_ISOLATION: &str = "ZC001";
 const BEHIND: &str = "ZC002";
+const HIDDEN_ROWS: &str = "ZC003";
+const MISSING_TELL: &str = "ZC004";
+const OTHER_STORE: &str = "ZC005";
 
 const READ_ONLY: &str = "25006";
 const NO_RIGHT: &str = "42501";
@@ -64,6 +70,10 @@ impl Fault {
         self.rollback_code() == Some(LOCKED)
     }
 
+    pub(super) fn is_missing_right(&self) -> bool {
+        self.rollback_code() == Some(NO_RIGHT)
+    }
+
     /// Returns true if the connection is broken, or a new one may reach a better server or get
     /// corrected settings.
     pub(super) fn needs_new_connection(&self) -> bool {
@@ -71,7 +81,7 @@ impl Fault {
             Fault::Unsent(_) | Fault::Unfit(_) | Fault::Unreplicated => false,
             Fault::Driver(_) | Fault::Silent(_) => matches!(
                 self.rollback_code(),
-                None | Some(READ_ONLY | BEHIND | WRONG_ISOLATION)
+                None | Some(READ_ONLY | BEHIND | OTHER_STORE | WRONG_ISOLATION)
             ),
         }
     }
@@ -117,7 +127,7 @@ impl Fault {
 
 /// Bad data, a violated constraint, an exceeded limit, or a damaged page.
 fn is_about_a_row(code: &str) -> bool {
-    ["21", "22", "23", "54", "XX001", "XX002"]
+    ["21", "22", "23", "54", "XX001", "XX002", MISSING_TELL]
         .iter()
         .any(|class| code.starts_with(class))
 }
@@ -141,14 +151,20 @@ fn remedy(code: &str) -> Option<&'static str> {
              and the GRANTs, for an administrator to run"
         }
         "3F000" | "42P01" | "42883" | "42703" => {
-            "the store's tables or functions are missing or changed; restore them, or run the \
-             version that has migrated them"
+            "the store's tables or functions are missing or changed; if a backup of an earlier \
+             release was restored, restart this node, and otherwise restore them"
         }
         LOCKED => "another session holds a lock on the store's tables; see `pg_stat_activity`",
         "57014" => "if the cause is `statement_timeout`, raise it for the store's role",
         "XX001" | "XX002" => "the database is damaged, so restore a backup",
         WRONG_ISOLATION => ISOLATION_REMEDY,
-        BEHIND => "it is a standby or a former primary, or a backup was restored",
+        BEHIND => {
+            "it is a standby or a former primary, or a backup was restored; the URL, and any pooler, \
+             must lead only to the primary"
+        }
+        HIDDEN_ROWS => POLICY_REMEDY,
+        MISSING_TELL => "its handler's changes are dropped; delete no row while a node runs",
+        OTHER_STORE => "put the right database back, or restart this node to use the other store",
         _ => return None,
     })
 }

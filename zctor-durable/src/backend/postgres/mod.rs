@@ -32,14 +32,13 @@ pub(crate) use self::endpoint::{Target, check_schema};
 use self::errors::Fault;
 use self::io_thread::IoThread;
 use self::pool::{Pool, Purpose};
-use self::reads::Seen;
+use self::statement::Scope;
 use self::writes::Purge;
 use super::batch::Batch;
-use super::roster::{Contact, Registry, Roster};
+use super::roster::{Applicant, Joined, Registry, Roster, Unreached};
 use super::rows::Dead;
-use super::{
-    Answer, Backend, Commit, Failed, Fence, Found, Page, Read, Scan, Session, Step, Survey,
-};
+use super::seen::Seen;
+use super::{Answer, Backend, Commit, Failed, Fence, Found, Page, Read, Scan, Step, Survey};
 use crate::error::StoreError;
 
 #[derive(Clone)]
@@ -53,7 +52,7 @@ struct Shared {
     pool: Pool,
     /// Quoted for SQL.
     schema: String,
-    seen: Mutex<Seen>,
+    seen: Seen,
     purge: Mutex<Purge>,
 }
 
@@ -66,7 +65,7 @@ impl Postgres {
         let shared = Arc::new(Shared {
             schema: schema::identifier(target.schema()),
             pool: Pool::new(target),
-            seen: Mutex::default(),
+            seen: Seen::default(),
             purge: Mutex::default(),
         });
         let thread = IoThread::start().await?;
@@ -131,6 +130,11 @@ impl Postgres {
 }
 
 impl Shared {
+    fn scope(&self) -> Scope<'_> {
+        let (schema, seen) = (&*self.schema, self.seen.mark());
+        Scope { schema, seen }
+    }
+
     async fn commit(
         &self,
         on: &Connection,
@@ -140,11 +144,7 @@ impl Shared {
         let purge = *lock(&self.purge);
         let (commit, purge) = writes::commit(on, &self.schema, step, &batch, purge).await?;
         *lock(&self.purge) = purge;
-        *lock(&self.seen) = match commit {
-            Commit::Applied => Some((step.node, step.to)),
-            Commit::Fenced(Fence::MISSING) => None,
-            Commit::Fenced(fence) => Some((step.node, fence.number)),
-        };
+        self.seen.answered(step, commit);
         Ok(commit)
     }
 }
@@ -175,8 +175,7 @@ impl Backend for Postgres {
 
     fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>> {
         let found = self.ask(Purpose::Load, "read", move |connection, shared| {
-            let seen = *lock(&shared.seen);
-            Box::pin(async move { reads::read(connection, &shared.schema, seen, &reads).await })
+            Box::pin(async move { reads::read(connection, shared.scope(), &reads).await })
         });
         Box::pin(found.map_ok(|found| found.into_iter().map(Ok).collect()))
     }
@@ -186,27 +185,27 @@ impl Backend for Postgres {
             return Box::pin(ready(Ok(Page::default())));
         }
         self.ask(Purpose::Write, "read", move |connection, shared| {
-            Box::pin(async move { reads::scan(connection, &shared.schema, &scan).await })
+            Box::pin(async move { reads::scan(connection, shared.scope(), &scan).await })
         })
     }
 
     fn survey(&self, now: i64, crowded: u64) -> Answer<Survey> {
         self.ask(Purpose::Survey, "read", move |connection, shared| {
-            reads::survey(connection, &shared.schema, now, crowded).boxed()
+            reads::survey(connection, shared.scope(), now, crowded).boxed()
         })
     }
 
     fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>> {
         self.ask(Purpose::Survey, "read", move |connection, shared| {
             Box::pin(async move {
-                reads::keys(connection, &shared.schema, &kind, after.as_deref(), limit).await
+                reads::keys(connection, shared.scope(), &kind, after.as_deref(), limit).await
             })
         })
     }
 
     fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>> {
         self.ask(Purpose::Survey, "read", move |connection, shared| {
-            reads::dead_letters(connection, &shared.schema, from, limit).boxed()
+            reads::dead_letters(connection, shared.scope(), from, limit).boxed()
         })
     }
 
@@ -223,19 +222,29 @@ impl Backend for Postgres {
 }
 
 impl Registry for Postgres {
-    fn join(&self, node: i64, contact: Contact, now: i64) -> Answer<Session> {
+    fn join(&self, applicant: Applicant) -> Answer<Option<Joined>> {
         self.ask(Purpose::Write, "join", move |connection, shared| {
             Box::pin(async move {
-                let session = nodes::join(connection, &shared.schema, node, &contact, now).await?;
-                *lock(&shared.seen) = Some((node, 0));
-                Ok(session)
+                let joined = nodes::join(connection, &shared.schema, &applicant).await?;
+                if joined.is_some() {
+                    shared.seen.joined(applicant.node);
+                }
+                Ok(joined)
             })
         })
     }
 
+    fn exchange_links(&self, node: i64, unreached: Vec<i64>) -> Answer<Unreached> {
+        self.ask(Purpose::Write, "write to", move |connection, shared| {
+            nodes::links(connection, shared.scope(), node, unreached).boxed()
+        })
+    }
+
+    fn leave_server(&self) {}
+
     fn roster(&self, with_shards: bool) -> Answer<Roster> {
         self.ask(Purpose::Load, "read", move |connection, shared| {
-            nodes::roster(connection, &shared.schema, with_shards).boxed()
+            nodes::roster(connection, shared.scope(), with_shards).boxed()
         })
     }
 }

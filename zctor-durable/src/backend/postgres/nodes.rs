@@ -1,4 +1,4 @@
-//! The statements about nodes: joining, a fence and the roster. See `sql/nodes.sql`.
+//! The statements about nodes: joining, a fence, the roster and the links between its members.
 
 use std::sync::Arc;
 
@@ -6,33 +6,39 @@ use tokio_postgres::{Error, Row};
 
 use super::connection::Connection;
 use super::errors::Fault;
-use super::statement::Statement;
-use crate::backend::roster::{Contact, Holder, MAX_NODES, Member, Roster, SHARDS};
-use crate::backend::{Fence, Session, first_clock};
+use super::statement::{Scope, Statement, bigint};
+use crate::backend::roster::{
+    Applicant, Contact, Holder, Joined, MAX_NODES, Member, Roster, SHARDS, Unreached,
+};
+use crate::backend::{Fence, Session};
 
 pub(super) async fn join(
     connection: &Connection,
     schema: &str,
-    node: i64,
-    contact: &Contact,
-    now: i64,
-) -> Result<Session, Fault> {
-    let mut call = Statement::call(schema, "zctor_join_1");
+    applicant: &Applicant,
+) -> Result<Option<Joined>, Fault> {
+    let (node, contact) = (applicant.node, &applicant.contact);
+    let mut call = Statement::call(Scope { schema, seen: None }, "zctor_join_2");
     call.bind(node).bind(contact.process).bind(&*contact.name);
     call.bind(&*contact.address).bind(&*contact.host);
-    call.bind(first_clock(0, now)).bind(MAX_NODES as i32);
+    call.bind(MAX_NODES as i32);
+    call.bind(applicant.store_id.as_deref());
+    call.bind(bigint(applicant.patience.as_millis()));
     let row = connection.query_one(&call).await?;
     let Some(slot) = row.try_get::<_, Option<i32>>(0)? else {
-        return Err(Fault::Unfit(format!(
-            "it has {MAX_NODES} live nodes, which is the limit; stop some of them"
-        )));
+        return Ok(None);
     };
-    Ok(Session {
+    let session = Session {
         node,
         slot: slot as u16,
         clock: row.try_get(1)?,
         store_id: row.try_get(2)?,
-    })
+    };
+    Ok(Some(Joined {
+        session,
+        place: format!("{}/{schema}", row.try_get::<_, &str>(3)?),
+        now: row.try_get(4)?,
+    }))
 }
 
 pub(super) async fn fence(
@@ -40,28 +46,33 @@ pub(super) async fn fence(
     schema: &str,
     node: i64,
 ) -> Result<Fence, Fault> {
-    let mut select = Statement::new(format!(
-        "SELECT n.commit_number, n.revoked, is_standby FROM pg_is_in_recovery() is_standby
-         LEFT JOIN {schema}.zctor_nodes n ON n.id = $1"
-    ));
-    let row = connection.query_one(select.bind(node)).await?;
-    // A pooler may have been pointed at a standby, which could lack the fence or its revocation.
-    if row.try_get(2)? {
-        let cause = "the server is a standby; connect to the primary";
-        return Err(Fault::Unfit(cause.into()));
-    }
+    let mut call = Statement::call(Scope { schema, seen: None }, "zctor_fence_1");
+    let row = connection.query_one(call.bind(node)).await?;
     Ok(match (row.try_get(0)?, row.try_get(1)?) {
         (Some(number), Some(is_revoked)) => Fence { number, is_revoked },
         _ => Fence::MISSING,
     })
 }
 
+pub(super) async fn links(
+    connection: &Connection,
+    scope: Scope<'_>,
+    node: i64,
+    unreached: Vec<i64>,
+) -> Result<Unreached, Fault> {
+    let mut call = Statement::call(scope, "zctor_links_1");
+    call.bind(node).bind_array(Some(unreached));
+    let rows = connection.query(&call).await?;
+    let list = |row: &Row| Ok((row.try_get(0)?, row.try_get(1)?));
+    rows.iter().map(list).collect()
+}
+
 pub(super) async fn roster(
     connection: &Connection,
-    schema: &str,
+    scope: Scope<'_>,
     with_shards: bool,
 ) -> Result<Roster, Fault> {
-    let mut call = Statement::call(schema, "zctor_roster_1");
+    let mut call = Statement::call(scope, "zctor_roster_1");
     let mut roster = Roster::default();
     for row in connection.query(call.bind(with_shards)).await? {
         match row.try_get("part")? {

@@ -1,4 +1,4 @@
-//! The queries of states, messages and dead letters. Most call a function of `sql/reads.sql`.
+//! The queries of states, messages and dead letters. Each calls a function of `sql/`.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use tokio_postgres::{Error, Row};
 
 use super::connection::Connection;
 use super::errors::Fault;
-use super::statement::{Statement, bigint, escape, unescape};
+use super::statement::{Scope, Statement, bigint, escape, unescape};
 use crate::backend::roster::SHARDS;
 use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, StateRow};
 use crate::backend::{
@@ -17,9 +17,6 @@ use crate::backend::{
 
 /// A survey counts every waiting tell before it answers.
 const SURVEY_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// A node and the number of its last commit that was answered.
-pub(super) type Seen = Option<(i64, i64)>;
 
 fn text(row: &Row, column: usize) -> Result<Arc<str>, Error> {
     row.try_get::<_, &str>(column).map(Arc::from)
@@ -45,8 +42,7 @@ fn successor(text: &str) -> Cow<'static, str> {
 
 pub(super) async fn read(
     connection: &Connection,
-    schema: &str,
-    seen: Seen,
+    scope: Scope<'_>,
     reads: &[Read],
 ) -> Result<Vec<Found>, Fault> {
     let (mut actors, mut receipts) = (Vec::new(), Vec::new());
@@ -56,9 +52,10 @@ pub(super) async fn read(
             Read::Receipt(address, id) => receipts.push((address, id)),
         }
     }
-    let mut call = Statement::call(schema, "zctor_read_1");
-    call.bind(seen.map(|(node, _)| node))
-        .bind(seen.map(|(_, number)| number))
+    let mut call = Statement::call(scope, "zctor_read_1");
+    // The function's own check of the last commit would repeat the call's.
+    call.bind(None::<i64>)
+        .bind(None::<i64>)
         .column(&actors, |address| &*address.kind)
         .column(&actors, |address| &*address.key)
         .column(&receipts, |(address, _)| &*address.kind)
@@ -107,7 +104,7 @@ fn receipt(row: &Row) -> Result<Found, Error> {
 
 pub(super) async fn scan(
     connection: &Connection,
-    schema: &str,
+    scope: Scope<'_>,
     scan: &Scan,
 ) -> Result<Page, Fault> {
     let mut shards = [0u8; SHARDS / 8];
@@ -123,7 +120,7 @@ pub(super) async fn scan(
             None => (Some(*until), "".into(), "", i64::MIN),
         },
     };
-    let mut call = Statement::call(schema, "zctor_scan_1");
+    let mut call = Statement::call(scope, "zctor_scan_1");
     call.bind(&*scan.kind).bind(&shards[..]).bind(until);
     call.bind(key).bind(escape(lane)).bind(number);
     call.bind(bigint(scan.limit)).bind(bigint(SCAN_BYTES));
@@ -146,11 +143,11 @@ pub(super) async fn scan(
 
 pub(super) async fn survey(
     connection: &Connection,
-    schema: &str,
+    scope: Scope<'_>,
     now: i64,
     crowded: u64,
 ) -> Result<Survey, Fault> {
-    let mut call = Statement::call(schema, "zctor_survey_1");
+    let mut call = Statement::call(scope, "zctor_survey_1");
     call.timeout = SURVEY_TIMEOUT;
     call.bind(now - LATE).bind(bigint(MAX_LATE));
     let mut survey = Survey::default();
@@ -172,12 +169,12 @@ pub(super) async fn survey(
 
 pub(super) async fn keys(
     connection: &Connection,
-    schema: &str,
+    scope: Scope<'_>,
     kind: &str,
     after: Option<&str>,
     limit: usize,
 ) -> Result<Vec<Arc<str>>, Fault> {
-    let mut call = Statement::call(schema, "zctor_keys_1");
+    let mut call = Statement::call(scope, "zctor_keys_1");
     call.bind(kind).bind(after.map_or("".into(), successor));
     let rows = connection.query(call.bind(bigint(limit))).await?;
     rows.iter().map(|row| Ok(text(row, 0)?)).collect()
@@ -185,16 +182,14 @@ pub(super) async fn keys(
 
 pub(super) async fn dead_letters(
     connection: &Connection,
-    schema: &str,
+    scope: Scope<'_>,
     from: i64,
     limit: usize,
 ) -> Result<Vec<Dead>, Fault> {
-    let mut select = Statement::new(format!(
-        "SELECT id, kind, timer, key, lane, attempts, failed_at, error, body
-         FROM {schema}.zctor_dead_letters WHERE id >= $1 ORDER BY id LIMIT $2"
-    ));
-    select.bind(from).bind(bigint(limit));
-    let rows = connection.query(&select).await?;
+    let mut call = Statement::call(scope, "zctor_dead_letters_1");
+    let rows = connection
+        .query(call.bind(from).bind(bigint(limit)))
+        .await?;
     let letters = rows.iter().map(|row| {
         let (kind, key, name) = (text(row, 1)?, text(row, 3)?, unescape(row.try_get(4)?));
         let (to, is_timer) = (Address { kind, key }, row.try_get(2)?);

@@ -6,10 +6,10 @@ use std::time::Duration;
 use zctor::extend::guard::plain;
 
 use super::connection::Connection;
-use super::errors::{Fault, ISOLATION_REMEDY};
+use super::errors::{Fault, ISOLATION_REMEDY, POLICY_REMEDY};
 use super::statement::Statement;
 
-/// The functions have it in their names, so that a later format can keep them for running nodes.
+/// No released node starts on another format.
 const FORMAT: i32 = 1;
 
 /// The first version with `gen_random_uuid`, as in `server_version_num`.
@@ -24,19 +24,60 @@ const SETTINGS: &str = "\
 SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off
 SET plan_cache_mode = force_generic_plan SET lock_timeout = '3s'";
 
-/// Returns the statement that creates a store in `schema`, unless it has one.
+/// The tables whose rows a node must see completely, without their prefix `zctor_`.
+const TABLES: [&str; 9] = [
+    "store",
+    "nodes",
+    "shards",
+    "states",
+    "messages",
+    "receipts",
+    "dead_letters",
+    "sightings",
+    "links",
+];
+
+/// A function of the first release, and one of the latest addition. Released nodes must keep running
+/// on the schema, so a change adds tables and functions, and alters none.
+const FIRST_FUNCTION: &str = "zctor_commit_1";
+const LATEST_FUNCTION: &str = "zctor_check_1";
+
+/// Returns the statement that creates a store in `schema`, or adds what the store there lacks.
 pub(crate) fn sql(schema: &str) -> String {
-    let objects = [
-        include_str!("sql/tables.sql"),
+    let first_functions = [
         include_str!("sql/nodes.sql"),
         include_str!("sql/commit.sql"),
         include_str!("sql/reads.sql"),
     ];
+    let additions = [
+        include_str!("sql/members.sql"),
+        include_str!("sql/checks.sql"),
+        include_str!("sql/rights.sql"),
+    ];
+    // The server reads such a name only with plain quotes.
+    let quoted = literal(&format!("\"{}\".zctor_", schema.replace('"', "\"\"")));
+    let tables = TABLES.map(|table| format!("{quoted} || '{table}'"));
     include_str!("sql/create.sql")
-        .replace("{objects}", &objects.join("\n"))
+        .replace("{first_tables}", include_str!("sql/tables.sql"))
+        .replace("{first_functions}", &first_functions.join("\n"))
+        .replace("{additions}", &additions.join("\n"))
+        .replace("{has_first_functions}", &has(schema, FIRST_FUNCTION))
+        .replace("{has_additions}", &has(schema, LATEST_FUNCTION))
+        .replace("{tables}", &format!("ARRAY[{}]", tables.join(", ")))
         .replace("{settings}", SETTINGS)
         .replace("{schema_text}", &literal(schema))
         .replace("{schema}", &identifier(schema))
+}
+
+/// Returns the condition that the schema has this function, and that it uses the schema's own tables.
+fn has(schema: &str, function: &str) -> String {
+    let (name, prefix) = (literal(schema), literal(&identifier(schema)));
+    format!(
+        "EXISTS (
+    SELECT FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
+    WHERE n.nspname = {name} AND p.proname = '{function}' AND strpos(p.prosrc, {prefix} || '.zctor_') > 0
+)"
+    )
 }
 
 /// Quotes a name. With escapes for all but letters and digits, it cannot end a comment or the body
@@ -70,26 +111,37 @@ fn escape(text: &str, prefix: &str, digits: usize) -> String {
 /// A setting of the server, and the event in which it loses commits.
 type Risk = (&'static str, &'static str);
 
-/// Checks the database, and creates the store if there is none. Returns the settings that can
-/// lose commits.
+/// Checks the database, and creates the store or what it lacks. Returns the settings that can lose
+/// commits.
 pub(super) async fn prepare(connection: &Connection, schema: &str) -> Result<Vec<Risk>, Fault> {
-    let mut select = Statement::new(
+    let mut select = Statement::new(format!(
         "SELECT current_setting('server_version_num')::integer, current_setting('server_encoding'),
             current_setting('transaction_isolation'),
             EXISTS (SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
                 WHERE n.nspname = $1 AND c.relname = 'zctor_store'),
             current_setting('fsync'), current_setting('synchronous_commit'),
-            current_setting('synchronous_standby_names') <> ''",
-    );
+            current_setting('synchronous_standby_names') <> '', {} AND {}",
+        has(schema, FIRST_FUNCTION),
+        has(schema, LATEST_FUNCTION),
+    ));
     select.bind(schema);
     let found = connection.query_one(&select).await?;
     check_server(found.try_get(0)?, found.try_get(1)?, found.try_get(2)?)?;
-    if !found.try_get::<_, bool>(3)? {
+    let (exists, is_complete): (bool, bool) = (found.try_get(3)?, found.try_get(7)?);
+    if !exists {
         connection.run_script(&sql(schema), CREATION).await?;
     }
     let format = format!("SELECT format FROM {}.zctor_store", identifier(schema));
-    let format = connection.query_one(&Statement::new(format)).await?;
+    let Some(format) = connection.query(&Statement::new(format)).await?.pop() else {
+        return Err(Fault::Unfit(format!(
+            "its table `zctor_store` shows no row; if row-level security hides it, {POLICY_REMEDY}, \
+             and otherwise restore a backup with its data"
+        )));
+    };
     check_format(format.try_get(0)?)?;
+    if exists && !is_complete {
+        complete(connection, schema).await?;
+    }
     let mut risks = Vec::new();
     if found.try_get::<_, &str>(4)? == "off" {
         risks.push(("`fsync` is off", "a crash of the server"));
@@ -103,6 +155,18 @@ pub(super) async fn prepare(connection: &Connection, schema: &str) -> Result<Vec
         _ => {}
     }
     Ok(risks)
+}
+
+async fn complete(connection: &Connection, schema: &str) -> Result<(), Fault> {
+    match connection.run_script(&sql(schema), CREATION).await {
+        Err(fault) if fault.is_missing_right() => Err(Fault::Unfit(format!(
+            "its schema is from an earlier release, or was renamed or copied, and this role may not add \
+             the tables and functions that it needs; have an administrator run the SQL that \
+             `zctor-durable schema {}` prints, which includes the grants, and disturbs no running node",
+            plain(schema)
+        ))),
+        result => result,
+    }
 }
 
 pub(super) fn check_format(format: i32) -> Result<(), Fault> {

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use tokio_postgres::types::{ToSql, Type};
 
+use crate::backend::seen::Mark;
+
 /// The time for which a server may be silent before its connection is dropped.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -39,10 +41,22 @@ impl<T: Value> Value for Option<T> {
     const ARRAY: Type = T::ARRAY;
 }
 
+/// The store that a statement is for.
+#[derive(Clone, Copy)]
+pub(super) struct Scope<'a> {
+    /// Quoted for SQL.
+    pub(super) schema: &'a str,
+    /// The commit that the server must have. None for the statements that find the fence themselves.
+    pub(super) seen: Option<Mark>,
+}
+
 pub(super) struct Statement<'a> {
-    /// The SQL, or the name of the function that gets all parameters.
+    /// The SQL, or the name of the function that gets the parameters after the checks'.
     text: String,
-    is_call: bool,
+    /// The calls that precede the function. Empty for plain SQL.
+    checks: Vec<String>,
+    /// The number of their parameters.
+    checked: usize,
     parameters: Vec<(Box<dyn ToSql + Send + Sync + 'a>, Type)>,
     /// Limits each wait for the server, not the whole statement.
     pub(super) timeout: Duration,
@@ -52,18 +66,33 @@ impl<'a> Statement<'a> {
     pub(super) fn new(sql: impl Into<String>) -> Self {
         Statement {
             text: sql.into(),
-            is_call: false,
+            checks: Vec::new(),
+            checked: 0,
             parameters: Vec::new(),
             timeout: TIMEOUT,
         }
     }
 
-    /// Returns a call of one of the store's functions. The schema is quoted.
-    pub(super) fn call(schema: &str, function: &str) -> Self {
-        Statement {
-            is_call: true,
-            ..Statement::new(format!("{schema}.{function}"))
-        }
+    /// Returns a call of one of the store's functions. It fails on a server whose answer could be
+    /// outdated or incomplete: see `sql/checks.sql`.
+    pub(super) fn call(scope: Scope<'_>, function: &str) -> Self {
+        let mut call = Statement::new(format!("{}.{function}", scope.schema));
+        call.bind(scope.seen.map(|mark| mark.node));
+        call.bind(scope.seen.map(|mark| mark.number));
+        call.check_with(scope, "zctor_check_1");
+        call
+    }
+
+    /// Gives the parameters since the last check to a function that runs first, and may fail the call.
+    pub(super) fn check_with(&mut self, scope: Scope<'_>, function: &str) {
+        let check = format!("{}.{function}({})", scope.schema, self.places().join(","));
+        self.checks.push(check);
+        self.checked = self.parameters.len();
+    }
+
+    fn places(&self) -> Vec<String> {
+        let numbers = self.checked + 1..=self.parameters.len();
+        numbers.map(|number| format!("${number}")).collect()
     }
 
     pub(super) fn bind<T: Value + 'a>(&mut self, value: T) -> &mut Self {
@@ -86,10 +115,16 @@ impl<'a> Statement<'a> {
     }
 
     pub(super) fn sql(&self) -> Cow<'_, str> {
-        if !self.is_call {
+        if self.checks.is_empty() {
             return Cow::Borrowed(&self.text);
         }
-        let places = Vec::from_iter((1..=self.parameters.len()).map(|place| format!("${place}")));
+        let mut places = self.places();
+        // SQL evaluates a function's arguments before its body, and promises no other order.
+        if let Some(first) = places.first_mut() {
+            for check in self.checks.iter().rev() {
+                *first = format!("CASE WHEN {check} THEN {first} END");
+            }
+        }
         format!("SELECT * FROM {}({})", self.text, places.join(",")).into()
     }
 

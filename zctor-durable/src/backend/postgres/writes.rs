@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::connection::Connection;
 use super::errors::Fault;
-use super::statement::{Statement, bigint, escape};
+use super::statement::{Scope, Statement, bigint, escape};
 use crate::backend::batch::Batch;
 use crate::backend::roster::Change;
 use crate::backend::{Commit, Fence, Step};
@@ -58,7 +58,18 @@ pub(super) async fn commit(
     batch: &Batch,
     purge: Purge,
 ) -> Result<(Commit, Purge), Fault> {
-    let mut call = Statement::call(schema, "zctor_commit_1");
+    let scope = Scope { schema, seen: None };
+    let mut call = Statement::call(scope, "zctor_commit_1");
+    if !batch.handled.is_empty() {
+        let tells = Vec::from_iter(&batch.handled);
+        call.bind(step.node)
+            .bind(step.from)
+            .column(&tells, |(lane, _)| &*lane.to.kind)
+            .column(&tells, |(lane, _)| &*lane.to.key)
+            .column(&tells, |(lane, _)| escape(&lane.name))
+            .column(&tells, |(_, id)| *id)
+            .check_with(scope, "zctor_check_tells_1");
+    }
     // The server is silent while it receives and writes the rows.
     call.timeout += Duration::from_secs(bytes(batch) as u64 >> 20);
     call.bind(step.node).bind(step.from).bind(step.to);

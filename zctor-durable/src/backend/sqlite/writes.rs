@@ -18,6 +18,9 @@ pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Resul
     if raise.execute([step.to, step.clock, step.node, step.from])? == 0 {
         return fence(connection, step.node).map(Commit::Fenced);
     }
+    for slot in &batch.handled {
+        require_tell(connection, slot)?;
+    }
     states(connection, batch)?;
     for (id, message) in &batch.revived {
         if connection.execute("DELETE FROM zctor_dead_letters WHERE id = ?", [id])? > 0 {
@@ -37,6 +40,20 @@ pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Resul
         dead_letter(connection, *id, dead.as_ref())?;
     }
     Ok(Commit::Applied)
+}
+
+/// Fails like a violated constraint unless the tell is stored.
+fn require_tell(connection: &Connection, (Lane { to, name, .. }, id): &Slot) -> Result<()> {
+    let mut select = connection.prepare_cached(
+        "SELECT 1 FROM zctor_messages
+         WHERE kind = ? AND timer = 0 AND key = ? AND lane = ? AND position = ?",
+    )?;
+    if select.exists((&to.kind, &to.key, name, id))? {
+        return Ok(());
+    }
+    let code = rusqlite::ffi::Error::new(rusqlite::ffi::SQLITE_CONSTRAINT);
+    let text = "a tell that was handled is not stored".to_owned();
+    Err(rusqlite::Error::SqliteFailure(code, Some(text)))
 }
 
 pub(super) fn fence(connection: &Connection, node: i64) -> Result<Fence> {

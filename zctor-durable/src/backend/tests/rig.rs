@@ -8,13 +8,14 @@ use std::sync::atomic::{AtomicI64, AtomicU32};
 use std::sync::{Arc, LazyLock, Mutex};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
+use std::time::Duration;
 
 use zctor::extend::guard::lock;
 use zctor::sim::Sim;
 
 use crate::backend::batch::Batch;
 use crate::backend::memory::{Memory, Tables};
-use crate::backend::roster::{Change, Contact, Holder, Registry, Roster, Shards};
+use crate::backend::roster::{Applicant, Change, Contact, Holder, Registry, Roster, Shards};
 use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, StateRow, Write};
 use crate::backend::sqlite::Sqlite;
 use crate::backend::{
@@ -222,6 +223,16 @@ pub(super) fn contact(process: i64) -> Contact {
     }
 }
 
+pub(super) fn applicant(process: i64) -> Applicant {
+    Applicant {
+        node: new_node(),
+        contact: contact(process),
+        store_id: None,
+        patience: Duration::from_secs(3_600),
+        now: 0,
+    }
+}
+
 /// Returns IDs of nodes that fall, so that their order is not the order of joining.
 pub(super) fn new_node() -> i64 {
     // Another range in each run, because a stored dump has the IDs of an earlier one.
@@ -265,8 +276,8 @@ pub(super) fn on_memory(case: fn(JoinAs)) {
             sim.system().for_services(),
             Arc::clone(&tables),
         ));
-        let session = sim.block_on(backend.join(new_node(), contact(process), 0));
-        let (sim, session) = (Some(&sim), session.unwrap().unwrap());
+        let session = sim.block_on(backend.join(applicant(process)));
+        let (sim, session) = (Some(&sim), session.unwrap().unwrap().unwrap().session);
         Node {
             sim,
             backend,

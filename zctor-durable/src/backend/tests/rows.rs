@@ -5,7 +5,7 @@ use zctor::sim::Sim;
 use super::rig::{Join, at, dead, ids, put, receipt, state, tell, timer};
 use crate::backend::roster::Shards;
 use crate::backend::rows::{Dead, Receipt, Write};
-use crate::backend::{Commit, Cursor, Fence, Found, LATE, Read, SCAN_BYTES, Scan};
+use crate::backend::{Commit, Cursor, Failed, Fence, Found, LATE, Read, SCAN_BYTES, Scan};
 
 suite!(on_memory_and_sqlite, on_postgres:
     batch_that_is_sent_again_is_not_applied,
@@ -18,6 +18,7 @@ suite!(on_memory_and_sqlite, on_postgres:
     keys_and_dead_letters_come_in_pages,
     survey_counts_each_kind_and_lists_crowded_actors,
     revived_message_is_stored_only_if_it_was_a_dead_letter,
+    batch_with_a_handled_tell_that_has_no_row_is_refused,
     reads_of_one_call_are_answered_in_their_order,
     names_and_errors_may_have_any_character,
     longest_keys_and_large_batches_are_stored,
@@ -332,4 +333,27 @@ fn longest_keys_and_large_batches_are_stored(join: Join) {
     assert_eq!(page.messages, [message]);
     let found = node.read(Read::Actor(at("K", "23")));
     assert!(matches!(found, Found::Actor(Some(row), _) if *row.json == json));
+}
+
+fn batch_with_a_handled_tell_that_has_no_row_is_refused(join: Join) {
+    let (node, slot) = (join(), tell("K", "a", "s\0", 1).slot());
+    node.write(&[put(tell("K", "a", "s\0", 1))]);
+    let handle = |key| {
+        let (handled, deleted) = (
+            Write::Handled(slot.clone()),
+            Write::Message(slot.clone(), None),
+        );
+        [handled, deleted, state("K", key, "1")]
+    };
+    assert_eq!(node.commit(1, 0, &handle("first")), Commit::Applied);
+    let repeated = node.commit(1, 0, &handle("first"));
+    assert_eq!(
+        repeated,
+        Commit::Fenced(node.fence()),
+        "its answer was lost"
+    );
+    let again = node.send(2, 0, &handle("second"));
+    let failed = node.wait(Box::pin(async { again.await.err().ok_or(()) }));
+    assert!(matches!(failed, Failed::Refused(_)), "{failed:?}");
+    assert_eq!((&*node.keys(None, 9), node.fence().number), ("first", 2));
 }

@@ -1,14 +1,19 @@
 //! The cases that each backend for many nodes must pass.
 
-use super::rig::{JoinAs, claim, contact, ids, new_node, put, state, tell, timer};
-use crate::backend::roster::{Change, Holder, Member, SHARDS, Shards};
+use std::time::Duration;
+
+use super::rig::{JoinAs, applicant, claim, contact, ids, new_node, put, state, tell, timer};
+use crate::backend::roster::{Applicant, Change, Holder, Member, SHARDS, Shards};
 use crate::backend::rows::Write;
-use crate::backend::{Commit, Cursor, Fence, first_clock};
+use crate::backend::{Commit, Cursor, Fence, Step, first_clock};
 use crate::json::shard_of;
 
 suite!(on_memory, shared_on_postgres:
     join_takes_the_lowest_free_slot_and_revokes_only_its_own_process,
-    join_begins_above_the_clock_of_each_node_and_the_time,
+    join_begins_above_the_clock_of_each_node,
+    join_revokes_nodes_without_shards_that_an_earlier_join_saw_at_the_same_number,
+    join_refuses_another_store_than_before,
+    links_are_those_that_live_nodes_have_stored,
     roster_shows_the_live_nodes_in_order,
     claim_needs_the_epoch_and_a_shard_without_a_live_holder,
     revoke_needs_the_number_and_shuts_the_victim_out,
@@ -36,15 +41,66 @@ fn join_takes_the_lowest_free_slot_and_revokes_only_its_own_process(join: JoinAs
     );
 }
 
-fn join_begins_above_the_clock_of_each_node_and_the_time(join: JoinAs) {
+fn join_begins_above_the_clock_of_each_node(join: JoinAs) {
     let old = join(1);
     old.change([Change::Leave]);
     assert_eq!(old.roster().clock, old.session.clock + 1_000);
-    assert_eq!(join(2).session.clock, old.session.clock + 1_001);
-    let now = 1_800_000_000_000;
-    let session = old.wait(old.backend.join(new_node(), contact(3), now));
-    assert_eq!(session.clock, first_clock(0, now));
-    assert_eq!(session.store_id, old.session.store_id);
+    let (ahead, clock) = (join(2), first_clock(0, 4_000_000_000_000));
+    assert!(ahead.session.clock > old.session.clock + 1_000);
+    let step = Step {
+        node: ahead.session.node,
+        from: 0,
+        to: 1,
+        clock,
+    };
+    ahead.wait(ahead.backend.commit(step, Default::default()));
+    assert_eq!(join(3).session.clock, clock + 1);
+    assert_eq!(ahead.session.store_id, old.session.store_id);
+}
+
+fn join_revokes_nodes_without_shards_that_an_earlier_join_saw_at_the_same_number(join: JoinAs) {
+    let nodes = [1, 2, 3].map(join);
+    let [_silent, busy, owner] = &nodes;
+    owner.change([claim(0, 0)]);
+    let last = join(4);
+    busy.change([Change::Beat]);
+    let patience = Duration::ZERO;
+    last.wait(last.backend.join(Applicant {
+        patience,
+        ..applicant(5)
+    }));
+    assert_eq!(
+        nodes.map(|node| node.fence().is_revoked),
+        [true, false, false]
+    );
+}
+
+fn join_refuses_another_store_than_before(join: JoinAs) {
+    let node = join(1);
+    let again = |id: &str| Applicant {
+        store_id: Some(id.to_owned()),
+        ..applicant(1)
+    };
+    let refused = node.backend.join(again("other"));
+    let error = node.wait(Box::pin(async { refused.await.err().ok_or(()) }));
+    assert!(error.to_string().contains("another store"), "{error}");
+    assert!(!node.fence().is_revoked);
+    assert!(
+        node.wait(node.backend.join(again(&node.session.store_id)))
+            .is_some()
+    );
+}
+
+fn links_are_those_that_live_nodes_have_stored(join: JoinAs) {
+    let [first, second, gone] = [1, 2, 3].map(join);
+    first.wait(first.backend.exchange_links(first.session.node, vec![2, 3]));
+    gone.change([Change::Leave]);
+    let lists = second.wait(second.backend.exchange_links(second.session.node, vec![]));
+    let expected = [
+        (first.session.node, vec![2, 3]),
+        (second.session.node, vec![]),
+    ];
+    assert_eq!(lists, expected.into());
 }
 
 fn roster_shows_the_live_nodes_in_order(join: JoinAs) {

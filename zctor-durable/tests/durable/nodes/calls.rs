@@ -6,7 +6,7 @@ use zctor_durable::prelude::*;
 use super::fleet::on_fleet;
 use crate::notebook::Step::*;
 use crate::notebook::{Notebook, lines, run, tell, timer};
-use crate::{MS, SECOND};
+use crate::{HOUR, MS, SECOND};
 
 #[test]
 fn id_that_is_repeated_through_other_nodes_gets_the_first_reply() {
@@ -138,5 +138,22 @@ fn tells_keep_their_order_when_the_sender_moves_to_a_node_whose_clock_is_behind(
         fleet.sleep(8 * SECOND).await;
         assert_eq!(lines(&b.notebooks, "from").await, [3]);
         assert_eq!(lines(&b.notebooks, "to").await, [1, 2]);
+    });
+}
+
+#[test]
+fn step_of_the_wall_clock_fires_no_timer_and_expires_no_receipt() {
+    on_fleet(async |fleet| {
+        let [a] = fleet.hosts(["a"]).await;
+        run(&a.notebooks, "k", &[timer("t", 10 * SECOND, &[Write(2)])]).await;
+        let append = |key: &str| a.notebooks.get(key).append(1).id("request");
+        append("k").await.unwrap();
+        a.node.set_time(a.node.time() + 48 * HOUR);
+        append("other").await.unwrap();
+        fleet.sleep(5 * SECOND).await;
+        append("k").await.unwrap();
+        assert_eq!(lines(&a.notebooks, "k").await, [1]);
+        fleet.sleep(6 * SECOND).await;
+        assert_eq!(lines(&a.notebooks, "k").await, [1, 2]);
     });
 }

@@ -149,7 +149,7 @@ fn nodes_that_are_taken_over_alive_lose_and_repeat_nothing() {
 
 #[test]
 fn partitions_lose_and_repeat_nothing() {
-    explore(&[Separate, Separate, Isolate, BreakConnections, Outage]);
+    explore(&[Separate, Separate, Isolate, Exile, BreakConnections, Outage]);
 }
 
 #[test]
@@ -166,5 +166,6 @@ fn all_troubles_together_lose_and_repeat_nothing() {
         Unplug,
         Outage,
         EndActor,
+        StepClock,
     ]);
 }

@@ -160,6 +160,11 @@ impl Fleet {
         ours.map(|(_, problem)| format!("{problem:?}")).collect()
     }
 
+    /// Returns false if the store fails the node's `/readyz`.
+    pub fn is_ready(&self, name: &str) -> bool {
+        !collect(&self.system(name)).is_starting
+    }
+
     /// Silences both routes between two nodes.
     pub fn separate(&self, one: &str, other: &str) {
         let (one, other) = (self.sim.node(one), self.sim.node(other));

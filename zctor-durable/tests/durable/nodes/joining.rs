@@ -104,3 +104,16 @@ fn node_warns_of_a_peer_that_it_cannot_reach_although_it_has_all_shards() {
         fleet.until("the problem", 15 * SECOND, is_reported).await;
     });
 }
+
+#[test]
+fn rows_of_processes_that_exit_soon_after_their_start_do_not_pile_up() {
+    on_fleet_once(async |fleet| {
+        for number in 0..30 {
+            let name = format!("pod-{number}");
+            fleet.join(&name).await;
+            fleet.sleep(SECOND).await;
+            assert!(members(&fleet, &name) <= 8, "at start {number}");
+            fleet.sim.node(&name).kill();
+        }
+    });
+}

@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering::SeqCst;
 
 use super::bank::{Bank, Process, Role};
 use crate::history::{Answer, Call};
-use crate::{MS, SECOND};
+use crate::{HOUR, MS, SECOND};
 
 #[derive(Clone, Copy)]
 pub enum Trouble {
@@ -18,6 +18,8 @@ pub enum Trouble {
     Separate,
     /// A node reaches only the database.
     Isolate,
+    /// A node reaches only the database, for so long that it hands its shards over.
+    Exile,
     BreakConnections,
     /// A node reaches only the other nodes.
     CutOff,
@@ -25,6 +27,8 @@ pub enum Trouble {
     Unplug,
     Outage,
     EndActor,
+    /// A node's wall clock is set two days ahead for a while, beyond the life of each receipt.
+    StepClock,
 }
 
 impl Bank {
@@ -76,6 +80,17 @@ impl Bank {
                 fleet.sim.partition([node]);
                 self.last().await;
                 fleet.sim.heal();
+            }
+            Trouble::Exile => {
+                fleet.sim.partition([node]);
+                fleet.sleep(8 * SECOND).await;
+                self.last().await;
+                fleet.sim.heal();
+            }
+            Trouble::StepClock => {
+                node.set_time(node.time() + 48 * HOUR);
+                self.last().await;
+                node.set_time(node.time() - 48 * HOUR);
             }
             Trouble::CutOff => {
                 fleet.database.set_cut_off(name, true);

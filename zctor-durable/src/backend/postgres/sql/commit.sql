@@ -3,7 +3,7 @@
 --
 -- Plans are kept for as long as the connection, and may be made while a table is empty. So no
 -- statement joins a table, and the settings leave the planner only one index for each.
-CREATE FUNCTION {schema}.zctor_commit_1(
+CREATE OR REPLACE FUNCTION {schema}.zctor_commit_1(
     self bigint, from_number bigint, to_number bigint, new_clock bigint,
     state_kinds text[], state_keys text[], state_versions bigint[], state_texts text[],
     deleted_kinds text[], deleted_keys text[],

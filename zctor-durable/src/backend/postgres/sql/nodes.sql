@@ -1,6 +1,6 @@
 -- Fails if the transaction would not see what others commit while it waits for a lock. Lets the
 -- client see the warning about a cancelled wait for a standby, which is the only sign of that.
-CREATE FUNCTION {schema}.zctor_begin_write_1() RETURNS boolean LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION {schema}.zctor_begin_write_1() RETURNS boolean LANGUAGE plpgsql AS $$
 BEGIN
     IF current_setting('transaction_isolation') IN ('repeatable read', 'serializable') THEN
         RAISE 'the isolation level is %', current_setting('transaction_isolation')
@@ -11,7 +11,7 @@ END
 $$;
 
 -- Ends a transaction that waits for its client. A frozen client would keep its locks forever.
-CREATE FUNCTION {schema}.zctor_end_stalled_1(holder xid) RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION {schema}.zctor_end_stalled_1(holder xid) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM pg_terminate_backend(a.pid) FROM pg_stat_activity a
     WHERE a.backend_xid = holder AND a.wait_event_type = 'Client'
@@ -22,7 +22,7 @@ END
 $$;
 
 -- Returns a null slot if all are taken.
-CREATE FUNCTION {schema}.zctor_join_1(
+CREATE OR REPLACE FUNCTION {schema}.zctor_join_1(
     new_node bigint, new_process bigint, new_name text, new_address text, new_host text,
     lowest_clock bigint, slots integer,
     OUT free_slot integer, OUT first_clock bigint, OUT store_id text
@@ -59,7 +59,7 @@ END
 $$;
 
 -- Returns a row for the store, one for each live node, and one for the shards of each kind.
-CREATE FUNCTION {schema}.zctor_roster_1(with_shards boolean) RETURNS TABLE (
+CREATE OR REPLACE FUNCTION {schema}.zctor_roster_1(with_shards boolean) RETURNS TABLE (
     part text, node bigint, number bigint, moved_at bigint, clock bigint, process bigint,
     name text, address text, host text, kinds text[],
     shards smallint[], holders bigint[], epochs bigint[], server_time bigint
@@ -90,7 +90,7 @@ $$;
 
 -- The part of a commit that concerns nodes and shards. It skips rows that others have locked, because
 -- their nodes may be frozen.
-CREATE FUNCTION {schema}.zctor_move_1(
+CREATE OR REPLACE FUNCTION {schema}.zctor_move_1(
     self bigint, victims bigint[], victim_numbers bigint[],
     released_kinds text[], released_shards smallint[],
     claimed_kinds text[], claimed_shards smallint[], claimed_epochs bigint[]

@@ -1,6 +1,6 @@
 -- Returns a row for each actor and then one for each receipt, in the order of the arrays. Fails if
 -- the server lacks a commit that the client has seen, because its states would be out of date.
-CREATE FUNCTION {schema}.zctor_read_1(
+CREATE OR REPLACE FUNCTION {schema}.zctor_read_1(
     seen_node bigint, seen_number bigint, actor_kinds text[], actor_keys text[],
     receipt_kinds text[], receipt_keys text[], receipt_ids text[]
 ) RETURNS TABLE (
@@ -43,7 +43,7 @@ $$;
 -- Returns the timers after (after_number, after_key, after_lane) if due_by is not null, and else the
 -- tells after (after_key, after_lane, after_number). The first message beyond a limit comes without
 -- its body. The shards are a bit each.
-CREATE FUNCTION {schema}.zctor_scan_1(
+CREATE OR REPLACE FUNCTION {schema}.zctor_scan_1(
     of_kind text, shards bytea, due_by bigint, after_key text, after_lane text, after_number bigint,
     max_rows bigint, max_bytes bigint
 ) RETURNS TABLE (key text, lane text, id bigint, due bigint, period bigint, attempts bigint, body bytea)
@@ -83,7 +83,7 @@ $$;
 
 -- Returns a row for each kind, one with a key for each crowded actor, and one without a kind for the
 -- dead letters.
-CREATE FUNCTION {schema}.zctor_survey_1(late_by bigint, max_late bigint, crowded bigint)
+CREATE OR REPLACE FUNCTION {schema}.zctor_survey_1(late_by bigint, max_late bigint, crowded bigint)
 RETURNS TABLE (kind text, key text, total bigint, late_timers bigint) LANGUAGE plpgsql STABLE
 {settings} AS $$
 DECLARE
@@ -113,7 +113,7 @@ BEGIN
 END
 $$;
 
-CREATE FUNCTION {schema}.zctor_keys_1(of_kind text, first_key text, max_rows bigint)
+CREATE OR REPLACE FUNCTION {schema}.zctor_keys_1(of_kind text, first_key text, max_rows bigint)
 RETURNS SETOF text LANGUAGE plpgsql STABLE
 {settings} AS $$
 BEGIN

@@ -136,10 +136,10 @@ fn fence_on_a_standby_fails_even_if_its_row_is_missing() {
         &format!("{url}&options=-csearch_path={schema},pg_catalog"),
         1,
     );
-    assert_eq!(block_on(node.backend.fence(0)).unwrap(), Fence::MISSING);
     // A new connection would skip a real standby, so this one only seems to be in recovery.
     SERVER.sql(&format!(
-        "CREATE FUNCTION {schema}.pg_is_in_recovery() RETURNS boolean LANGUAGE sql AS 'SELECT true'"
+        "CREATE FUNCTION {schema}.pg_is_in_recovery() RETURNS boolean LANGUAGE sql AS 'SELECT true';
+         ALTER FUNCTION {schema}.zctor_check_1 SET work_mem = '4MB' -- drops its cached plans"
     ));
     for id in [0, node.session.node] {
         assert_says(&block_on(node.backend.fence(id)).unwrap_err(), &["standby"]);

@@ -1,5 +1,6 @@
 //! The tests that only concern PostgreSQL.
 
+mod answers;
 mod faults;
 mod format;
 mod locks;
@@ -8,3 +9,4 @@ mod plans;
 pub(super) mod rig;
 #[path = "../../../../tests/support/postgres.rs"]
 mod support;
+mod upgrades;

@@ -3,27 +3,15 @@
 use std::process::Command;
 use std::{env, thread};
 
-use super::rig::{SERVER, assert_says, connect, join, new_schema, new_store};
+use super::rig::{
+    SERVER, assert_says, connect, grant, join, new_schema, new_store, refusal, url_of_new_role,
+};
 use super::support::{Bouncer, Server};
 use crate::backend::postgres::schema;
 use crate::backend::roster::{Change, Registry};
 use crate::backend::rows::Write;
-use crate::backend::tests::rig::{
-    block_on, claim, contact, ids, new_node, put, receipt, state, tell,
-};
+use crate::backend::tests::rig::{applicant, block_on, claim, ids, put, receipt, state, tell};
 use crate::backend::{Backend, Cursor, Failed};
-
-fn refusal(url: &str) -> crate::StoreError {
-    connect(url).map(drop).unwrap_err()
-}
-
-/// Creates a role without rights, and returns its URL for the schema of the same name.
-fn url_of_new_role(name: &str) -> String {
-    let password = SERVER.password();
-    SERVER.sql(&format!("CREATE ROLE {name} LOGIN PASSWORD '{password}'"));
-    let url = SERVER.url().replace("//postgres:", &format!("//{name}:"));
-    format!("{url}?schema={name}")
-}
 
 #[test]
 #[ignore = "needs PostgreSQL"]
@@ -117,8 +105,7 @@ fn role_that_cannot_create_needs_only_the_printed_grants() {
     assert_says(&refusal(&url), &["zctor-durable schema"]);
     SERVER.sql(&sql);
     assert_says(&refusal(&url), &["GRANT"]);
-    let grants = String::from_iter(sql.lines().filter_map(|line| line.strip_prefix("--   ")));
-    SERVER.sql(&grants.replace("service", &name));
+    grant(&name);
     let node = join(&url, 1);
     node.write(&[
         state("K", "a", "1"),
@@ -176,11 +163,14 @@ fn join_fails_without_a_free_slot_and_keeps_the_latest_revoked_rows() {
         "INSERT INTO {name}.zctor_nodes (id, clock, process, slot, name, address, host)
          SELECT n, n, -n, n, '', '', '' FROM generate_series(1, 1023) n"
     ));
-    let error = block_on(oldest.backend.join(new_node(), contact(2), 0)).unwrap_err();
-    assert_says(&error, &["1024 live nodes"]);
+    assert!(
+        block_on(oldest.backend.join(applicant(2)))
+            .unwrap()
+            .is_none()
+    );
     oldest.change((1..1024).map(|node| Change::Revoke { node, number: 0 }));
     oldest.change([Change::Leave]);
-    assert_eq!(join(&url, 2).session.clock, 1024);
+    assert_eq!(join(&url, 2).session.slot, 0);
     assert_eq!(
         SERVER.sql(&format!("SELECT count(*) FROM {name}.zctor_nodes")),
         "101"

@@ -4,7 +4,7 @@ use super::rig::{SERVER, eventually, join, new_store};
 use crate::backend::postgres::Postgres;
 use crate::backend::rows::Write;
 use crate::backend::tests::rig::{Node, at, dead, put, receipt, state, tell, timer};
-use crate::backend::{Cursor, Read};
+use crate::backend::{Backend, Cursor, Read};
 
 /// More than the calls after which the server keeps a plan.
 const ROUNDS: i64 = 8;
@@ -32,6 +32,8 @@ fn use_each_statement(node: &Node<'_, Postgres>) {
             Write::Revive(letters[0].clone()),
             Write::Dead(200 + id, None),
         ]);
+        node.write(&[Write::Handled(messages[0].slot()), state("K", "z", "2")]);
+        node.wait(node.backend.dead_letters(2_000, 2));
         node.write(&messages.map(|message| Write::Message(message.slot(), None)));
         node.write(&[
             Write::State(at("K", "z"), None),

@@ -11,9 +11,9 @@ use tokio_postgres::{Client, NoTls};
 use zctor::sim::Sim;
 
 use super::support::Server;
-use crate::backend::postgres::{Postgres, Target};
+use crate::backend::postgres::{Postgres, Target, schema};
 use crate::backend::roster::Registry;
-use crate::backend::tests::rig::{Join, JoinAs, Node, block_on, contact, new_node};
+use crate::backend::tests::rig::{Join, JoinAs, Node, applicant, block_on};
 use crate::error::StoreError;
 
 /// For the tests that leave the server as it is. Each has its own schema. Without `fsync`, each
@@ -40,9 +40,29 @@ pub(super) fn connect(url: &str) -> Result<Postgres, StoreError> {
     block_on(Postgres::connect(sim.system(), target))
 }
 
+pub(super) fn refusal(url: &str) -> StoreError {
+    connect(url).map(drop).unwrap_err()
+}
+
+/// Creates a role without rights, and returns its URL for the schema of the same name.
+pub(super) fn url_of_new_role(name: &str) -> String {
+    let password = SERVER.password();
+    SERVER.sql(&format!("CREATE ROLE {name} LOGIN PASSWORD '{password}'"));
+    let url = SERVER.url().replace("//postgres:", &format!("//{name}:"));
+    format!("{url}?schema={name}")
+}
+
+/// Gives a role the rights that the manual lists, on the schema of the same name.
+pub(super) fn grant(name: &str) {
+    let sql = schema::sql(name);
+    let grants = String::from_iter(sql.lines().filter_map(|line| line.strip_prefix("--   ")));
+    SERVER.sql(&grants.replace("service", name));
+}
+
 pub(super) fn join(url: &str, process: i64) -> Node<'static, Postgres> {
     let backend = Box::new(connect(url).unwrap());
-    let session = block_on(backend.join(new_node(), contact(process), 0)).unwrap();
+    let joined = block_on(backend.join(applicant(process))).unwrap();
+    let session = joined.expect("a slot is free").session;
     Node {
         sim: None,
         backend,

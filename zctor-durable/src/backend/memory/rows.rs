@@ -1,0 +1,200 @@
+//! [`Rows`]: the tables of the database in memory, and the statements on them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::ops::Bound::{Excluded, Included, Unbounded};
+use std::sync::Arc;
+
+use super::nodes::Nodes;
+use crate::backend::batch::Batch;
+use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, Slot, StateRow};
+use crate::backend::{
+    Commit, Cursor, Failed, Fence, Found, KindSurvey, LATE, MAX_LATE, Page, Read, Scan, Step,
+    Survey,
+};
+use crate::error::StoreError;
+use crate::json::shard_of;
+
+/// The kind, the time, the key and the name of a timer.
+type DueEntry = (Arc<str>, i64, Arc<str>, Arc<str>);
+
+#[derive(Clone, Default)]
+pub(crate) struct Rows {
+    pub(super) nodes: Nodes,
+    pub(crate) states: BTreeMap<Address, StateRow>,
+    pub(crate) tells: BTreeMap<Slot, Message>,
+    pub(crate) timers: BTreeMap<Lane, Message>,
+    /// The timers by kind and time.
+    due: BTreeSet<DueEntry>,
+    receipts: BTreeMap<(Address, Arc<str>), Receipt>,
+    expiries: BTreeSet<(i64, Address, Arc<str>)>,
+    dead: BTreeMap<i64, Dead>,
+}
+
+fn lane(to: &Address, is_timer: bool, name: &Arc<str>) -> Lane {
+    let (to, name) = (to.clone(), Arc::clone(name));
+    Lane { to, is_timer, name }
+}
+
+impl Rows {
+    pub(super) fn commit(&mut self, step: Step, batch: &Batch) -> Result<Commit, Failed> {
+        let (fence, number, is_revoked) = (self.nodes.fence(step.node), step.from, false);
+        let is_missing = |slot| !self.tells.contains_key(slot);
+        if fence == (Fence { number, is_revoked }) && batch.handled.iter().any(is_missing) {
+            let error = StoreError::new("a tell that was handled is not stored");
+            return Err(Failed::Refused(error));
+        }
+        if !self.nodes.raise(step) {
+            return Ok(Commit::Fenced(fence));
+        }
+        for (id, message) in &batch.revived {
+            if self.dead.remove(id).is_some() {
+                self.tells.insert(message.slot(), message.clone());
+            }
+        }
+        for (address, state) in &batch.states {
+            put(&mut self.states, address, state);
+        }
+        for (slot, message) in &batch.messages {
+            if !slot.0.is_timer {
+                put(&mut self.tells, slot, message);
+                continue;
+            }
+            let Lane { to, name, .. } = &slot.0;
+            let entry = |due| (to.kind.clone(), due, to.key.clone(), name.clone());
+            if let Some(old) = put(&mut self.timers, &slot.0, message) {
+                self.due.remove(&entry(old.due));
+            }
+            self.due.extend(message.as_ref().map(|new| entry(new.due)));
+        }
+        for _ in 0..batch.receipts_to_purge() {
+            if self
+                .expiries
+                .first()
+                .is_some_and(|first| first.0 <= batch.now)
+                && let Some((_, address, id)) = self.expiries.pop_first()
+            {
+                self.receipts.remove(&(address, id));
+            }
+        }
+        for (key, receipt) in &batch.receipts {
+            let entry = |expires| (expires, key.0.clone(), key.1.clone());
+            if let Some(old) = self.receipts.insert(key.clone(), receipt.clone()) {
+                self.expiries.remove(&entry(old.expires));
+            }
+            self.expiries.insert(entry(receipt.expires));
+        }
+        for (id, dead) in &batch.dead {
+            put(&mut self.dead, id, dead);
+        }
+        for change in &batch.changes {
+            self.nodes.change(step, change);
+        }
+        Ok(Commit::Applied)
+    }
+
+    pub(super) fn read(&self, read: Read) -> Found {
+        match read {
+            Read::Receipt(address, id) => {
+                Found::Receipt(self.receipts.get(&(address, id)).cloned())
+            }
+            Read::Actor(address) => {
+                let timers = self.timers.range(lane(&address, true, &"".into())..);
+                let own = timers.take_while(|(lane, _)| lane.to == address);
+                let names = own.map(|(lane, timer)| (lane.name.clone(), timer.id));
+                Found::Actor(self.states.get(&address).cloned(), names.collect())
+            }
+        }
+    }
+
+    pub(super) fn scan(&self, scan: &Scan) -> Page {
+        let empty: Arc<str> = "".into();
+        let at = |key: &Arc<str>| Address {
+            kind: scan.kind.clone(),
+            key: key.clone(),
+        };
+        let rows: Box<dyn Iterator<Item = &Message>> = match &scan.after {
+            Cursor::Timers { after, .. } => {
+                let start = match after.clone() {
+                    Some((due, key, name)) => Excluded((scan.kind.clone(), due, key, name)),
+                    None => Included((scan.kind.clone(), i64::MIN, empty.clone(), empty)),
+                };
+                let due = self.due.range((start, Unbounded));
+                let due = due.take_while(|(kind, ..)| *kind == scan.kind);
+                Box::new(due.map(|(_, _, key, name)| &self.timers[&lane(&at(key), true, name)]))
+            }
+            tells => {
+                let start = match tells {
+                    Cursor::Lane(key, name) => (lane(&at(key), false, name), i64::MAX),
+                    // The lanes of timers come after those of all tells to the key.
+                    Cursor::Key(key) => (lane(&at(key), true, &empty), 0),
+                    _ => (lane(&at(&empty), false, &empty), i64::MIN),
+                };
+                let rows = self.tells.range(start..).map(|(_, tell)| tell);
+                Box::new(rows.take_while(|tell| tell.lane.to.kind == scan.kind))
+            }
+        };
+        let rows = rows.filter(|message| scan.shards.contains(shard_of(&message.lane.to.key)));
+        let Ok(page) = Page::of(scan, rows.cloned().map(Ok::<_, Infallible>));
+        page
+    }
+
+    pub(super) fn keys(
+        &self,
+        kind: &Arc<str>,
+        after: Option<Arc<str>>,
+        limit: usize,
+    ) -> Vec<Arc<str>> {
+        let at = |key| Address {
+            kind: kind.clone(),
+            key,
+        };
+        let start = after.map_or_else(|| Included(at("".into())), |key| Excluded(at(key)));
+        let states = self.states.range((start, Unbounded));
+        let own = states.take_while(|(address, _)| address.kind == *kind);
+        own.take(limit)
+            .map(|(address, _)| address.key.clone())
+            .collect()
+    }
+
+    pub(super) fn dead_letters(&self, from: i64, limit: usize) -> Vec<Dead> {
+        let dead = self.dead.range(from..).take(limit);
+        dead.map(|(_, dead)| dead.clone()).collect()
+    }
+
+    pub(super) fn survey(&self, now: i64, crowded: u64) -> Survey {
+        let mut kinds: BTreeMap<&Arc<str>, (u64, u64)> = BTreeMap::new();
+        let mut actors: BTreeMap<&Address, u64> = BTreeMap::new();
+        kinds.extend(self.states.keys().map(|address| (&address.kind, (0, 0))));
+        for (lane, _) in self.tells.keys() {
+            kinds.entry(&lane.to.kind).or_default().0 += 1;
+            *actors.entry(&lane.to).or_default() += 1;
+        }
+        for (kind, due, ..) in &self.due {
+            kinds.entry(kind).or_default().1 += u64::from(*due <= now - LATE);
+        }
+        let kinds = kinds.into_iter().map(|(kind, (tells, late))| KindSurvey {
+            kind: kind.clone(),
+            tells,
+            late_timers: late.min(MAX_LATE as u64),
+        });
+        actors.retain(|_, tells| *tells >= crowded);
+        Survey {
+            kinds: kinds.collect(),
+            crowded: Vec::from_iter(actors.into_iter().map(|(to, tells)| (to.clone(), tells))),
+            dead_letters: self.dead.len() as u64,
+            log_bytes: None,
+        }
+    }
+}
+
+fn put<K: Ord + Clone, V: Clone>(
+    table: &mut BTreeMap<K, V>,
+    key: &K,
+    row: &Option<V>,
+) -> Option<V> {
+    match row {
+        Some(row) => table.insert(key.clone(), row.clone()),
+        None => table.remove(key),
+    }
+}

@@ -1,0 +1,96 @@
+-- Fails unless the policies of row-level security show the role each row of these tables.
+CREATE OR REPLACE FUNCTION {schema}.zctor_check_policies_1(tables text[]) RETURNS void
+LANGUAGE plpgsql AS $$
+DECLARE
+    name text;
+BEGIN
+    -- No policy can change until the transaction ends.
+    EXECUTE 'LOCK TABLE ' || array_to_string(tables, ', ') || ' IN ACCESS SHARE MODE';
+    FOREACH name IN ARRAY tables LOOP
+        CONTINUE WHEN NOT row_security_active(name);
+        IF EXISTS (
+            -- The commands SELECT, UPDATE and DELETE. A refused INSERT is an error anyway.
+            SELECT FROM unnest('{r,w,d}'::"char"[]) command, LATERAL (
+                SELECT bool_or(p.polpermissive AND pg_get_expr(p.polqual, p.polrelid) = 'true')
+                    AND bool_and(p.polpermissive OR pg_get_expr(p.polqual, p.polrelid) = 'true') AS shows_all
+                FROM pg_policy p
+                WHERE p.polrelid = name::regclass AND p.polcmd IN ('*', command) AND EXISTS (
+                    SELECT FROM unnest(p.polroles) r
+                    WHERE CASE WHEN r = 0 THEN true ELSE pg_has_role(r, 'USAGE') END
+                )
+            ) policies WHERE policies.shows_all IS NOT TRUE
+        ) THEN
+            RAISE 'row-level security can hide rows of %', name USING ERRCODE = 'ZC003';
+        END IF;
+    END LOOP;
+END
+$$;
+
+-- Precedes each call. Fails if the server could answer with outdated rows, or with too few: see
+-- backend/seen.rs. It is volatile, so that a pooler which knows that chooses the primary.
+CREATE OR REPLACE FUNCTION {schema}.zctor_check_1(seen_node bigint, seen_number bigint) RETURNS boolean
+LANGUAGE plpgsql
+{settings} AS $$
+DECLARE
+    tables text[] := {tables};
+BEGIN
+    IF pg_is_in_recovery() THEN
+        RAISE 'the server is a standby' USING ERRCODE = 'ZC002';
+    END IF;
+    IF EXISTS (SELECT FROM unnest(tables) name WHERE row_security_active(name)) THEN
+        PERFORM {schema}.zctor_check_policies_1(tables);
+    ELSE
+        -- If it is turned on while this transaction waits for a table, the query fails.
+        PERFORM set_config('row_security', 'off', true);
+    END IF;
+    IF seen_node IS NOT NULL AND NOT EXISTS (
+        SELECT FROM {schema}.zctor_nodes n WHERE n.id = seen_node AND n.commit_number >= seen_number
+    ) THEN
+        RAISE 'the server lacks the last commit of this node' USING ERRCODE = 'ZC002';
+    END IF;
+    RETURN true;
+END
+$$;
+
+-- Precedes a commit. Fails if a tell that was handled has no row, because it would count twice.
+CREATE OR REPLACE FUNCTION {schema}.zctor_check_tells_1(
+    self bigint, from_number bigint, kinds text[], keys text[], lanes text[], ids bigint[]
+) RETURNS boolean LANGUAGE plpgsql
+{settings} AS $$
+BEGIN
+    IF EXISTS (
+        SELECT FROM unnest(kinds, keys, lanes, ids) u(kind, key, lane, id)
+        LEFT JOIN LATERAL (
+            SELECT m.id FROM {schema}.zctor_messages m
+            WHERE m.kind = u.kind AND NOT m.timer AND m.key = u.key AND m.lane = u.lane AND m.position = u.id
+            LIMIT 1
+        ) m ON true
+        WHERE m.id IS NULL
+    -- An earlier attempt of this commit may have deleted the row. It has then moved the fence too.
+    ) AND EXISTS (
+        SELECT FROM {schema}.zctor_nodes n WHERE n.id = self AND n.commit_number = from_number AND NOT n.revoked
+    ) THEN
+        RAISE 'a tell that was handled is not stored' USING ERRCODE = 'ZC004';
+    END IF;
+    RETURN true;
+END
+$$;
+
+CREATE OR REPLACE FUNCTION {schema}.zctor_fence_1(self bigint, OUT number bigint, OUT is_revoked boolean)
+LANGUAGE plpgsql STABLE
+{settings} AS $$
+BEGIN
+    SELECT n.commit_number, n.revoked INTO number, is_revoked FROM {schema}.zctor_nodes n WHERE n.id = self;
+END
+$$;
+
+CREATE OR REPLACE FUNCTION {schema}.zctor_dead_letters_1(first_id bigint, max_rows bigint) RETURNS TABLE (
+    id bigint, kind text, timer boolean, key text, lane text, attempts bigint, failed_at bigint,
+    error text, body bytea
+) LANGUAGE plpgsql STABLE
+{settings} AS $$
+BEGIN
+    RETURN QUERY SELECT d.id, d.kind, d.timer, d.key, d.lane, d.attempts, d.failed_at, d.error, d.body
+    FROM {schema}.zctor_dead_letters d WHERE d.id >= first_id ORDER BY d.id LIMIT max_rows;
+END
+$$;

@@ -1,0 +1,44 @@
+//! [`Seen`]: the commit that a server must have before a node believes what it reads there.
+//!
+//! A pooler can send any statement to a standby, and a name can lead to a former primary. All that a
+//! node writes follows from rows that were committed before its own last commit, or that only it
+//! changes, because a claim is a commit too. So a server that has this commit has no outdated state,
+//! receipt, message or shard of this node.
+
+use std::sync::Mutex;
+
+use zctor::extend::guard::lock;
+
+use super::{Commit, Fence, Step};
+
+/// A fence row, and a number that it has reached.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Mark {
+    pub(crate) node: i64,
+    pub(crate) number: i64,
+}
+
+/// The last commit of this node that was answered.
+#[derive(Default)]
+pub(crate) struct Seen(Mutex<Option<Mark>>);
+
+impl Seen {
+    /// Returns None while the node has no fence, and so can write nothing.
+    pub(crate) fn mark(&self) -> Option<Mark> {
+        *lock(&self.0)
+    }
+
+    pub(crate) fn joined(&self, node: i64) {
+        *lock(&self.0) = Some(Mark { node, number: 0 });
+    }
+
+    pub(crate) fn answered(&self, step: Step, commit: Commit) {
+        let number = match commit {
+            Commit::Applied => Some(step.to),
+            Commit::Fenced(Fence::MISSING) => None,
+            Commit::Fenced(fence) => Some(fence.number),
+        };
+        let node = step.node;
+        *lock(&self.0) = number.map(|number| Mark { node, number });
+    }
+}

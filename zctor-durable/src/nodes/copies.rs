@@ -1,0 +1,106 @@
+//! Decides whether another node commits to another copy of the store.
+//!
+//! A former primary, or a copy for staging, has the rows of the nodes that were running, and their
+//! fences stand still there as if those nodes had died. No read of that copy can tell the difference.
+//! The nodes themselves can: each says how far it has committed, and the roster must show that.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use crate::backend::seen::Mark;
+
+/// A node whose fence is gone can still learn the outcome of this many commits.
+const LATE_ANSWERS: i64 = 2;
+
+/// A node that can commit does so several times in this time.
+const STALLED: Duration = Duration::from_secs(2);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Finding {
+    /// The roster shows the node's last commit.
+    Here,
+    /// The roster lacks it, and later marks must show why.
+    Doubtful,
+    /// The node commits nowhere: it was taken over, or has lost its database.
+    Stalled,
+    Elsewhere,
+}
+
+/// The marks of one fence that the roster has lacked.
+struct Missing {
+    latest: Mark,
+    changed_at: Instant,
+    /// The number in the second mark, which was taken after the roster had lacked the first.
+    second: Option<i64>,
+}
+
+/// By process.
+#[derive(Default)]
+pub(super) struct Copies(BTreeMap<i64, Missing>);
+
+impl Copies {
+    /// `shown` is the number of the mark's fence in a roster that was read after the mark was taken.
+    pub(super) fn judge(
+        &mut self,
+        process: i64,
+        mark: Mark,
+        shown: Option<i64>,
+        now: Instant,
+    ) -> Finding {
+        let known = self.0.remove(&process);
+        if shown >= Some(mark.number) {
+            return Finding::Here;
+        }
+        let known = known.filter(|known| known.latest.node == mark.node);
+        let unchanged = known.as_ref().filter(|known| known.latest == mark);
+        let missing = Missing {
+            latest: mark,
+            changed_at: unchanged.map_or(now, |known| known.changed_at),
+            second: known.map(|known| known.second.unwrap_or(mark.number)),
+        };
+        let finding = if now.saturating_duration_since(missing.changed_at) >= STALLED {
+            Finding::Stalled
+        } else if mark.number > missing.second.unwrap_or(mark.number) + LATE_ANSWERS {
+            Finding::Elsewhere
+        } else {
+            Finding::Doubtful
+        };
+        self.0.insert(process, missing);
+        finding
+    }
+
+    /// Forgets the processes that no longer answer.
+    pub(super) fn retain(&mut self, answers: impl Fn(i64) -> bool) {
+        self.0.retain(|process, _| answers(*process));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use zctor::sim::Sim;
+
+    use super::Finding::*;
+    use super::*;
+
+    /// Judges a node's numbers, a second apart, against a roster that always shows `shown`.
+    fn findings<const N: usize>(numbers: [i64; N], shown: Option<i64>) -> [Finding; N] {
+        let (mut copies, mut now) = (Copies::default(), Sim::new(0).system().now());
+        numbers.map(|number| {
+            now += Duration::from_secs(1);
+            copies.judge(1, Mark { node: 7, number }, shown, now)
+        })
+    }
+
+    #[test]
+    fn node_that_keeps_committing_beyond_the_roster_is_elsewhere() {
+        let expected = [Here, Doubtful, Doubtful, Elsewhere];
+        assert_eq!(findings([5, 8, 11, 14], Some(5)), expected);
+        assert_eq!(findings([8, 11, 14], None), expected[1..]);
+    }
+
+    #[test]
+    fn node_that_was_revoked_in_the_middle_of_its_commits_is_not_elsewhere() {
+        let expected = [Doubtful, Doubtful, Doubtful, Doubtful, Stalled];
+        assert_eq!(findings([5, 900, 902, 902, 902], None), expected);
+    }
+}
