@@ -31,6 +31,8 @@ pub(super) struct Journey {
     /// The time at which the first attempt of unknown outcome was sent.
     doubt: Option<Instant>,
     pause: Duration,
+    /// The time that another node took for its last answer.
+    round_trip: Duration,
 }
 
 impl Journey {
@@ -46,6 +48,7 @@ impl Journey {
             sent: begun,
             doubt: None,
             pause: MIN_PAUSE,
+            round_trip: Duration::ZERO,
         }
     }
 
@@ -90,6 +93,10 @@ impl Journey {
         self.sent = self.node.engine.system.now();
     }
 
+    pub(super) fn note_answer(&mut self) {
+        self.round_trip = self.since(self.sent);
+    }
+
     /// Takes the result of an attempt. Returns the journey and the cause if it needs another.
     pub(super) fn conclude(
         mut self,
@@ -117,10 +124,16 @@ impl Journey {
 
     /// Returns the time in which another attempt may begin.
     fn patience(&self) -> Duration {
+        // An attempt that outlasts the timeout would turn a known cause into an unknown outcome.
+        let margin = |timeout| {
+            (2 * self.round_trip)
+                .clamp(timeout / 10, timeout / 3)
+                .min(MARGIN)
+        };
         let limit = self
             .call
             .timeout
-            .map_or(LONGEST, |it| it - MARGIN.min(it / 10));
+            .map_or(LONGEST, |timeout| timeout - margin(timeout));
         limit.saturating_sub(self.since(self.begun))
     }
 

@@ -208,7 +208,10 @@ impl Router {
             None => gateway.call(request),
         };
         let reply = match select(pin!(ask), replaced).await {
-            Either::Left((Ok(answer), _)) => answer.into_result()?,
+            Either::Left((Ok(answer), _)) => {
+                journey.note_answer();
+                answer.into_result()?
+            }
             Either::Left((Err(error), _)) => {
                 return Err(match (&error, error.may_have_been_handled()) {
                     (AskError::Encoding { .. }, true) => {
