@@ -1,4 +1,9 @@
 //! Work on many children in *turns*: polls of bounded length, between which other tasks run.
+//!
+//! Some work has no turns, and so takes time in proportion to the number of children: creating the
+//! declared children or the first workers of a pool, the exit of a supervisor that never started,
+//! calls about all children, and the first choice of a worker after a pool has changed, which
+//! copies the workers' handles.
 
 use std::future::poll_fn;
 use std::sync::Arc;
