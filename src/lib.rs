@@ -67,7 +67,7 @@
 //! | keep states, messages and timers across a restart of the process | `#[actor(durable, key = …)]`, with the crate [zctor-durable](https://docs.rs/zctor-durable) | [durable actors](https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html) |
 //! | share a load among actors, or publish to subscribers | [`ActorPool`] and [`Topic`] in [`pools_and_topics`] | [routing](guide::routing) |
 //! | protect a busy or failing actor | [`CircuitBreaker`], [`RateLimiter`], [`Retry`] and [`Batch`] in [`flow_control`] | [flow control](guide::flow_control) |
-//! | see a running system | [`events_and_stats`], [`observe`]; the crate `zctor-inspector` | [metrics](guide::metrics), [snapshots](guide::snapshots) |
+//! | see a running system | [`events_and_stats`], [`observe`]; the crate `zctor-inspector` | [metrics](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html), [snapshots](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/tools/index.html#snapshots) |
 //! | use tokio | `System::on_tokio` | [tokio](guide::tokio) |
 //! | reuse memory | [`object_pooling`] | [memory](guide::memory) |
 //! | handle errors | [`AskError`], [`TellError`], [`Failure`] | [errors](guide::errors) |
@@ -224,7 +224,7 @@ pub mod guide {
     #[doc = "[durable#timers-that-survive-a-restart]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html#timers-that-survive-a-restart"]
     #[doc = "[inspector]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html"]
     #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
-    #[doc = "[prometheus]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/prometheus/index.html"]
+    #[doc = "[metrics#prometheus]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html#prometheus"]
     #[doc = "[routing#pools]: crate::guide::routing#pools"]
     #[doc = "[routing#recipients]: crate::guide::routing#recipients"]
     #[doc = include_str!("../docs/messages.md")]
@@ -234,21 +234,12 @@ pub mod guide {
     #[doc = "[runtime]: crate::guide::tokio#mistakes-with-the-runtime"]
     #[doc = "[stop order]: crate::guide::supervision#stop-order"]
     #[doc = "[Supervision]: crate::guide::supervision"]
-    #[doc = "[snapshot]: crate::guide::snapshots"]
+    #[doc = "[tools#snapshots]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/tools/index.html#snapshots"]
     #[doc = "[tokio]: crate::guide::tokio"]
     #[doc = "[tracing]: crate::guide::tracing#reports"]
     #[doc = "[durable#calling-other-services]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html#calling-other-services"]
     #[doc = include_str!("../docs/lifecycle.md")]
     pub mod lifecycle {}
-
-    #[doc = "[inspector]: https://docs.rs/zctor-inspector"]
-    #[doc = "[Prometheus]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/prometheus/index.html"]
-    #[doc = "[Speed]: crate::guide::speed#metrics"]
-    #[doc = include_str!("../docs/metrics.md")]
-    pub mod metrics {}
-
-    #[doc = include_str!("../docs/snapshots.md")]
-    pub mod snapshots {}
 
     #[doc = "[pool budget]: crate::guide::routing#restart-budget"]
     #[doc = "[retry]: crate::guide::flow_control#retries"]
@@ -286,7 +277,7 @@ pub mod guide {
     #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
     #[doc = "[replicated actor]: https://docs.rs/zctor-raft"]
     #[doc = "[supervisor]: crate::guide::supervision"]
-    #[doc = "[inspector-checks#stuck-actors]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector_checks/index.html#stuck-actors"]
+    #[doc = "[inspector-checks#the-checks]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector_checks/index.html#the-checks"]
     #[doc = "[messages#timeouts-and-cancellation]: crate::guide::messages#timeouts-and-cancellation"]
     #[doc = include_str!("../docs/errors.md")]
     pub mod errors {}
@@ -299,14 +290,6 @@ pub mod guide {
     #[doc = include_str!("../docs/speed.md")]
     pub mod speed {}
 
-    #[doc = "[speed]: crate::guide::speed"]
-    #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
-    #[doc = "[durable]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html"]
-    #[doc = "[durable-nodes]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable_nodes/index.html"]
-    #[doc = "[durable-postgres#where-one-database-ends]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable_postgres/index.html#where-one-database-ends"]
-    #[doc = include_str!("../docs/comparison.md")]
-    pub mod comparison {}
-
     #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/concepts.md")]
     pub mod concepts {}
@@ -318,6 +301,17 @@ pub mod guide {
     #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/glossary.md")]
     pub mod glossary {}
+
+    // Earlier releases had these pages, and links to them must keep working.
+
+    /// Moved to [Coming from other libraries](crate::guide::coming_from#comparison).
+    pub mod comparison {}
+
+    /// Moved to [Metrics](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html).
+    pub mod metrics {}
+
+    /// Moved to [Scripts and your own tools](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/tools/index.html#snapshots).
+    pub mod snapshots {}
 }
 
 // So that links to `zctor::common_mistakes` work as well.

@@ -1,4 +1,4 @@
-// The JSON of docs/inspector-api.md, as far as the page reads it. Only the type checker uses this file.
+// The JSON of internals/inspector-api.md, as far as the page reads it. Only the type checker uses this file.
 // Optional fields are missing in the answers of older nodes.
 
 type Ref = { id: number; name: string };

@@ -22,7 +22,7 @@
 //! | show the state of an actor through serde | [`json`] |
 //!
 //! The [`guide`] begins with [the inspector](guide::inspector), and has pages on
-//! [probes and alerts](guide::health) and on [access](guide::inspector_access).
+//! [probes and alerts](guide::inspector_checks) and on [metrics](guide::metrics).
 
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]

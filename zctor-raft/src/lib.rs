@@ -38,7 +38,7 @@
 //! |---|---|---|
 //! | write and call an actor | [`replicate`], [`connect`], [`Snapshot`] | [replicated actors](guide::replication) |
 //! | change members, back up | [`Config`], [`Replica`], [`Status`] | [operations](guide::replication_operations) |
-//! | choose where the data is stored | [`Storage`] | [storage](guide::replication_storage) |
+//! | choose where the data is stored | [`Storage`] | [storage](guide::replication_operations#storage) |
 //! | leases, singletons, unique names | [`coordination`] | [coordination](guide::coordination) |
 //!
 //! The feature `test` adds storage on the disks of `zctor::sim`.

@@ -1,4 +1,4 @@
-//! The answers of the inspector, with the fields that are shown. docs/inspector-api.md defines them.
+//! The answers of the inspector, with the fields that are shown. internals/inspector-api.md defines them.
 //!
 //! Older nodes lack some fields, which are optional here or have a default.
 

@@ -18,7 +18,8 @@ const REPEAT_SEARCH: Duration = Duration::from_secs(20);
 #[derive(Default)]
 pub struct App {
     state: State,
-    /// The user's actions since the last request.
+    /// The user's actions since the last request. They are never retried, because a control whose
+    /// request has failed may still have taken effect.
     actions: Vec<Call>,
     /// The page and the moment of the last request.
     requested: (Page, Option<u64>),

@@ -1,6 +1,7 @@
 //! The library behind `zctor-top`, which shows zctor's inspector in a terminal. The program reads
-//! the inspector's JSON API, and does not depend on zctor. [The manual](guide::top) has its options
-//! and keys.
+//! the inspector's JSON API, and does not depend on zctor. [The manual] has its options.
+//!
+//! [The manual]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html#zctor-top
 //!
 //! [`App`] does no I/O. It handles key presses, describes the data that it needs in a [`Request`],
 //! and applies the [`Update`] that a [`Client`] fetches. The module `view` renders the app's state

@@ -15,11 +15,11 @@ pub mod cluster_messages {}
 #[cfg_attr(any(not(doctest), feature = "nats"), doc = include_str!("cluster-links.md"))]
 pub mod cluster_links {}
 
-#[doc = include_str!("links.md")]
-#[doc = include_str!("cluster-protocol.md")]
-pub mod cluster_protocol {}
-
 // Its program is compiled and run by the tests of partitions.
 #[doc = include_str!("links.md")]
 #[cfg_attr(not(doctest), doc = include_str!("deploying.md"))]
 pub mod deploying {}
+
+// An earlier release had this page, and links to it must keep working.
+/// Moved to [Clusters](crate::guide::cluster#joining-and-leaving).
+pub mod cluster_protocol {}

@@ -5,7 +5,7 @@
 //! dial. Sessions report [`Event`]s to the membership, which answers with [`Command`]s. A point in
 //! time is the duration since the start of the node.
 //!
-//! Begin with `docs/cluster-protocol.md`, then read `machine.rs` and `membership.rs`. The folder
+//! Begin with `internals/cluster-protocol.md`, then read `machine.rs` and `membership.rs`. The folder
 //! uses only the error type and the frame limit of `link`.
 
 mod departures;

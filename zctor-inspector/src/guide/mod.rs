@@ -12,17 +12,23 @@ pub mod inspector {}
 pub mod inspector_checks {}
 
 #[doc = include_str!("links.md")]
-#[doc = include_str!("health.md")]
+#[cfg_attr(any(not(doctest), feature = "metrics"), doc = include_str!("metrics.md"))]
+pub mod metrics {}
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("tools.md")]
+pub mod tools {}
+
+// Earlier releases had these pages, and links to them must keep working.
+
+/// Moved to [Checks, probes and alerts](crate::guide::inspector_checks#kubernetes-probes).
 pub mod health {}
 
-#[doc = include_str!("links.md")]
-#[doc = include_str!("inspector-access.md")]
+/// Moved to [The inspector](crate::guide::inspector#access).
 pub mod inspector_access {}
 
-#[doc = include_str!("links.md")]
-#[doc = include_str!("inspector-api.md")]
+/// Moved to [Scripts and your own tools](crate::guide::tools#the-http-api).
 pub mod inspector_api {}
 
-#[doc = include_str!("links.md")]
-#[cfg_attr(any(not(doctest), feature = "metrics"), doc = include_str!("prometheus.md"))]
+/// Moved to [Metrics](crate::guide::metrics#prometheus).
 pub mod prometheus {}

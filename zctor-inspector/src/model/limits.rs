@@ -1,4 +1,5 @@
-//! The thresholds that both the recorder and the checks use. docs/inspector-checks.md states them.
+//! The thresholds that both the recorder and the checks use. `docs/inspector-checks.md` and
+//! `internals/inspector-checks.md` state them.
 
 use super::share::Rule;
 

@@ -1,4 +1,4 @@
-//! The data of the API, as `docs/inspector-api.md` describes it, and the memory of earlier frames.
+//! The data of the API, as `internals/inspector-api.md` describes it, and the memory of earlier frames.
 //!
 //! Begin with [`frame::Frame`]. Times are seconds. The folder is the lowest layer of the crate.
 

@@ -1,6 +1,6 @@
 //! The durable data of a replica: its identity, vote, log and snapshot.
 //!
-//! `docs/replication-storage.md` describes the files. From the lowest layer: `volume/` has
+//! `internals/replicas.md` describes the files. From the lowest layer: `volume/` has
 //! files in a directory, in memory or on a simulated disk. `records` has the stored types.
 //! `backlog`, `mark`, `identity`, `journal`, `database`, `snapshot` and `backup` each handle one
 //! file, and block. `log` is the view in memory, `writer` commits its changes in groups and frees

@@ -2,7 +2,8 @@
 //! thread runs actors.
 //!
 //! Metrics read it before and after each handler. Only if the two readings differ do they read the
-//! real clock, and so find slow handlers without timing the fast ones.
+//! real clock, and so find slow handlers without timing the fast ones. Such a time is accurate to
+//! within half a tick, but can be too short if the monitor thread gets no processor.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;

@@ -76,7 +76,8 @@ pub struct MessageMetrics {
     /// batch is one call.
     pub handling: Times,
     /// The time that messages waited in the mailbox. It is not measured for messages from timers,
-    /// pipes and monitors.
+    /// pipes and monitors. A `#[latest]` message inherits the time of the first message that it
+    /// replaced.
     pub waiting: Times,
 }
 

@@ -1,8 +1,5 @@
-//! The manual, with one topic on each page.
+//! The manual of `zctor-top` is a part of the inspector's.
 
-// The pages are symbolic links into `docs/`, and `cargo package` copies their contents. `links.md` goes
-// before each page, because the first definition of a reference wins and the page's own lead to files.
-
-#[doc = include_str!("links.md")]
-#[doc = include_str!("top.md")]
+// An earlier release had this page, and links to it must keep working.
+/// Moved to [The inspector](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html#zctor-top).
 pub mod top {}
