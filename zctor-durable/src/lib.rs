@@ -99,6 +99,8 @@ pub use kind::request_id::DurableAsk;
 /// The JSON library whose `Value` an [upgrade](DurableBuilder::version) gets.
 pub use serde_json;
 pub use store::Store;
+#[cfg(feature = "postgres")]
+pub use store::StoreBuilder;
 pub use zctor_keyed::{AsKey, KeyedActor, KeyedContext};
 
 /// The names that a program with durable actors imports.

@@ -14,7 +14,7 @@ use std::ffi::OsStr;
 use zctor::System;
 
 use crate::backend::location::Location;
-use crate::backend::postgres::{self, check_schema, schema};
+use crate::backend::postgres::{self, check_schema, naming, schema};
 use crate::error::{Pending, StoreError};
 
 /// Returns the SQL that creates a store in a schema. The default schema of a store is `zctor`.
@@ -80,9 +80,12 @@ pub fn copy(
         Location::parse(file.as_ref()),
         Location::parse(url.as_ref()),
     );
+    let owned = system.unowned();
     Pending::named(system, "the copy".to_owned(), async move {
         match (locations.0?, locations.1?) {
             (Location::File(path), Location::Postgres(target)) => {
+                let target = target.reporting_to(&owned);
+                naming::check_before_copy(target.clone()).await?;
                 postgres::copy::copy(path, target).await
             }
             _ => Err(StoreError::new(

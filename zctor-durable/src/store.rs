@@ -1,6 +1,8 @@
 //! [`Store`]: the database of durable actors.
 
 #[cfg(feature = "postgres")]
+mod builder;
+#[cfg(feature = "postgres")]
 mod joining;
 
 use std::collections::BTreeSet;
@@ -12,9 +14,12 @@ use std::sync::{Arc, Mutex};
 use zctor::System;
 use zctor::extend::guard::lock;
 
+#[cfg(feature = "postgres")]
+pub use self::builder::StoreBuilder;
 use crate::backend::location::Location;
 use crate::backend::memory::{Memory, Tables};
 use crate::backend::sqlite::Sqlite;
+use crate::backend::sqlite::location::check_new_name;
 use crate::backend::{Backend, Session};
 use crate::engine::call::Access;
 use crate::engine::shared::{Engine, now};
@@ -50,28 +55,37 @@ impl Store {
     ///
     /// With PostgreSQL, the process listens on a free port of loopback, so that the other processes of
     /// this machine can forward calls to it. On several machines or pods, call `Store::join` instead.
+    /// For a password that changes, such as an IAM token, use `Store::builder`.
     ///
     /// # Errors
     ///
     /// Fails, and leaves the database as it is, if it is not a store or has a newer format. A file must
     /// not be open in another process, and its folder must exist. A server must be up and writable, and
     /// the store must have no live node on another machine. No error shows the password.
+    ///
+    /// Also fails instead of creating a store under a name that looks like a mistake, such as one with
+    /// a comment or an unreplaced variable in it, or one that differs from another store's only by case.
     pub fn open(system: &System, location: impl AsRef<OsStr>) -> Pending<Store> {
         let (location, owned) = (Location::parse(location.as_ref()), system.unowned());
         Pending::named(system, "opening the store".to_owned(), async move {
-            match location? {
-                Location::File(path) => Store::on_file(&owned, path).await,
-                #[cfg(feature = "postgres")]
-                Location::Postgres(target) => Store::on_loopback(&owned, target).await,
-            }
+            Store::at(&owned, location?).await
         })
+    }
+
+    async fn at(system: &System, location: Location) -> Result<Store, StoreError> {
+        match location {
+            Location::File(path) => Store::on_file(system, path).await,
+            #[cfg(feature = "postgres")]
+            Location::Postgres(target) => Store::on_loopback(system, target).await,
+        }
     }
 
     async fn on_file(system: &System, path: PathBuf) -> Result<Store, StoreError> {
         let (services, now) = (system.for_services(), now(system));
-        let opened = services
-            .clone()
-            .spawn_blocking(move || Sqlite::open(services, &path, now));
+        let opened = services.clone().spawn_blocking(move || {
+            check_new_name(&path)?;
+            Sqlite::open(services, &path, now)
+        });
         let opened = opened
             .await
             .map_err(|error| StoreError::caused("the store was not opened", error))?;

@@ -65,13 +65,18 @@ pub(crate) fn is_file_url(location: &OsStr) -> bool {
     has_file_scheme(unwrapped(&location.to_string_lossy()))
 }
 
-/// Removes what is copied along with a location, as in `export DATABASE_URL="…"` or `psql '…'`.
+/// Removes what is copied along with a location, as in `export DATABASE_URL="…" # live` or `psql '…'`.
 fn unwrapped(mut text: &str) -> &str {
     loop {
         text = text.trim_matches(|c: char| c.is_whitespace() || c == '\u{feff}');
-        let mut quotes = QUOTES.iter();
-        let inside =
-            quotes.find_map(|(open, close)| text.strip_prefix(*open)?.strip_suffix(*close));
+        let inside = QUOTES.iter().find_map(|(open, close)| {
+            let rest = text.strip_prefix(*open)?;
+            rest.strip_suffix(*close).or_else(|| {
+                let (inside, after) = rest.split_once(*close)?;
+                let after = after.trim_start_matches([';', ',', ' ', '\t']);
+                (after.is_empty() || after.starts_with('#')).then_some(inside)
+            })
+        });
         let argument = text.strip_prefix("export ").or(text.strip_prefix("psql "));
         let value = text.split_once('=').filter(|(name, _)| {
             let name = name.trim_end().to_ascii_lowercase();
@@ -178,6 +183,9 @@ mod tests {
             "DATABASE_URL=URL",
             "export DATABASE_URL = \"URL\"",
             "psql 'URL'",
+            "DATABASE_URL=\"URL\" # production\r\n",
+            "'URL';",
+            "\"URL\",",
         ] {
             for url in [
                 "postgres://ada:secret@db:1/shop",
@@ -193,6 +201,36 @@ mod tests {
                     panic!("{typed}: {:?}", parse(&typed));
                 };
                 assert_eq!(target.to_string(), "postgres://ada@db:1/shop?schema=zctor");
+            }
+        }
+    }
+
+    #[test]
+    #[rustfmt::skip] // One row for each case reads as a table.
+    fn strings_of_providers_name_their_database_or_are_refused() {
+        for (typed, meant) in [
+            ("psql 'postgresql://ada:secret@db/shop?sslmode=require&channel_binding=require'", Ok("ada@db:5432/shop")),
+            ("postgresql://postgres.abc:secret@db:6543/postgres?pgbouncer=true", Ok("postgres.abc@db:6543/postgres")),
+            ("postgres://ada:secret@db:5432", Ok("ada@db:5432/ada")),
+            ("postgresql://ada:secret@/shop?host=/cloudsql/a:b:c", Ok("ada@[/cloudsql/a:b:c]:5432/shop")),
+            ("psql \"host=db port=5432 dbname=shop user=ada password=secret sslmode=require\"", Ok("ada@db:5432/shop")),
+            ("username = ada\npassword = secret\nhost = db\nport = 25060\ndatabase = shop\nsslmode = require", Ok("ada@db:25060/shop")),
+            ("jdbc:postgresql://db/shop?user=ada&amp;password=secret&amp;ssl=true", Ok("ada@db:5432/shop")),
+            ("PGPASSWORD=secret psql -h db -U ada shop", Err("`postgres://` URL")),
+            ("Server=db;Database=shop;Port=5432;User Id=ada;Password=secret;Ssl Mode=Require;", Err("`postgres://` URL")),
+            ("prisma+postgres://db/?api_key=secret", Err("`postgres://` URL")),
+            ("DATABASE_URL: postgres://ada:secret@db/shop", Err("does not begin with")),
+            ("postgres://ada:secret@db/shop?sslmode=require#main", Err("a comment")),
+        ] {
+            match (parse(typed), meant) {
+                (Ok(Location::Postgres(target)), Ok(meant)) => {
+                    assert_eq!(target.to_string(), format!("postgres://{meant}?schema=zctor"));
+                }
+                (Err(error), Err(cause)) => {
+                    let error = error.to_string();
+                    assert!(error.contains(cause) && !error.contains("secret"), "{typed}: {error}");
+                }
+                (found, _) => panic!("{typed}: {found:?}"),
             }
         }
     }

@@ -6,6 +6,7 @@
 //! replaced can write nothing more.
 
 pub(crate) mod batch;
+mod debris;
 pub(crate) mod location;
 pub(crate) mod memory;
 #[cfg(feature = "postgres")]

@@ -7,7 +7,7 @@ use zctor_cluster::Cluster;
 
 use super::Store;
 use crate::backend::Backend;
-use crate::backend::location::{Location, is_file_url};
+use crate::backend::location::Location;
 use crate::backend::postgres::{Postgres, Target};
 use crate::backend::roster::Registry;
 use crate::engine::call::Access;
@@ -44,28 +44,26 @@ impl Store {
     /// }
     /// ```
     pub fn join(cluster: &Cluster, location: impl AsRef<OsStr>) -> Pending<Store> {
-        let is_file_url = is_file_url(location.as_ref());
-        let (location, owned) = (Location::parse(location.as_ref()), cluster.clone());
-        Pending::named(
-            cluster.system(),
-            "opening the store".to_owned(),
-            async move {
-                match location? {
-                    Location::File(path) if is_file_url => {
-                        Store::on_file(owned.system(), path).await
-                    }
-                    // The text is not shown, because it may have a password.
-                    Location::File(_) => Err(StoreError::new(
-                        "the store of a cluster must begin with `postgres://`, or with `sqlite://` if \
-                         you really mean a file for this one process",
-                    )),
-                    Location::Postgres(target) => {
-                        let postgres = Postgres::connect(owned.system(), target).await?;
-                        Store::shared(&owned, loopback::host_name(), postgres).await
-                    }
-                }
-            },
-        )
+        Store::builder(location).join(cluster)
+    }
+
+    pub(super) async fn in_cluster(
+        cluster: &Cluster,
+        location: Location,
+        is_file_url: bool,
+    ) -> Result<Store, StoreError> {
+        match location {
+            Location::File(path) if is_file_url => Store::on_file(cluster.system(), path).await,
+            // The text is not shown, because it may have a password.
+            Location::File(_) => Err(StoreError::new(
+                "the store of a cluster must begin with `postgres://`, or with `sqlite://` if you \
+                 really mean a file for this one process",
+            )),
+            Location::Postgres(target) => {
+                let postgres = Postgres::connect(cluster.system(), target).await?;
+                Store::shared(cluster, loopback::host_name(), postgres).await
+            }
+        }
     }
 
     pub(super) async fn on_loopback(system: &System, target: Target) -> Result<Store, StoreError> {

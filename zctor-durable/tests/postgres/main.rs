@@ -7,10 +7,12 @@
 #![cfg(unix)]
 
 mod copy;
+mod names;
 #[allow(dead_code)]
 #[path = "../durable/notebook.rs"]
 mod notebook;
 mod outages;
+mod passwords;
 #[path = "../support/postgres.rs"]
 mod postgres;
 mod program;

@@ -5,7 +5,7 @@ use std::process::Command;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 
 use crate::postgres::{Folder, Server};
-use crate::rig::{Node, connects, is_refused, succeeds};
+use crate::rig::{Node, connects, has, is_refused, succeeds};
 use crate::support::within;
 
 const ONLY_TLS: &str = "hostssl all all 127.0.0.1/32 password";
@@ -219,5 +219,63 @@ fn certificates_made_as_in_the_manual_of_postgresql_work() {
             connects(&db.url("wrong.test", "sslmode=require"));
         }
         connects(&db.url("db.test", pinned));
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and openssl"]
+fn fall_back_to_plain_text_is_logged_once_with_its_cause() {
+    within(20, || {
+        let mut child = crate::support::child_process(|| {
+            let system = zctor::System::new().unwrap();
+            let store = zctor_durable::Store::open(&system, std::env::var("URL").unwrap());
+            // The listing opens another connection.
+            store.wait().unwrap().dead_letters(None, 1).wait().unwrap();
+            system.shutdown().wait().unwrap();
+        });
+        let mut warnings = |url: String| {
+            let output = child.env("URL", url).output().unwrap();
+            let log = String::from_utf8(output.stderr).unwrap();
+            assert!(output.status.success() && !log.contains("secret"), "{log}");
+            let lines = log.lines().filter(|line| line.contains("not encrypted"));
+            Vec::from_iter(lines.map(str::to_owned))
+        };
+        assert_eq!(warnings(Server::start().url()), [""; 0]);
+        let db = Secured::start("hostnossl all all 127.0.0.1/32 password");
+        let [warning] = warnings(db.url("db.test", "")).try_into().unwrap();
+        has(&warning, &["refused the encrypted login", "pg_hba.conf"]);
+
+        let db = Secured::start("host all all 127.0.0.1/32 password");
+        assert_eq!(warnings(db.url("db.test", "")), [""; 0]);
+        let openssl = |arguments: &str| {
+            let mut openssl = Command::new("openssl");
+            succeeds(
+                openssl
+                    .args(arguments.split(' '))
+                    .current_dir(db.files.path()),
+            )
+        };
+        let key = openssl("ecparam -genkey -noout -name secp521r1");
+        db.files.write("p521.key", &key);
+        let authority = openssl("req -new -x509 -sha512 -key p521.key -subj /CN=authority");
+        db.files.write("p521.crt", &authority);
+        let signed = "req -new -x509 -sha512 -key server.key -subj /CN=db.test -CA p521.crt \
+            -CAkey p521.key -addext basicConstraints=CA:FALSE";
+        db.files.write("server.crt", &openssl(signed));
+        db.server.restart();
+        let verified = db.url("db.test", "sslmode=verify-ca&sslrootcert=$/p521.crt");
+        is_refused(&verified, &["authorities", "P-521"]);
+
+        db.files.write("server.key", &key);
+        db.files.write("server.crt", &authority);
+        for version in ["TLSv1.2", "TLSv1.3"] {
+            let setting = format!("ssl_max_protocol_version = '{version}'");
+            (db.server.folder()).write("data/postgresql.auto.conf", &setting);
+            db.server.restart();
+            let [warning] = warnings(db.url("db.test", "")).try_into().unwrap();
+            has(&warning, &["P-521", "`sslmode=require`"]);
+            is_refused(&db.url("db.test", "sslmode=require"), &["P-521", "P-256"]);
+        }
+        assert_eq!(warnings(db.url("db.test", "sslmode=disable")), [""; 0]);
     });
 }

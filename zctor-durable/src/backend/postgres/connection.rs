@@ -17,23 +17,26 @@ use tokio_postgres::{Client, Error, Row};
 use super::Target;
 use super::errors::{Fault, is_about_cancelled_wait};
 use super::statement::Statement;
+use crate::error::StoreError;
 
 pub(super) struct Connection {
     client: Client,
     task: AbortHandle,
+    host: usize,
     /// The server has warned of a cancelled wait during the current statement.
     is_unreplicated: Arc<AtomicBool>,
 }
 
 impl Connection {
-    pub(super) async fn open(target: &Target) -> Result<Connection, Fault> {
+    pub(super) async fn open(target: &Target) -> Result<Connection, StoreError> {
         let is_unreplicated = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&is_unreplicated);
         let on_notice = move |notice| _ = flag.fetch_or(is_about_cancelled_wait(&notice), Relaxed);
-        let (client, task) = target.connect(on_notice).await.map_err(Fault::Unsent)?;
+        let (client, task, host) = target.connect(on_notice).await?;
         Ok(Connection {
             client,
             task,
+            host,
             is_unreplicated,
         })
     }
@@ -42,14 +45,29 @@ impl Connection {
         self.client.is_closed()
     }
 
+    /// Returns the position of its server in the list of hosts.
+    pub(super) fn host(&self) -> usize {
+        self.host
+    }
+
+    /// Closes the socket. A drop would wait for the answer to the current statement, maybe forever.
+    pub(super) fn abort(&self) {
+        self.task.abort();
+    }
+
+    /// Repeats the check with which a login ends.
+    pub(super) async fn is_writable(&self) -> Result<bool, Fault> {
+        let show = Statement::new("SHOW transaction_read_only");
+        Ok(self.query_one(&show).await?.try_get::<_, &str>(0)? == "off")
+    }
+
     async fn within<T>(
         &self,
         limit: Duration,
         step: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Fault> {
         let Ok(result) = timeout(limit, step).await else {
-            // This closes the socket. Otherwise the task would wait for the answer forever.
-            self.task.abort();
+            self.abort();
             return Err(Fault::Silent(limit));
         };
         Ok(result?)

@@ -9,10 +9,12 @@ pub(crate) mod copy;
 mod endpoint;
 mod errors;
 mod io_thread;
+pub(crate) mod naming;
 mod nodes;
 mod pool;
 mod reads;
 pub(crate) mod schema;
+mod slots;
 mod statement;
 mod writes;
 
@@ -28,7 +30,7 @@ use zctor::extend::LogEntry;
 use zctor::extend::guard::lock;
 
 use self::connection::Connection;
-pub(crate) use self::endpoint::{Target, check_schema};
+pub(crate) use self::endpoint::{Password, Target, check_schema};
 use self::errors::Fault;
 use self::io_thread::IoThread;
 use self::pool::{Pool, Purpose};
@@ -65,12 +67,16 @@ impl Postgres {
     pub(crate) async fn connect(system: &System, target: Target) -> Result<Postgres, StoreError> {
         let shared = Arc::new(Shared {
             schema: schema::identifier(target.schema()),
-            pool: Pool::new(target),
+            pool: Pool::new(target.reporting_to(system)),
             seen: Mutex::default(),
             purge: Mutex::default(),
         });
         let thread = IoThread::start().await?;
         let postgres = Postgres { thread, shared };
+        let others = postgres.ask(Purpose::Write, "open", |connection, shared| {
+            naming::check(connection, &shared.pool.target).boxed()
+        });
+        let others = others.await?;
         let prepared = postgres.ask(Purpose::Write, "open", |connection, shared| {
             schema::prepare(connection, shared.pool.target.schema()).boxed()
         });
@@ -84,6 +90,7 @@ impl Postgres {
                 ),
             );
         }
+        naming::warn_of_others(&postgres.shared.pool.target, &others);
         Ok(postgres)
     }
 

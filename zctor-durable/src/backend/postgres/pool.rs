@@ -1,16 +1,35 @@
 //! [`Pool`]: the three connections of a node, which are opened when they are needed.
+//!
+//! When one connection fails, the others may be broken too, or may be all that the node can get,
+//! because its password was rotated. So each is checked before its next statement, while logins run
+//! in the background. A call takes the first connection that is known to work.
 
-use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::pin::pin;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
-use tokio::sync::{Mutex, MutexGuard};
+use futures_util::future::{Either, select};
+use tokio::sync::{self, Notify};
+use tokio::time::{Instant, sleep, timeout};
+use zctor::extend::LogEntry;
+use zctor::extend::guard::lock;
 
 use super::Target;
 use super::connection::Connection;
 use super::errors::Fault;
+use super::slots::{Open, PATIENCE, Slots};
+
+/// A call that waits for a connection looks again after this time, because a login may be due.
+const TICK: Duration = Duration::from_millis(100);
+
+/// While logins fail, a call waits at most so long for a connection that another call uses.
+const LONGEST_WAIT: Duration = Duration::from_secs(10);
+
+/// Surveys that take longer stay off a node's last connection, because they would delay heartbeats.
+const SLOW_SURVEY: Duration = Duration::from_secs(1);
 
 /// The use of a connection. Calls with the same purpose take turns.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
     /// Commits, joins, scans and reads of the fence.
     Write,
@@ -20,79 +39,198 @@ pub(super) enum Purpose {
     Survey,
 }
 
-/// A connection, and the generation in which it was opened.
-type Slot = Option<(Connection, u64)>;
-
 pub(super) struct Pool {
     pub(super) target: Target,
-    slots: [Mutex<Slot>; 3],
-    /// Rises when a connection fails. The others are then replaced too, because they may lead to a
-    /// server that is no longer the primary.
-    generation: AtomicU64,
-    is_closed: AtomicBool,
+    /// Each has the duration of its last turn.
+    turns: [sync::Mutex<Duration>; 3],
+    shared: Arc<Shared>,
+}
+
+/// The part of a pool that its logins and checks use.
+struct Shared {
+    target: Target,
+    slots: Mutex<Slots>,
+    changed: Notify,
 }
 
 /// The exclusive use of a connection.
 pub(super) struct Turn<'a> {
-    pool: &'a Pool,
-    slot: MutexGuard<'a, Slot>,
+    shared: &'a Arc<Shared>,
+    purpose: Purpose,
+    last_duration: sync::MutexGuard<'a, Duration>,
+    /// The connection, its slot, and the time at which it was taken.
+    taken: Option<(Open, usize, Instant)>,
 }
 
 impl Pool {
     pub(super) fn new(target: Target) -> Pool {
+        let shared = Arc::new(Shared {
+            target: target.clone(),
+            slots: Mutex::default(),
+            changed: Notify::new(),
+        });
         Pool {
             target,
-            slots: Default::default(),
-            generation: AtomicU64::new(0),
-            is_closed: AtomicBool::new(false),
+            turns: Default::default(),
+            shared,
         }
     }
 
     pub(super) async fn turn(&self, purpose: Purpose) -> Turn<'_> {
-        let slot = self.slots[purpose as usize].lock().await;
-        Turn { pool: self, slot }
+        Turn {
+            shared: &self.shared,
+            purpose,
+            last_duration: self.turns[purpose as usize].lock().await,
+            taken: None,
+        }
+    }
+
+    /// Drops all connections, and makes the next host of the list the first to try. A statement that
+    /// is under way finishes first.
+    #[allow(dead_code)]
+    pub(super) fn leave_server(&self) {
+        self.shared.change(|slots| {
+            if let Some(host) = slots.drop_all() {
+                self.target.try_last(host);
+            }
+        });
     }
 
     /// Fails later calls. Waits for the commit that is under way, but not for a slow read.
     pub(super) async fn close(&self) {
-        self.is_closed.store(true, Relaxed);
-        self.turn(Purpose::Write).await.slot.take();
-        for mut slot in self.slots.iter().filter_map(|slot| slot.try_lock().ok()) {
-            slot.take();
+        self.shared.change(Slots::close);
+        drop(self.turn(Purpose::Write).await);
+    }
+}
+
+#[cfg(test)]
+impl super::Postgres {
+    pub(crate) fn make_pool_leave_server(&self) {
+        self.shared.pool.leave_server();
+    }
+}
+
+impl Shared {
+    fn change<T>(&self, change: impl FnOnce(&mut Slots) -> T) -> T {
+        let result = change(&mut lock(&self.slots));
+        self.changed.notify_waiters();
+        result
+    }
+
+    /// Starts the checks and the logins that are due.
+    fn tend(self: &Arc<Self>, slots: &mut Slots, own: usize) {
+        let generation = slots.generation();
+        for (at, open) in slots.begin_checks() {
+            tokio::spawn(Arc::clone(self).check(at, open, generation));
+        }
+        for at in slots.begin_logins(own) {
+            tokio::spawn(Arc::clone(self).log_in(at, generation));
+        }
+    }
+
+    async fn log_in(self: Arc<Self>, at: usize, generation: u64) {
+        let opened = Connection::open(&self.target).await;
+        if self.change(|slots| slots.end_login(at, generation, opened)) {
+            let target = &self.target;
+            let news = format_args!("the store {target} has all of its connections again");
+            target.report(LogEntry::info("durable"), news);
+        }
+    }
+
+    async fn check(self: Arc<Self>, at: usize, mut open: Open, generation: u64) {
+        // In a black hole the answer never comes, and the slot is needed for a new connection.
+        let replaceable = async {
+            sleep(PATIENCE).await;
+            while !lock(&self.slots).has_logged_in_since(generation) {
+                sleep(TICK).await;
+            }
+        };
+        let answer = match select(pin!(open.connection.is_writable()), pin!(replaceable)).await {
+            Either::Left((answer, _)) => answer.ok(),
+            Either::Right(_) => None,
+        };
+        match answer {
+            Some(true) => open.generation = generation,
+            Some(false) => self.target.try_last(open.connection.host()),
+            None => open.connection.abort(),
+        }
+        self.change(|slots| slots.put_back(at, open, answer == Some(true)));
+    }
+
+    fn warn_once(&self, slots: &mut Slots) {
+        if let Some(error) = slots.unreported_failure() {
+            let warning = format_args!(
+                "the store continues on the connections that it has, and keeps trying to open \
+                 the others: {error}"
+            );
+            self.target.report(LogEntry::warn("durable"), warning);
         }
     }
 }
 
 impl Turn<'_> {
     pub(super) async fn connection(&mut self) -> Result<&Connection, Fault> {
-        let pool = self.pool;
-        if pool.is_closed.load(Relaxed) {
-            let cause = "it is closed, because its system has shut down";
-            return Err(Fault::Unfit(cause.into()));
+        let (shared, own, begun) = (self.shared, self.purpose as usize, Instant::now());
+        let is_slow = self.purpose == Purpose::Survey && *self.last_duration > SLOW_SURVEY;
+        let mut has_tried = false;
+        loop {
+            let changed = shared.changed.notified();
+            {
+                let mut slots = lock(&shared.slots);
+                if slots.is_closed() {
+                    let cause = "it is closed, because its system has shut down";
+                    return Err(Fault::Unfit(cause.into()));
+                }
+                slots.remove_ended();
+                let has_failed = has_tried && slots.count() == 0 && !slots.is_opening(own);
+                if !has_failed || slots.failure().is_none() {
+                    shared.tend(&mut slots, own);
+                }
+                has_tried |= slots.is_opening(own);
+                let must_yield = is_slow && slots.count() == 1;
+                if !must_yield && let Some((open, at)) = slots.take(own) {
+                    shared.warn_once(&mut slots);
+                    return Ok(&self.taken.insert((open, at, Instant::now())).0.connection);
+                }
+                let is_hopeless = has_failed || must_yield || begun.elapsed() > LONGEST_WAIT;
+                if let Some(error) = slots.failure().filter(|_| is_hopeless) {
+                    return Err(Fault::Unsent(error.clone()));
+                }
+            }
+            let _ = timeout(TICK, changed).await;
         }
-        if self.slot.as_ref().is_some_and(|(open, _)| open.is_closed()) {
-            self.discard();
-        }
-        let generation = pool.generation.load(Relaxed);
-        let open = match self.slot.take().filter(|open| open.1 == generation) {
-            Some(open) => open,
-            None => (Connection::open(&pool.target).await?, generation),
-        };
-        Ok(&self.slot.insert(open).0)
     }
 
     /// Ends the turn, whose statements have had this result.
     pub(super) fn end<T>(mut self, result: &Result<T, Fault>) {
-        if result.as_ref().is_err_and(Fault::needs_new_connection) {
-            self.discard();
-        } else if self.pool.is_closed.load(Relaxed) {
-            self.slot.take();
+        let Some((open, at, since)) = self.taken.take() else {
+            return;
+        };
+        *self.last_duration = since.elapsed();
+        let fault = result.as_ref().err();
+        let is_wrong_server = fault.is_some_and(is_from_wrong_server);
+        if is_wrong_server {
+            self.shared.target.try_last(open.connection.host());
         }
+        let works = !is_wrong_server && !fault.is_some_and(Fault::needs_new_connection);
+        self.shared.change(|slots| slots.put_back(at, open, works));
     }
+}
 
-    fn discard(&mut self) {
-        if let Some((_, generation)) = self.slot.take() {
-            self.pool.generation.fetch_max(generation + 1, Relaxed);
+impl Drop for Turn<'_> {
+    /// After a panic, the connection may be in the middle of a statement.
+    fn drop(&mut self) {
+        if let Some((open, at, _)) = self.taken.take() {
+            open.connection.abort();
+            self.shared.change(|slots| slots.put_back(at, open, false));
         }
     }
+}
+
+/// Returns true if the server is read-only, or lacks the node's last commit.
+fn is_from_wrong_server(fault: &Fault) -> bool {
+    let Fault::Driver(error) = fault else {
+        return false;
+    };
+    (error.code()).is_some_and(|code| matches!(code.code(), "25006" | "ZC002"))
 }

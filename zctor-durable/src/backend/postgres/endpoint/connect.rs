@@ -20,7 +20,13 @@ use super::server::Server;
 use super::tls::{Mode, Tls};
 
 type Stream = <MakeRustlsConnect as MakeTlsConnect<Socket>>::Stream;
-type Connected = (Client, Connection<Socket, Stream>);
+
+pub(super) struct Login {
+    client: Client,
+    connection: Connection<Socket, Stream>,
+    /// Why `sslmode=prefer` has fallen back to plain text.
+    pub(super) failure_with_tls: Option<Failure>,
+}
 
 pub(super) struct Route {
     pub(super) servers: Vec<Server>,
@@ -34,12 +40,12 @@ pub(super) struct Route {
     pub(super) latest: AtomicUsize,
 }
 
-impl Route {
-    pub(super) async fn connect(
-        &self,
+impl Login {
+    pub(super) fn spawn(
+        self,
         on_notice: impl Fn(DbError) + Send + 'static,
-    ) -> Result<(Client, AbortHandle), Failures> {
-        let (client, mut connection) = self.first_writable().await?;
+    ) -> (Client, AbortHandle) {
+        let mut connection = self.connection;
         let task = tokio::spawn(async move {
             // After an error, the client's calls fail because the connection is dropped.
             while let Some(Ok(message)) = poll_fn(|cx| connection.poll_message(cx)).await {
@@ -48,18 +54,22 @@ impl Route {
                 }
             }
         });
-        Ok((client, task.abort_handle()))
+        (self.client, task.abort_handle())
     }
+}
 
-    async fn first_writable(&self) -> Result<Connected, Failures> {
+impl Route {
+    /// Returns the login, and the position of its server. `config` is the route's, with the password.
+    pub(super) async fn first_writable(&self, config: &Config) -> Result<(Login, usize), Failures> {
         let tls = self.connector().await.map_err(Failures::Files)?;
         let (count, latest) = (self.servers.len(), self.latest.load(Relaxed));
         let mut failures = Vec::new();
         for at in (latest..count).chain(0..latest) {
-            match self.reach(&self.servers[at], &tls).await {
-                Ok(connected) => {
-                    self.latest.store(at, Relaxed);
-                    return Ok(connected);
+            match self.reach(&self.servers[at], config.clone(), &tls).await {
+                Ok(login) => {
+                    // The pool may have left this server meanwhile.
+                    let _ = self.latest.compare_exchange(latest, at, Relaxed, Relaxed);
+                    return Ok((login, at));
                 }
                 Err(failure) => failures.push((self.servers[at].to_string(), failure)),
             }
@@ -78,8 +88,12 @@ impl Route {
         Ok(MakeRustlsConnect::new(config))
     }
 
-    async fn reach(&self, server: &Server, tls: &MakeRustlsConnect) -> Result<Connected, Failure> {
-        let mut config = self.config.clone();
+    async fn reach(
+        &self,
+        server: &Server,
+        mut config: Config,
+        tls: &MakeRustlsConnect,
+    ) -> Result<Login, Failure> {
         config.host(&server.host).port(server.port);
         if server.is_socket() {
             // The server offers no TLS on a socket, so libpq ignores `sslmode` there.
@@ -89,7 +103,7 @@ impl Route {
         let mut failure = None;
         for address in self.addresses(server).await? {
             match self.negotiate(config.clone().hostaddr(address), tls).await {
-                Ok(connected) => return Ok(connected),
+                Ok(login) => return Ok(login),
                 // `localhost` often has an IPv6 address on which nothing listens, which says little.
                 Err(new) if failure.is_some() && new.is_unreachable() => {}
                 Err(new) => failure = Some(new),
@@ -111,7 +125,7 @@ impl Route {
         &self,
         config: &mut Config,
         tls: &MakeRustlsConnect,
-    ) -> Result<Connected, Failure> {
+    ) -> Result<Login, Failure> {
         let (first, second) = match self.tls.mode {
             Mode::Disable => (SslMode::Disable, None),
             Mode::Allow => (SslMode::Disable, Some(SslMode::Require)),
@@ -122,6 +136,10 @@ impl Route {
             (Err(failure), Some(second)) if failure.may_depend_on_tls() => {
                 match self.attempt(config, second, tls).await {
                     Err(again) if again.may_depend_on_tls() => Err(failure),
+                    Ok(login) if second == SslMode::Disable => Ok(Login {
+                        failure_with_tls: Some(failure),
+                        ..login
+                    }),
                     result => result,
                 }
             }
@@ -134,9 +152,14 @@ impl Route {
         config: &mut Config,
         mode: SslMode,
         tls: &MakeRustlsConnect,
-    ) -> Result<Connected, Failure> {
+    ) -> Result<Login, Failure> {
         match timeout(self.timeout, config.ssl_mode(mode).connect(tls.clone())).await {
-            Ok(result) => result.map_err(Failure::Driver),
+            Ok(Ok((client, connection))) => Ok(Login {
+                client,
+                connection,
+                failure_with_tls: None,
+            }),
+            Ok(Err(error)) => Err(Failure::Driver(error)),
             Err(_) => Err(Failure::Timeout(self.timeout)),
         }
     }

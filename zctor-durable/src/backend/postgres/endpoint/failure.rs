@@ -9,10 +9,17 @@ use rustls::{AlertDescription, CertificateError};
 use tokio_postgres::error::{DbError, SqlState};
 use zctor::extend::guard::plain;
 
+use super::password::NoPassword;
+
+/// The algorithms of ring. libpq has more, so `psql` may connect where a store cannot.
+const KEYS: &str =
+    "have an RSA, P-256, P-384 or Ed25519 key, because P-521 and Ed448 are not supported";
+
 #[derive(Debug)]
 pub(super) enum Failures {
     /// A certificate or key could not be loaded.
     Files(String),
+    Password(NoPassword),
     Servers(Vec<(String, Failure)>),
 }
 
@@ -45,6 +52,16 @@ impl Failure {
             || error.to_string().contains("TLS handshake")
             || error.as_db_error().is_some_and(demands_tls)
     }
+
+    /// Returns the cause and the remedy of a failure after which plain text has worked.
+    pub(super) fn explain_fallback(&self) -> String {
+        match self {
+            Failure::Driver(error) if error.as_db_error().is_some() => {
+                format!("it has refused the encrypted login: {self}")
+            }
+            _ => self.to_string(),
+        }
+    }
 }
 
 fn io_error(error: &tokio_postgres::Error) -> Option<&io::Error> {
@@ -66,7 +83,8 @@ fn remedy_for_server(error: &DbError) -> &'static str {
     if *code == SqlState::INVALID_PASSWORD || says("authentication failed") {
         "check the user name and the password, and in a URL write a `%` in them as %25"
     } else if *code == SqlState::INVALID_CATALOG_NAME || says("no such database") {
-        "check the name of the database, or create it with `CREATE DATABASE`"
+        "check the name of the database for a comment, a quote or a variable that was not replaced, \
+         or create it with `CREATE DATABASE`"
     } else if *code == SqlState::TOO_MANY_CONNECTIONS || says("no more connections") {
         "close other connections, raise `max_connections` or the role's limit, or use PgBouncer"
     } else if *code == SqlState::CANNOT_CONNECT_NOW {
@@ -100,6 +118,21 @@ fn explain_tls(error: &rustls::Error) -> String {
         rustls::Error::InvalidCertificate(
             Expired | ExpiredContext { .. } | NotValidYet | NotValidYetContext { .. },
         ) => "renew the server's certificate, or correct this machine's clock",
+        rustls::Error::InvalidCertificate(
+            UnsupportedSignatureAlgorithmContext { .. }
+            | UnsupportedSignatureAlgorithmForPublicKeyContext { .. },
+        ) => {
+            return format!(
+                "TLS has failed: the server's certificate is signed with an unsupported algorithm; \
+                 its authorities must sign with SHA-256 or SHA-384, and {KEYS}"
+            );
+        }
+        rustls::Error::AlertReceived(
+            AlertDescription::HandshakeFailure | AlertDescription::InsufficientSecurity,
+        ) => &format!(
+            "the server's certificate must {KEYS}, and its `ssl_ecdh_curve` and `ssl_ciphers` must \
+             allow X25519, P-256 or P-384 with AES-GCM or ChaCha20"
+        ),
         rustls::Error::InvalidCertificate(_) => {
             "the server needs an X.509 version 3 certificate that is not an authority's, or else \
              `sslrootcert` must have the server's own certificate"
@@ -147,6 +180,9 @@ fn explain(error: &tokio_postgres::Error) -> String {
         (_, Some(ErrorKind::NotFound)) => {
             "the socket does not exist; check the folder and the port, and that the server runs"
         }
+        _ if error.to_string().contains("TLS handshake") => {
+            return format!("TLS has failed: {cause}; see the server's log for the reason");
+        }
         _ => return format!("{cause}; check that a PostgreSQL server listens at this address"),
     };
     text.to_owned()
@@ -173,6 +209,7 @@ impl fmt::Display for Failures {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Failures::Files(text) => f.write_str(text),
+            Failures::Password(why) => why.fmt(f),
             Failures::Servers(all) => match &all[..] {
                 [(_, only)] => only.fmt(f),
                 _ => {
@@ -186,8 +223,10 @@ impl fmt::Display for Failures {
 
 impl Error for Failures {
     fn source(&self) -> Option<&(dyn Error + 'static)> {
-        let Failures::Servers(all) = self else {
-            return None;
+        let all = match self {
+            Failures::Servers(all) => all,
+            Failures::Password(NoPassword::Failed(cause)) => return Some(&**cause),
+            Failures::Files(_) | Failures::Password(_) => return None,
         };
         match &all.first()?.1 {
             Failure::Lookup(error) => Some(error),

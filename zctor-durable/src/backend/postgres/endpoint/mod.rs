@@ -6,6 +6,7 @@
 mod connect;
 mod failure;
 mod parameters;
+mod password;
 mod server;
 mod syntax;
 #[cfg(test)]
@@ -15,7 +16,8 @@ mod verifier;
 
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::time::Duration;
 use std::{env, fmt};
 
@@ -23,10 +25,14 @@ use tokio::task::AbortHandle;
 use tokio_postgres::config::{ChannelBinding, SslNegotiation, TargetSessionAttrs};
 use tokio_postgres::error::DbError;
 use tokio_postgres::{Client, Config};
+use zctor::System;
+use zctor::extend::LogEntry;
 use zctor::extend::guard::plain;
 
 use self::connect::Route;
+use self::failure::Failures;
 use self::parameters::{Environment, Pairs, Parameters};
+pub(crate) use self::password::Password;
 use self::server::Server;
 use self::tls::Tls;
 use crate::error::StoreError;
@@ -38,6 +44,12 @@ const DEFAULT_SCHEMA: &str = "zctor";
 pub(crate) struct Target {
     route: Arc<Route>,
     schema: Arc<str>,
+    doubt: Option<&'static str>,
+    /// Replaces the password of the URL.
+    password: Option<Password>,
+    /// Gets the warnings.
+    system: Option<System>,
+    has_warned_of_plain_text: Arc<AtomicBool>,
 }
 
 impl Target {
@@ -62,6 +74,7 @@ impl Target {
         environment: Environment<'_>,
         home: Option<&Path>,
     ) -> Result<Target, String> {
+        let doubt = parameters::doubt(&pairs, environment);
         let parameters = Parameters::new(pairs, environment)?;
         let schema = parameters.get("schema").unwrap_or(DEFAULT_SCHEMA);
         check_schema(schema)?;
@@ -76,8 +89,41 @@ impl Target {
         if is_direct && !route.tls.is_required() {
             return Err("`sslnegotiation=direct` needs `sslmode=require` or stronger".into());
         }
-        let (route, schema) = (Arc::new(route), schema.into());
-        Ok(Target { route, schema })
+        Ok(Target {
+            route: Arc::new(route),
+            schema: schema.into(),
+            doubt,
+            password: None,
+            system: None,
+            has_warned_of_plain_text: Arc::default(),
+        })
+    }
+
+    pub(crate) fn with_password(mut self, password: Password) -> Target {
+        self.password = Some(password);
+        self
+    }
+
+    pub(crate) fn reporting_to(mut self, system: &System) -> Target {
+        self.system = Some(system.unowned());
+        self
+    }
+
+    pub(super) fn report(&self, entry: LogEntry<'_>, text: fmt::Arguments<'_>) {
+        if let Some(system) = &self.system {
+            system.report(entry, text);
+        }
+    }
+
+    /// Returns why the URL may mean another store than it names, with the remedy.
+    pub(super) fn doubt(&self) -> Option<&'static str> {
+        self.doubt
+    }
+
+    /// Makes new connections begin with the host after this one, if they would begin with this one.
+    pub(super) fn try_last(&self, host: usize) {
+        let next = (host + 1) % self.route.servers.len();
+        let _ = (self.route.latest).compare_exchange(host, next, Relaxed, Relaxed);
     }
 
     pub(crate) fn schema(&self) -> &str {
@@ -85,13 +131,31 @@ impl Target {
     }
 
     /// Connects to a writable server, and spawns the connection's task on the current tokio runtime.
-    /// The task outlives the client until each statement is answered, unless it is aborted.
+    /// The task outlives the client until each statement is answered, unless it is aborted. The number
+    /// is the position of the server in the list of hosts.
     pub(crate) async fn connect(
         &self,
         on_notice: impl Fn(DbError) + Send + 'static,
-    ) -> Result<(Client, AbortHandle), StoreError> {
-        let connected = self.route.connect(on_notice).await;
-        connected.map_err(|why| StoreError::caused(format_args!("cannot connect to {self}"), why))
+    ) -> Result<(Client, AbortHandle, usize), StoreError> {
+        let failed = |why| StoreError::caused(format_args!("cannot connect to {self}"), why);
+        let mut config = self.route.config.clone();
+        if let Some(password) = &self.password {
+            let fetched = password.fetch(self.route.timeout).await;
+            config.password(fetched.map_err(Failures::Password).map_err(failed)?);
+        }
+        let (login, host) = self.route.first_writable(&config).await.map_err(failed)?;
+        if let Some(failure) = &login.failure_with_tls
+            && !self.has_warned_of_plain_text.swap(true, Relaxed)
+        {
+            let warning = format_args!(
+                "the connection to {self} is not encrypted, although the server offers TLS: {}. \
+                 Set `sslmode=require` to refuse plain text, or `sslmode=disable` to accept it",
+                failure.explain_fallback()
+            );
+            self.report(LogEntry::warn("durable"), warning);
+        }
+        let (client, task) = login.spawn(on_notice);
+        Ok((client, task, host))
     }
 }
 

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::backend::debris;
+
 /// Names and values, in the order in which they were written.
 pub(super) type Pairs = Vec<(String, String)>;
 
@@ -212,7 +214,8 @@ impl Parameters {
             Some((_, choice)) => Ok(Some(*choice)),
             None => {
                 let words: Vec<_> = choices.iter().map(|(word, _)| *word).collect();
-                Err(format!("`{name}` must be one of {}", words.join(", ")))
+                let (words, hint) = (words.join(", "), self.hint(name));
+                Err(format!("`{name}` must be one of {words}{hint}"))
             }
         }
     }
@@ -222,8 +225,52 @@ impl Parameters {
         match self.get(name).map(|value| value.trim().parse()) {
             None | Some(Ok(0)) => Ok(default),
             Some(Ok(number)) if number <= most => Ok(number),
-            Some(_) => Err(format!("`{name}` must be a whole number up to {most}")),
+            Some(_) => Err(format!(
+                "`{name}` must be a whole number up to {most}{}",
+                self.hint(name)
+            )),
         }
+    }
+
+    /// Returns the end of the error for a value that looks right to its author.
+    fn hint(&self, name: &str) -> String {
+        let value = self.get(name).unwrap_or_default();
+        let clean = debris::cleaned(value.split('#').next().unwrap_or_default());
+        let mistake = debris::mistake(value, clean);
+        mistake.map_or_else(String::new, |mistake| {
+            format!(", but its value has {mistake}")
+        })
+    }
+}
+
+/// Returns why valid parameters may mean another store than they name, with the remedy.
+pub(super) fn doubt(pairs: &Pairs, environment: Environment<'_>) -> Option<&'static str> {
+    let values = |names: &[&str]| -> Vec<&str> {
+        let is_wanted = |name: &str| names.iter().any(|wanted| name.eq_ignore_ascii_case(wanted));
+        let found = pairs.iter().filter(|(name, _)| is_wanted(name));
+        found.map(|(_, value)| value.as_str()).collect()
+    };
+    let differ = |values: &[&str]| {
+        let mut given = values.iter().filter(|value| !value.is_empty());
+        given
+            .next()
+            .is_some_and(|first| given.any(|other| other != first))
+    };
+    let databases = values(&["dbname", "database"]);
+    let has_default = environment("PGDATABASE").is_some_and(|name| !name.is_empty());
+    let hides_schema = |(name, value): &(String, String)| {
+        !name.eq_ignore_ascii_case("password") && value.to_ascii_lowercase().contains("schema=")
+    };
+    if differ(&values(&["schema"])) {
+        Some("the URL has two values for `schema`; remove one")
+    } else if differ(&databases) {
+        Some("the URL names two databases; remove one")
+    } else if databases.last() == Some(&"") && !has_default {
+        Some("the name of the database is empty, as after a variable that is not set; add the name")
+    } else if pairs.iter().any(hides_schema) {
+        Some("`schema` is inside the value of another parameter; put a plain `&` before it")
+    } else {
+        None
     }
 }
 

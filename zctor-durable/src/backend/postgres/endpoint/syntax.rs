@@ -14,8 +14,11 @@ pub(super) fn url(text: &str) -> Result<Pairs, String> {
         return Err("it has a line break or another control character inside".into());
     }
     let (text, query) = text.split_once('?').unwrap_or((text, ""));
+    let has_path = text.contains('/');
     let (authority, database) = text.split_once('/').unwrap_or((text, ""));
-    let query = query.split('&').filter(|pair| !pair.is_empty());
+    // A URL that was copied from HTML or XML has `&amp;`.
+    let query = query.split('&').map(|pair| pair.trim_start_matches("amp;"));
+    let query = query.filter(|pair| !pair.is_empty());
     // A `/` or `?` in the password ends the authority early, and the real `@` follows it.
     let has_stray_at = |pair: &str| {
         pair.contains('@') && !pair.split_once('=').is_some_and(|(name, _)| is_known(name))
@@ -46,7 +49,7 @@ pub(super) fn url(text: &str) -> Result<Pairs, String> {
         ("port", &ports),
         ("dbname", database.trim_end_matches('/')),
     ] {
-        if !value.is_empty() {
+        if !value.is_empty() || (name == "dbname" && has_path) {
             pairs.push((name.to_owned(), percent_decoded(value)));
         }
     }

@@ -210,7 +210,7 @@ fn connections_end_when_the_backend_is_closed_or_dropped() {
     for node in [&closed, &dropped] {
         let _ = (node.keys(None, 9), node.roster());
     }
-    assert_eq!(SERVER.sql(&count), "6");
+    eventually(|| SERVER.sql(&count) == "6");
     closed.wait(closed.backend.close());
     drop(dropped);
     eventually(|| SERVER.sql(&count) == "0");

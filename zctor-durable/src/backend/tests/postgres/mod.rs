@@ -1,5 +1,6 @@
 //! The tests that only concern PostgreSQL.
 
+mod connections;
 mod faults;
 mod format;
 mod locks;

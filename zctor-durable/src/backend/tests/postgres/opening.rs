@@ -218,8 +218,10 @@ fn settings_that_can_lose_commits_are_logged() {
         unsafe_log.contains("`synchronous_commit` is off"),
         "{unsafe_log}"
     );
-    assert_eq!(log(new_store().1), "");
-    let local = format!("{}&options=-csynchronous_commit=local", new_store().1);
+    // On the shared server, the log would name the other stores.
+    let safe = Server::start_with(&[("fsync", "on")]);
+    assert_eq!(log(safe.url()), "");
+    let local = format!("{}?options=-csynchronous_commit=local", safe.url());
     assert_eq!(log(local), "", "there is no standby to wait for");
     server.sql("ALTER SYSTEM SET synchronous_standby_names = absent");
     server.restart();
