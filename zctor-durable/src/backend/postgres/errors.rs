@@ -74,6 +74,11 @@ impl Fault {
         self.rollback_code() == Some(NO_RIGHT)
     }
 
+    /// Returns true if another host of the URL may be the right one.
+    pub(super) fn is_from_wrong_server(&self) -> bool {
+        matches!(self.rollback_code(), Some(READ_ONLY | BEHIND | OTHER_STORE))
+    }
+
     /// Returns true if the connection is broken, or a new one may reach a better server or get
     /// corrected settings.
     pub(super) fn needs_new_connection(&self) -> bool {

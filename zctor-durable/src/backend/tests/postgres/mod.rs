@@ -1,6 +1,7 @@
 //! The tests that only concern PostgreSQL.
 
 mod answers;
+mod connections;
 mod faults;
 mod format;
 mod locks;
