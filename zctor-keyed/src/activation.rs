@@ -17,7 +17,7 @@ use zctor_health::Registration;
 use crate::backoff::Backoff;
 use crate::busiest::{Busiest, Tally};
 use crate::directory::Directory;
-use crate::key::{self, KeyedActor};
+use crate::key::{self, KeyedActor, Spelling};
 use crate::residents::{Resident, Residents, Sweep, Usage};
 
 /// At least this many keys may wait for a seat, however low `max_active` is.
@@ -53,6 +53,7 @@ pub(crate) struct Kind<P: KeyedActor> {
     pub(crate) system: System,
     pub(crate) settings: Settings,
     pub(crate) directory: Directory<Actor<P>>,
+    pub(crate) spelling: Option<Spelling<P::Key>>,
     pub(crate) residents: Residents<Actor<P>>,
     pub(crate) busiest: Busiest,
     pub(crate) counts: Counts,
@@ -79,11 +80,17 @@ pub(crate) struct Counts {
 }
 
 impl<P: KeyedActor> Kind<P> {
-    pub(crate) fn new(system: &System, settings: Settings, factory: Factory<P>) -> Kind<P> {
+    pub(crate) fn new(
+        system: &System,
+        settings: Settings,
+        spelling: Option<Spelling<P::Key>>,
+        factory: Factory<P>,
+    ) -> Kind<P> {
         Kind {
             system: system.unowned(),
             settings,
             directory: Directory::new(),
+            spelling,
             residents: Residents::new(settings.max_active),
             busiest: Busiest::default(),
             counts: Counts::default(),

@@ -10,7 +10,7 @@ use zctor::{Failure, HandledBy, Protocol, System};
 
 use crate::activation::{Actor, Factory, Kind, Settings};
 use crate::health;
-use crate::key::KeyedActor;
+use crate::key::{KeyedActor, Spelling};
 use crate::keyed::Keyed;
 
 /// Fails the build if the actors of a durable enum are started without their store.
@@ -44,7 +44,7 @@ pub trait SpawnKeyed: Protocol {
         S: Send + 'static,
     {
         needs_no_store!(Self, "keyed");
-        Self::keyed_builder().finish(system, now(factory))
+        Self::keyed_builder().finish(system, None, now(factory))
     }
 
     /// Like [`keyed`](SpawnKeyed::keyed), but the factory is async and can fail. Use it to load a
@@ -97,7 +97,7 @@ pub trait SpawnKeyed: Protocol {
         E: Into<Failure>,
     {
         needs_no_store!(Self, "keyed_from");
-        Self::keyed_builder().finish(system, later(factory))
+        Self::keyed_builder().finish(system, None, later(factory))
     }
 
     /// Returns a builder, for settings that are known only when the program runs.
@@ -194,7 +194,7 @@ impl<P: KeyedActor> KeyedBuilder<P> {
         S: Send + 'static,
     {
         needs_no_store!(P, "keyed_builder");
-        self.finish(system, now(factory))
+        self.finish(system, None, now(factory))
     }
 
     /// Like [`SpawnKeyed::keyed_from`], with these settings.
@@ -211,7 +211,7 @@ impl<P: KeyedActor> KeyedBuilder<P> {
         E: Into<Failure>,
     {
         needs_no_store!(P, "keyed_builder");
-        self.finish(system, later(factory))
+        self.finish(system, None, later(factory))
     }
 
     /// Like [`build`](KeyedBuilder::build), but the factory returns a [`Handler`]. This is for
@@ -222,13 +222,31 @@ impl<P: KeyedActor> KeyedBuilder<P> {
         system: &System,
         factory: impl Fn(P::Key) -> H + Send + Sync + 'static,
     ) -> Keyed<P> {
-        let make =
-            move |actor: &Actor<P>| actor.run_handler(factory(actor.activator().key.clone()));
-        self.finish(system, Factory::Now(Box::new(make)))
+        self.build_spelled(system, None, factory)
     }
 
-    fn finish(self, system: &System, factory: Factory<P>) -> Keyed<P> {
-        let kind = Arc::new(Kind::new(system, self.settings, factory));
+    /// Like [`build_handlers`](KeyedBuilder::build_handlers), but equal keys share an actor only if
+    /// `spelling` returns the same for them. zctor-durable has a row for each spelling.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn build_spelled<H: Handler<P>>(
+        self,
+        system: &System,
+        spelling: Option<Spelling<P::Key>>,
+        factory: impl Fn(P::Key) -> H + Send + Sync + 'static,
+    ) -> Keyed<P> {
+        let make =
+            move |actor: &Actor<P>| actor.run_handler(factory(actor.activator().key.clone()));
+        self.finish(system, spelling, Factory::Now(Box::new(make)))
+    }
+
+    fn finish(
+        self,
+        system: &System,
+        spelling: Option<Spelling<P::Key>>,
+        factory: Factory<P>,
+    ) -> Keyed<P> {
+        let kind = Arc::new(Kind::new(system, self.settings, spelling, factory));
         kind.health.get_or_init(|| health::register(&kind));
         Keyed { kind }
     }

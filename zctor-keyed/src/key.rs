@@ -94,6 +94,9 @@ macro_rules! str_as_key {
 
 str_as_key!(String, Box<str>, Arc<str>);
 
+/// Returns the text by which equal keys are told apart, or `None` if the key has none.
+pub(crate) type Spelling<K> = fn(&K) -> Option<String>;
+
 /// The number of bytes after which a key is cut in labels.
 const MAX_TEXT: usize = 120;
 

@@ -45,13 +45,27 @@ impl<P: KeyedActor> Keyed<P> {
     #[must_use = "the actor starts with its first message"]
     #[inline]
     pub fn get(&self, key: impl AsKey<P::Key>) -> P::Handle {
-        let directory = &self.kind.directory;
-        let hash = directory.hash(&key);
+        if self.kind.spelling.is_some() {
+            let key = key.into_key();
+            return self.find_or_add(self.spelled_hash(&key), key).into();
+        }
+        self.find_or_add(self.kind.directory.hash(&key), key).into()
+    }
+
+    #[inline]
+    fn find_or_add(&self, hash: u64, key: impl AsKey<P::Key>) -> Handle<P> {
         let is = |actor: &Actor<P>| key.is(&actor.activator().key);
-        let found = directory.find(hash, is, OnDemand::handle);
-        found
-            .unwrap_or_else(|| self.add(hash, key.into_key()))
-            .into()
+        let found = self.kind.directory.find(hash, is, OnDemand::handle);
+        found.unwrap_or_else(|| self.add(hash, key.into_key()))
+    }
+
+    /// The directory compares all 64 bits of its secret hash before it asks `Eq`. So the hash of the
+    /// spelling keeps equal keys apart, and no actor has to store its spelling.
+    fn spelled_hash(&self, key: &P::Key) -> u64 {
+        match self.kind.spelling.and_then(|spelling| spelling(key)) {
+            Some(text) => self.kind.directory.hash(&Ok::<_, ()>(text)),
+            None => self.kind.directory.hash(&Err::<(), _>(key)),
+        }
     }
 
     fn add(&self, hash: u64, key: P::Key) -> Handle<P> {
@@ -69,9 +83,16 @@ impl<P: KeyedActor> Keyed<P> {
     /// Returns true if the key's actor is starting, running or stopping. This starts nothing.
     #[must_use]
     pub fn is_active(&self, key: impl AsKey<P::Key>) -> bool {
-        let directory = &self.kind.directory;
+        if self.kind.spelling.is_some() {
+            let key = key.into_key();
+            return self.finds_active(self.spelled_hash(&key), key);
+        }
+        self.finds_active(self.kind.directory.hash(&key), key)
+    }
+
+    fn finds_active(&self, hash: u64, key: impl AsKey<P::Key>) -> bool {
         let is = |actor: &Actor<P>| key.is(&actor.activator().key);
-        let actor = directory.find(directory.hash(&key), is, OnDemand::clone);
+        let actor = self.kind.directory.find(hash, is, OnDemand::clone);
         actor.is_some_and(|actor| actor.is_active())
     }
 
