@@ -62,6 +62,7 @@ mod message;
 mod probe;
 mod remote;
 mod schema;
+mod type_names;
 mod values;
 mod variant;
 mod vocabulary;
@@ -72,6 +73,8 @@ pub use error::CodecError;
 pub use format::{decode_stored, decode_value, encode_value};
 pub use remote::{PortSink, PortSource, Remote, tags};
 pub use schema::Schema;
+#[doc(hidden)]
+pub use type_names::record_type_names;
 pub use values::ReplyCodec;
 pub use vocabulary::Vocabulary;
 pub use waiting_caller::WaitingCaller;

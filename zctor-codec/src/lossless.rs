@@ -8,6 +8,8 @@ use std::cell::Cell;
 
 use serde::ser::{self, Serialize, Serializer};
 
+use crate::type_names;
+
 const SKIPPED: &str =
     "`skip_serializing_if` needs a self-describing format; write `#[actor(remote, evolvable)]`";
 const NESTED_NIL: &str =
@@ -44,6 +46,13 @@ impl<'a, T, const EVOLVABLE: bool> Lossless<'a, T, EVOLVABLE> {
     }
 
     #[inline]
+    fn note(&self, name: Name) {
+        if EVOLVABLE {
+            type_names::note(name);
+        }
+    }
+
+    #[inline]
     fn refuse_if<E: ser::Error>(&self, is_lossy: bool, reason: &'static str) -> Result<(), E> {
         if is_lossy {
             self.refusal.set(Some(reason));
@@ -72,11 +81,12 @@ macro_rules! plain {
 }
 
 macro_rules! compound {
-    ($($method:ident($($name:ident: $type:ty),*) -> $parts:ident)*) => {$(
+    ($($method:ident($($name:ident: $type:ty),*) -> $parts:ident $([$noted:ident])?)*) => {$(
         type $parts = Lossless<'a, S::$parts, EVOLVABLE>;
 
         #[inline]
         fn $method(self, $($name: $type),*) -> Result<Self::$parts, S::Error> {
+            $(self.note($noted);)?
             Ok(Lossless::new(self.inner.$method($($name),*)?, self.refusal))
         }
     )*};
@@ -88,6 +98,7 @@ macro_rules! variant_with_fields {
 
         #[inline]
         fn $method(self, name: Name, index: u32, variant: Name, length: usize) -> Result<Self::$parts, S::Error> {
+            self.note(name);
             // postcard writes the index like the length of a string, so the bytes complete one.
             let index = if EVOLVABLE { index } else { variant.len() as u32 };
             let mut parts = self.inner.$method(name, index, variant, length)?;
@@ -110,15 +121,15 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         serialize_i8(v: i8) serialize_i16(v: i16) serialize_i32(v: i32) serialize_i64(v: i64)
         serialize_u8(v: u8) serialize_u16(v: u16) serialize_u32(v: u32) serialize_u64(v: u64)
         serialize_i128(v: i128) serialize_u128(v: u128)
-        serialize_str(v: &str) serialize_bytes(v: &[u8]) serialize_unit_struct(name: Name)
+        serialize_str(v: &str) serialize_bytes(v: &[u8])
     }
 
     compound! {
         serialize_seq(length: Option<usize>) -> SerializeSeq
         serialize_map(length: Option<usize>) -> SerializeMap
         serialize_tuple(length: usize) -> SerializeTuple
-        serialize_tuple_struct(name: Name, length: usize) -> SerializeTupleStruct
-        serialize_struct(name: Name, length: usize) -> SerializeStruct
+        serialize_tuple_struct(name: Name, length: usize) -> SerializeTupleStruct [name]
+        serialize_struct(name: Name, length: usize) -> SerializeStruct [name]
     }
 
     variant_with_fields!(serialize_tuple_variant -> SerializeTupleVariant);
@@ -131,10 +142,17 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         index: u32,
         variant: Name,
     ) -> Result<S::Ok, S::Error> {
+        self.note(name);
         match EVOLVABLE {
             true => self.inner.serialize_unit_variant(name, index, variant),
             false => self.inner.serialize_str(variant),
         }
+    }
+
+    #[inline]
+    fn serialize_unit_struct(self, name: Name) -> Result<S::Ok, S::Error> {
+        self.note(name);
+        self.inner.serialize_unit_struct(name)
     }
 
     fn serialize_none(self) -> Result<S::Ok, S::Error> {
@@ -157,6 +175,7 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         name: Name,
         value: &T,
     ) -> Result<S::Ok, S::Error> {
+        self.note(name);
         let value = self.wrap(value, self.in_some);
         self.inner.serialize_newtype_struct(name, &value)
     }
@@ -168,6 +187,7 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         variant: Name,
         value: &T,
     ) -> Result<S::Ok, S::Error> {
+        self.note(name);
         let value = self.wrap(value, false);
         if !EVOLVABLE {
             return (variant, value).serialize(self.inner);
