@@ -82,7 +82,7 @@ fn find_field(json: &str, mut is_wanted: impl FnMut(&[Step], usize) -> bool) -> 
 }
 
 /// Returns the value at the start of `json`, and its length in bytes.
-fn first_value<T: DeserializeOwned>(json: &str) -> Option<(T, usize)> {
+pub(super) fn first_value<T: DeserializeOwned>(json: &str) -> Option<(T, usize)> {
     let mut values = serde_json::Deserializer::from_str(json).into_iter();
     Some((values.next()?.ok()?, values.byte_offset()))
 }

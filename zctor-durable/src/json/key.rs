@@ -3,45 +3,67 @@
 //! A string is stored as it is, so that SQL can say `WHERE key = 'alice'`. Any other key is stored
 //! as JSON. So is a string with a NUL, which databases do not keep in text, and a string that
 //! begins with `"`, which would be mistaken for JSON.
+//!
+//! The text is the identity of a key. If `Eq` ignores something that `Serialize` writes, such as the
+//! case of letters, equal keys have separate rows, and through [`spelling`] separate actors.
 
+use std::any::TypeId;
 use std::sync::Arc;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use zctor::extend::guard::plain;
+use zctor::extend::guard::{catch, plain};
 
-use super::shape;
+use super::shape::{self, KeySurvey};
 use super::state::decode_state;
 
 const MAX_KEY_BYTES: usize = 512;
+/// A `HashSet` of two comes back in its order about every second time. After so many rounds, a key
+/// with a random order is always refused, and not spread over several rows.
+const SET_ROUNDS: usize = 100;
 
 /// Returns the text of a key, unless the key would not come back from it.
-///
-/// If `Eq` ignores something that `Serialize` writes, such as the case of letters, equal keys have
-/// several texts. That cannot be seen from one key.
 pub(crate) fn encode_key<K: Serialize + DeserializeOwned + Eq>(
     key: &K,
 ) -> Result<Arc<str>, String> {
-    let text = text_of(key)?;
-    match decode_key::<K>(&text) {
-        Ok(decoded) if decoded == *key => Ok(text.into()),
-        Ok(_) => Err(format!(
-            "its text `{}` would be loaded as another key; use a type that serde writes in full \
-             and with a tag for each variant",
-            plain(&text)
-        )),
-        Err(error) => Err(format!("it could not be loaded again: {error}")),
+    let (text, survey) = survey(key)?;
+    let rounds = if survey.has_hash_set { SET_ROUNDS } else { 1 };
+    for _ in 0..rounds {
+        let decoded = decode_key::<K>(&text);
+        if decoded.map_err(|error| format!("it could not be loaded again: {error}"))? != *key {
+            return Err(format!(
+                "its text `{}` would be loaded as another key; use a type that serde writes in full \
+                 and with a tag for each variant",
+                plain(&text)
+            ));
+        }
     }
+    Ok(text.into())
+}
+
+/// Returns the function that tells equal keys apart, or `None` if equal keys have equal texts.
+pub(crate) fn spelling<K: Serialize + 'static>() -> Option<fn(&K) -> Option<String>> {
+    macro_rules! is_one_of {
+        ($($type:ty),*) => { [$(TypeId::of::<$type>()),*].contains(&TypeId::of::<K>()) };
+    }
+    let is_string = is_one_of!(String, Box<str>, Arc<str>);
+    let is_integer = is_one_of!(
+        u8, u16, u32, u64, u128, usize, i8, i16, i32, i64, i128, isize
+    );
+    if is_string || is_integer {
+        return None;
+    }
+    Some(|key| Some(catch(|| survey(key)).flatten().ok()?.0))
 }
 
 /// Returns the key whose text is `text`. A text such as `42` is a string if `K` can be that string.
 pub(crate) fn decode_key<K: Serialize + DeserializeOwned>(text: &str) -> Result<K, String> {
-    let confirm = |key: K| match text_of(&key)? {
+    let confirm = |key: K| match survey(&key)?.0 {
         again if again == text => Ok(key),
         again => Err(format!(
             "the text `{}` becomes `{}` when it is read and written; a key needs one text, so keep \
-             its type unchanged, and use no `HashSet` in it",
+             its type unchanged, and replace a `HashSet` in it with a `BTreeSet`",
             plain(text),
             plain(&again)
         )),
@@ -58,15 +80,14 @@ pub(crate) fn decode_key<K: Serialize + DeserializeOwned>(text: &str) -> Result<
     })
 }
 
-fn text_of<K: Serialize>(key: &K) -> Result<String, String> {
+/// Returns the text of a key, without decoding it.
+fn survey<K: Serialize>(key: &K) -> Result<(String, KeySurvey), String> {
     let too_long = || {
         format!(
             "it is longer than {MAX_KEY_BYTES} bytes; use a shorter key, such as an ID or a hash"
         )
     };
-    if !shape::key_may_fit(key, MAX_KEY_BYTES)? {
-        return Err(too_long());
-    }
+    let survey = shape::of_key(key, MAX_KEY_BYTES)?.ok_or_else(too_long)?;
     let json = serde_json::to_string(key).map_err(|error| plain(&error))?;
     let string = json
         .starts_with('"')
@@ -76,7 +97,7 @@ fn text_of<K: Serialize>(key: &K) -> Result<String, String> {
         _ => json,
     };
     match text.len() {
-        ..=MAX_KEY_BYTES => Ok(text),
+        ..=MAX_KEY_BYTES => Ok((text, survey)),
         _ => Err(too_long()),
     }
 }

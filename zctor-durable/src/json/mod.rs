@@ -6,9 +6,10 @@
 //! # Writing a state
 //!
 //! [`encode_state`] decodes what it has written, so that no key is left with a state that it cannot
-//! load, and compares the shapes of the two states (`shape.rs`). It cannot notice a difference that
-//! `Serialize` hides: a field with `#[serde(skip)]`, or two variants of an untagged enum with the
-//! same content. It does not compare numbers and strings, which JSON keeps exactly.
+//! load, and compares the shapes of the two states (`shape/`). It cannot notice a difference that
+//! `Serialize` hides: a field with `skip` or `skip_serializing`, or two variants of an untagged enum
+//! that hold the same types or fields. It does not compare numbers and strings, because programs rely
+//! on a `Deserialize` that rounds or normalizes them.
 //!
 //! # Reading a state
 //!
@@ -25,6 +26,8 @@ mod shape;
 mod state;
 #[cfg(test)]
 mod tests;
+mod upgrade;
 
-pub(crate) use key::{decode_key, encode_key, shard_of};
+pub(crate) use key::{decode_key, encode_key, shard_of, spelling};
 pub(crate) use state::{encode_state, load_state};
+pub(crate) use upgrade::upgrade_state;

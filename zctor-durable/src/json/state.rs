@@ -16,7 +16,7 @@ const UNKNOWN: &str = "this version of the program does not know the field, and 
     (`DurableBuilder::version`)";
 const WRITE_ONLY: &str = "it is written but never read; use `#[serde(skip)]`, or read it too";
 
-/// Returns the JSON of a state, unless the state would not come back from it.
+/// Returns the JSON of a state, unless the state would visibly not come back from it.
 pub(crate) fn encode_state<S: Serialize + DeserializeOwned>(state: &S) -> Result<String, String> {
     // This comes first, because it limits the depth of the recursion.
     let before = shape::of_state(state)?;

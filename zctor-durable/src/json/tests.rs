@@ -1,4 +1,4 @@
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt::Debug;
 use std::net::IpAddr;
 
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::state::decode_state;
-use super::{decode_key, encode_key, encode_state, load_state, shard_of};
+use super::{decode_key, encode_key, encode_state, load_state, shard_of, spelling};
 
 macro_rules! types {
     ($($item:item)*) => {$(
@@ -108,6 +108,28 @@ fn value_that_would_change_is_refused_with_path() {
     refused(map, "field `value.1`: it would be loaded as another");
     let list = [Lossy { limit: Some(1) }, Lossy { limit: None }];
     refused(list, "field `value[1]`: it would be loaded as another");
+}
+
+#[test]
+fn untagged_variant_that_would_come_back_as_another_is_refused() {
+    types! {
+        struct Credit { cents: u64 }
+        struct Debit { cents: u64 }
+        struct Gain(u64);
+        struct Loss(u64);
+        enum Sent { Pending }
+        enum Received { Pending }
+        #[serde(untagged)]
+        enum Either<A, B> { First(A), Second(B) }
+    }
+    let changed = "field `value`: it would be loaded as another";
+    comes_back(Either::<_, Debit>::First(Credit { cents: 1 }));
+    refused(Either::<Credit, _>::Second(Debit { cents: 1 }), changed);
+    refused(Either::<Gain, _>::Second(Loss(1)), changed);
+    refused(Either::<Sent, _>::Second(Received::Pending), changed);
+    comes_back(Either::<Credit, _>::Second(Loss(1)));
+    // The number stays the same, so programs may rely on this.
+    encode_state(&Either::<u8, u64>::Second(1)).unwrap();
 }
 
 #[test]
@@ -240,6 +262,22 @@ fn key_without_its_own_text_is_refused() {
     fails(encode_key(&[json!(0.0)]), "field `[0]`: equal floats");
     fails(decode_key::<u8>(" 1"), "the text ` 1` becomes `1`");
     fails(decode_key::<u8>("alice"), "invalid type");
+}
+
+#[test]
+fn key_with_a_random_order_is_always_refused() {
+    for _ in 0..200 {
+        let error = encode_key(&(1, HashSet::from([1, 2]))).unwrap_err();
+        assert!(error.contains("with a `BTreeSet`"), "{error}");
+    }
+    has_text(HashSet::from([1]), "[1]");
+    has_text(BTreeSet::from([2, 1]), "[1,2]");
+}
+
+#[test]
+fn strings_and_integers_need_no_spelling() {
+    assert!(spelling::<String>().is_none() && spelling::<u64>().is_none());
+    assert_eq!(spelling().unwrap()(&Id("a".into())).unwrap(), "a");
 }
 
 #[test]

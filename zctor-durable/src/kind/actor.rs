@@ -17,7 +17,7 @@ pub trait DurableActor: KeyedActor<Key: DurableKey> + Remote {
     const KIND: &'static str;
 }
 
-/// A key that can be stored.
+/// A key that can be stored. Its identity is the text that `Serialize` writes, and not `Eq`.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be the key of a durable actor",
     label = "the key is stored, so it must be `Serialize + DeserializeOwned`",
@@ -29,6 +29,10 @@ pub trait DurableKey: Serialize + DeserializeOwned {}
 impl<K: Serialize + DeserializeOwned> DurableKey for K {}
 
 /// A state that can be stored.
+///
+/// It is stored as JSON, and only what `Serialize` writes comes back. A field with `skip` or
+/// `skip_serializing` is reset without an error, and of two untagged variants with the same contents
+/// the first is loaded.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be the state of a durable actor",
     label = "the state is stored, so it must be `Serialize + DeserializeOwned + Send`",

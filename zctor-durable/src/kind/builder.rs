@@ -19,6 +19,7 @@ use super::shared::{Kind, Settings};
 use crate::engine::call::Access;
 use crate::engine::shared::Work;
 use crate::error::{Pending, StoreError};
+use crate::json;
 use crate::store::Store;
 
 /// The functions of an enum with `#[actor(durable)]` that make its [`Durable`].
@@ -125,8 +126,12 @@ impl<P: DurableActor> DurableBuilder<P> {
     ///
     /// `upgrade` gets the version and the JSON of an older row, and returns the JSON of the current
     /// version. It runs when the key is loaded, and the row is rewritten by the key's next command.
-    /// A program with a lower version refuses to load such a row. In the JSON that `upgrade` gets,
-    /// an integer beyond 64 bits has become a float.
+    /// A program with a lower version refuses to load such a row.
+    ///
+    /// What `upgrade` keeps, moves or renames is loaded as it was stored, including the order of an
+    /// object's keys. A `Value` shows an integer beyond 64 bits as a float close to it, and the
+    /// digits are restored afterwards. If the result depends on the missing digits, the load fails.
+    /// To find that out, `upgrade` is called several times for such a row, with other floats.
     #[doc(alias = "migrate")]
     pub fn version(
         mut self,
@@ -220,7 +225,7 @@ impl<P: DurableActor> DurableBuilder<P> {
             let factory: Factory<P::Key, S> = Arc::new(factory);
             let entity =
                 move |key| Entity::<P, S>::new(Arc::clone(&kind), key, Arc::clone(&factory));
-            let actors = keyed.build_handlers(&store.system, entity);
+            let actors = keyed.build_spelled(&store.system, json::spelling(), entity);
             let inbox = Arc::new(KeyedInbox {
                 actors: actors.clone(),
                 timer_rate,

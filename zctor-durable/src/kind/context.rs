@@ -24,7 +24,7 @@ pub trait DurableContext<P: Protocol> {
     /// same store. The message is committed with this handler's changes, and is handled exactly
     /// once. The tells from one key to another are handled in order. A reply is discarded.
     ///
-    /// If the key or the message cannot be encoded, or if the receiver has reached its
+    /// If the key or the message cannot be encoded and decoded, or if the receiver has reached its
     /// [`max_backlog`](crate::DurableBuilder::max_backlog), this handler's transaction fails when
     /// the handler returns.
     #[doc(alias = "outbox")]

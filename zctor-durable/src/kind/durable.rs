@@ -37,6 +37,9 @@ impl<P: DurableActor> Durable<P> {
     /// On PostgreSQL, calls that are under way at the same time can be reordered when their key moves,
     /// so await each call if the order matters. `stop` and `kill` act only on an actor in this node.
     ///
+    /// A key is identified by its stored text. Keys that are `Eq` but are serialized differently, such
+    /// as two spellings of a case-insensitive name, have separate actors, so normalize them first.
+    ///
     /// A key may have 512 bytes when it is encoded. Messages to a longer one fail.
     #[must_use = "the actor starts with its first message"]
     pub fn get(&self, key: impl AsKey<P::Key>) -> P::Handle {

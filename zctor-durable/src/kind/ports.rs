@@ -1,25 +1,91 @@
 //! Messages as bytes, and replies that are held back until their commit.
 
+use std::collections::BTreeMap;
 use std::task::{Context, Poll, Waker};
 
-use zctor::extend::guard::catch;
+use zctor::extend::guard::{catch, dispose};
 use zctor::extend::remote::Actor;
-use zctor::extend::{Envelope, PendingReply, TypedPort, no_caller};
-use zctor_codec::{PortSource, Remote, ReplyCodec};
+use zctor::extend::{self, Envelope, PendingReply, TypedPort, no_caller};
+use zctor_codec::{CodecError, PortSource, Remote, ReplyCodec, record_type_names};
 
 use super::shared::check_size;
 
 /// Takes the reply that a handler has given, and encodes it.
 pub(super) type TakeReply = Box<dyn FnOnce() -> Result<Vec<u8>, String> + Send>;
 
+type TypeNames = Vec<&'static str>;
+
+/// Encodes a call. If it cannot be decoded, its caller gets that error from the receiver.
 pub(super) fn encode<P: Remote>(envelope: &Envelope<P>) -> Result<Vec<u8>, String> {
+    let (bytes, names) = write_message::<P>(envelope)?;
+    if !names.is_empty() {
+        read_back::<P>(&bytes, names)?;
+    }
+    Ok(bytes)
+}
+
+/// Encodes a tell or a timer. One that cannot be decoded would hold up its lane permanently.
+pub(super) fn encode_stored<P: Remote>(message: P) -> Result<Vec<u8>, String> {
+    let (bytes, names) = write_message::<P>(&extend::envelope(message))?;
+    read_back::<P>(&bytes, names).map(|()| bytes)
+}
+
+fn write_message<P: Remote>(envelope: &Envelope<P>) -> Result<(Vec<u8>, TypeNames), String> {
+    write("the message", |bytes| P::encode(envelope, bytes))
+}
+
+fn read_back<P: Remote>(bytes: &[u8], names: TypeNames) -> Result<(), String> {
+    let decoded = decode::<P>(bytes, None);
+    let (decoded, _) =
+        decoded.map_err(|error| format!("the message cannot be decoded: {error}"))?;
+    let checked = check_types("the message", names, |bytes| P::encode(&decoded, bytes));
+    dispose(decoded);
+    checked
+}
+
+fn write(
+    what: &str,
+    encode: impl FnOnce(&mut Vec<u8>) -> Result<(), CodecError>,
+) -> Result<(Vec<u8>, TypeNames), String> {
     let mut bytes = Vec::with_capacity(64);
-    let encoded = catch(|| P::encode(envelope, &mut bytes).map_err(|error| error.to_string()));
+    let (encoded, names) =
+        record_type_names(|| catch(|| encode(&mut bytes).map_err(|error| error.to_string())));
     encoded
         .flatten()
-        .map_err(|error| format!("the message cannot be encoded: {error}"))?;
-    check_size("the message", bytes.len())?;
-    Ok(bytes)
+        .map_err(|error| format!("{what} cannot be encoded: {error}"))?;
+    check_size(what, bytes.len())?;
+    Ok((bytes, names))
+}
+
+/// Fails if decoding has replaced one type with another. `encode` writes the decoded value, which may
+/// have fewer or more parts, because a `Deserialize` may tidy up.
+fn check_types(
+    what: &str,
+    before: TypeNames,
+    encode: impl FnOnce(&mut Vec<u8>) -> Result<(), CodecError>,
+) -> Result<(), String> {
+    if before.is_empty() {
+        return Ok(());
+    }
+    // A value that cannot be written a second time is no obstacle for its receiver.
+    let after = match write(what, encode) {
+        Ok((_, after)) if after != before => after,
+        _ => return Ok(()),
+    };
+    let mut surplus = BTreeMap::<_, isize>::new();
+    for (names, step) in [(before, -1), (after, 1)] {
+        names
+            .into_iter()
+            .for_each(|name| *surplus.entry(name).or_default() += step);
+    }
+    let with_sign = |sign| surplus.iter().find(|(_, count)| count.signum() == sign);
+    match (with_sign(-1), with_sign(1)) {
+        (Some((lost, _)), Some((gained, _))) => Err(format!(
+            "{what} would change: a `{lost}` in it would be decoded as a `{gained}`; give its \
+             untagged enum a tag"
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// Decodes a message. With an `actor`, the reply of an ask is held back, and else it is discarded.
@@ -51,16 +117,17 @@ impl PortSource for Ports {
         let encode = move || {
             let Poll::Ready(Ok(reply)) = pending.poll(&mut Context::from_waker(Waker::noop()))
             else {
-                return Err("the handler gave none".to_owned());
+                return Err("its reply cannot be encoded: the handler gave none".to_owned());
             };
-            let mut bytes = Vec::new();
-            (codec.encode)(reply.as_ref(), &mut bytes).map_err(|error| error.to_string())?;
+            let (bytes, names) = write("its reply", |bytes| (codec.encode)(reply.as_ref(), bytes))?;
+            // `hold_reply` reports a reply that cannot be decoded.
+            check_types("its reply", names, |again| {
+                (codec.encode)((codec.decode)(&bytes)?.as_ref(), again)
+            })?;
             Ok(bytes)
         };
         self.reply = Some(Box::new(|| {
-            let bytes = catch(encode).flatten();
-            let bytes = bytes.map_err(|error| format!("its reply cannot be encoded: {error}"))?;
-            check_size("its reply", bytes.len()).map(|()| bytes)
+            catch(encode).map_err(|panic| format!("its reply cannot be encoded: {panic}"))?
         }));
         T::new(port)
     }

@@ -59,12 +59,12 @@ impl Kind {
         let decode = || match &self.settings.upgrade {
             _ if stored == known => json::load_state(&row.json),
             Some(upgrade) if stored < known => {
-                let value = serde_json::from_str(&row.json).map_err(|error| error.to_string())?;
-                let value = catch(|| upgrade(stored, value).map_err(|error| plain(&error)));
-                let value = value.flatten().map_err(|error| {
+                let change = |value| {
+                    catch(|| upgrade(stored, value).map_err(|error| plain(&error))).flatten()
+                };
+                json::upgrade_state(&row.json, &change).map_err(|error| {
                     format!("its upgrade from version {stored} has failed: {error}")
-                })?;
-                json::load_state(&value.to_string())
+                })
             }
             _ => Err(format!(
                 "it has version {stored}, and this program has version {known}; run the newer program"

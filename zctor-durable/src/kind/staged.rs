@@ -139,7 +139,7 @@ impl Staged {
             self.changes.refusal.get_or_insert(Refusal::Backlog(reason));
             return;
         }
-        let body = match ports::encode::<P>(&extend::envelope(message)) {
+        let body = match ports::encode_stored(message) {
             Ok(body) => body.into(),
             Err(error) => {
                 return self.refuse(format!("its tell to {to} cannot be stored: {error}"));
@@ -182,7 +182,7 @@ impl Staged {
             due: self.kind.engine.due_after(timer.delay),
             period: timer.repeats.then_some(delay),
             attempts: 0,
-            body: ports::encode::<P>(&extend::envelope(message))?.into(),
+            body: ports::encode_stored(message)?.into(),
         };
         self.put_timer(name, Some(stored));
         Ok(())

@@ -18,6 +18,7 @@ mod notebook;
 mod outages;
 mod receipts;
 mod rig;
+mod spellings;
 mod sql;
 #[path = "../../../tests/support/mod.rs"]
 mod support;
@@ -25,6 +26,7 @@ mod tells;
 mod timers;
 mod transactions;
 mod upgrades;
+mod values;
 mod wallet;
 
 use std::time::Duration;

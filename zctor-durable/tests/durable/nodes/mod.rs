@@ -6,7 +6,7 @@ mod callers;
 mod calls;
 mod failover;
 mod faults;
-mod fleet;
+pub mod fleet;
 mod health;
 mod joining;
 mod load;

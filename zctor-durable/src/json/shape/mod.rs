@@ -1,20 +1,24 @@
 //! A serializer that refuses what JSON cannot keep, and hashes the shape of all else.
 //!
-//! The shape of a value is the names of its fields and variants, the number of its elements, and
+//! The shape of a value is the names of its types, fields and variants, the number of its elements, and
 //! the type of each leaf, such as integer or string. Order is ignored, because a `HashSet` comes
 //! back in another one. Paths need allocations, so they are kept only in a second pass, after a
 //! failure.
 
+mod parts;
+
+use std::any::type_name;
 use std::collections::HashMap;
 use std::fmt::{self, Display};
 
-use serde::ser::{self, Serialize, Serializer};
+use serde::ser::{self, Serialize, SerializeSeq, Serializer};
 use zctor::extend::guard::plain;
 
+use self::parts::Parts;
 use super::path::{Step, at, place};
 
 /// The number of nested arrays and objects that serde_json reads.
-const MAX_DEPTH: usize = 127;
+pub(super) const MAX_DEPTH: usize = 127;
 /// The limit for nested `Some`s and newtypes, which take stack but leave no trace in JSON.
 const MAX_WRAPPERS: usize = 4 * MAX_DEPTH;
 
@@ -23,12 +27,13 @@ const NOT_FINITE: &str = "JSON has no NaN and no infinity; use an `Option`, or c
 const NESTED_NULL: &str =
     "`Some(None)`, `Some(())` and the like would be loaded as `None`; use an enum or a `bool`";
 const BAD_MAP_KEY: &str = "the key of a map must be a string, an integer, a `bool` or a unit \
-    variant in JSON; use a `Vec` of pairs";
+    variant in JSON; for a tuple or a struct as the key, store a `Vec` of pairs, for example with \
+    `#[serde_as(as = \"Vec<(_, _)>\")]` of the crate serde_with, or nest two maps";
 const FLOAT_IN_KEY: &str = "equal floats can have different texts; use an integer or a string";
 const MAP_IN_KEY: &str =
     "equal maps can have different texts; use a tuple, or a struct without `#[serde(flatten)]`";
 const CHANGED: &str = "it would be loaded as another value; look for an untagged enum whose \
-    variants or map keys look alike in JSON, or a skipped value that is not the default";
+    variants or map keys look alike in JSON, and give it a tag, or for a skipped value that is not the default";
 
 /// Checks a state, and returns the hash of its shape.
 pub(super) fn of_state<S: Serialize>(state: &S) -> Result<u64, String> {
@@ -36,15 +41,23 @@ pub(super) fn of_state<S: Serialize>(state: &S) -> Result<u64, String> {
     shape.map_err(|refusal| Walk::default().explain(state, refusal))
 }
 
-/// Checks a key. Returns false as soon as its text is known to be longer than `max_bytes`.
-pub(super) fn key_may_fit<K: Serialize>(key: &K, max_bytes: usize) -> Result<bool, String> {
+pub(super) struct KeySurvey {
+    /// The key has a `HashSet` with several elements, whose order may be random.
+    pub(super) has_hash_set: bool,
+}
+
+/// Checks a key. Returns `None` as soon as its text is known to be longer than `max_bytes`.
+pub(super) fn of_key<K: Serialize>(key: &K, max_bytes: usize) -> Result<Option<KeySurvey>, String> {
     let start = || Walk {
         key_budget: Some(max_bytes),
         ..Walk::default()
     };
-    match key.serialize(&mut start()) {
-        Ok(_) => Ok(true),
-        Err(Refusal::TooLong) => Ok(false),
+    let mut walk = start();
+    match key.serialize(&mut walk) {
+        Ok(_) => Ok(Some(KeySurvey {
+            has_hash_set: walk.has_hash_set,
+        })),
+        Err(Refusal::TooLong) => Ok(None),
         Err(refusal) => Err(start().explain(key, refusal)),
     }
 }
@@ -113,6 +126,7 @@ struct Walk {
     in_map_key: bool,
     /// In an actor's key, the bytes of text that are left at most.
     key_budget: Option<usize>,
+    has_hash_set: bool,
     /// In the second pass, the present path. A refusal leaves it in place.
     path: Option<Vec<Step>>,
     census: Census,
@@ -141,6 +155,12 @@ fn hash_name(name: &str) -> u64 {
     name.bytes().fold(STRING, |hash, byte| {
         hash.wrapping_mul(0x100_0000_01b3) ^ u64::from(byte)
     })
+}
+
+/// The name of a type is not in the JSON, so it shows which variant of an untagged enum has come back.
+#[inline]
+fn named(name: Name, shape: u64) -> u64 {
+    join(hash_name(name), shape)
 }
 
 #[inline]
@@ -193,13 +213,7 @@ impl Walk {
         if let (Some(path), Some(variant)) = (&mut self.path, variant) {
             path.push(Step::Name(variant.to_owned()));
         }
-        Ok(Parts {
-            walk: self,
-            variant,
-            sum: seed,
-            index: 0,
-            key: (0, None),
-        })
+        Ok(Parts::new(self, seed, variant))
     }
 }
 
@@ -213,7 +227,7 @@ macro_rules! leaves {
 }
 
 macro_rules! compounds {
-    ($($method:ident($($name:tt: $type:ty),*) -> $parts:ident($seed:ident, $variant:expr))*) => {$(
+    ($($method:ident($($name:tt: $type:ty),*) -> $parts:ident($seed:expr, $variant:expr))*) => {$(
         type $parts = Parts<'a>;
 
         #[inline]
@@ -239,12 +253,22 @@ impl<'a> Serializer for &'a mut Walk {
     compounds! {
         serialize_seq(_: Option<usize>) -> SerializeSeq(LIST, None)
         serialize_tuple(_: usize) -> SerializeTuple(LIST, None)
-        serialize_tuple_struct(_: Name, _: usize) -> SerializeTupleStruct(LIST, None)
-        serialize_struct(_: Name, _: usize) -> SerializeStruct(OBJECT, None)
-        serialize_tuple_variant(_: Name, _: u32, variant: Name, _: usize)
-            -> SerializeTupleVariant(LIST, Some(variant))
-        serialize_struct_variant(_: Name, _: u32, variant: Name, _: usize)
-            -> SerializeStructVariant(OBJECT, Some(variant))
+        serialize_tuple_struct(name: Name, _: usize) -> SerializeTupleStruct(named(name, LIST), None)
+        serialize_struct(name: Name, _: usize) -> SerializeStruct(named(name, OBJECT), None)
+        serialize_tuple_variant(name: Name, _: u32, variant: Name, _: usize)
+            -> SerializeTupleVariant(named(name, LIST), Some(variant))
+        serialize_struct_variant(name: Name, _: u32, variant: Name, _: usize)
+            -> SerializeStructVariant(named(name, OBJECT), Some(variant))
+    }
+
+    fn collect_seq<I: IntoIterator<Item: Serialize>>(self, elements: I) -> Shape {
+        let mut elements = elements.into_iter();
+        if self.key_budget.is_some() && elements.size_hint().0 > 1 {
+            self.has_hash_set |= type_name::<I>().contains("HashSet<");
+        }
+        let mut parts = self.open(LIST, None)?;
+        elements.try_for_each(|element| parts.serialize_element(&element))?;
+        parts.close()
     }
 
     fn serialize_map(self, _: Option<usize>) -> Result<Parts<'a>, Refusal> {
@@ -295,8 +319,8 @@ impl<'a> Serializer for &'a mut Walk {
     }
 
     #[inline]
-    fn serialize_unit_variant(self, _: Name, _: u32, variant: Name) -> Shape {
-        Ok(join(STRING, hash_name(variant)))
+    fn serialize_unit_variant(self, name: Name, _: u32, variant: Name) -> Shape {
+        Ok(named(name, hash_name(variant)))
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Shape {
@@ -304,71 +328,26 @@ impl<'a> Serializer for &'a mut Walk {
         refuse_if(shape == NULL, NESTED_NULL).map(|()| join(SOME, shape))
     }
 
-    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, _: Name, value: &T) -> Shape {
-        self.wrapped(value)
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: Name, value: &T) -> Shape {
+        // `serialize_some` must see a null through its wrappers.
+        let shape = self.wrapped(value)?;
+        Ok(if shape == NULL {
+            NULL
+        } else {
+            named(name, shape)
+        })
     }
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
         self,
-        _: Name,
+        name: Name,
         _: u32,
         variant: Name,
         value: &T,
     ) -> Shape {
-        let mut parts = self.open(OBJECT, None)?;
+        let mut parts = self.open(named(name, OBJECT), None)?;
         parts.field(variant, value)?;
         parts.close()
-    }
-}
-
-/// An open array or object.
-struct Parts<'a> {
-    walk: &'a mut Walk,
-    variant: Option<Name>,
-    sum: u64,
-    index: usize,
-    /// The shape of the last key of a map, and in the second pass its text.
-    key: (u64, Option<String>),
-}
-
-impl Parts<'_> {
-    fn add<T: Serialize + ?Sized>(
-        &mut self,
-        label: u64,
-        step: impl FnOnce() -> Step,
-        value: &T,
-    ) -> Result<(), Refusal> {
-        let walk = &mut *self.walk;
-        walk.spend(1)?;
-        if let Some(path) = &mut walk.path {
-            path.push(step());
-        }
-        let shape = join(label, value.serialize(&mut *walk)?);
-        self.sum = self.sum.wrapping_add(shape);
-        if let Some(path) = &mut walk.path {
-            walk.census.note(path, shape)?;
-            path.pop();
-        }
-        Ok(())
-    }
-
-    fn element<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Refusal> {
-        let index = self.index;
-        self.index += 1;
-        self.add(LIST, || Step::Index(index), value)
-    }
-
-    fn field<T: Serialize + ?Sized>(&mut self, name: Name, value: &T) -> Result<(), Refusal> {
-        self.add(hash_name(name), || Step::Name(name.to_owned()), value)
-    }
-
-    #[inline]
-    fn close(self) -> Shape {
-        self.walk.depth -= 1 + usize::from(self.variant.is_some());
-        if let (Some(path), Some(_)) = (&mut self.walk.path, self.variant) {
-            path.pop();
-        }
-        Ok(join(self.variant.map_or(OBJECT, hash_name), self.sum))
     }
 }
 
@@ -384,59 +363,5 @@ impl Census {
             }
         }
         Ok(())
-    }
-}
-
-macro_rules! parts {
-    ($($parts:ident: $method:ident => $add:ident($($name:ident)?))*) => {$(
-        impl ser::$parts for Parts<'_> {
-            type Ok = u64;
-            type Error = Refusal;
-
-            fn $method<T: Serialize + ?Sized>(&mut self, $($name: Name,)? value: &T) -> Result<(), Refusal> {
-                self.$add($($name,)? value)
-            }
-
-            #[inline]
-            fn end(self) -> Shape {
-                self.close()
-            }
-        }
-    )*};
-}
-
-parts! {
-    SerializeSeq: serialize_element => element()
-    SerializeTuple: serialize_element => element()
-    SerializeTupleStruct: serialize_field => element()
-    SerializeTupleVariant: serialize_field => element()
-    SerializeStruct: serialize_field => field(name)
-    SerializeStructVariant: serialize_field => field(name)
-}
-
-impl ser::SerializeMap for Parts<'_> {
-    type Ok = u64;
-    type Error = Refusal;
-
-    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), Refusal> {
-        self.walk.in_map_key = true;
-        let shape = key.serialize(&mut *self.walk)?;
-        self.walk.in_map_key = false;
-        let text = self.walk.path.as_ref().and_then(|_| {
-            let json = serde_json::to_string(key).ok()?;
-            Some(serde_json::from_str(&json).unwrap_or(json))
-        });
-        self.key = (shape, text);
-        Ok(())
-    }
-
-    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Refusal> {
-        let (label, text) = std::mem::take(&mut self.key);
-        self.add(label, || Step::Name(text.unwrap_or_default()), value)
-    }
-
-    #[inline]
-    fn end(self) -> Shape {
-        self.close()
     }
 }
