@@ -24,7 +24,7 @@ pub(super) fn encode<P: Remote>(envelope: &Envelope<P>) -> Result<Vec<u8>, Strin
     Ok(bytes)
 }
 
-/// Encodes a tell or a timer. One that cannot be decoded would hold up its lane permanently.
+/// Encodes a tell or a timer. One that cannot be decoded would block its lane permanently.
 pub(super) fn encode_stored<P: Remote>(message: P) -> Result<Vec<u8>, String> {
     let (bytes, names) = write_message::<P>(&extend::envelope(message))?;
     read_back::<P>(&bytes, names).map(|()| bytes)
