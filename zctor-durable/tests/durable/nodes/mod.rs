@@ -7,7 +7,7 @@ mod calls;
 mod copies;
 mod failover;
 mod faults;
-mod fleet;
+pub mod fleet;
 mod health;
 mod joining;
 mod load;
