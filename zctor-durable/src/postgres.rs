@@ -20,7 +20,8 @@ use crate::error::{Pending, StoreError};
 /// Returns the SQL that creates a store in a schema. The default schema of a store is `zctor`.
 ///
 /// Have an administrator run it if the service's role may not create tables. Its first lines list
-/// the rights to grant to that role. It changes nothing if the schema has a store already.
+/// the rights to grant to that role. If the schema has a store of an earlier release, the SQL adds what
+/// this release needs, with the rights that the existing tables have.
 ///
 /// # Errors
 ///

@@ -32,7 +32,7 @@ export function verdict() {
     return {
       status: checked < checks.length ? "unknown" : status,
       text,
-      more: starting ? `still starting, ${when}` : when,
+      more: starting ? `not ready, ${when}` : when,
     };
   const skipped = checked < checks.length ? `, ${checks.length - checked} not checked` : "";
   const found = plural(problem_count, status === "warning" ? "warning" : "problem");

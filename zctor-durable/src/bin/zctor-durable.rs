@@ -14,7 +14,8 @@ Prepares a store of durable actors in PostgreSQL.
 
 Usage:
   zctor-durable schema [NAME]
-      Prints the SQL that creates a store in the schema NAME (default: zctor).
+      Prints the SQL that creates a store in the schema NAME (default: zctor), or adds
+      what a store of an earlier release lacks.
 
   zctor-durable copy FILE [URL]
       Copies the SQLite store FILE into an empty PostgreSQL store, in one transaction.

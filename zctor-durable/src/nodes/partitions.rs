@@ -1,7 +1,8 @@
 //! The task that lets a node step out when it is cut off from a majority of the nodes.
 //!
-//! A node cannot tell by itself whether it is alone or all links are down. So the nodes store whom they
-//! cannot reach, and read one another's lists. While all links work, this sends no statement.
+//! A node cannot tell by itself whether it is alone or all links are down. So each node stores the
+//! processes that it cannot reach, and reads the others' lists.
+//! While all links work, this sends no statement.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};

@@ -27,7 +27,8 @@ impl Store {
     ///
     /// Fails like [`open`](Store::open). Also fails for a plain path, because a malformed URL must not
     /// give each pod a file of its own. If other nodes run the actors, and this node reaches none of
-    /// them within the failure timeout, the error says so.
+    /// them within the failure timeout, the error says so. It also fails if they commit to another copy
+    /// of the store, because this node has reached a former primary or a copy for staging.
     ///
     /// # Examples
     ///

@@ -1,5 +1,5 @@
--- The tables and functions that were added get the rights and the owner of the first ones, because a
--- GRANT ON ALL TABLES covers only the tables that were there.
+-- The tables and functions that were added get the rights and the owner of the first ones, because an
+-- earlier `GRANT ... ON ALL TABLES` has covered only the tables that were there.
 DECLARE
     added record;
     granted record;
