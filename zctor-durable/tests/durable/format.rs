@@ -10,7 +10,7 @@ use crate::notebook::{lines, run, tell};
 use crate::rig::{on_file, wallets};
 use crate::{HOUR, SECOND, YEAR};
 
-const FORMAT_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/durable/format-1.db");
+pub const FORMAT_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/durable/format-1.db");
 
 fn written_at() -> SystemTime {
     UNIX_EPOCH + Duration::from_secs(1_800_000_000)

@@ -16,6 +16,7 @@ mod history;
 mod nodes;
 mod notebook;
 mod outages;
+mod plans;
 mod receipts;
 mod rig;
 mod sql;

@@ -63,37 +63,36 @@ fn count(row: &Row<'_>, column: usize) -> Result<u64> {
 /// Rows are read only as far as the page needs them, so the statements have no `LIMIT`. The one
 /// process of a file has all shards.
 pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<Page> {
-    macro_rules! select {
-        ($rest:literal) => {
-            concat!(
-                "SELECT key, lane, id, due, period, attempts, body, position FROM zctor_messages ",
-                $rest
-            )
-        };
-    }
     let kind = &scan.kind;
     let (sql, parameters): (_, &[&dyn ToSql]) = match &scan.after {
-        Cursor::Tells => (select!("WHERE kind = ? AND timer = 0 ORDER BY key, lane, position"), &[kind]),
+        Cursor::Tells => (
+            "SELECT key, lane, id, due, period, attempts, body, position FROM zctor_messages
+             WHERE kind = ? AND timer = 0 ORDER BY key, lane, position",
+            &[kind],
+        ),
         Cursor::Key(key) => (
-            select!("WHERE kind = ? AND timer = 0 AND key > ? ORDER BY key, lane, position"),
+            "SELECT key, lane, id, due, period, attempts, body, position FROM zctor_messages
+             WHERE kind = ? AND timer = 0 AND key > ? ORDER BY key, lane, position",
             &[kind, key],
         ),
         Cursor::Lane(key, lane) => (
-            select!(
-                "WHERE kind = ? AND timer = 0 AND (key, lane, position) > (?, ?, 9223372036854775807)
-                 ORDER BY key, lane, position"
-            ),
+            "SELECT key, lane, id, due, period, attempts, body, position FROM zctor_messages
+             WHERE kind = ? AND timer = 0 AND (key, lane, position) > (?, ?, 9223372036854775807)
+             ORDER BY key, lane, position",
             &[kind, key, lane],
         ),
         Cursor::Timers { after: None, .. } => (
-            select!("INDEXED BY zctor_timers WHERE kind = ? AND timer = 1 ORDER BY due, key, lane"),
+            "SELECT key, lane, id, due, period, attempts, body, position FROM zctor_messages
+             INDEXED BY zctor_timers WHERE kind = ? AND timer = 1 ORDER BY due, key, lane",
             &[kind],
         ),
-        Cursor::Timers { after: Some((due, key, lane)), .. } => (
-            select!(
-                "INDEXED BY zctor_timers WHERE kind = ? AND timer = 1 AND (due, key, lane) > (?, ?, ?)
-                 ORDER BY due, key, lane"
-            ),
+        Cursor::Timers {
+            after: Some((due, key, lane)),
+            ..
+        } => (
+            "SELECT key, lane, id, due, period, attempts, body, position FROM zctor_messages
+             INDEXED BY zctor_timers WHERE kind = ? AND timer = 1 AND (due, key, lane) > (?, ?, ?)
+             ORDER BY due, key, lane",
             &[kind, due, key, lane],
         ),
     };

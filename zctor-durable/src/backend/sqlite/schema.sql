@@ -1,4 +1,8 @@
 -- Format 1. Times are milliseconds since 1970.
+--
+-- Older files of this format have the states, messages and receipts in tables WITHOUT ROWID, so no
+-- statement may use a rowid. In such a table, a row of more than 1,000 bytes takes an extra page,
+-- and a search reads all of each large row that it passes.
 
 CREATE TABLE zctor_store (
     id TEXT NOT NULL
@@ -18,7 +22,7 @@ CREATE TABLE zctor_states (
     version INTEGER NOT NULL,
     state TEXT NOT NULL,
     PRIMARY KEY (kind, key)
-) STRICT, WITHOUT ROWID;
+) STRICT;
 
 -- Tells and timers. The lane is the sender of a tell, or the name of a timer.
 CREATE TABLE zctor_messages (
@@ -34,7 +38,7 @@ CREATE TABLE zctor_messages (
     attempts INTEGER NOT NULL,
     body BLOB NOT NULL,
     PRIMARY KEY (kind, timer, key, lane, position)
-) STRICT, WITHOUT ROWID;
+) STRICT;
 
 CREATE INDEX zctor_timers ON zctor_messages (kind, due, key, lane) WHERE timer = 1;
 
@@ -47,7 +51,7 @@ CREATE TABLE zctor_receipts (
     expires INTEGER NOT NULL,
     reply BLOB NOT NULL,
     PRIMARY KEY (kind, key, id)
-) STRICT, WITHOUT ROWID;
+) STRICT;
 
 CREATE INDEX zctor_expiries ON zctor_receipts (expires);
 

@@ -98,11 +98,16 @@ fn messages(connection: &Connection, messages: &BTreeMap<Slot, Option<Message>>)
 }
 
 fn receipts(connection: &Connection, batch: &Batch) -> Result<()> {
+    // One row at a time, because for `IN` some versions of SQLite read all receipts.
     let mut purge = connection.prepare_cached(
-        "DELETE FROM zctor_receipts WHERE (kind, key, id) IN
-         (SELECT kind, key, id FROM zctor_receipts WHERE expires <= ? ORDER BY expires LIMIT ? + 0)",
+        "DELETE FROM zctor_receipts WHERE (kind, key, id) =
+         (SELECT kind, key, id FROM zctor_receipts WHERE expires <= ? ORDER BY expires LIMIT 1)",
     )?;
-    purge.execute([batch.now, batch.receipts_to_purge() as i64])?;
+    for _ in 0..batch.receipts_to_purge() {
+        if purge.execute([batch.now])? == 0 {
+            break;
+        }
+    }
     let mut put = connection.prepare_cached(
         "INSERT OR REPLACE INTO zctor_receipts (kind, key, id, digest, expires, reply)
          VALUES (?, ?, ?, ?, ?, ?)",
