@@ -15,6 +15,9 @@ use crate::error::StoreError;
 const APPLICATION: i64 = 0x7a63_7472;
 const FORMAT: i64 = 1;
 
+/// The first SQLite with `STRICT` tables, as `rusqlite::version_number` gives it.
+const OLDEST_SQLITE: i32 = 3_037_000;
+
 /// The time for which a write waits for another program that holds the file, such as `sqlite3`.
 const BUSY: Duration = Duration::from_secs(5);
 
@@ -52,9 +55,27 @@ pub(super) fn explain(path: &Path, action: &str, error: rusqlite::Error) -> Stor
     }
 }
 
+/// Fails if the program is linked to a SQLite that would report a store as damaged.
+pub(super) fn check_version(path: &Path, version: i32) -> Result<(), StoreError> {
+    if version >= OLDEST_SQLITE {
+        return Ok(());
+    }
+    let name = |version: i32| format!("{}.{}", version / 1_000_000, version / 1_000 % 1_000);
+    Err(StoreError::new(format_args!(
+        "the store {path:?} needs SQLite {} or later, and this program is linked to {}; upgrade that \
+         library, or build with the bundled one: without LIBSQLITE3_SYS_USE_PKG_CONFIG, and with the \
+         feature `bundled-sqlcipher` instead of `sqlcipher`",
+        name(OLDEST_SQLITE),
+        name(version),
+    )))
+}
+
 /// Connects without changing the file. The path is never read as a URI.
 pub(super) fn connect(path: &Path, may_create: bool) -> rusqlite::Result<Connection> {
-    let mut flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
+    // If the program has made the shared cache the default, a read would fail during a commit.
+    let mut flags = OpenFlags::SQLITE_OPEN_READ_WRITE
+        | OpenFlags::SQLITE_OPEN_NO_MUTEX
+        | OpenFlags::SQLITE_OPEN_PRIVATE_CACHE;
     flags.set(OpenFlags::SQLITE_OPEN_CREATE, may_create);
     let connection = Connection::open_with_flags(path, flags)?;
     connection.busy_timeout(BUSY)?;
@@ -63,6 +84,7 @@ pub(super) fn connect(path: &Path, may_create: bool) -> rusqlite::Result<Connect
 }
 
 pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
+    check_version(path, rusqlite::version_number())?;
     let path = resolve(path)?;
     let failed = |error| explain(&path, "open", error);
     // SQLite takes a file of one byte for an empty database, and would overwrite it.
@@ -94,15 +116,22 @@ pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
         )));
     }
     // With `NORMAL`, a power loss takes back commits. macOS syncs only with `fullfsync`.
-    let settings = "PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; PRAGMA cache_size = -16384;
-        PRAGMA journal_size_limit = 67108864; PRAGMA wal_autocheckpoint = 4000;";
-    writer.execute_batch(settings).map_err(failed)?;
+    for setting in [
+        "PRAGMA synchronous = FULL",
+        "PRAGMA fullfsync = ON",
+        "PRAGMA cache_size = -16384",
+        "PRAGMA journal_size_limit = 67108864",
+        "PRAGMA wal_autocheckpoint = 4000",
+    ] {
+        set(&writer, setting).map_err(failed)?;
+    }
     let is_new = is_new(&writer, &path)?;
     let session = join(&mut writer, is_new, now).map_err(failed)?;
     let reader = connect(&path, false).map_err(failed)?;
     let surveyor = connect(&path, false).map_err(failed)?;
-    // A connection opens the log by its name at its first read, when it may have been moved.
     for connection in [&reader, &surveyor] {
+        set(connection, "PRAGMA query_only = ON").map_err(failed)?;
+        // A connection opens the log by its name at its first read, when it may have been moved.
         self::is_new(connection, &path)?;
     }
     Ok(Opened {
@@ -113,6 +142,12 @@ pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
         lock,
         session,
     })
+}
+
+/// Runs a pragma. Some return a row, which `execute_batch` refuses if the program has turned on the
+/// feature `extra_check` of an older rusqlite.
+fn set(connection: &Connection, pragma: &str) -> rusqlite::Result<()> {
+    connection.prepare(pragma)?.query([])?.next().map(drop)
 }
 
 /// Returns the options for a new file that only its owner can read.
@@ -247,6 +282,7 @@ pub(super) fn backup(path: &Path, target: &Path) -> Result<(), StoreError> {
             .open(&partial)
             .map_err(failed)?,
     );
+    // This only reads the store, and so starts no checkpoint.
     let copied = connect(path, false).and_then(|source| source.execute("VACUUM INTO ?", [name]));
     let finish = || {
         File::options().write(true).open(&partial)?.sync_all()?;
@@ -268,4 +304,43 @@ pub(super) fn backup(path: &Path, target: &Path) -> Result<(), StoreError> {
         let _ = fs::remove_file(&partial);
     }
     result
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sqlite_without_strict_tables_is_refused_with_both_versions() {
+        let path = Path::new("a.db");
+        check_version(path, 3_037_000).unwrap();
+        let error = check_version(path, 3_036_009).unwrap_err().to_string();
+        let expected = "needs SQLite 3.37 or later, and this program is linked to 3.36; upgrade";
+        assert!(error.contains(expected), "{error}");
+    }
+
+    #[test]
+    fn only_the_writer_can_write_and_it_has_its_settings() {
+        let folder = std::env::temp_dir().join(format!("zctor-file-{}", std::process::id()));
+        let _ = fs::remove_dir_all(&folder);
+        fs::create_dir(&folder).unwrap();
+        let opened = open(&folder.join("db"), 0).unwrap();
+        for connection in [&opened.reader, &opened.surveyor] {
+            let error = connection.pragma_update(None, "user_version", 2);
+            let code = error.unwrap_err().sqlite_error_code();
+            assert_eq!(code, Some(ErrorCode::ReadOnly));
+        }
+        for (name, expected) in [
+            ("synchronous", 2_i64),
+            ("fullfsync", 1),
+            ("cache_size", -16_384),
+            ("journal_size_limit", 64 << 20),
+            ("wal_autocheckpoint", 4_000),
+        ] {
+            let value = (opened.writer).pragma_query_value(None, name, |row| row.get(0));
+            assert_eq!(value, Ok(expected), "{name}");
+        }
+        drop(opened);
+        fs::remove_dir_all(&folder).unwrap();
+    }
 }

@@ -3,6 +3,12 @@
 //! One connection commits and scans. A second one loads states, so that a load does not wait for a
 //! sync, and a third one serves the reads that may take long. Each call runs on a thread for blocking
 //! work.
+//!
+//! Only the first connection may write or checkpoint. The program chooses the version of SQLite, and
+//! before 3.51.3 a checkpoint that races with another connection's commit can corrupt the file. The
+//! checkpoint of the last connection that closes is safe, because it has an exclusive lock.
+//!
+//! Write each statement as one string literal, so that `tests/durable/plans.rs` finds it.
 
 mod file;
 pub(crate) mod location;
@@ -125,7 +131,7 @@ fn commit(
 fn is_unwritten(error: &rusqlite::Error) -> bool {
     error.sqlite_error().is_some_and(|error| {
         error.code == ErrorCode::DiskFull
-            || error.extended_code.get() == rusqlite::ffi::SQLITE_IOERR_WRITE
+            || i32::from(error.extended_code) == rusqlite::ffi::SQLITE_IOERR_WRITE
     })
 }
 

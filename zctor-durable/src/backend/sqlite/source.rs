@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use rusqlite::{Connection, OpenFlags, Row};
 
-use super::file::{beside, explain, is_new};
+use super::file::{beside, check_version, explain, is_new};
 use super::mistakes::check_owner_of_log;
 use crate::error::StoreError;
 
@@ -23,6 +23,7 @@ pub(crate) struct Source {
 impl Source {
     /// This blocks.
     pub(crate) fn open(path: &Path) -> Result<Source, StoreError> {
+        check_version(path, rusqlite::version_number())?;
         let path = path.canonicalize().map_err(|error| {
             StoreError::caused(format_args!("cannot open the store {path:?}"), error)
         })?;
