@@ -1,4 +1,4 @@
-//! What SQLite reads for each statement, and what rows take on disk. The statements come from the
+//! The plan of each statement on SQLite, and the size of rows on disk. The statements come from the
 //! source files, so a new statement fails a test until its plan is in [`PLANS`].
 
 use std::fs;
