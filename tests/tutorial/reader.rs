@@ -5,9 +5,6 @@
 
 #![cfg(unix)]
 
-#[path = "../../zctor-durable/tests/support/postgres.rs"]
-mod postgres;
-
 use std::cell::LazyCell;
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
@@ -177,7 +174,7 @@ fn follow(test: &str, steps: &[(&str, Step, &[&str])]) {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test);
     _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).unwrap();
-    let database = LazyCell::new(postgres::Server::start);
+    let database = LazyCell::new(zctor_rig::Server::start);
     let mut programs: Vec<(&str, Program)> = Vec::new();
     for (number, (place, step, shown)) in steps.iter().enumerate() {
         let shown: Vec<_> = shown.iter().map(|line| addresses.replace(line)).collect();

@@ -11,8 +11,6 @@ mod copy;
 #[path = "../durable/notebook.rs"]
 mod notebook;
 mod outages;
-#[path = "../support/postgres.rs"]
-mod postgres;
 mod program;
 mod refusals;
 mod rig;
@@ -21,3 +19,5 @@ mod support;
 mod tls;
 mod urls;
 mod wallet;
+
+use zctor_rig as postgres;

@@ -6,5 +6,5 @@ mod locks;
 mod opening;
 mod plans;
 pub(super) mod rig;
-#[path = "../../../../tests/support/postgres.rs"]
-mod support;
+
+use zctor_rig as support;

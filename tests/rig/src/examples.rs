@@ -1,0 +1,136 @@
+//! Builds an example for the running test: from this tree, or from a commit of the Git history.
+//!
+//! Both use the target directory, the profile and the packages of the cargo command that runs the
+//! test. The dependencies then have the same features, and are not compiled again.
+
+use std::env;
+use std::fs::{self, File};
+use std::os::unix::process::parent_id;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::process::run;
+
+/// An example in the folder `examples/NAME` of a package in the root of the repository.
+pub struct Example {
+    pub package: &'static str,
+    pub name: &'static str,
+}
+
+impl Example {
+    /// Returns the program that `variable` names, or else builds it from this tree.
+    pub fn current(&self, variable: &str) -> PathBuf {
+        named_by(variable).unwrap_or_else(|| self.build(&repository(), self.name))
+    }
+
+    /// Returns the program that `variable` names, or else that of `commit`. It is built once, and
+    /// kept in the target directory.
+    pub fn released(&self, commit: &str, variable: &str) -> PathBuf {
+        if let Some(program) = named_by(variable) {
+            return program;
+        }
+        let folder = target().join(format!("{}-{commit}", self.name));
+        fs::create_dir_all(&folder).unwrap();
+        // Each test may be a process.
+        let lock = File::create(folder.join("lock")).unwrap();
+        lock.lock().unwrap();
+        let (program, tree) = (folder.join(self.name), folder.join("tree"));
+        if !program.exists() {
+            unpack(commit, &tree);
+            // With equal names, one program would replace the other.
+            let name = format!("{}-{commit}", self.name);
+            let examples = tree.join(self.package).join("examples");
+            fs::rename(examples.join(self.name), examples.join(&name)).unwrap();
+            fs::rename(self.build(&tree, &name), &program).unwrap();
+            fs::remove_dir_all(tree).unwrap();
+        }
+        program
+    }
+
+    fn build(&self, workspace: &Path, name: &str) -> PathBuf {
+        let mut cargo = Command::new(env::var_os("CARGO").unwrap_or("cargo".into()));
+        cargo
+            .current_dir(workspace)
+            .args(["build", "--example", name]);
+        cargo.args(self.options()).arg("--target-dir").arg(target());
+        // Cargo sets these for a test. Build scripts such as ring's would run again for them.
+        for (name, _) in env::vars_os() {
+            let prefixes = ["CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_BIN_", "OUT_DIR"];
+            if (prefixes.iter()).any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+                cargo.env_remove(name);
+            }
+        }
+        run(&mut cargo);
+        profile_folder().join("examples").join(name)
+    }
+
+    /// Returns the options of the parent process that decide how dependencies are built. Cargo tells
+    /// a test neither its profile nor the selected packages.
+    fn options(&self) -> Vec<String> {
+        let parent = parent_id().to_string();
+        let line = run(Command::new("ps").args(["-ww", "-o", "args=", "-p", &parent]));
+        let words = line.split([' ', '=', '\n']);
+        let words = Vec::from_iter(words.take_while(|word| *word != "--"));
+        let profile = match profile_folder().file_name().unwrap().to_str().unwrap() {
+            "debug" if words.windows(2).any(|pair| pair == ["--profile", "dev"]) => "dev".into(),
+            "debug" => "test".into(),
+            other => other.to_owned(),
+        };
+        let flags = ["--workspace", "--all-features", "--no-default-features"];
+        let flags = flags.into_iter().filter(|flag| words.contains(flag));
+        let mut options = Vec::from_iter(flags.map(str::to_owned));
+        if !words.contains(&"--workspace") {
+            options.push(format!("--package={}", self.package));
+        }
+        options.push(format!("--profile={profile}"));
+        options
+    }
+}
+
+fn named_by(variable: &str) -> Option<PathBuf> {
+    let program = PathBuf::from(env::var_os(variable)?);
+    assert!(
+        program.is_absolute() && program.is_file(),
+        "{variable} is {program:?}, but must be the absolute path of a program"
+    );
+    Some(program)
+}
+
+fn repository() -> PathBuf {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2);
+    root.unwrap().to_owned()
+}
+
+/// Returns a folder such as `target/debug`, which has the running test in `deps`.
+fn profile_folder() -> PathBuf {
+    let test = env::current_exe().unwrap();
+    test.ancestors().nth(2).unwrap().to_owned()
+}
+
+fn target() -> PathBuf {
+    profile_folder().parent().unwrap().to_owned()
+}
+
+fn unpack(commit: &str, tree: &Path) {
+    let _ = fs::remove_dir_all(tree);
+    fs::create_dir(tree).unwrap();
+    let archive = tree.join("tree.tar");
+    let mut git = Command::new("git");
+    git.current_dir(repository()).args(["archive", "-o"]);
+    let status = git.arg(&archive).arg(commit).status();
+    assert!(
+        status.is_ok_and(|status| status.success()),
+        "git cannot read the commit {commit}; use a clone with the whole history: \
+         `git fetch --unshallow` completes a shallow one"
+    );
+    run(Command::new("tar")
+        .current_dir(tree)
+        .arg("-xf")
+        .arg(archive));
+    // With equal versions, cargo would take the crates of this tree for those of the commit.
+    let manifest = fs::read_to_string(tree.join("Cargo.toml")).unwrap();
+    let (before, rest) = manifest.split_once("\nversion = \"").unwrap();
+    let (version, after) = rest.split_once('"').unwrap();
+    let manifest = format!("{before}\nversion = \"{version}+{commit}\"{after}");
+    fs::write(tree.join("Cargo.toml"), manifest).unwrap();
+}

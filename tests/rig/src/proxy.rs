@@ -1,0 +1,305 @@
+//! A TCP proxy in front of a loopback port, with the faults of a network.
+
+use std::io::{self, Read, Write};
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard};
+use std::thread::{self, JoinHandle};
+
+use crate::port::loopback;
+use crate::sockets;
+
+/// The connections that a fault strikes.
+#[derive(Clone, Copy, Debug)]
+pub enum Links {
+    All,
+    /// Those that the process with this ID makes. It needs Linux.
+    From(u32),
+}
+
+#[derive(Clone, Copy)]
+enum Fault {
+    Refusal,
+    BlackHole,
+}
+
+pub struct Proxy {
+    shared: Arc<Shared>,
+    acceptor: Option<JoinHandle<()>>,
+}
+
+struct Shared {
+    port: u16,
+    target: u16,
+    state: Mutex<State>,
+    /// Wakes the links in a black hole.
+    changed: Condvar,
+}
+
+#[derive(Default)]
+struct State {
+    faults: Vec<(Fault, Links)>,
+    links: Vec<Link>,
+    accepted: u64,
+    is_dropped: bool,
+}
+
+struct Link {
+    number: u64,
+    client_port: u16,
+    /// The client's socket, and then the server's.
+    sockets: Vec<Arc<TcpStream>>,
+    is_stalled: bool,
+}
+
+impl Proxy {
+    /// Starts a proxy for the loopback port `target`.
+    pub fn to(target: u16) -> Proxy {
+        let listener = TcpListener::bind(loopback(0)).unwrap();
+        let shared = Arc::new(Shared {
+            port: listener.local_addr().unwrap().port(),
+            target,
+            state: Mutex::default(),
+            changed: Condvar::new(),
+        });
+        let accepting = Arc::clone(&shared);
+        let acceptor = Some(thread::spawn(move || accepting.accept(&listener)));
+        Proxy { shared, acceptor }
+    }
+
+    pub fn port(&self) -> u16 {
+        self.shared.port
+    }
+
+    /// Closes the open connections. New ones work.
+    pub fn cut(&self, links: Links) {
+        self.shared
+            .strike(&mut self.shared.lock(), Fault::Refusal, links);
+    }
+
+    /// Closes the open connections, and each new one immediately, until [`Proxy::heal`].
+    pub fn refuse(&self, links: Links) {
+        self.begin(Fault::Refusal, links);
+    }
+
+    /// Forwards nothing on open and new connections, not even their closing. After [`Proxy::heal`]
+    /// the bytes arrive late, as when TCP repeats lost packets.
+    pub fn black_hole(&self, links: Links) {
+        self.begin(Fault::BlackHole, links);
+    }
+
+    /// Ends all faults.
+    pub fn heal(&self) {
+        let mut state = self.shared.lock();
+        state.faults.clear();
+        for link in &mut state.links {
+            link.is_stalled = false;
+        }
+        self.shared.changed.notify_all();
+    }
+
+    fn begin(&self, fault: Fault, links: Links) {
+        let mut state = self.shared.lock();
+        state.faults.push((fault, links));
+        self.shared.strike(&mut state, fault, links);
+    }
+}
+
+impl Drop for Proxy {
+    fn drop(&mut self) {
+        self.shared.lock().is_dropped = true;
+        self.cut(Links::All);
+        // Only a connection wakes the acceptor.
+        if TcpStream::connect(loopback(self.port())).is_ok() {
+            let _ = self.acceptor.take().map(JoinHandle::join);
+        }
+    }
+}
+
+impl Shared {
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap()
+    }
+
+    fn strike(&self, state: &mut State, fault: Fault, links: Links) {
+        state
+            .links
+            .retain_mut(|link| link.survives(fault, links, self.port));
+        self.changed.notify_all();
+    }
+
+    fn accept(self: Arc<Self>, listener: &TcpListener) {
+        loop {
+            let accepted = listener.accept();
+            let mut state = self.lock();
+            if state.is_dropped {
+                return;
+            }
+            let Ok((client, address)) = accepted else {
+                continue;
+            };
+            state.accepted += 1;
+            let (client, number) = (Arc::new(client), state.accepted);
+            let mut link = Link {
+                number,
+                client_port: address.port(),
+                sockets: vec![Arc::clone(&client)],
+                is_stalled: false,
+            };
+            if (state.faults.iter()).all(|&(fault, links)| link.survives(fault, links, self.port)) {
+                state.links.push(link);
+                let shared = Arc::clone(&self);
+                thread::spawn(move || {
+                    let _ = shared.serve(number, &client);
+                    shared.close(number);
+                });
+            }
+        }
+    }
+
+    fn serve(&self, number: u64, client: &TcpStream) -> io::Result<()> {
+        self.pass(number)?;
+        let server = Arc::new(TcpStream::connect(loopback(self.target))?);
+        let mut state = self.lock();
+        let link = state.links.iter_mut().find(|link| link.number == number);
+        let link = link.ok_or(io::ErrorKind::ConnectionAborted)?;
+        link.sockets.push(Arc::clone(&server));
+        drop(state);
+        thread::scope(|scope| {
+            for (from, to) in [(client, &*server), (&*server, client)] {
+                scope.spawn(move || {
+                    if self.forward(number, from, to).is_err() {
+                        self.close(number);
+                    }
+                });
+            }
+        });
+        Ok(())
+    }
+
+    fn forward(&self, number: u64, mut from: &TcpStream, mut to: &TcpStream) -> io::Result<()> {
+        to.set_nodelay(true)?;
+        let mut buffer = vec![0; 1 << 16];
+        loop {
+            let read = from.read(&mut buffer);
+            self.pass(number)?;
+            match read? {
+                0 => return to.shutdown(Shutdown::Write),
+                length => to.write_all(&buffer[..length])?,
+            }
+        }
+    }
+
+    /// Waits while a link is in a black hole. Fails if it has been closed.
+    fn pass(&self, number: u64) -> io::Result<()> {
+        let mut state = self.lock();
+        loop {
+            match state.links.iter().find(|link| link.number == number) {
+                None => return Err(io::ErrorKind::ConnectionAborted.into()),
+                Some(link) if link.is_stalled => state = self.changed.wait(state).unwrap(),
+                Some(_) => return Ok(()),
+            }
+        }
+    }
+
+    fn close(&self, number: u64) {
+        self.lock().links.retain(|link| link.number != number);
+        self.changed.notify_all();
+    }
+}
+
+impl Link {
+    /// Applies a fault if this link is one of `links`. Returns false if the link must be closed.
+    fn survives(&mut self, fault: Fault, links: Links, proxy_port: u16) -> bool {
+        let is_struck = match links {
+            Links::All => true,
+            Links::From(pid) => sockets::is_owned_by(pid, self.client_port, proxy_port),
+        };
+        self.is_stalled |= is_struck && matches!(fault, Fault::BlackHole);
+        !(is_struck && matches!(fault, Fault::Refusal))
+    }
+}
+
+impl Drop for Link {
+    fn drop(&mut self) {
+        // This also wakes the threads that read them.
+        for socket in &self.sockets {
+            let _ = socket.shutdown(Shutdown::Both);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    /// Returns a proxy for a server that repeats each byte.
+    fn echo() -> Proxy {
+        let listener = TcpListener::bind(loopback(0)).unwrap();
+        let proxy = Proxy::to(listener.local_addr().unwrap().port());
+        thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                thread::spawn(move || io::copy(&mut &stream, &mut &stream));
+            }
+        });
+        proxy
+    }
+
+    fn connect(proxy: &Proxy) -> TcpStream {
+        let stream = TcpStream::connect(loopback(proxy.port())).unwrap();
+        stream.set_read_timeout(Some(crate::patience())).unwrap();
+        stream
+    }
+
+    fn echoes(mut stream: &TcpStream) -> bool {
+        stream.write_all(b"x").is_ok() && stream.read_exact(&mut [0]).is_ok()
+    }
+
+    #[test]
+    fn cut_closes_open_links_and_refusal_new_ones_too() {
+        let proxy = echo();
+        let open = connect(&proxy);
+        assert!(echoes(&open));
+        proxy.cut(Links::All);
+        assert!(!echoes(&open) && echoes(&connect(&proxy)));
+        proxy.refuse(Links::All);
+        assert!(!echoes(&connect(&proxy)));
+        proxy.heal();
+        assert!(echoes(&connect(&proxy)));
+    }
+
+    #[test]
+    fn black_hole_delivers_only_after_healing() {
+        let proxy = echo();
+        let open = connect(&proxy);
+        assert!(echoes(&open));
+        proxy.black_hole(Links::All);
+        let streams = [open, connect(&proxy)];
+        for stream in &streams {
+            stream
+                .set_read_timeout(Some(Duration::from_millis(100)))
+                .unwrap();
+            assert!(!echoes(stream));
+        }
+        proxy.heal();
+        for mut stream in &streams {
+            stream.set_read_timeout(Some(crate::patience())).unwrap();
+            stream.read_exact(&mut [0]).unwrap();
+        }
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn fault_for_one_process_spares_the_others() {
+        let (proxy, folder) = (echo(), crate::Folder::new());
+        let mut sleep = folder.command("sleep");
+        sleep.arg("1000");
+        let other = crate::process::Process::spawn(sleep, &folder, "KILL");
+        proxy.refuse(Links::From(other.id()));
+        let open = connect(&proxy);
+        assert!(echoes(&open));
+        proxy.refuse(Links::From(std::process::id()));
+        assert!(!echoes(&open) && !echoes(&connect(&proxy)));
+    }
+}
