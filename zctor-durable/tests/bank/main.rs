@@ -1,0 +1,17 @@
+//! Processes of the example `bank` under faults, and beside those of the last release.
+//!
+//! The tests need Linux, the packages `postgresql`, `pgpool2` and `procps`, and the Git history:
+//!
+//!     cargo test -p zctor-durable --test bank -- --ignored
+//!
+//! They build both programs, unless `ZCTOR_BANK` and `ZCTOR_RELEASED_BANK` name them. `tests/rig` in
+//! the root of the repository lists more variables.
+
+#![cfg(target_os = "linux")]
+
+mod copies;
+mod pooler;
+mod readiness;
+mod releases;
+mod row_security;
+mod setup;

@@ -1,0 +1,128 @@
+//! Nodes of the last release beside today's, and each on the store that the other has created.
+
+use std::path::Path;
+use std::process::Command;
+
+use rusqlite::{Connection, OpenFlags};
+use zctor_rig::bank::{Balancer, Load, Node, Tables, wait_for_even_shards};
+use zctor_rig::{Folder, Server};
+
+use crate::setup::{current, released, service_role, start_all};
+
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn update_and_rollback_on_released_schema_keep_balances() {
+    roll_there_and_back(released(), current(), Node::linked);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn rollback_and_update_on_current_schema_keep_balances() {
+    roll_there_and_back(current(), released(), Node::new);
+}
+
+fn roll_there_and_back(founder: &Path, other: &Path, node: fn(&str) -> Node) {
+    let server = Server::start();
+    let mut nodes = ["a", "b", "c"].map(node);
+    start_all(&mut nodes, founder, &server.url());
+    let balancer = Balancer::of(&nodes);
+    let mut load = Load::start(&balancer);
+    wait_for_even_shards(&nodes);
+    for program in [other, founder] {
+        for index in 0..nodes.len() {
+            load.progress();
+            let node = &mut nodes[index];
+            balancer.withdraw(node);
+            // The survivors of this kill are one node of each version.
+            if index == 1 {
+                node.kill();
+                load.visit_all_shards();
+            } else {
+                node.terminate();
+            }
+            node.start(program, &server.url());
+            balancer.admit(node);
+            wait_for_even_shards(&nodes);
+        }
+    }
+    load.progress();
+    load.audit(&server);
+}
+
+#[test]
+#[ignore = "needs the Git history"]
+fn released_file_survives_update_and_rollback() {
+    take_turns_on_one_file(released(), current());
+}
+
+#[test]
+#[ignore = "needs the Git history"]
+fn current_file_survives_rollback_and_update() {
+    take_turns_on_one_file(current(), released());
+}
+
+fn take_turns_on_one_file(founder: &Path, other: &Path) {
+    let folder = Folder::new();
+    let file = File(folder.path().join("bank.db").display().to_string());
+    let mut node = Node::new("bank");
+    node.start(founder, &file.0);
+    let balancer = Balancer::of([&node]);
+    let mut load = Load::start(&balancer);
+    // Each version takes over a file that the other has closed, and one with its write-ahead log.
+    for end in [Node::terminate, Node::kill] {
+        for program in [other, founder] {
+            load.progress();
+            balancer.withdraw(&node);
+            end(&node);
+            node.start(program, &file.0);
+            balancer.admit(&node);
+        }
+    }
+    load.progress();
+    load.audit(&file);
+    node.terminate();
+    assert_eq!(file.rows("PRAGMA integrity_check"), ["ok"]);
+}
+
+struct File(String);
+
+impl Tables for File {
+    fn rows(&self, query: &str) -> Vec<String> {
+        let file = Connection::open_with_flags(&self.0, OpenFlags::SQLITE_OPEN_READ_ONLY).unwrap();
+        file.busy_timeout(zctor_rig::patience()).unwrap();
+        let mut statement = file.prepare(query).unwrap();
+        let rows = statement.query_map([], |row| row.get(0)).unwrap();
+        rows.map(Result::unwrap).collect()
+    }
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn role_without_right_to_upgrade_starts_after_administrator_has() {
+    let (released, current) = (released(), current());
+    let server = Server::start();
+    let mut nodes = ["old-0", "old-1", "new"].map(Node::linked);
+    let [old @ .., new] = &mut nodes;
+    old[0].start(released, &server.url());
+    old[0].terminate();
+    let url = service_role(&server);
+    start_all(old, released, &url);
+    let balancer = Balancer::of(&*old);
+    let mut load = Load::start(&balancer);
+    load.progress();
+
+    let refusal = new.try_start(current, &url);
+    let refusal = refusal.expect_err("the node has started on the released schema");
+    assert!(refusal.contains("zctor-durable schema"), "{refusal}");
+    load.progress();
+
+    let mut schema = Command::new(env!("CARGO_BIN_EXE_zctor-durable"));
+    server.sql(&zctor_rig::run(schema.arg("schema")));
+    load.progress();
+    new.start(current, &url);
+    balancer.admit(new);
+    wait_for_even_shards(&nodes);
+    load.visit_all_shards();
+    load.progress();
+    load.audit(&server);
+}
