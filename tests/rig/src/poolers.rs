@@ -100,6 +100,10 @@ impl Pgpool {
         url(&[self.port])
     }
 
+    pub fn port(&self) -> u16 {
+        self.port
+    }
+
     /// Runs a script as [`Server::sql`] does, but through the pooler.
     pub fn sql(&self, script: &str) -> String {
         psql(&self.folder, &self.url(), script)
