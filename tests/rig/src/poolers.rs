@@ -68,6 +68,7 @@ impl Pgpool {
              wd_ipc_socket_dir = '{path}'
              logdir = '{path}'
              pid_file_name = '{path}/pid'
+             memqcache_oiddir = '{path}/oids'
              pool_passwd = ''
              num_init_children = 20
              sr_check_user = 'postgres'

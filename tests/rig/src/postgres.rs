@@ -64,7 +64,7 @@ impl Server {
         Server::start_in(folder, settings)
     }
 
-    /// Starts a streaming standby of this server, with the default settings.
+    /// Starts a streaming standby of this server. It does not inherit the settings of its start.
     pub fn replica(&self, replication: Replication) -> Server {
         let folder = Folder::new();
         let mut backup = folder.command("pg_basebackup");
@@ -74,7 +74,12 @@ impl Server {
             Replication::Lagging(lag) => lag.as_millis().to_string(),
             _ => "0".to_owned(),
         };
-        let standby = Server::start_in(folder, &[("recovery_min_apply_delay", &lag)]);
+        let settings = [
+            ("recovery_min_apply_delay", &*lag),
+            // A standby that has lagged for 30 seconds would cancel each query in the way of a replay.
+            ("max_standby_streaming_delay", "-1"),
+        ];
+        let standby = Server::start_in(folder, &settings);
         let mut condition = "state = 'streaming'";
         if let Replication::Synchronous = replication {
             self.set("synchronous_standby_names", "*");
