@@ -31,6 +31,7 @@ const PLANS: &[(&str, &[&str])] = &[
     ("SELECT commit_number", &["nodes (rowid=?)"]),
     ("INTO zctor_states", &[]),
     ("DELETE FROM zctor_states", &["states (kind=? AND key=?)"]),
+    ("SELECT 1 FROM zctor_messages WHERE", &["messages (kind=? AND timer=? AND key=? AND lane=? AND position=?)"]),
     ("INTO zctor_messages", &[]),
     ("DELETE FROM zctor_messages", &["messages (kind=? AND timer=? AND key=? AND lane=? AND position=?)"]),
     ("INTO zctor_receipts", &[]),

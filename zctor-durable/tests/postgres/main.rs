@@ -13,8 +13,6 @@ mod names;
 mod notebook;
 mod outages;
 mod passwords;
-#[path = "../support/postgres.rs"]
-mod postgres;
 mod program;
 mod refusals;
 mod rig;
@@ -23,3 +21,5 @@ mod support;
 mod tls;
 mod urls;
 mod wallet;
+
+use zctor_rig as postgres;

@@ -8,6 +8,6 @@ mod locks;
 mod opening;
 mod plans;
 pub(super) mod rig;
-#[path = "../../../../tests/support/postgres.rs"]
-mod support;
 mod upgrades;
+
+use zctor_rig as support;
