@@ -72,6 +72,12 @@ impl Database {
         copy
     }
 
+    /// Begins a new timeline, as the promotion of a standby does.
+    #[doc(hidden)]
+    pub fn promote(&self) {
+        lock(&self.0).rows.promote();
+    }
+
     /// Sends the calls of the node with this name to another database, or ends that.
     #[doc(hidden)]
     pub fn redirect(&self, node: &str, to: Option<&Database>) {

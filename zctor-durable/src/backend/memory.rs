@@ -56,6 +56,7 @@ pub(crate) struct Memory {
     seen: Arc<Seen>,
 }
 
+/// A read that meets one of the last three goes to the standby.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Fault {
     None,
@@ -64,7 +65,7 @@ enum Fault {
     Refuses,
     /// It is carried out, and the answer is lost.
     Unanswered,
-    /// The caller of a commit gives up, and it may land later. A read goes to the standby.
+    /// The caller gives up, and the commit may land later.
     Strays,
 }
 
@@ -111,7 +112,7 @@ impl Memory {
             let result = {
                 let other = lock(&memory.tables).redirected.get(&memory.name).cloned();
                 let tables = &mut *lock(other.as_ref().unwrap_or(&memory.tables));
-                if !memory.name.is_empty() && memory.chance(tables.fault_rate / 2.0) {
+                if !memory.name.is_empty() && memory.chance(tables.fault_rate / 4.0) {
                     tables.standby = Some(tables.rows.clone());
                 }
                 if !tables.strays.is_empty() && memory.chance(0.3) {
@@ -148,7 +149,7 @@ impl Memory {
         self.call(move |tables, fault| {
             let rows = match (fault, &tables.standby) {
                 (Fault::Fails, _) => return Err(on_purpose()),
-                (Fault::Strays, Some(standby)) => standby,
+                (Fault::Refuses | Fault::Unanswered | Fault::Strays, Some(standby)) => standby,
                 _ => &tables.rows,
             };
             if mark.is_some_and(|mark| rows.nodes.fence(mark.node).number < mark.number) {

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::seen::Mark;
 use super::{Answer, Session};
 
 pub(crate) const SHARDS: usize = 256;
@@ -40,9 +41,18 @@ pub(crate) struct Applicant {
     pub(crate) contact: Contact,
     /// The ID of the store that it has joined before. It must not continue on another.
     pub(crate) store_id: Option<String>,
+    /// It must not go back to an earlier timeline that lacks its commits, which is a former primary's.
+    pub(crate) timeline: Option<Timeline>,
     pub(crate) patience: Duration,
     /// The time, for a database that has no clock.
     pub(crate) now: i64,
+}
+
+/// PostgreSQL's count of the promotions that have led to a server, and a commit that the server had.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Timeline {
+    pub(crate) number: i64,
+    pub(crate) mark: Mark,
 }
 
 #[derive(Clone, Debug)]
@@ -101,6 +111,8 @@ pub(crate) struct Roster {
     pub(crate) clock: i64,
     /// The time of the database's server, if it has one.
     pub(crate) now: Option<i64>,
+    /// The number of the server's [`Timeline`], if it tells that.
+    pub(crate) timeline: Option<i64>,
 }
 
 /// A write of the node that commits. A change whose condition fails is skipped, and fails nothing.

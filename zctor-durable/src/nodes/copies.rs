@@ -4,8 +4,11 @@
 //! fences stand still there as if those nodes had died. No read of that copy can tell the difference.
 //! The nodes themselves can: each says how far it has committed, and the roster must show that.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
+
+use serde::{Deserialize, Serialize};
 
 use crate::backend::seen::Mark;
 
@@ -24,6 +27,33 @@ pub(super) enum Finding {
     /// The node commits nowhere: it was taken over, or has lost its database.
     Stalled,
     Elsewhere,
+}
+
+/// The claim of a node that its copy is the real store.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct Rank {
+    /// PostgreSQL's count of the promotions that have led to this copy.
+    pub(super) timeline: Option<i64>,
+    /// The number of nodes that run actors on this copy.
+    pub(super) hosts: u64,
+    /// The first clock of the node's fence, which is about the time at which it joined.
+    pub(super) joined_at: i64,
+    pub(super) node: i64,
+}
+
+impl Rank {
+    /// Returns true if the node's copy is a standby that was promoted, and the other node's is the
+    /// former primary. Ask this only about nodes that have shared a roster, because a copy for staging
+    /// has a later timeline too.
+    pub(super) fn is_promoted_over(&self, other: &Rank) -> bool {
+        matches!((self.timeline, other.timeline), (Some(own), Some(other)) if own > other)
+    }
+
+    /// Returns true if this node keeps serving, when the timelines do not decide.
+    pub(super) fn outweighs(&self, other: &Rank) -> bool {
+        let weight = |rank: &Rank| (rank.hosts, Reverse((rank.joined_at, rank.node)));
+        weight(self) > weight(other)
+    }
 }
 
 /// The marks of one fence that the roster has lacked.

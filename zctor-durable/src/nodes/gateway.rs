@@ -88,7 +88,7 @@ impl GatewayActor for GatewayState {
             process: self.0.contact.process,
             node: status.term.node,
             number: status.term.number(),
-            joined_at: status.joined_at,
+            rank: status.rank(),
             place: self.0.place.clone(),
         })
     }

@@ -75,16 +75,14 @@ fn describe_status(node: &Node, report: &mut Report) {
     } else if status.lacks_database {
         let cause = node.engine.meters.error();
         let cause = cause.map_or_else(|| "it gets no answer".to_owned(), |error| error.to_string());
-        (
-            "this node has lost the database, while others commit",
-            cause,
-        )
+        ("this node is cut off from the database", cause)
     } else if status.excluded_by.is_some() {
-        let detail = "it has handed its shards over; check its network, address and certificate";
+        let detail = "it leaves the shards to them; check its network, address and certificate";
         ("this node is cut off from most nodes", detail.to_owned())
     } else {
         return;
     };
+    // This is the one way to fail the probe.
     report.starting();
     report.problem(
         SHARDS,

@@ -4,7 +4,7 @@
 //! It asks each node of the cluster whose fence it does not see moving, so a healthy store sends no
 //! question. The steward cannot do this, because it waits for as long as a commit has no outcome.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -14,34 +14,28 @@ use zctor::extend::guard::{lock, plain};
 use zctor_cluster::Cluster;
 
 use super::copies::{Copies, Finding};
-use super::directory::Directory;
 use super::links::Links;
 use super::node::Node;
-use super::status::Comparison;
+use super::outage::Outage;
+use super::status::{Comparison, Status};
 use super::watch::TICK;
-use super::wire::{Gateway, GatewayHandle, Standing, witness_name};
-use crate::backend::roster::Registry;
-use crate::backend::seen::Mark;
-use crate::error::StoreError;
+use super::wire::{Gateway, Report, Standing, witness_name};
+use crate::backend::roster::{MAX_NODES, Registry};
 
 /// The pause between two rounds, and the timeout of each wait in one.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// The pause before a node that has no part in this store is asked again.
-const STRANGER: Duration = Duration::from_secs(5);
+const UNRELATED_PAUSE: Duration = Duration::from_secs(5);
 
 /// The pause between two tries of another server.
-const MOVE: Duration = Duration::from_secs(5);
+const SERVER_PAUSE: Duration = Duration::from_secs(5);
 
-struct Report {
-    name: String,
-    gateway: GatewayHandle,
-    standing: Standing,
-}
-
-/// Reports that wait for a later read of the roster.
-struct Waiting {
+/// The answers of one round, which wait for a later read of the roster.
+struct Round {
     reports: Vec<Report>,
+    has_timed_out: bool,
+    /// The number of that read, and of the comparison for which the nodes were asked.
     read: u64,
     comparison: u64,
 }
@@ -50,16 +44,16 @@ pub(super) struct Lookout {
     node: Arc<Node>,
     registry: Arc<dyn Registry>,
     cluster: Cluster,
-    links: Arc<Mutex<Links>>,
+    outage: Outage,
     copies: Copies,
-    waiting: Option<Waiting>,
-    /// The processes that have been in this node's roster, and still answer.
-    members: BTreeSet<i64>,
+    waiting: Option<Round>,
+    /// The latest processes that have been in this node's roster.
+    members: VecDeque<i64>,
     /// The times at which nodes were found to have no part in this store.
-    strangers: BTreeMap<String, Instant>,
-    /// While this node is out of touch: each process's last mark, and the time of its first commit.
-    progress: BTreeMap<i64, (Mark, Option<Instant>)>,
-    moved_at: Option<Instant>,
+    unrelated: BTreeMap<String, Instant>,
+    /// The number of the last comparison, and the time at which it began.
+    begun: (u64, Instant),
+    left_server_at: Option<Instant>,
 }
 
 impl Lookout {
@@ -70,22 +64,25 @@ impl Lookout {
         links: Arc<Mutex<Links>>,
     ) -> Lookout {
         Lookout {
+            outage: Outage::new(Arc::clone(&node), links, cluster.failure_timeout()),
+            begun: (0, node.engine.system.now()),
             node,
             registry,
             cluster,
-            links,
             copies: Copies::default(),
             waiting: None,
-            members: BTreeSet::new(),
-            strangers: BTreeMap::new(),
-            progress: BTreeMap::new(),
-            moved_at: None,
+            members: VecDeque::new(),
+            unrelated: BTreeMap::new(),
+            left_server_at: None,
         }
     }
 
+    fn now(&self) -> Instant {
+        self.node.engine.system.now()
+    }
+
     fn since(&self, time: Instant) -> Duration {
-        let now = self.node.engine.system.now();
-        now.saturating_duration_since(time)
+        self.now().saturating_duration_since(time)
     }
 
     pub(super) async fn run(mut self, own: &Handle<Gateway>) {
@@ -95,16 +92,24 @@ impl Lookout {
         loop {
             // The name may still belong to a store of this process that has just failed to open.
             is_registered = is_registered || self.cluster.register(&name, own).is_ok();
-            let comparison = lock(&node.status).comparisons;
+            let (comparison, asked_at) = (lock(&node.status).comparisons, self.now());
+            if comparison != self.begun.0 {
+                self.begun = (comparison, asked_at);
+            }
+            self.note_members();
             let reports = self.ask_all().await;
-            self.check_own_touch(&reports).await;
+            let has_timed_out = self.since(asked_at) >= PAUSE;
+            self.outage.check(&reports).await;
             let read = lock(&node.status).reads_begun + 1;
-            self.waiting.get_or_insert(Waiting {
+            self.waiting.get_or_insert(Round {
                 reports,
+                has_timed_out,
                 read,
                 comparison,
             });
-            self.compare().await;
+            if let Some(round) = self.round_after_read().await {
+                self.conclude(&round);
+            }
             let is_pending = lock(&node.status).comparison == Comparison::Pending;
             let pause = if is_pending { TICK } else { PAUSE };
             let _ = node
@@ -115,155 +120,94 @@ impl Lookout {
         }
     }
 
+    fn note_members(&mut self) {
+        for member in &self.node.directory().members {
+            if !self.members.contains(&member.contact.process) {
+                self.members.push_front(member.contact.process);
+            }
+        }
+        self.members.truncate(MAX_NODES);
+    }
+
     /// Returns the reports of the nodes that serve this store, or a copy of it.
     async fn ask_all(&mut self) -> Vec<Report> {
-        let now = self.node.engine.system.now();
-        let mut names = Vec::from_iter(
-            self.cluster
-                .nodes()
-                .iter()
-                .map(|peer| peer.name().to_owned()),
-        );
+        let (now, peers) = (self.now(), self.cluster.nodes());
+        let mut names = Vec::from_iter(peers.iter().map(|peer| peer.name().to_owned()));
+        let unrelated = &mut self.unrelated;
+        unrelated.retain(|_, found| now.saturating_duration_since(*found) < UNRELATED_PAUSE);
         {
             let status = lock(&self.node.status);
             if matches!(status.comparison, Comparison::Passed { .. }) {
-                let is_in_touch = self.since(status.in_touch_at) < PAUSE;
-                let strangers = &mut self.strangers;
-                strangers.retain(|_, found| now.saturating_duration_since(*found) < STRANGER);
-                names.retain(|name| {
-                    !(strangers.contains_key(name)
-                        || is_in_touch && status.committing.contains(name))
-                });
+                let is_known =
+                    |name| status.outage(now).is_none() && status.committing.contains(name);
+                names = Vec::from_iter(
+                    (names
+                        .iter()
+                        .filter(|name| !unrelated.contains_key(*name) && !is_known(*name)))
+                    .cloned(),
+                );
             }
         }
-        let directory = self.node.directory();
-        let members = directory
-            .members
-            .iter()
-            .map(|member| member.contact.process);
-        let known = BTreeSet::from_iter(members.chain(std::mem::take(&mut self.members)));
         let answers = join_all(names.iter().map(|name| self.ask(name))).await;
-        let mut reports = Vec::new();
+        let (directory, mut reports) = (self.node.directory(), Vec::new());
         for (name, answer) in names.into_iter().zip(answers) {
-            let Some((gateway, standing)) = answer else {
-                if !directory
-                    .members
-                    .iter()
-                    .any(|member| member.contact.name == name)
-                {
-                    self.strangers.insert(name, now);
-                }
-                continue;
-            };
             // Stores that were made from one template have the same ID, and are still different.
-            if known.contains(&standing.process) {
-                self.members.insert(standing.process);
-            } else if standing.place != self.node.place {
-                continue;
+            let is_related = |Report { standing, .. }: &Report| {
+                standing.place == self.node.place || self.members.contains(&standing.process)
+            };
+            if let Some(report) = answer.filter(is_related) {
+                reports.push(report);
+            } else if !directory
+                .members
+                .iter()
+                .any(|member| member.contact.name == name)
+            {
+                self.unrelated.insert(name, now);
             }
-            reports.push(Report {
-                name,
-                gateway,
-                standing,
-            });
         }
         reports
     }
 
     /// A node of an earlier release has no gateway under this name, so it gets no question.
-    async fn ask(&self, name: &str) -> Option<(GatewayHandle, Standing)> {
+    async fn ask(&self, name: &str) -> Option<Report> {
         let witness = witness_name(&self.node.engine.store_id, name);
         let gateway = self.cluster.lookup_on::<Gateway>(name, &witness);
         let gateway = gateway.timeout(PAUSE).await.ok()?;
-        let standing = gateway.standing().timeout(PAUSE).await.ok()??;
-        Some((gateway, standing))
+        Some(Report {
+            name: name.to_owned(),
+            standing: gateway.standing().timeout(PAUSE).await.ok()??,
+            gateway,
+        })
     }
 
-    /// Notices that the database fails only for this node, and then routes by another node's roster.
-    async fn check_own_touch(&mut self, reports: &[Report]) {
-        let (node, now) = (Arc::clone(&self.node), self.node.engine.system.now());
-        let (term, in_touch_at) = (node.term(), lock(&node.status).in_touch_at);
-        let mut before = std::mem::take(&mut self.progress);
-        if self.since(in_touch_at) < PAUSE {
-            return;
-        }
-        let mut healthy = None;
-        for report in reports {
-            let (process, mark) = (report.standing.process, report.standing.mark());
-            let (last, mut first_commit) = before.remove(&process).unwrap_or((mark, None));
-            if last != mark
-                && self.since(*first_commit.get_or_insert(now)) >= self.cluster.failure_timeout()
-            {
-                healthy = Some(report);
-            }
-            self.progress.insert(process, (mark, first_commit));
-        }
-        let Some(Report { name, gateway, .. }) = healthy else {
-            return;
-        };
-        if !std::mem::replace(&mut lock(&node.status).lacks_database, true) {
-            node.engine.warn(format_args!(
-                "this node cannot use the database although the node `{}` can, so it is not ready, \
-                 and passes its calls on to the other nodes",
-                plain(name)
-            ));
-        }
-        let Ok(copy) = gateway.directory().timeout(PAUSE).await else {
-            return;
-        };
-        let directory = Directory::from(copy);
-        if lock(&node.status).in_touch_at != in_touch_at {
-            return;
-        }
-        if directory.member(term.node).is_none() {
-            let lost = "other nodes have taken this node's shards over, because it has no database";
-            term.end.get_or_init(|| StoreError::new(lost));
-        }
-        lock(&self.links).follow(&directory.members);
-        *lock(&node.directory) = Arc::new(directory);
-        node.changed.notify_waiters();
-    }
-
-    /// Holds the waiting reports against the roster, if it has been read since.
-    async fn compare(&mut self) {
-        let node = Arc::clone(&self.node);
-        let is_ready = |waiting: &Waiting| {
-            waiting.reports.is_empty() || lock(&node.status).last_read >= waiting.read
-        };
-        if self
-            .waiting
-            .as_ref()
-            .is_some_and(|waiting| !is_ready(waiting))
-        {
+    /// Returns the waiting round, unless the roster is not read again within a pause.
+    async fn round_after_read(&mut self) -> Option<Round> {
+        let node = &self.node;
+        let can_conclude =
+            |round: &Round| round.reports.is_empty() || lock(&node.status).last_read >= round.read;
+        let round = self.waiting.as_ref()?;
+        if !can_conclude(round) {
             if lock(&node.status).comparison == Comparison::Pending {
                 node.review.notify_one();
             }
             let read = async {
                 loop {
                     let read = node.roster_read.notified();
-                    if self.waiting.as_ref().is_none_or(is_ready) {
+                    if can_conclude(round) {
                         return;
                     }
                     read.await;
                 }
             };
-            let _ = node.engine.system.timeout(PAUSE, read).await;
+            node.engine.system.timeout(PAUSE, read).await.ok()?;
         }
-        if let Some(waiting) = self.waiting.take_if(|waiting| is_ready(waiting)) {
-            self.conclude(&waiting);
-        }
+        self.waiting.take()
     }
 
-    fn conclude(
-        &mut self,
-        Waiting {
-            reports,
-            comparison,
-            ..
-        }: &Waiting,
-    ) {
-        let node = Arc::clone(&self.node);
-        let (directory, now) = (node.directory(), node.engine.system.now());
+    /// Compares the reports with the roster.
+    fn conclude(&mut self, round: &Round) {
+        let (node, reports) = (Arc::clone(&self.node), &round.reports);
+        let (directory, now) = (node.directory(), self.now());
         let answers = |process| {
             reports
                 .iter()
@@ -271,33 +215,28 @@ impl Lookout {
         };
         self.copies.retain(answers);
         let findings = Vec::from_iter(reports.iter().map(|report| {
-            let Standing { process, node, .. } = report.standing;
-            let shown = directory.member(node).map(|member| member.number);
-            (
-                self.copies
-                    .judge(process, report.standing.mark(), shown, now),
-                report,
-            )
+            let (process, mark) = (report.standing.process, report.standing.mark());
+            let shown = directory.member(mark.node).map(|member| member.number);
+            (self.copies.judge(process, mark, shown, now), report)
         }));
         let has = |wanted| findings.iter().any(|(finding, _)| *finding == wanted);
+        let is_confirmed = has(Finding::Here);
+        // A node that has not answered in time may be the one that knows better.
+        let may_hear_more = has(Finding::Doubtful)
+            || round.has_timed_out
+                && !is_confirmed
+                && self.since(self.begun.1) < self.cluster.failure_timeout();
 
         let mut status = lock(&node.status);
-        if status.comparisons != *comparison {
+        if status.comparisons != round.comparison {
             return;
         }
-        let is_serving = matches!(status.comparison, Comparison::Passed { .. });
-        // Of two nodes that both serve, the one that has joined later steps out.
-        let own = (status.joined_at, status.term.node);
-        let senior = findings.iter().find(|(finding, Report { standing, .. })| {
-            *finding == Finding::Elsewhere
-                && !(is_serving && own < (standing.joined_at, standing.node))
+        let winner = findings.iter().find(|(finding, report)| {
+            *finding == Finding::Elsewhere && self.must_yield(&status, &report.standing)
         });
-        let is_confirmed = has(Finding::Here);
-        let result = match (senior, &status.comparison) {
+        let result = match (winner, &status.comparison) {
             (Some((_, report)), _) => Comparison::Failed(plain(&report.name)),
-            (None, Comparison::Pending) if !has(Finding::Doubtful) => {
-                Comparison::Passed { is_confirmed }
-            }
+            (None, Comparison::Pending) if !may_hear_more => Comparison::Passed { is_confirmed },
             // That the other nodes are gone does not give this copy their commits.
             (None, Comparison::Failed(_)) if is_confirmed => Comparison::Passed { is_confirmed },
             (None, unchanged) => unchanged.clone(),
@@ -309,8 +248,11 @@ impl Lookout {
             if !matches!(before, Comparison::Failed(_)) {
                 node.engine.warn(format_args!("{refusal}"));
             }
-            if self.moved_at.is_none_or(|moved| self.since(moved) >= MOVE) {
-                self.moved_at = Some(now);
+            if self
+                .left_server_at
+                .is_none_or(|left| self.since(left) >= SERVER_PAUSE)
+            {
+                self.left_server_at = Some(now);
                 self.registry.leave_server();
             }
         }
@@ -318,5 +260,16 @@ impl Lookout {
             node.review.notify_one();
             node.changed.notify_waiters();
         }
+    }
+
+    /// Returns true if this node must not serve beside one that commits to another copy.
+    fn must_yield(&self, status: &Status, other: &Standing) -> bool {
+        let (own, was_member) = (status.rank(), self.members.contains(&other.process));
+        if !status.has_opened || was_member && other.rank.is_promoted_over(&own) {
+            return true;
+        }
+        let is_serving = matches!(status.comparison, Comparison::Passed { .. });
+        !(was_member && own.is_promoted_over(&other.rank)
+            || is_serving && own.outweighs(&other.rank))
     }
 }

@@ -6,7 +6,7 @@
 //! owner of its key, on another node through that node's `gateway.rs`. Begin with `steward.rs`.
 //!
 //! Two more tasks find a node that should not serve. `partitions.rs` finds one that is cut off from the
-//! `majority.rs`, and `lookout.rs` one that has no database or one of its `copies.rs`.
+//! `majority.rs`, and `lookout.rs` one that is alone in an `outage.rs`, or uses one of the `copies.rs`.
 
 mod balance;
 mod copies;
@@ -22,6 +22,7 @@ pub(crate) mod loopback;
 mod majority;
 mod moves;
 mod node;
+mod outage;
 mod pace;
 mod partitions;
 mod router;

@@ -12,7 +12,7 @@ use zctor::extend::guard::lock;
 use super::directory::Directory;
 use super::majority::{self, Peer};
 use super::node::Node;
-use crate::backend::roster::{Registry, Unreached};
+use crate::backend::roster::{Member, Registry, Unreached};
 
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -32,7 +32,11 @@ pub(super) async fn watch(node: &Node, registry: &dyn Registry, failure_timeout:
             .iter()
             .filter(|member| !node.reaches(member));
         let unreached = Vec::from_iter(others.map(|member| member.contact.process));
-        if unreached.is_empty() {
+        // Nodes that only call need not reach one another.
+        let misses_host = |member: &Member| is_host(&directory, member) && !node.reaches(member);
+        let is_unaffected = unreached.is_empty()
+            || lock(&node.hosted).is_empty() && !directory.members.iter().any(misses_host);
+        if is_unaffected {
             excluded_since = None;
             step(node, None);
         }
@@ -48,7 +52,7 @@ pub(super) async fn watch(node: &Node, registry: &dyn Registry, failure_timeout:
             continue;
         };
         match majority_of(&directory, &lists) {
-            Some(group) if !group.contains(&node.contact.process) => {
+            Some(group) if !is_unaffected && !group.contains(&node.contact.process) => {
                 let since = *excluded_since.get_or_insert(system.now());
                 let waited = system.now().saturating_duration_since(since);
                 if waited >= failure_timeout.max(MIN_PATIENCE) {
@@ -64,10 +68,14 @@ pub(super) async fn watch(node: &Node, registry: &dyn Registry, failure_timeout:
     }
 }
 
+fn is_host(directory: &Directory, member: &Member) -> bool {
+    !member.kinds.is_empty() || directory.has_shards(member.node)
+}
+
 fn majority_of(directory: &Directory, lists: &Unreached) -> Option<BTreeSet<i64>> {
     let peers = directory.members.iter().map(|member| Peer {
         process: member.contact.process,
-        is_host: !member.kinds.is_empty() || directory.has_shards(member.node),
+        is_host: is_host(directory, member),
         unreached: lists.get(&member.node).map(Vec::as_slice),
     });
     majority::connected(&Vec::from_iter(peers))
@@ -79,11 +87,11 @@ fn step(node: &Node, group: Option<BTreeSet<i64>>) {
     let was_out = std::mem::replace(&mut lock(&node.status).excluded_by, group).is_some();
     match (was_out, is_out) {
         (false, true) => node.engine.warn(format_args!(
-            "this node is cut off from a majority of the store's nodes, so it hands its shards over \
+            "this node is cut off from a majority of the store's nodes, so it leaves the shards \
              to them, and is not ready until it reaches them again"
         )),
         (true, false) => node.engine.warn(format_args!(
-            "this node is no longer cut off from the store's other nodes, and takes shards again"
+            "this node is no longer cut off from the store's other nodes, and is ready again"
         )),
         _ => {}
     }

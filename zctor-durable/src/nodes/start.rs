@@ -84,7 +84,8 @@ pub(crate) async fn join(
     // Nodes that start at the same moment see one another only if both commit meanwhile.
     loopback::check(&engine.system, &*registry, &node.contact).await?;
     check_links(&node, &*registry, failure_timeout).await?;
-    check_copy(&node, &*registry).await?;
+    check_copy(&node, &*registry, failure_timeout).await?;
+    lock(&node.status).has_opened = true;
     let _ = opened.send(());
     engine.system.spawn(Arc::clone(&router).run());
     engine.system.spawn(links::wake_receivers(node));
@@ -102,6 +103,7 @@ async fn enter(
         node: new_id(system),
         contact: contact.clone(),
         store_id: None,
+        timeline: None,
         patience,
         now: wall_time(system),
     };
@@ -149,11 +151,20 @@ async fn check_links(
 
 /// Fails if the nodes that this one reaches commit to another copy of the store. Until that is ruled
 /// out it forwards no call, or a copy for staging would send its calls to production.
-async fn check_copy(node: &Node, registry: &dyn Registry) -> Result<(), StoreError> {
+async fn check_copy(
+    node: &Node,
+    registry: &dyn Registry,
+    failure_timeout: Duration,
+) -> Result<(), StoreError> {
+    let (system, begun) = (&node.engine.system, node.engine.system.now());
     node.begin_comparison();
     let mut numbers = BTreeMap::new();
     loop {
-        let mut owners = owners(registry).await?;
+        // A node that finds another copy leaves its server, which can fail this read.
+        let refusal = || lock(&node.status).refusal().map(StoreError::new);
+        let mut owners = owners(registry)
+            .await
+            .map_err(|error| refusal().unwrap_or(error))?;
         owners.retain(|owner| node.reaches(owner));
         // A node of an earlier release cannot be asked, but its fence moves, or else it is revoked.
         let has_committed =
@@ -170,7 +181,13 @@ async fn check_copy(node: &Node, registry: &dyn Registry) -> Result<(), StoreErr
                 return Ok(());
             }
         }
-        let _ = node.engine.system.timeout(TICK, changed).await;
+        // The comparison waits for as long as this node cannot commit.
+        if system.now().saturating_duration_since(begun) >= failure_timeout
+            && let Some(error) = node.engine.meters.error()
+        {
+            return Err(error);
+        }
+        let _ = system.timeout(TICK, changed).await;
     }
 }
 

@@ -2,9 +2,14 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
+use super::copies::Rank;
+use crate::backend::roster::Timeline;
 use crate::engine::tenure::Term;
+
+/// A healthy node commits and reads several times in this time.
+const OUTAGE: Duration = Duration::from_secs(1);
 
 /// The result of comparing this node's database with the other nodes': see `copies.rs`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,7 +20,7 @@ pub(super) enum Comparison {
         /// False if no other node could be asked.
         is_confirmed: bool,
     },
-    /// The node with this name commits to another copy, and was there first.
+    /// The node with this name commits to another copy, which has the better claim.
     Failed(String),
 }
 
@@ -23,6 +28,11 @@ pub(super) struct Status {
     pub(super) term: Arc<Term>,
     /// The first clock of the term, which is about the time at which it began.
     pub(super) joined_at: i64,
+    pub(super) timeline: Option<Timeline>,
+    /// The number of nodes that run actors and commit to this node's database.
+    pub(super) hosts: u64,
+    /// True once the store has opened.
+    pub(super) has_opened: bool,
     pub(super) comparison: Comparison,
     /// Rises when the comparison begins again, which voids the one that is under way.
     pub(super) comparisons: u64,
@@ -30,10 +40,10 @@ pub(super) struct Status {
     pub(super) reads_begun: u64,
     pub(super) last_read: u64,
     /// The last time at which this node could both commit and read.
-    pub(super) in_touch_at: Instant,
+    pub(super) worked_at: Instant,
     /// The names of the members whose fences this node sees moving.
     pub(super) committing: BTreeSet<String>,
-    /// True if other nodes have kept committing for the failure timeout, while this one could not.
+    /// True if the database fails only for this node: see `outage.rs`.
     pub(super) lacks_database: bool,
     /// The processes of a majority that this node is cut off from.
     pub(super) excluded_by: Option<BTreeSet<i64>>,
@@ -44,15 +54,32 @@ impl Status {
         Status {
             term,
             joined_at,
+            timeline: None,
+            hosts: 0,
+            has_opened: false,
             comparison: Comparison::Pending,
             comparisons: 0,
             reads_begun: 0,
             last_read: 0,
-            in_touch_at: now,
+            worked_at: now,
             committing: BTreeSet::new(),
             lacks_database: false,
             excluded_by: None,
         }
+    }
+
+    pub(super) fn rank(&self) -> Rank {
+        Rank {
+            timeline: self.timeline.map(|timeline| timeline.number),
+            hosts: self.hosts,
+            joined_at: self.joined_at,
+            node: self.term.node,
+        }
+    }
+
+    /// Returns the time for which this node has been unable to commit or to read, if it is unusual.
+    pub(super) fn outage(&self, now: Instant) -> Option<Duration> {
+        Some(now.saturating_duration_since(self.worked_at)).filter(|time| *time >= OUTAGE)
     }
 
     /// Returns the reason why this node handles and forwards no call.
@@ -62,8 +89,9 @@ impl Status {
         };
         Some(format!(
             "this node's database is another copy of the store than the one to which the node \
-             `{name}` commits; if it is a former primary, stop that server or remove it from the URL, \
-             and if it is a copy for staging, give this service another `cluster_name`"
+             `{name}` commits; after a fail-over, find out which server is the former primary, stop it, \
+             and restart the nodes that still report this; for a copy for staging, give this service \
+             another `cluster_name`"
         ))
     }
 }

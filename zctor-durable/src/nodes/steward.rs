@@ -17,8 +17,11 @@ use super::node::Node;
 use super::pace::Pace;
 use super::shards::Held;
 use super::watch::TICK;
-use crate::backend::roster::{Applicant, Change, Joined, MAX_NODES, Member, Registry, Roster};
+use crate::backend::roster::{
+    Applicant, Change, Joined, MAX_NODES, Member, Registry, Roster, Timeline,
+};
 use crate::backend::rows::Write;
+use crate::backend::seen::Mark;
 use crate::engine::shared::Work;
 use crate::engine::tenure::Term;
 use crate::engine::transaction::{Chain, Transaction};
@@ -173,6 +176,7 @@ impl Steward {
             node: new_id(&engine.system),
             contact: contact.clone(),
             store_id: Some(engine.store_id.clone()),
+            timeline: lock(&self.node.status).timeline,
             patience: self.failure_timeout,
             now: engine.now(),
         };
@@ -265,7 +269,7 @@ impl Steward {
             }
         }
         *lock(&node.directory) = Arc::clone(&directory);
-        self.note_read(number, &directory);
+        self.note_read(number, &directory, roster.timeline);
         if has_moved {
             lock(&node.moves).look(&directory, at);
             node.changed.notify_waiters();
@@ -274,16 +278,29 @@ impl Steward {
     }
 
     /// Shows the lookout a read of the roster that has succeeded.
-    fn note_read(&self, number: u64, directory: &Directory) {
+    fn note_read(&self, number: u64, directory: &Directory, timeline: Option<i64>) {
         let is_committing = |member: &&Member| self.decisions.watch.is_committing(member.node);
         let committing = directory.members.iter().filter(is_committing);
         let mut status = lock(&self.node.status);
         status.last_read = number;
+        let is_host = |member: &&Member| {
+            !member.kinds.is_empty() && (self.node.is(member) || is_committing(member))
+        };
+        status.hosts = directory.members.iter().filter(is_host).count() as u64;
+        if let Some(&Member { node, number, .. }) = directory.member(self.term.node) {
+            // A server on which the fence has gone back says nothing about the true timeline.
+            let has_gone_back =
+                |known: Timeline| known.mark.node == node && known.mark.number > number;
+            if !status.timeline.is_some_and(has_gone_back) {
+                let mark = Mark { node, number };
+                status.timeline = timeline.map(|number| Timeline { number, mark });
+            }
+        }
         status.committing = committing
             .map(|member| member.contact.name.clone())
             .collect();
         if self.can_commit {
-            (status.in_touch_at, status.lacks_database) = (self.now(), false);
+            (status.worked_at, status.lacks_database) = (self.now(), false);
         }
         drop(status);
         self.node.roster_read.notify_waiters();

@@ -9,6 +9,7 @@ use zctor::actor;
 use zctor::extend::RouteError;
 use zctor_cluster::ClusterEvent;
 
+use super::copies::Rank;
 use super::directory::Directory;
 use crate::backend::roster::{Contact, Holder, Member};
 use crate::backend::seen::Mark;
@@ -53,8 +54,15 @@ pub(super) struct Standing {
     pub(super) process: i64,
     pub(super) node: i64,
     pub(super) number: i64,
-    pub(super) joined_at: i64,
+    pub(super) rank: Rank,
     pub(super) place: String,
+}
+
+/// The answer of the node with this name.
+pub(super) struct Report {
+    pub(super) name: String,
+    pub(super) gateway: GatewayHandle,
+    pub(super) standing: Standing,
 }
 
 impl Standing {

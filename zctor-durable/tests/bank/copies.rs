@@ -9,7 +9,7 @@ const REFUSAL: &str = "another copy of the store";
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn node_on_returned_old_primary_refuses_to_start() {
+fn new_node_passes_over_returned_old_primary_or_refuses_to_start() {
     let old = Server::start();
     let new = old.replica(Replication::Asynchronous);
     let url = zctor_rig::url(&[old.port(), new.port()]);
@@ -31,7 +31,7 @@ fn node_on_returned_old_primary_refuses_to_start() {
     // It comes first in the URL, and alice still has her money there.
     old.restart();
     let (mut late, again) = (Node::linked("late"), transfer("alice", "carol", 100));
-    match late.try_start(current(), &url) {
+    match late.try_start(current(), &old.url()) {
         Err(refusal) => assert!(refusal.contains(REFUSAL), "{refusal}"),
         Ok(()) => {
             wait_until("the node that should have refused owns all keys", || {
@@ -43,7 +43,8 @@ fn node_on_returned_old_primary_refuses_to_start() {
             );
         }
     }
-    for node in &nodes {
+    late.try_start(current(), &url).unwrap();
+    for node in nodes.iter().chain([&late]) {
         assert_eq!(node.answer(&again).status(), Some(409));
     }
     let balances = [("alice".to_owned(), 0), ("bob".to_owned(), 100)];

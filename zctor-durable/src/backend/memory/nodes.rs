@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::backend::roster::{
-    Applicant, Change, Contact, Holder, Joined, MAX_NODES, Member, Roster, SHARDS, Unreached,
+    Applicant, Change, Contact, Holder, Joined, MAX_NODES, Member, Roster, SHARDS, Timeline,
+    Unreached,
 };
 use crate::backend::{Fence, Session, Step, first_clock};
 use crate::error::StoreError;
@@ -23,6 +24,7 @@ struct Row {
 pub(super) struct Nodes {
     /// The ID of a shared store, after its first join.
     store_id: Option<String>,
+    pub(super) timeline: i64,
     rows: BTreeMap<i64, Row>,
     shards: BTreeMap<Arc<str>, Vec<Holder>>,
 }
@@ -44,6 +46,13 @@ impl Nodes {
         if applicant.store_id.is_some_and(|known| known != *store_id) {
             let other = "the simulated database has another store than at the start of this node";
             return Err(StoreError::new(other));
+        }
+        if applicant.timeline.is_some_and(|Timeline { number, mark }| {
+            self.timeline < number && self.fence(mark.node).number < mark.number
+        }) {
+            return Err(StoreError::new(
+                "the simulated database is a former primary",
+            ));
         }
         let owners = BTreeSet::from_iter(self.shards.values().flatten().map(|holder| holder.node));
         let patience = i64::try_from(applicant.patience.as_millis()).unwrap_or(i64::MAX);
@@ -176,6 +185,7 @@ impl Nodes {
             },
             clock: self.clock(),
             now: None,
+            timeline: Some(self.timeline),
         }
     }
 }

@@ -37,6 +37,10 @@ fn lane(to: &Address, is_timer: bool, name: &Arc<str>) -> Lane {
 }
 
 impl Rows {
+    pub(crate) fn promote(&mut self) {
+        self.nodes.timeline += 1;
+    }
+
     pub(super) fn commit(&mut self, step: Step, batch: &Batch) -> Result<Commit, Failed> {
         let (fence, number, is_revoked) = (self.nodes.fence(step.node), step.from, false);
         let is_missing = |slot| !self.tells.contains_key(slot);

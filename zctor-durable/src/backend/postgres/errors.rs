@@ -22,7 +22,7 @@ const WRONG_ISOLATION: &str = "ZC001";
 const BEHIND: &str = "ZC002";
 const HIDDEN_ROWS: &str = "ZC003";
 const MISSING_TELL: &str = "ZC004";
-const OTHER_STORE: &str = "ZC005";
+const OTHER_DATABASE: &str = "ZC005";
 
 const READ_ONLY: &str = "25006";
 const NO_RIGHT: &str = "42501";
@@ -76,7 +76,10 @@ impl Fault {
 
     /// Returns true if another host of the URL may be the right one.
     pub(super) fn is_from_wrong_server(&self) -> bool {
-        matches!(self.rollback_code(), Some(READ_ONLY | BEHIND | OTHER_STORE))
+        matches!(
+            self.rollback_code(),
+            Some(READ_ONLY | BEHIND | OTHER_DATABASE)
+        )
     }
 
     /// Returns true if the connection is broken, or a new one may reach a better server or get
@@ -86,7 +89,7 @@ impl Fault {
             Fault::Unsent(_) | Fault::Unfit(_) | Fault::Unreplicated => false,
             Fault::Driver(_) | Fault::Silent(_) => matches!(
                 self.rollback_code(),
-                None | Some(READ_ONLY | BEHIND | OTHER_STORE | WRONG_ISOLATION)
+                None | Some(READ_ONLY | BEHIND | OTHER_DATABASE | WRONG_ISOLATION)
             ),
         }
     }
@@ -152,8 +155,8 @@ fn remedy(code: &str) -> Option<&'static str> {
              `default_transaction_read_only` and the provider's disk quota"
         }
         NO_RIGHT => {
-            "the role lacks a right: `zctor-durable schema` prints the SQL that creates the tables \
-             and the GRANTs, for an administrator to run"
+            "the role lacks a right: `zctor-durable schema` prints the SQL that creates the tables, \
+             and in its first comment the GRANTs for this role; have an administrator run both"
         }
         "3F000" | "42P01" | "42883" | "42703" => {
             "the store's tables or functions are missing or changed; if a backup of an earlier \
@@ -169,7 +172,9 @@ fn remedy(code: &str) -> Option<&'static str> {
         }
         HIDDEN_ROWS => POLICY_REMEDY,
         MISSING_TELL => "its handler's changes are dropped; delete no row while a node runs",
-        OTHER_STORE => "put the right database back, or restart this node to use the other store",
+        OTHER_DATABASE => {
+            "let the URL lead to the right database again, or restart this node to use this one"
+        }
         _ => return None,
     })
 }

@@ -8,6 +8,7 @@ mod connection;
 pub(crate) mod copy;
 mod endpoint;
 mod errors;
+mod hosts;
 mod io_thread;
 pub(crate) mod naming;
 mod nodes;
@@ -71,6 +72,10 @@ impl Postgres {
             purge: Mutex::default(),
         });
         let thread = IoThread::start().await?;
+        let target = shared.pool.target.clone();
+        thread
+            .run(async move { hosts::choose(&target).await })
+            .await?;
         let postgres = Postgres { thread, shared };
         let others = postgres.ask(Purpose::Write, "open", |connection, shared| {
             naming::check(connection, &shared.pool.target).boxed()

@@ -24,6 +24,10 @@ pub(super) async fn join(
     call.bind(MAX_NODES as i32);
     call.bind(applicant.store_id.as_deref());
     call.bind(bigint(applicant.patience.as_millis()));
+    let timeline = applicant.timeline;
+    call.bind(timeline.map(|timeline| timeline.number));
+    call.bind(timeline.map(|timeline| timeline.mark.node));
+    call.bind(timeline.map(|timeline| timeline.mark.number));
     let row = connection.query_one(&call).await?;
     let Some(slot) = row.try_get::<_, Option<i32>>(0)? else {
         return Ok(None);
@@ -72,7 +76,7 @@ pub(super) async fn roster(
     scope: Scope<'_>,
     with_shards: bool,
 ) -> Result<Roster, Fault> {
-    let mut call = Statement::call(scope, "zctor_roster_1");
+    let mut call = Statement::call(scope, "zctor_roster_2");
     let mut roster = Roster::default();
     for row in connection.query(call.bind(with_shards)).await? {
         match row.try_get("part")? {
@@ -81,7 +85,10 @@ pub(super) async fn roster(
                 let kind: &str = row.try_get("name")?;
                 roster.shards.insert(kind.into(), holders(&row)?);
             }
-            _ => (roster.clock, roster.now) = (row.try_get("clock")?, row.try_get("server_time")?),
+            _ => {
+                (roster.clock, roster.now) = (row.try_get("clock")?, row.try_get("server_time")?);
+                roster.timeline = row.try_get("timeline")?;
+            }
         }
     }
     Ok(roster)

@@ -228,6 +228,7 @@ pub(super) fn applicant(process: i64) -> Applicant {
         node: new_node(),
         contact: contact(process),
         store_id: None,
+        timeline: None,
         patience: Duration::from_secs(3_600),
         now: 0,
     }

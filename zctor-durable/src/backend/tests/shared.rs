@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use super::rig::{JoinAs, applicant, claim, contact, ids, new_node, put, state, tell, timer};
-use crate::backend::roster::{Applicant, Change, Holder, Member, SHARDS, Shards};
+use crate::backend::roster::{Applicant, Change, Holder, Member, SHARDS, Shards, Timeline};
 use crate::backend::rows::Write;
+use crate::backend::seen::Mark;
 use crate::backend::{Commit, Cursor, Fence, Step, first_clock};
 use crate::json::shard_of;
 
@@ -13,6 +14,7 @@ suite!(on_memory, shared_on_postgres:
     join_begins_above_the_clock_of_each_node,
     join_revokes_nodes_without_shards_that_an_earlier_join_saw_at_the_same_number,
     join_refuses_another_store_than_before,
+    join_refuses_an_earlier_timeline_that_lacks_a_commit,
     links_are_those_that_live_nodes_have_stored,
     roster_shows_the_live_nodes_in_order,
     claim_needs_the_epoch_and_a_shard_without_a_live_holder,
@@ -89,6 +91,26 @@ fn join_refuses_another_store_than_before(join: JoinAs) {
         node.wait(node.backend.join(again(&node.session.store_id)))
             .is_some()
     );
+}
+
+fn join_refuses_an_earlier_timeline_that_lacks_a_commit(join: JoinAs) {
+    let node = join(1);
+    let (present, id) = (node.roster().timeline.unwrap(), node.session.node);
+    let refusal = |timeline, number| {
+        let mark = Mark { node: id, number };
+        let timeline = Some(Timeline {
+            number: timeline,
+            mark,
+        });
+        let joined = node.backend.join(Applicant {
+            timeline,
+            ..applicant(2)
+        });
+        node.wait(Box::pin(async { Ok::<_, ()>(joined.await.err()) }))
+    };
+    assert!(refusal(present, 1).is_none() && refusal(present + 1, 0).is_none());
+    let error = refusal(present + 1, 1).unwrap();
+    assert!(error.to_string().contains("former primary"), "{error}");
 }
 
 fn links_are_those_that_live_nodes_have_stored(join: JoinAs) {

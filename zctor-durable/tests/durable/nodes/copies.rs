@@ -126,3 +126,55 @@ fn two_stores_share_a_cluster() {
         assert!(fleet.is_ready("a") && fleet.is_ready("b"));
     });
 }
+
+#[test]
+fn nodes_that_all_reach_the_former_primary_wait_for_the_promoted_one() {
+    on_fleet(async |fleet| {
+        let names = ["a", "b"];
+        let [a, _] = fleet.hosts(names).await;
+        let former = fleet.database.copy();
+        fleet.database.promote();
+        run(&a.notebooks, "k", &[Write(1)]).await;
+        fleet.sleep(SECOND).await;
+        for name in names {
+            fleet.database.redirect(name, Some(&former));
+        }
+        fleet.sleep(SECOND).await;
+        let call = a.notebooks.get("k").append(9).timeout(3 * FAILURE_TIMEOUT);
+        fails_with(call.await, &["former primary"]);
+
+        for name in names {
+            fleet.database.redirect(name, None);
+        }
+        assert_eq!(run(&a.notebooks, "k", &[Write(2)]).await, [1, 2]);
+    });
+}
+
+#[test]
+fn node_that_returns_with_the_former_primary_steps_out_although_it_is_the_oldest() {
+    for (others, is_promoted) in [(&["b"][..], true), (&["b", "c"], false)] {
+        on_fleet(async |fleet| {
+            let a = fleet.host("a").await;
+            for name in others {
+                fleet.host(name).await;
+            }
+            fleet.sleep(3 * SECOND).await;
+            a.node.freeze();
+            fleet.sleep(SECOND / 10).await;
+            let former = fleet.database.copy();
+            fleet.database.redirect("a", Some(&former));
+            if is_promoted {
+                fleet.database.promote();
+            }
+            fleet.until_even("Notebook", others).await;
+
+            a.node.thaw();
+            fleet
+                .until("its refusal", 30 * SECOND, || !fleet.is_ready("a"))
+                .await;
+            fleet.sleep(FAILURE_TIMEOUT).await;
+            assert!(others.iter().all(|name| fleet.is_ready(name)));
+            fleet.until_even("Notebook", others).await;
+        });
+    }
+}

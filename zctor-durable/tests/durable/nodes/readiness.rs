@@ -125,3 +125,30 @@ fn last_node_takes_all_keys_back_when_the_majority_is_gone() {
         assert_serves_all_keys(&c).await;
     });
 }
+
+#[test]
+fn node_that_reaches_nothing_is_not_ready() {
+    on_fleet(async |fleet| {
+        let [_, _, c] = fleet.hosts(NAMES).await;
+        fleet.sim.partition([&c.node]);
+        fleet.database.set_cut_off("c", true);
+        fleet.sleep(2 * FAILURE_TIMEOUT).await;
+        assert_eq!(readiness(&fleet), [true, true, false]);
+    });
+}
+
+#[test]
+fn callers_that_do_not_reach_one_another_stay_ready() {
+    on_fleet(async |fleet| {
+        fleet.hosts(["a", "b"]).await;
+        fleet.caller("web-1").await;
+        fleet.caller("web-2").await;
+        fleet.separate("web-1", "web-2");
+        fleet.sleep(MINUTE / 3).await;
+        assert!(
+            ["a", "b", "web-1", "web-2"]
+                .iter()
+                .all(|name| fleet.is_ready(name))
+        );
+    });
+}

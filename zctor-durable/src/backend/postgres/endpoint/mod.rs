@@ -120,6 +120,30 @@ impl Target {
         self.doubt
     }
 
+    /// Returns the number of hosts in the URL.
+    pub(super) fn hosts(&self) -> usize {
+        self.route.servers.len()
+    }
+
+    /// Returns a target that connects only to the host at this position.
+    pub(super) fn of_host(&self, host: usize) -> Target {
+        let route = Route {
+            servers: vec![self.route.servers[host].clone()],
+            tls: self.route.tls.clone(),
+            config: self.route.config.clone(),
+            timeout: self.route.timeout,
+            latest: AtomicUsize::new(0),
+        };
+        Target {
+            route: Arc::new(route),
+            ..self.clone()
+        }
+    }
+
+    pub(super) fn try_first(&self, host: usize) {
+        self.route.latest.store(host, Relaxed);
+    }
+
     /// Makes new connections begin with the host after this one, if they would begin with this one.
     pub(super) fn try_last(&self, host: usize) {
         let next = (host + 1) % self.route.servers.len();

@@ -11,10 +11,30 @@ CREATE TABLE IF NOT EXISTS {schema}.zctor_links (
     unreached bigint[] NOT NULL
 );
 
+-- Returns the number that each promotion of a standby raises, or null on a server that does not tell it.
+CREATE OR REPLACE FUNCTION {schema}.zctor_timeline_1() RETURNS bigint LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint;
+EXCEPTION WHEN OTHERS THEN
+    RETURN NULL;
+END
+$$;
+
+CREATE OR REPLACE FUNCTION {schema}.zctor_roster_2(with_shards boolean) RETURNS TABLE (
+    part text, node bigint, number bigint, moved_at bigint, clock bigint, process bigint,
+    name text, address text, host text, kinds text[],
+    shards smallint[], holders bigint[], epochs bigint[], server_time bigint, timeline bigint
+) LANGUAGE plpgsql STABLE SET jit = off AS $$
+BEGIN
+    RETURN QUERY SELECT r.*, (SELECT {schema}.zctor_timeline_1()) FROM {schema}.zctor_roster_1(with_shards) r;
+END
+$$;
+
 -- Joins, and takes the time from the server. Returns a null slot if all are taken.
 CREATE OR REPLACE FUNCTION {schema}.zctor_join_2(
     new_node bigint, new_process bigint, new_name text, new_address text, new_host text,
     slots integer, known_store text, patience_ms bigint,
+    known_timeline bigint, seen_node bigint, seen_number bigint,
     OUT free_slot integer, OUT first_clock bigint, OUT store_id text, OUT database text, OUT server_time bigint
 ) LANGUAGE plpgsql SET jit = off SET lock_timeout = '3s' AS $$
 BEGIN
@@ -23,6 +43,12 @@ BEGIN
     SELECT s.id INTO STRICT store_id FROM {schema}.zctor_store s FOR UPDATE;
     IF store_id <> known_store THEN
         RAISE 'the schema has another store than at the start of this node' USING ERRCODE = 'ZC005';
+    END IF;
+    -- An upgrade of PostgreSQL begins the timelines again too, but keeps the node's commits.
+    IF {schema}.zctor_timeline_1() < known_timeline AND NOT EXISTS (
+        SELECT FROM {schema}.zctor_nodes n WHERE n.id = seen_node AND n.commit_number >= seen_number
+    ) THEN
+        RAISE 'the server is a former primary, and lacks the commits since the fail-over' USING ERRCODE = 'ZC005';
     END IF;
 
     -- A process that exits within seconds sees no other node stand still for long enough to revoke it.
