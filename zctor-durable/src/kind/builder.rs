@@ -130,8 +130,9 @@ impl<P: DurableActor> DurableBuilder<P> {
     ///
     /// What `upgrade` keeps, moves or renames is loaded as it was stored, including the order of an
     /// object's keys. A `Value` shows an integer beyond 64 bits as a float close to it, and the
-    /// digits are restored afterwards. If the result depends on the missing digits, the load fails.
-    /// To find that out, `upgrade` is called several times for such a row, with other floats.
+    /// digits are restored afterwards. Do not compute with that float: most results that depend on
+    /// the missing digits fail the load, but not all. To find them, `upgrade` is called several times
+    /// for such a row, with made-up floats, so it must have no side effects.
     #[doc(alias = "migrate")]
     pub fn version(
         mut self,

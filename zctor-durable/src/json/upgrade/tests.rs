@@ -205,3 +205,61 @@ fn text_that_is_not_json_is_refused() {
         assert!(edited(json, |_| {}).is_err(), "{json}");
     }
 }
+
+#[test]
+fn difference_and_text_of_a_round_amount_are_refused() {
+    if !rounds_numbers() {
+        return;
+    }
+    let difference = edited(&format!("[{BIG},{}]", BIG + 40_961), |state| {
+        *state = json!((state[1].as_f64().unwrap() - state[0].as_f64().unwrap()) as u64);
+    });
+    let round = (BIG - 1).to_string();
+    let text = edited(&round, |state| *state = state.to_string().into());
+    for error in [difference, text].map(Result::unwrap_err) {
+        assert!(error.contains("computed from a rounded"), "{error}");
+    }
+    let coins = edited(&round, |state| {
+        *state = json!((state.as_f64().unwrap() / 1e18) as u64)
+    });
+    assert_eq!(coins.unwrap(), "25");
+}
+
+/// With quadratic time, each half takes billions of steps, and the test hangs.
+#[test]
+fn large_part_is_the_origin_of_many_small_ones() {
+    let count = 50_000;
+    let json = json!({"currency": "EUR", "items": Vec::from_iter(0..count)}).to_string();
+    let priced = edited(&json, |state| {
+        for item in state["items"].as_array_mut().unwrap() {
+            *item = json!({"cents": item.take(), "currency": "EUR"});
+        }
+    });
+    assert_eq!(priced.unwrap().matches("EUR").count(), count + 1);
+    let pairs = Vec::from_iter((0..count).map(|n| format!(r#""z{n}":1,"a{n}":1"#)));
+    let split = edited(&format!("{{{}}}", pairs.join(",")), |state| {
+        let small = |n| Value::from_iter([(format!("z{n}"), 1), (format!("a{n}"), 1)]);
+        *state = (0..count).map(small).collect();
+    });
+    assert!(split.unwrap() == format!("[{{{}}}]", pairs.join("},{")));
+}
+
+#[test]
+fn untouched_map_keeps_its_order_in_a_changed_element() {
+    let json = r#"[{"map":{"a":1,"b":2}},{"map":{"b":3,"a":4}}]"#;
+    let upgraded = edited(json, |state| {
+        state.as_array_mut().unwrap().remove(0);
+        state[0]["new"] = json!(0);
+    });
+    assert_eq!(upgraded.unwrap(), r#"[{"map":{"b":3,"a":4},"new":0}]"#);
+}
+
+#[test]
+fn new_tag_is_written_before_stored_content() {
+    for key in ["Open", "data"] {
+        let tagged = edited(&format!(r#"{{"{key}":{{"7":1}}}}"#), |state| {
+            *state = Value::from_iter([("type", json!("Open")), ("data", remove(state, key))]);
+        });
+        assert_eq!(tagged.unwrap(), r#"{"type":"Open","data":{"7":1}}"#);
+    }
+}

@@ -2,7 +2,7 @@
 //!
 //! A *token* is the nearest float that no other number of the state has, so the number is recognized
 //! wherever the function puts it. The function might also compute with a token, and so store a rounded
-//! number. [`Tokens::check`] finds that by calling it again with other floats.
+//! number. [`Tokens::check`] finds most such results by calling it again with other floats.
 
 use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
@@ -88,14 +88,15 @@ impl<'a> Tokens<'a> {
             return error;
         };
         format!(
-            "{error}; the upgrade function gets {} only as a float, so it can keep, move or remove \
-             that value, but not read it exactly; convert it in the state's `Deserialize` or in a \
-             handler",
+            "{error}; if the upgrade function reads a large number, that may be the cause: it gets \
+             {} only as a float, so keep, move or remove that value there, and convert it in the \
+             state's `Deserialize` or in a handler",
             plain(token.text)
         )
     }
 
-    /// Fails if `after`, the result for the tokens, is not certain to be right for their numbers.
+    /// Fails if `after`, the result for the tokens, is seen to depend on their rounding. A
+    /// result that is the same for all probes passes, such as the remainder by a power of two.
     pub(super) fn check(
         &self,
         root: &Node<'_>,
@@ -132,9 +133,12 @@ impl<'a> Tokens<'a> {
         // sides of the number.
         let differs =
             |after: &Value, probe: &Value| after != probe && !(after.is_f64() && probe.is_f64());
-        for side in [0, 1] {
-            let probe = change(self.value_with(root, |index| self.all[index].bounds[side]))?;
-            refuse_where(&probe, &differs)?;
+        // A difference stays the same if both numbers move to one side. Any two indexes differ in
+        // some bit, and with the last bit, which is 0 in all, the numbers move together.
+        let bits = usize::BITS - (self.all.len() - 1).leading_zeros();
+        for (bit, flip) in (0..=bits).flat_map(|bit| [(bit, 0), (bit, 1)]) {
+            let bound = |index: usize| self.all[index].bounds[((index >> bit) & 1) ^ flip];
+            refuse_where(&change(self.value_with(root, bound))?, &differs)?;
         }
         Ok(())
     }
@@ -147,9 +151,9 @@ impl<'a> Token<'a> {
         let is_integer = text.bytes().all(|byte| byte.is_ascii_digit());
         let order = is_integer.then(|| (text.len(), text).cmp(&(digits.len(), &digits)));
         let bounds = match order {
-            Some(Ordering::Equal) => [float, float],
             Some(Ordering::Less) => [float.next_down(), float],
-            Some(Ordering::Greater) => [float, float.next_up()],
+            // Even an exact float has another text than the integer, such as `2.5e19`.
+            Some(Ordering::Equal | Ordering::Greater) => [float, float.next_up()],
             None => [float.next_down(), float.next_up()],
         };
         Token {

@@ -5,8 +5,9 @@
 //! Only the contents show where a part came from, so objects that differ in nothing but their order
 //! can get each other's order if the function moves them.
 
-use std::cell::OnceCell;
-use std::collections::{HashMap, VecDeque};
+use std::cell::{OnceCell, RefCell};
+use std::collections::{HashMap, HashSet};
+use std::rc::Rc;
 
 use serde_json::{Map, Value};
 
@@ -29,10 +30,22 @@ struct Index<'a> {
     by_key: HashMap<&'a str, (Origin<'a>, usize)>,
 }
 
+/// The parts of a stored list or object.
+#[derive(Default)]
+struct Parts<'a> {
+    /// The elements of a list, or the values of `members`.
+    old: Vec<Origin<'a>>,
+    members: Vec<Member<'a>>,
+    /// The indexes in `old` of each value.
+    slots: HashMap<&'a Value, Vec<usize>>,
+}
+
 struct Writer<'a> {
     root: Origin<'a>,
     tokens: &'a Tokens<'a>,
     index: OnceCell<Index<'a>>,
+    /// One large origin can serve many small values, which must not each take time for all of it.
+    parts: RefCell<HashMap<*const Node<'a>, Rc<Parts<'a>>>>,
     /// The feature `preserve_order` is on, so the function has decided the order.
     is_ordered: bool,
 }
@@ -46,6 +59,7 @@ pub(super) fn write(root: &Node<'_>, before: &Value, after: &Value, tokens: &Tok
         },
         tokens,
         index: OnceCell::new(),
+        parts: RefCell::default(),
         is_ordered: !sample.keys().is_sorted(),
     };
     let mut out = String::with_capacity(root.text.len());
@@ -57,8 +71,10 @@ impl<'a> Writer<'a> {
     fn value(&self, value: &Value, origin: Option<Origin<'a>>, out: &mut String) {
         let unchanged = |origin: &Origin<'_>| is_same(origin.value, value);
         let origin = origin
-            .filter(|origin| unchanged(origin) || is_related(origin.value, value))
-            .or_else(|| self.look_up(value))
+            .filter(unchanged)
+            .or_else(|| self.find_equal(value))
+            .or_else(|| origin.filter(|origin| is_related(origin.value, value)))
+            .or_else(|| self.guess(value))
             .or(origin);
         if let Some(origin) = origin.filter(unchanged) {
             return out.push_str(origin.node.text);
@@ -75,29 +91,45 @@ impl<'a> Writer<'a> {
         }
     }
 
-    fn look_up(&self, value: &Value) -> Option<Origin<'a>> {
-        if !value.is_array() && !value.is_object() {
-            return None;
-        }
-        let index = self.index.get_or_init(|| {
+    fn index(&self) -> &Index<'a> {
+        self.index.get_or_init(|| {
             let mut index = Index::default();
             index.add(self.root);
             index
-        });
-        index.by_value.get(value).copied().or_else(|| {
-            let map = value.as_object()?;
-            let sharing = map.keys().filter_map(|key| index.by_key.get(&**key));
-            let rarest = || Some(sharing.min_by_key(|(_, count)| count)?.0);
-            index
-                .by_keys
-                .get(&sorted_keys(map))
-                .copied()
-                .or_else(rarest)
         })
     }
 
+    fn find_equal(&self, value: &Value) -> Option<Origin<'a>> {
+        if !value.is_array() && !value.is_object() {
+            return None;
+        }
+        self.index().by_value.get(value).copied()
+    }
+
+    /// Returns an object with the same keys, or else one with the rarest of the keys.
+    fn guess(&self, value: &Value) -> Option<Origin<'a>> {
+        let (map, index) = (value.as_object()?, self.index());
+        let sharing = map.keys().filter_map(|key| index.by_key.get(&**key));
+        let rarest = || Some(sharing.min_by_key(|(_, count)| count)?.0);
+        index
+            .by_keys
+            .get(&sorted_keys(map))
+            .copied()
+            .or_else(rarest)
+    }
+
+    fn parts(&self, origin: Option<Origin<'a>>) -> Rc<Parts<'a>> {
+        let Some(origin) = origin else {
+            return Rc::default();
+        };
+        let mut all = self.parts.borrow_mut();
+        let parts = all.entry(std::ptr::from_ref(origin.node));
+        Rc::clone(parts.or_insert_with(|| Rc::new(Parts::of(origin))))
+    }
+
     fn list(&self, list: &[Value], origin: Option<Origin<'a>>, out: &mut String) {
-        let old = origin.map(Origin::elements).unwrap_or_default();
+        let parts = self.parts(origin.filter(|origin| origin.value.is_array()));
+        let old = &parts.old;
         let slot = |index| (old.len() == list.len()).then_some(index);
         let new = Vec::from_iter(
             list.iter()
@@ -105,7 +137,7 @@ impl<'a> Writer<'a> {
                 .map(|(index, value)| (slot(index), value)),
         );
         out.push('[');
-        for (index, (value, found)) in list.iter().zip(pair(&old, &new)).enumerate() {
+        for (index, (value, found)) in list.iter().zip(parts.pair(&new)).enumerate() {
             out.push_str(if index == 0 { "" } else { "," });
             self.value(value, found.map(|found| old[found]), out);
         }
@@ -113,20 +145,21 @@ impl<'a> Writer<'a> {
     }
 
     fn object(&self, map: &Map<String, Value>, origin: Option<Origin<'a>>, out: &mut String) {
-        let members = origin.map(Origin::members).unwrap_or_default();
-        let old = Vec::from_iter(members.iter().map(|member| member.origin));
+        let parts = self.parts(origin.filter(|origin| origin.value.is_object()));
+        let members = &parts.members;
         let slot = |key: &str| members.binary_search_by_key(&key, |member| member.key).ok();
         let new = Vec::from_iter(map.iter().map(|(key, value)| (slot(key), value)));
         let mut entries = Vec::new();
-        for (index, ((key, value), found)) in map.iter().zip(pair(&old, &new)).enumerate() {
+        for (index, ((key, value), found)) in map.iter().zip(parts.pair(&new)).enumerate() {
             let stored = slot(key).or(found).map(|slot| members[slot].position);
             // serde reads an adjacently tagged enum in full only if the tag is before the content.
             let is_tag = map.len() == 2 && value.is_string() && !map.values().all(Value::is_string);
+            // `None` is sorted before all positions.
             let position = match stored {
-                _ if self.is_ordered => index,
-                Some(position) => position,
-                None if is_tag && new.iter().all(|(slot, _)| slot.is_none()) => 0,
-                None => usize::MAX,
+                _ if self.is_ordered => Some(index),
+                Some(position) => Some(position),
+                None if is_tag => None,
+                None => Some(usize::MAX),
             };
             let found = found.map(|found| &members[found]);
             let mut text = String::new();
@@ -134,9 +167,9 @@ impl<'a> Writer<'a> {
             if let Some(member) = found.filter(|member| is_same(member.origin.value, value)) {
                 for (stored, hidden) in &member.hidden {
                     let position = if self.is_ordered {
-                        index
+                        Some(index)
                     } else {
-                        position.min(*stored)
+                        position.min(Some(*stored))
                     };
                     entries.push((position, key, (*hidden).to_owned()));
                 }
@@ -153,25 +186,42 @@ impl<'a> Writer<'a> {
     }
 }
 
-/// Returns the index in `old` of each new value's origin. A new value comes with its *slot*, the
-/// index of the old one that had its key or position. An equal value is preferred to the slot.
-fn pair(old: &[Origin<'_>], new: &[(Option<usize>, &Value)]) -> Vec<Option<usize>> {
-    let kept =
-        |(slot, value): &(Option<usize>, &Value)| slot.filter(|slot| old[*slot].value == *value);
-    let mut found = Vec::from_iter(new.iter().map(kept));
-    let mut is_free = vec![true; old.len()];
-    found
-        .iter()
-        .flatten()
-        .for_each(|slot| is_free[*slot] = false);
-    let mut free = HashMap::<_, VecDeque<_>>::new();
-    for (slot, origin) in old.iter().enumerate().filter(|(slot, _)| is_free[*slot]) {
-        free.entry(origin.value).or_default().push_back(slot);
+impl<'a> Parts<'a> {
+    fn of(origin: Origin<'a>) -> Parts<'a> {
+        let (mut old, members) = (origin.elements(), origin.members());
+        old.extend(members.iter().map(|member| member.origin));
+        let mut slots = HashMap::<_, Vec<_>>::new();
+        for (slot, origin) in old.iter().enumerate() {
+            slots.entry(origin.value).or_default().push(slot);
+        }
+        Parts {
+            old,
+            members,
+            slots,
+        }
     }
-    for (found, (slot, value)) in found.iter_mut().zip(new) {
-        *found = found.or_else(|| free.get_mut(value)?.pop_front()).or(*slot);
+
+    /// Returns the index in `old` of each new value's origin. A new value comes with its *slot*, the
+    /// index of the old one that had its key or position. An equal value is preferred to the slot.
+    fn pair(&self, new: &[(Option<usize>, &Value)]) -> Vec<Option<usize>> {
+        let kept = |(slot, value): &(Option<usize>, &Value)| {
+            slot.filter(|slot| self.old[*slot].value == *value)
+        };
+        let mut found = Vec::from_iter(new.iter().map(kept));
+        let taken: HashSet<usize> = found.iter().flatten().copied().collect();
+        let mut rest = HashMap::new();
+        let mut take_equal = |value: &Value| {
+            let slots = self.slots.get(value)?;
+            let rest = rest
+                .entry(slots[0])
+                .or_insert_with(|| slots.iter().copied());
+            rest.find(|slot| !taken.contains(slot))
+        };
+        for (found, (slot, value)) in found.iter_mut().zip(new) {
+            *found = found.or_else(|| take_equal(value)).or(*slot);
+        }
+        found
     }
-    found
 }
 
 /// A key of a stored object.
