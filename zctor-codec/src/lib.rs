@@ -74,7 +74,7 @@ pub use format::{decode_stored, decode_value, encode_value};
 pub use remote::{PortSink, PortSource, Remote, tags};
 pub use schema::Schema;
 #[doc(hidden)]
-pub use type_names::record_type_names;
+pub use type_names::{TypeNames, record_type_names};
 pub use values::ReplyCodec;
 pub use vocabulary::Vocabulary;
 pub use waiting_caller::WaitingCaller;

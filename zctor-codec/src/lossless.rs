@@ -53,6 +53,13 @@ impl<'a, T, const EVOLVABLE: bool> Lossless<'a, T, EVOLVABLE> {
     }
 
     #[inline]
+    fn note_tag(&self, tag: &str) {
+        if EVOLVABLE {
+            type_names::note_tag(tag);
+        }
+    }
+
+    #[inline]
     fn refuse_if<E: ser::Error>(&self, is_lossy: bool, reason: &'static str) -> Result<(), E> {
         if is_lossy {
             self.refusal.set(Some(reason));
@@ -99,6 +106,7 @@ macro_rules! variant_with_fields {
         #[inline]
         fn $method(self, name: Name, index: u32, variant: Name, length: usize) -> Result<Self::$parts, S::Error> {
             self.note(name);
+            self.note_tag(variant);
             // postcard writes the index like the length of a string, so the bytes complete one.
             let index = if EVOLVABLE { index } else { variant.len() as u32 };
             let mut parts = self.inner.$method(name, index, variant, length)?;
@@ -121,7 +129,7 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         serialize_i8(v: i8) serialize_i16(v: i16) serialize_i32(v: i32) serialize_i64(v: i64)
         serialize_u8(v: u8) serialize_u16(v: u16) serialize_u32(v: u32) serialize_u64(v: u64)
         serialize_i128(v: i128) serialize_u128(v: u128)
-        serialize_str(v: &str) serialize_bytes(v: &[u8])
+        serialize_bytes(v: &[u8])
     }
 
     compound! {
@@ -143,10 +151,17 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         variant: Name,
     ) -> Result<S::Ok, S::Error> {
         self.note(name);
+        self.note_tag(variant);
         match EVOLVABLE {
             true => self.inner.serialize_unit_variant(name, index, variant),
             false => self.inner.serialize_str(variant),
         }
+    }
+
+    #[inline]
+    fn serialize_str(self, value: &str) -> Result<S::Ok, S::Error> {
+        self.note_tag(value);
+        self.inner.serialize_str(value)
     }
 
     #[inline]
@@ -188,6 +203,7 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         value: &T,
     ) -> Result<S::Ok, S::Error> {
         self.note(name);
+        self.note_tag(variant);
         let value = self.wrap(value, false);
         if !EVOLVABLE {
             return (variant, value).serialize(self.inner);

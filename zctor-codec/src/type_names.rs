@@ -5,19 +5,27 @@
 //! code has no parameter for it.
 
 use std::cell::RefCell;
+use std::hash::{DefaultHasher, Hasher};
 
-type Names = Vec<&'static str>;
-
-thread_local! {
-    static RECORD: RefCell<Option<Names>> = const { RefCell::new(None) };
+/// The names that a value has written in the evolvable format.
+#[doc(hidden)]
+#[derive(Debug, Default)]
+pub struct TypeNames {
+    /// The name of each struct and enum.
+    pub types: Vec<&'static str>,
+    /// The hash of each variant's name, and of each string, because an internal tag is a string.
+    pub tags: Vec<u64>,
 }
 
-/// Calls `encode`, and returns the name of each struct and enum that it has written in the evolvable
-/// format.
+thread_local! {
+    static RECORD: RefCell<Option<TypeNames>> = const { RefCell::new(None) };
+}
+
+/// Calls `encode`, and returns the names that it has written.
 #[doc(hidden)]
-pub fn record_type_names<R>(encode: impl FnOnce() -> R) -> (R, Names) {
+pub fn record_type_names<R>(encode: impl FnOnce() -> R) -> (R, TypeNames) {
     /// Puts the outer record back, even after a panic.
-    struct Outer(Option<Names>);
+    struct Outer(Option<TypeNames>);
 
     impl Drop for Outer {
         fn drop(&mut self) {
@@ -26,12 +34,26 @@ pub fn record_type_names<R>(encode: impl FnOnce() -> R) -> (R, Names) {
     }
 
     let replace = |names| RECORD.try_with(|record| record.replace(names)).ok()?;
-    let _outer = Outer(replace(Some(Vec::new())));
+    let _outer = Outer(replace(Some(TypeNames::default())));
     (encode(), replace(None).unwrap_or_default())
 }
 
 #[inline]
 pub(crate) fn note(name: &'static str) {
+    with_record(|names| names.types.push(name));
+}
+
+#[inline]
+pub(crate) fn note_tag(tag: &str) {
+    with_record(|names| {
+        let mut hasher = DefaultHasher::new();
+        hasher.write(tag.as_bytes());
+        names.tags.push(hasher.finish());
+    });
+}
+
+#[inline]
+fn with_record(add: impl FnOnce(&mut TypeNames)) {
     // The destructor of another thread-local may send a message after this one is gone.
-    let _ = RECORD.try_with(|record| record.borrow_mut().as_mut().map(|names| names.push(name)));
+    let _ = RECORD.try_with(|record| record.borrow_mut().as_mut().map(add));
 }

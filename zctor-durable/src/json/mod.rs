@@ -8,7 +8,7 @@
 //! [`encode_state`] decodes what it has written, so that no key is left with a state that it cannot
 //! load, and compares the shapes of the two states (`shape/`). It cannot notice a difference that
 //! `Serialize` hides: a field with `skip` or `skip_serializing`, or two variants of an untagged enum
-//! that hold the same types or fields. It does not compare numbers and strings, because programs rely
+//! whose types have the same names for serde. It does not compare numbers and strings, because programs rely
 //! on a `Deserialize` that rounds or normalizes them.
 //!
 //! # Reading a state

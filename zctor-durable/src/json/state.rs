@@ -31,7 +31,7 @@ pub(crate) fn encode_state<S: Serialize + DeserializeOwned>(state: &S) -> Result
             ),
         ),
     })?;
-    if shape::of_state(&decoded) != Ok(before) {
+    if shape::of_state(&decoded) != Ok(before) && !shape::is_converted(state, &decoded) {
         return Err(shape::difference(state, &decoded));
     }
     Ok(json)

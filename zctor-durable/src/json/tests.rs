@@ -133,6 +133,27 @@ fn untagged_variant_that_would_come_back_as_another_is_refused() {
 }
 
 #[test]
+fn intended_change_of_type_is_accepted() {
+    types! {
+        struct Old { cents: u64 }
+        struct New { cents: u64 }
+        #[serde(tag = "type")]
+        enum Order { #[serde(skip_deserializing)] V1(Old), #[serde(alias = "V1")] V2(New) }
+        #[serde(rename = "New")]
+        struct Renamed { cents: u64 }
+        #[serde(transparent)]
+        struct Wrapper(New);
+        #[serde(untagged)]
+        enum Held<T> { Owned(New), #[serde(skip_deserializing)] Shared(T) }
+    }
+    encode_state(&Order::V1(Old { cents: 1 })).unwrap();
+    encode_state(&Held::Shared(Renamed { cents: 1 })).unwrap();
+    encode_state(&Held::Shared(Wrapper(New { cents: 1 }))).unwrap();
+    let error = encode_state(&Held::Shared(Old { cents: 1 })).unwrap_err();
+    assert!(error.contains("one `#[serde(rename"), "{error}");
+}
+
+#[test]
 fn state_that_cannot_be_loaded_is_refused() {
     #[derive(Default, Serialize, Deserialize)]
     struct Required {

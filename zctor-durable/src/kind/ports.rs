@@ -6,19 +6,18 @@ use std::task::{Context, Poll, Waker};
 use zctor::extend::guard::{catch, dispose};
 use zctor::extend::remote::Actor;
 use zctor::extend::{self, Envelope, PendingReply, TypedPort, no_caller};
-use zctor_codec::{CodecError, PortSource, Remote, ReplyCodec, record_type_names};
+use zctor_codec::{CodecError, PortSource, Remote, ReplyCodec, TypeNames, record_type_names};
 
 use super::shared::check_size;
 
 /// Takes the reply that a handler has given, and encodes it.
 pub(super) type TakeReply = Box<dyn FnOnce() -> Result<Vec<u8>, String> + Send>;
 
-type TypeNames = Vec<&'static str>;
-
-/// Encodes a call. If it cannot be decoded, its caller gets that error from the receiver.
+/// Encodes a call. One that holds a struct or an enum is decoded here, to compare its types. For any
+/// other call, an error of decoding comes from the receiver.
 pub(super) fn encode<P: Remote>(envelope: &Envelope<P>) -> Result<Vec<u8>, String> {
     let (bytes, names) = write_message::<P>(envelope)?;
-    if !names.is_empty() {
+    if !names.types.is_empty() {
         read_back::<P>(&bytes, names)?;
     }
     Ok(bytes)
@@ -64,28 +63,35 @@ fn check_types(
     before: TypeNames,
     encode: impl FnOnce(&mut Vec<u8>) -> Result<(), CodecError>,
 ) -> Result<(), String> {
-    if before.is_empty() {
+    if before.types.is_empty() {
         return Ok(());
     }
     // A value that cannot be written a second time is no obstacle for its receiver.
     let after = match write(what, encode) {
-        Ok((_, after)) if after != before => after,
+        Ok((_, after)) if after.types != before.types => after,
         _ => return Ok(()),
     };
-    let mut surplus = BTreeMap::<_, isize>::new();
-    for (names, step) in [(before, -1), (after, 1)] {
-        names
-            .into_iter()
-            .for_each(|name| *surplus.entry(name).or_default() += step);
-    }
-    let with_sign = |sign| surplus.iter().find(|(_, count)| count.signum() == sign);
-    match (with_sign(-1), with_sign(1)) {
-        (Some((lost, _)), Some((gained, _))) => Err(format!(
+    // A mix-up of untagged variants keeps the tags, so a replaced tag shows an intended conversion.
+    match replaced(before.types, after.types) {
+        Some((lost, gained)) if replaced(before.tags, after.tags).is_none() => Err(format!(
             "{what} would change: a `{lost}` in it would be decoded as a `{gained}`; give its \
-             untagged enum a tag"
+             untagged enum a tag, or if that is intended, give both types one \
+             `#[serde(rename = \"…\")]`"
         )),
         _ => Ok(()),
     }
+}
+
+/// Returns an item that has become rarer and one that has become more frequent, if there are both.
+fn replaced<T: Copy + Ord>(before: Vec<T>, after: Vec<T>) -> Option<(T, T)> {
+    let mut surplus = BTreeMap::<_, isize>::new();
+    for (items, step) in [(before, -1), (after, 1)] {
+        for item in items {
+            *surplus.entry(item).or_default() += step;
+        }
+    }
+    let with_sign = |sign| surplus.iter().find(|(_, count)| count.signum() == sign);
+    Some((*with_sign(-1)?.0, *with_sign(1)?.0))
 }
 
 /// Decodes a message. With an `actor`, the reply of an ask is held back, and else it is discarded.

@@ -49,6 +49,26 @@ impl From<Vec<Entry>> for Distinct {
     }
 }
 
+/// Defines an enum whose `V1` is decoded as `V2`.
+macro_rules! versioned {
+    ($(#[$tagging:meta])? $name:ident) => {
+        #[derive(Debug, PartialEq, Serialize, Deserialize)]
+        $(#[$tagging])?
+        enum $name {
+            #[serde(skip_deserializing)]
+            V1(Debit),
+            #[serde(alias = "V1")]
+            V2(Credit),
+        }
+    };
+}
+
+versioned!(External);
+versioned!(
+    #[serde(tag = "type")]
+    Internal
+);
+
 #[derive(Serialize, Deserialize)]
 enum Mistake {
     State,
@@ -77,6 +97,10 @@ enum Ledger {
         login: Login,
     },
     Hold,
+    #[reply(Internal)]
+    Convert {
+        order: External,
+    },
     #[reply(Entry)]
     Make {
         mistake: Mistake,
@@ -100,6 +124,11 @@ impl LedgerActor for LedgerState {
     }
 
     fn enter(&mut self, _login: Login) {}
+
+    fn convert(&mut self, order: External) -> Internal {
+        assert_eq!(order, External::V2(Credit { cents: 1 }));
+        Internal::V1(Debit { cents: 2 })
+    }
 
     fn hold(&mut self) {
         self.holdings = Holdings::Some([(7, BIG), (10, BIG + 1)].into());
@@ -151,7 +180,7 @@ fn value_that_would_change_fails_its_transaction() {
             fails_with(ledgers.get(1).make(mistake).await, &words);
         }
         let booked = ledgers.get(1).book(Distinct(vec![DEBIT])).await;
-        fails_with(booked, &["the message", swapped]);
+        fails_with(booked, &["the message", swapped, "serde(rename"]);
         rig.sleep(5 * SECOND).await;
         assert!(ledgers.keys(None, 1).await.unwrap().is_empty());
     });
@@ -163,6 +192,15 @@ fn message_that_its_deserialize_tidies_is_accepted() {
         let ledger = start(&rig).await.get(1);
         ledger.book(Distinct(vec![CREDIT, CREDIT])).await.unwrap();
         assert_eq!(ledger.show().await.unwrap().matches("cents").count(), 1);
+    });
+}
+
+#[test]
+fn message_and_reply_that_are_converted_under_a_tag_are_accepted() {
+    on_file(async |rig| {
+        let ledger = start(&rig).await.get(1);
+        let reply = ledger.convert(External::V1(Debit { cents: 1 })).await;
+        assert_eq!(reply.unwrap(), Internal::V2(Credit { cents: 2 }));
     });
 }
 

@@ -32,13 +32,30 @@ const BAD_MAP_KEY: &str = "the key of a map must be a string, an integer, a `boo
 const FLOAT_IN_KEY: &str = "equal floats can have different texts; use an integer or a string";
 const MAP_IN_KEY: &str =
     "equal maps can have different texts; use a tuple, or a struct without `#[serde(flatten)]`";
-const CHANGED: &str = "it would be loaded as another value; look for an untagged enum whose \
-    variants or map keys look alike in JSON, and give it a tag, or for a skipped value that is not the default";
+const CHANGED: &str = "it would be loaded as another value. Look for a skipped value that is not \
+    the default, or for an untagged enum whose variants or map keys look alike in JSON, and give it \
+    a tag. If a change of type is intended, give both types one `#[serde(rename = \"…\")]`, or make \
+    a wrapper `#[serde(transparent)]`";
 
 /// Checks a state, and returns the hash of its shape.
 pub(super) fn of_state<S: Serialize>(state: &S) -> Result<u64, String> {
     let shape = state.serialize(&mut Walk::default());
     shape.map_err(|refusal| Walk::default().explain(state, refusal))
+}
+
+/// Returns true if the shapes differ only in the names of types, and a string has changed too. That
+/// is a conversion under an internal tag, because a mix-up of untagged variants keeps all strings.
+#[cold]
+pub(super) fn is_converted<S: Serialize>(state: &S, decoded: &S) -> bool {
+    let survey = |state: &S| {
+        let mut walk = Walk {
+            strings: Some(0),
+            ..Walk::default()
+        };
+        Some((state.serialize(&mut walk).ok()?, walk.strings))
+    };
+    let both = survey(state).zip(survey(decoded));
+    both.is_some_and(|(before, after)| before.0 == after.0 && before.1 != after.1)
 }
 
 pub(super) struct KeySurvey {
@@ -130,6 +147,8 @@ struct Walk {
     /// In the second pass, the present path. A refusal leaves it in place.
     path: Option<Vec<Step>>,
     census: Census,
+    /// If set, the sum of the hashes of all strings. The names of types are then ignored.
+    strings: Option<u64>,
 }
 
 // The shapes of leaves, and the seeds of other shapes.
@@ -157,12 +176,6 @@ fn hash_name(name: &str) -> u64 {
     })
 }
 
-/// The name of a type is not in the JSON, so it shows which variant of an untagged enum has come back.
-#[inline]
-fn named(name: Name, shape: u64) -> u64 {
-    join(hash_name(name), shape)
-}
-
 #[inline]
 fn refuse_if(is_refused: bool, reason: &'static str) -> Result<(), Refusal> {
     match is_refused {
@@ -172,6 +185,16 @@ fn refuse_if(is_refused: bool, reason: &'static str) -> Result<(), Refusal> {
 }
 
 impl Walk {
+    /// The name of a type is not in the JSON, so it shows which variant of an untagged enum has come
+    /// back.
+    #[inline]
+    fn named(&self, name: Name, shape: u64) -> u64 {
+        match self.strings {
+            Some(_) => shape,
+            None => join(hash_name(name), shape),
+        }
+    }
+
     /// Runs the second pass. If that succeeds, `refusal` is reported without a path.
     #[cold]
     fn explain<T: Serialize>(mut self, value: &T, refusal: Refusal) -> String {
@@ -227,12 +250,14 @@ macro_rules! leaves {
 }
 
 macro_rules! compounds {
-    ($($method:ident($($name:tt: $type:ty),*) -> $parts:ident($seed:expr, $variant:expr))*) => {$(
+    ($($method:ident($($name:tt: $type:ty),*) -> $parts:ident($seed:ident $(of $owner:ident)?, $variant:expr))*) => {$(
         type $parts = Parts<'a>;
 
         #[inline]
         fn $method(self, $($name: $type),*) -> Result<Parts<'a>, Refusal> {
-            self.open($seed, $variant)
+            let seed = $seed;
+            $(let seed = self.named($owner, seed);)?
+            self.open(seed, $variant)
         }
     )*};
 }
@@ -253,12 +278,12 @@ impl<'a> Serializer for &'a mut Walk {
     compounds! {
         serialize_seq(_: Option<usize>) -> SerializeSeq(LIST, None)
         serialize_tuple(_: usize) -> SerializeTuple(LIST, None)
-        serialize_tuple_struct(name: Name, _: usize) -> SerializeTupleStruct(named(name, LIST), None)
-        serialize_struct(name: Name, _: usize) -> SerializeStruct(named(name, OBJECT), None)
+        serialize_tuple_struct(name: Name, _: usize) -> SerializeTupleStruct(LIST of name, None)
+        serialize_struct(name: Name, _: usize) -> SerializeStruct(OBJECT of name, None)
         serialize_tuple_variant(name: Name, _: u32, variant: Name, _: usize)
-            -> SerializeTupleVariant(named(name, LIST), Some(variant))
+            -> SerializeTupleVariant(LIST of name, Some(variant))
         serialize_struct_variant(name: Name, _: u32, variant: Name, _: usize)
-            -> SerializeStructVariant(named(name, OBJECT), Some(variant))
+            -> SerializeStructVariant(OBJECT of name, Some(variant))
     }
 
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, elements: I) -> Shape {
@@ -288,6 +313,9 @@ impl<'a> Serializer for &'a mut Walk {
 
     #[inline]
     fn serialize_str(self, value: &str) -> Shape {
+        if let Some(sum) = &mut self.strings {
+            *sum = sum.wrapping_add(join(STRING, hash_name(value)));
+        }
         self.spend(value.len()).map(|()| STRING)
     }
 
@@ -320,7 +348,7 @@ impl<'a> Serializer for &'a mut Walk {
 
     #[inline]
     fn serialize_unit_variant(self, name: Name, _: u32, variant: Name) -> Shape {
-        Ok(named(name, hash_name(variant)))
+        Ok(self.named(name, hash_name(variant)))
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Shape {
@@ -334,7 +362,7 @@ impl<'a> Serializer for &'a mut Walk {
         Ok(if shape == NULL {
             NULL
         } else {
-            named(name, shape)
+            self.named(name, shape)
         })
     }
 
@@ -345,7 +373,7 @@ impl<'a> Serializer for &'a mut Walk {
         variant: Name,
         value: &T,
     ) -> Shape {
-        let mut parts = self.open(named(name, OBJECT), None)?;
+        let mut parts = self.open(self.named(name, OBJECT), None)?;
         parts.field(variant, value)?;
         parts.close()
     }
