@@ -80,7 +80,11 @@ impl GatewayActor for GatewayState {
         self.0.review.notify_one();
     }
 
-    fn standing(&mut self) -> Option<Standing> {
+    fn standing(&mut self, asker: i64) -> Option<Standing> {
+        let lists_asker = self.0.directory().member(asker).is_some();
+        if !lists_asker {
+            self.0.review.notify_one();
+        }
         let status = lock(&self.0.status);
         let is_serving = matches!(status.comparison, Comparison::Passed { .. })
             && status.term.end.get().is_none();
@@ -88,6 +92,7 @@ impl GatewayActor for GatewayState {
             process: self.0.contact.process,
             node: status.term.node,
             number: status.term.number(),
+            lists_asker,
             rank: status.rank(),
             place: self.0.place.clone(),
         })

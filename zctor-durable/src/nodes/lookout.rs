@@ -18,12 +18,14 @@ use super::links::Links;
 use super::node::Node;
 use super::outage::Outage;
 use super::status::{Comparison, Status};
-use super::watch::TICK;
 use super::wire::{Gateway, Report, Standing, witness_name};
 use crate::backend::roster::{MAX_NODES, Registry};
 
 /// The pause between two rounds, and the timeout of each wait in one.
 const PAUSE: Duration = Duration::from_secs(1);
+
+/// The pause while this node waits for the result.
+const PENDING_PAUSE: Duration = Duration::from_millis(50);
 
 /// The pause before a node that has no part in this store is asked again.
 const UNRELATED_PAUSE: Duration = Duration::from_secs(5);
@@ -111,7 +113,7 @@ impl Lookout {
                 self.conclude(&round);
             }
             let is_pending = lock(&node.status).comparison == Comparison::Pending;
-            let pause = if is_pending { TICK } else { PAUSE };
+            let pause = if is_pending { PENDING_PAUSE } else { PAUSE };
             let _ = node
                 .engine
                 .system
@@ -175,7 +177,11 @@ impl Lookout {
         let gateway = gateway.timeout(PAUSE).await.ok()?;
         Some(Report {
             name: name.to_owned(),
-            standing: gateway.standing().timeout(PAUSE).await.ok()??,
+            standing: gateway
+                .standing(self.node.term().node)
+                .timeout(PAUSE)
+                .await
+                .ok()??,
             gateway,
         })
     }
@@ -220,10 +226,13 @@ impl Lookout {
             (self.copies.judge(process, mark, shown, now), report)
         }));
         let has = |wanted| findings.iter().any(|(finding, _)| *finding == wanted);
-        let is_confirmed = has(Finding::Here);
-        // A node that has not answered in time may be the one that knows better.
+        // A copy that was made a moment ago has the other node's last commit too. But this node's
+        // fence is newer than the copy, so only a node on the same database can have seen it.
+        let is_confirmed = (findings.iter())
+            .any(|(finding, report)| *finding == Finding::Here && report.standing.lists_asker);
+        let is_open = round.has_timed_out || has(Finding::Here);
         let may_hear_more = has(Finding::Doubtful)
-            || round.has_timed_out
+            || is_open
                 && !is_confirmed
                 && self.since(self.begun.1) < self.cluster.failure_timeout();
 

@@ -26,7 +26,7 @@ pub(super) enum Gateway {
     Review,
     /// None while the receiver does not serve. Nodes that know this variant have a `witness_name`.
     #[reply(Option<Standing>)]
-    Standing,
+    Standing { asker: i64 },
     #[reply(Listing)]
     Directory,
     #[internal]
@@ -54,6 +54,8 @@ pub(super) struct Standing {
     pub(super) process: i64,
     pub(super) node: i64,
     pub(super) number: i64,
+    /// True if its roster has the fence of the node that asks.
+    pub(super) lists_asker: bool,
     pub(super) rank: Rank,
     pub(super) place: String,
 }

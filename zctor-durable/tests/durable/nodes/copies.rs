@@ -11,9 +11,10 @@ use crate::rig::fails_with;
 #[test]
 fn node_on_a_copy_does_not_start_beside_the_nodes_of_the_original() {
     on_fleet(async |fleet| {
-        let [a, _] = fleet.hosts(["a", "b"]).await;
+        fleet.hosts(["a", "b"]).await;
+        fleet.dawdle().await;
+        // It has their last commits, until their next heartbeats.
         let copy = fleet.database.copy();
-        run(&a.notebooks, "k", &[Write(1)]).await;
         let cluster = fleet.cluster("c").await;
         fails_with(
             copy.join(&cluster).await,
