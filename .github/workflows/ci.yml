@@ -15,7 +15,12 @@ concurrency:
 jobs:
   run:
     runs-on: ubuntu-24.04
-    timeout-minutes: 75
+    name: ${{ matrix.group }}
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        group: [sources, core, macros, keyed, cluster, raft, durable, postgres-18, inspector, tutorial, lints, packages, benches]
     # .ci/run installs Debian's packages as root. This image also has Node.js 20, Python 3.11 and a C compiler.
     container:
       image: node:20-bookworm
@@ -26,6 +31,8 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          # The tests beside earlier releases build them from the history.
+          fetch-depth: 0
       - name: Prepare the container
         run: |
           git config --global --add safe.directory "$PWD"
@@ -37,9 +44,14 @@ jobs:
           curl --proto '=https' --tlsv1.2 -fsS https://sh.rustup.rs -o /tmp/rustup.sh
           sh /tmp/rustup.sh -y --profile minimal --default-toolchain "$version" --component clippy,rustfmt
           echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
-      - name: Install micromamba, which installs mdBook and cargo-deny
+      - name: Install micromamba, which installs mdBook, cargo-deny and PostgreSQL 18
         run: |
           curl -fsSL https://github.com/mamba-org/micromamba-releases/releases/latest/download/micromamba-linux-64 \
             -o /usr/local/bin/micromamba
           chmod +x /usr/local/bin/micromamba
-      - run: bash .ci/run
+      - uses: Swatinem/rust-cache@v2
+        with:
+          # Each group builds its dependencies with other features.
+          key: ${{ matrix.group }}
+          save-if: ${{ github.ref == 'refs/heads/main' }}
+      - run: bash .ci/run ${{ matrix.group }}

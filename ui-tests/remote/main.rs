@@ -1,8 +1,9 @@
 //! Messages of the compiler for remote, keyed and durable actors.
 //!
-//! `TRYBUILD=overwrite cargo test -p ui-tests-remote` writes the `.stderr` files again.
+//! `TRYBUILD=overwrite cargo test -p ui-tests-remote -- --ignored` writes the `.stderr` files again.
 
 #[test]
+#[ignore = "slow: builds SQLite, ring and openraft again"]
 fn mistakes_in_remote_actors_get_the_expected_messages() {
     trybuild::TestCases::new().compile_fail("fail/*.rs");
 }

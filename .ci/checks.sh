@@ -1,0 +1,134 @@
+# The checks of .ci/run that are more than one command. It sets `logs`, `target` and `examples`.
+
+msrv() {
+  local wanted found
+  wanted=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
+  found=$(rustc --version | sed 's/^rustc \([0-9]*\.[0-9]*\).*/\1/')
+  echo "stated: $wanted, checked with: $found"
+  # Cargo.toml must not state a version that is never tested.
+  [ "$wanted" = "$found" ]
+}
+
+tree_is_small() {
+  local crates
+  crates=$(cargo tree -p zctor -e normal --prefix none --no-dedupe | sed 's/ (.*//' | sort -u)
+  echo "$crates"
+  [ "$(echo "$crates" | wc -l)" -le 20 ]
+}
+
+only_the_executors_use_threads() {
+  # Simulations repeat exactly only if no other code reads a clock, sleeps, or starts or parks a thread.
+  # Comments and tests may: unit tests are at the end of a file, or in a file named *_tests.rs.
+  local file found=0
+  while IFS= read -r file; do
+    if sed '/#\[cfg(test)\]/,$d' "$file" | grep -vE '^[[:space:]]*//' |
+      grep -nE '(Instant|SystemTime)::now|thread::(sleep|spawn|park|Builder)|fastrand'; then
+      echo "  in $file"
+      found=1
+    fi
+  done < <(find zctor-runtime/src -name '*.rs' -not -path '*/executor/threads/*' -not -path '*/testing/sim/*' \
+    -not -path '*/executor/on_tokio/*' -not -path '*/executor/block_on.rs' -not -name '*_tests.rs')
+  [ "$found" = 0 ]
+}
+
+only_generated_code_names_private() {
+  # Hand-written code uses `zctor::extend`, so that other crates can do what ours do. Exempt are the
+  # macros, their expected outputs in ui-tests, the re-exports for generated code, and comments.
+  ! grep -rnE '__private::|::__private|zctor_runtime::private' --include='*.rs' --exclude=private.rs \
+    --exclude-dir=target src benches examples tests zctor-*/ |
+    grep -vE '^zctor-macros/|^src/lib.rs:[0-9]+: *pub use zctor_runtime::private::\*;$|^[^:]+:[0-9]+:[[:space:]]*//'
+}
+
+strict_crate_has_no_warnings() {
+  # Generated code causes no lint in a crate that allows none, and its documentation has no internal name.
+  local strict=(--manifest-path ui-tests/strict/Cargo.toml --target-dir "$target")
+  # Here `syn` has only the features of the macros themselves, and so parses as in a user's crate.
+  if cargo tree --manifest-path ui-tests/strict/Cargo.toml -e features -i syn | grep 'feature "full"'; then
+    echo "syn has the feature full, which the macros do not enable"
+    return 1
+  fi
+  cargo clippy "${strict[@]}" --workspace --all-targets || return 1
+  local -x RUSTDOCFLAGS="-D warnings"
+  local pages=$target/doc/strict_2024
+  cargo doc "${strict[@]}" -p strict-2024 --no-deps --document-private-items || return 1
+  # Pages of private items are left over from the command above.
+  rm -rf "$pages"
+  cargo doc "${strict[@]}" -p strict-2024 --no-deps || return 1
+  [ -f "$pages/account/enum.Account.html" ] || { echo "no pages in $pages"; return 1; }
+  ! grep -rlE '__(private|[zZ]ctor)' "$pages"
+}
+
+expects() { # LINE COMMAND...
+  local line=$1 output
+  shift
+  output=$("$@") || return 1
+  printf '%s\n' "$output"
+  printf '%s\n' "$output" | grep -qE -- "$line"
+}
+
+stops_on_signal() { # SECONDS COMMAND...
+  # The example gets SIGTERM while it works, finishes the accepted work, and succeeds.
+  expects '^interrupted: ' timeout --preserve-status --signal=TERM "$@"
+}
+
+serves_carts() {
+  # The example answers curl, and stops its actors on SIGTERM.
+  local output=$logs/carts url= pid answer
+  "$examples/axum_carts" 127.0.0.1:0 >"$output" &
+  pid=$!
+  while [ -z "$url" ] && kill -0 "$pid"; do sleep 0.1; url=$(sed -n 's/^listening on //p' "$output"); done
+  answer=$(curl -fsS --noproxy '*' -X POST "$url/carts/ada/tea" "$url/carts/ada/jam" && curl -fsS --noproxy '*' "$url/carts/ada")
+  kill -TERM "$pid"
+  wait "$pid" && cat "$output" && echo "$answer" &&
+    [ "$answer" = $'1\n2\n["tea", "jam"]' ] && grep -qx 'the cart of "ada" had 2 items' "$output"
+}
+
+install() { # PROGRAM:DEBIAN-PACKAGE...
+  local pair missing=()
+  for pair; do command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}"); done
+  [ "${#missing[@]}" = 0 ] && return
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}" >/dev/null
+}
+
+python_is_checked() { # FILE...
+  local tools=$target/python
+  python3 -m venv "$tools" && "$tools/bin/pip" install -q 'ruff==0.14.*' 'mypy==1.18.*' &&
+    "$tools/bin/ruff" check --no-cache "$@" &&
+    "$tools/bin/mypy" --strict --scripts-are-modules --cache-dir "$tools/cache" "$@"
+}
+
+on_postgres_18() { # COMMAND...
+  # Not in the target directory: the server runs as another user, who must be able to read it.
+  local folder=$logs/postgres-18
+  chmod 711 "$logs" && micromamba create -qy -p "$folder" --override-channels -c conda-forge postgresql=18 &&
+    ZCTOR_POSTGRES=$folder/bin "$@"
+}
+
+groups_have_all_packages() {
+  # A package that no group has would be tested only by a whole run, and so by no job of the workflow.
+  diff <(printf '%s\n' all-features ${packages_of[@]} | sort -u) \
+    <(cargo tree --workspace --depth 0 --prefix none | sed -n 's/ .*//p' | sort) &&
+    diff <(printf '%s\n' "${all_groups[@]}") <(sed -n 's/^ *group: \[\(.*\)\]/\1/p' .github/workflows/ci.yml | tr -s ', ' '\n')
+}
+
+book_is_checked() {
+  local tools
+  tools=$(realpath -m "$target/mdbook")
+  local -x PATH=$PATH:$tools/bin
+  # Debian has no mdBook 0.5, and compiling it takes minutes.
+  command -v mdbook >/dev/null || micromamba create -qy -p "$tools" --override-channels -c conda-forge mdbook=0.5.2 ||
+    { echo "install mdBook 0.5, or micromamba"; return 1; }
+  scripts/check-book
+}
+
+test_programs() { # CARGO'S-SELECTION...
+  # Without a name, `--test` lists the programs that there are.
+  cargo test "$@" --test 2>&1 | sed -n 's/^    \([a-z_]*\)$/\1/p' | sort -u
+}
+
+benches_compile() {
+  local benches=(--manifest-path benches/Cargo.toml)
+  cargo fmt "${benches[@]}" --all --check &&
+    cargo clippy "${benches[@]}" --workspace --all-targets --target-dir "$target/benches" -- -D warnings
+}
