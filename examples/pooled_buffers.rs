@@ -2,7 +2,7 @@
 //! right size, and with new ones that grow while they are written.
 //!
 //! ```sh
-//! cargo run --release --example pooled_buffers
+//! cargo run --profile bench --example pooled_buffers
 //! ```
 
 use std::hint::black_box;

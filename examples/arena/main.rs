@@ -6,7 +6,7 @@
 //! documents, and the answers are equal in all cases.
 //!
 //! ```sh
-//! cargo run --release --example arena --features arena
+//! cargo run --profile bench --example arena --features arena
 //! ```
 //!
 //! The measured times include the counting of allocations.

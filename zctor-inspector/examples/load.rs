@@ -1,7 +1,7 @@
 //! Measures the cost of an inspector: 10,000 busy actors and five clients, of which one never reads.
 //!
 //! ```sh
-//! cargo run --release -p zctor-inspector --example load
+//! cargo run --profile bench -p zctor-inspector --example load
 //! ```
 //!
 //! Rounds with and without an inspector alternate on one system, whose metrics are on throughout.

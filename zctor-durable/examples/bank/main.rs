@@ -2,7 +2,7 @@
 //! is never lost, and a transfer arrives exactly once.
 //!
 //! ```sh
-//! cargo run --release -p zctor-durable --example bank
+//! cargo run -p zctor-durable --example bank
 //! curl -X POST http://127.0.0.1:3000/accounts/alice/deposit/100
 //! curl -X POST http://127.0.0.1:3000/accounts/alice/transfer/bob/30 -H 'Idempotency-Key: rent-1'
 //! curl http://127.0.0.1:3000/accounts/bob
