@@ -1,8 +1,8 @@
 //! Remote actors of zctor beside a bare loop, kameo, ractor_cluster and Erlang.
 //!
 //! ```sh
-//! cargo run --release --manifest-path benches/cluster/Cargo.toml --all-features
-//! cargo run --release --manifest-path benches/cluster/Cargo.toml -- --quick zctor bare
+//! cargo run --profile no-lto --manifest-path benches/cluster/Cargo.toml --all-features
+//! cargo run --profile no-lto --manifest-path benches/cluster/Cargo.toml -- --quick zctor bare
 //! ```
 //!
 //! Each library runs as two processes on 127.0.0.1, over TCP without encryption. The *caller* listens

@@ -61,7 +61,7 @@ pub async fn on_sqlite(wanted: &[&str], folder: &Path, options: &Options) {
     let mut contenders = Vec::new();
     for name in select(&["zctor", "transaction", "group commit"], wanted) {
         let (mut server, file) = (Server::default(), folder.join(format!("{name}.db")));
-        server.grow(1, &[name, file.to_str().unwrap()]);
+        server.grow(1, file.to_str().unwrap(), &[name]);
         contenders.push(Contender::new(name, server, name == "zctor").await);
     }
     let mut columns = take_turns(contenders, &rows, rounds).await;
@@ -80,20 +80,20 @@ pub async fn on_postgres(wanted: &[&str], folder: &Path, options: &Options) {
         "group commit",
     ];
     let names = select(&names, wanted);
-    let postgres = Postgres::start(folder).await;
+    let postgres = Postgres::start();
     let mut contenders = Vec::new();
     for name in names {
-        let (mut server, url) = (Server::default(), postgres.create_database(name).await);
+        let (mut server, url) = (Server::default(), postgres.create_database(name));
         let mut tables = None;
         if name.starts_with("zctor") {
             let nodes = if name == "zctor" { 1 } else { 3 };
-            server.grow(nodes, &["zctor", &url]);
+            server.grow(nodes, &url, &["zctor"]);
             let tables = tables.insert(Tables::open(&url).await);
             tables.until_balanced(nodes).await;
         } else {
-            let mut arguments = vec![name, &url];
+            let mut arguments = vec![name];
             arguments.extend(pool.iter().flat_map(|size| ["--pool", size]));
-            server.grow(1, &arguments);
+            server.grow(1, &url, &arguments);
         }
         let contender = Contender::new(name, server, name != "statement").await;
         contenders.push(Contender {
@@ -127,7 +127,7 @@ async fn restate(wanted: &[&str], folder: &Path) -> Vec<Contender> {
         return Vec::new();
     };
     let mut server = Server::default();
-    server.grow(1, &["restate", ""]);
+    server.grow(1, "", &["restate"]);
     server.start_restate(&program, folder).await;
     vec![Contender::new("restate", server, true).await]
 }

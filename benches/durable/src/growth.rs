@@ -1,7 +1,6 @@
 //! The sizes of the tables on PostgreSQL, under a steady load on three nodes.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use tokio::task::JoinSet;
@@ -23,14 +22,14 @@ const MIN_MINUTES: usize = 6;
 /// The KiB of each table.
 type Sizes = BTreeMap<String, i64>;
 
-pub async fn watch(folder: &Path, options: &Options) {
+pub async fn watch(options: &Options) {
     let time = MINUTE.mul_f64(options.minutes.unwrap_or(10.0));
     let rate = options.rate.unwrap_or(200);
     let keep = options.keep_receipts.unwrap_or(60).to_string();
-    let postgres = Postgres::start(folder).await;
-    let url = postgres.create_database("bank").await;
+    let postgres = Postgres::start();
+    let url = postgres.create_database("bank");
     let (mut server, tables) = (Server::default(), Tables::open(&url).await);
-    server.grow(NODES, &["zctor", &url, "--keep-receipts", &keep]);
+    server.grow(NODES, &url, &["zctor", "--keep-receipts", &keep]);
     tables.until_balanced(NODES).await;
     let bank = Bank::fill(server.address.clone()).await;
 

@@ -1,5 +1,5 @@
 //! The example `bank` through HTTP, beside the same routes on plain SQL and on Restate:
-//! `cargo run --release --manifest-path benches/durable/Cargo.toml [-- MODE]`.
+//! `cargo run --profile no-lto --manifest-path benches/durable/Cargo.toml [-- MODE]`.
 //!
 //! Each run has new stores in the folder `TMPDIR`, which must be on a real disk. benches/README.md
 //! describes the modes, and says how to add Restate.
@@ -25,9 +25,8 @@ mod servers;
 #[path = "../../../zctor-durable/examples/bank/wallet.rs"]
 mod wallet;
 
-use std::path::PathBuf;
-
 use tokio::runtime::{Builder, Runtime};
+use zctor_rig::Folder;
 
 use crate::options::Options;
 
@@ -36,33 +35,16 @@ fn main() {
     let threads = || Runtime::new().unwrap();
     let client = || Builder::new_current_thread().enable_all().build().unwrap();
     match Vec::from_iter(options.words.iter().map(String::as_str))[..] {
-        ["serve", name, location] => threads().block_on(serve::serve(name, location, &options)),
+        ["serve", name] => threads().block_on(serve::serve(name, &options)),
         ["start", keys, file] => {
             threads().block_on(scale::start(keys.parse().unwrap(), file.as_ref()));
         }
-        ["scale"] => scale::curve(&Folder::new().0),
-        ["nodes"] => client().block_on(nodes::curve(&Folder::new().0, &options)),
-        ["growth"] => client().block_on(growth::watch(&Folder::new().0, &options)),
+        ["scale"] => scale::curve(Folder::new().path()),
+        ["nodes"] => client().block_on(nodes::curve(&options)),
+        ["growth"] => client().block_on(growth::watch(&options)),
         ["postgres", ref wanted @ ..] => {
-            client().block_on(compare::on_postgres(wanted, &Folder::new().0, &options));
+            client().block_on(compare::on_postgres(wanted, Folder::new().path(), &options));
         }
-        ref wanted => client().block_on(compare::on_sqlite(wanted, &Folder::new().0, &options)),
-    }
-}
-
-/// A temporary folder, which is removed even after a panic.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new() -> Folder {
-        let path = std::env::temp_dir().join(format!("zctor-bank-{}", std::process::id()));
-        std::fs::create_dir(&path).unwrap();
-        Folder(path)
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
+        ref wanted => client().block_on(compare::on_sqlite(wanted, Folder::new().path(), &options)),
     }
 }

@@ -1,6 +1,5 @@
 //! The cost of a request while a store on PostgreSQL grows from 1 to 8 nodes, and of an idle node.
 
-use std::path::Path;
 use std::time::Duration;
 
 use crate::load::{Bank, KEYS, Row};
@@ -13,11 +12,11 @@ const IDLE_TIME: Duration = Duration::from_secs(3);
 /// The time after which PostgreSQL's statistics have the rows of a commit.
 const STATISTICS_DELAY: Duration = Duration::from_millis(1_400);
 
-pub async fn curve(folder: &Path, options: &Options) {
-    let postgres = Postgres::start(folder).await;
-    let url = postgres.create_database("bank").await;
+pub async fn curve(options: &Options) {
+    let postgres = Postgres::start();
+    let url = postgres.create_database("bank");
     let (mut server, tables) = (Server::default(), Tables::open(&url).await);
-    server.grow(1, &["zctor", &url]);
+    server.grow(1, &url, &["zctor"]);
     tables.until_balanced(1).await;
     let mut bank = Bank::fill(server.address.clone()).await;
 
@@ -28,7 +27,7 @@ pub async fn curve(folder: &Path, options: &Options) {
     );
     let (mut idle, mut first) = (Vec::new(), [None; 2]);
     for nodes in [1, 2, 4, 8] {
-        server.grow(nodes, &["zctor", &url]);
+        server.grow(nodes, &url, &["zctor"]);
         bank.address = server.address.clone();
         tables.until_balanced(nodes).await;
         // Also loads each key at its new owner.

@@ -18,6 +18,10 @@ pub struct Options {
     pub minutes: Option<f64>,
     pub rate: Option<u32>,
     pub keep_receipts: Option<u64>,
+    /// Only for the mode `serve`: a file, or the URL of a PostgreSQL database.
+    pub store: Option<String>,
+    /// Only for the mode `serve`.
+    pub listen: Option<String>,
 }
 
 impl Options {
@@ -33,6 +37,12 @@ impl Options {
                 "--keep-receipts" => {
                     options.keep_receipts = Some(positive(&word, arguments.next()));
                 }
+                "--store" => options.store = arguments.next(),
+                _ if let Some(address) = word.strip_prefix("--listen=") => {
+                    options.listen = Some(address.to_owned());
+                }
+                // The rig passes it to each node, but the figures are without an inspector.
+                _ if word.starts_with("--inspect=") => {}
                 _ if word.starts_with('-') => refuse(&format!("`{word}` is not an option")),
                 _ => options.words.push(word),
             }

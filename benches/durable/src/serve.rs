@@ -1,6 +1,5 @@
 //! The main function of a server's process.
 
-use std::io;
 use std::time::Duration;
 
 use tokio::net::TcpListener;
@@ -14,15 +13,13 @@ use crate::wallet::{Wallet, WalletState};
 
 const POOL: usize = 16;
 
-/// Prints its port when it is ready. `location` is a file, or the URL of a PostgreSQL database.
-pub async fn serve(name: &str, location: &str, options: &Options) {
-    // The benchmark holds the other end of this pipe, so no server outlives it.
-    std::thread::spawn(|| {
-        let _ = io::copy(&mut io::stdin(), &mut io::sink());
-        std::process::exit(0);
-    });
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let port = listener.local_addr().unwrap().port();
+/// Takes the options of the example `bank`, and reports its start as `bank` does, because
+/// `zctor_rig::bank::Node` starts it.
+pub async fn serve(name: &str, options: &Options) {
+    let location = options.store.as_deref().expect("`serve` needs `--store`");
+    let address = options.listen.as_deref().expect("`serve` needs `--listen`");
+    let listener = TcpListener::bind(address).await.unwrap();
+    let report = || println!("{name}\nlistening on http://{address}");
     let (system, pool) = (System::on_tokio().unwrap(), options.pool.unwrap_or(POOL));
     let router = match (name, location.starts_with("postgres://")) {
         ("zctor", _) => {
@@ -35,13 +32,13 @@ pub async fn serve(name: &str, location: &str, options: &Options) {
             http::router(wallets.await.unwrap())
         }
         ("restate", _) => {
-            println!("{port}");
+            report();
             return restate::serve(listener).await;
         }
         ("group commit", true) => grouped::router(location).await,
         (_, true) => pooled::router(location, pool, name == "statement").await,
         (_, false) => sqlite::router(location.as_ref(), name == "group commit"),
     };
-    println!("{port}");
+    report();
     axum::serve(listener, router).await.unwrap();
 }

@@ -1,9 +1,10 @@
 //! Starts each node of a contender as a process of its own.
 
-use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
+
+use zctor_rig::bank::Node;
 
 use crate::address::{Address, Request};
 use crate::client::Client;
@@ -16,22 +17,22 @@ const ADMIN: u16 = 9070;
 #[derive(Default)]
 pub struct Server {
     pub address: Address,
-    processes: Vec<Child>,
+    nodes: Vec<Node>,
+    restate: Option<Child>,
 }
 
 impl Server {
     /// Starts processes until there are `nodes` of them. The mode `serve` gets the `arguments`.
-    pub fn grow(&mut self, nodes: usize, arguments: &[&str]) {
-        while self.processes.len() < nodes {
-            let mut command = Command::new(std::env::current_exe().unwrap());
-            command.arg("serve").args(arguments);
-            command.stdin(Stdio::piped()).stdout(Stdio::piped());
-            let mut child = command.spawn().unwrap();
-            let output = BufReader::new(child.stdout.as_mut().unwrap());
-            let line = output.lines().next();
-            self.processes.push(child);
-            let line = line.expect("the server has exited").unwrap();
-            self.address.ports.push(line.parse().unwrap());
+    pub fn grow(&mut self, nodes: usize, store: &str, arguments: &[&str]) {
+        while self.nodes.len() < nodes {
+            let mut node = Node::new(&format!("node {}", self.nodes.len()));
+            node.argument("serve");
+            for argument in arguments {
+                node.argument(*argument);
+            }
+            node.start(&std::env::current_exe().unwrap(), store);
+            self.address.ports.push(node.port());
+            self.nodes.push(node);
         }
     }
 
@@ -43,7 +44,7 @@ impl Server {
             .env("RESTATE_DISABLE_TELEMETRY", "true")
             .env("RESTATE_LOG_FILTER", "error");
         command.current_dir(folder).stdout(Stdio::null());
-        self.processes.push(command.spawn().unwrap());
+        self.restate = Some(command.spawn().unwrap());
         let deployment = format!("{{\"uri\":\"http://127.0.0.1:{}\"}}", self.address.ports[0]);
         until_answered(ADMIN, "POST /deployments", &deployment).await;
         self.address = Address {
@@ -56,11 +57,16 @@ impl Server {
 
     /// Returns the resident memory of its processes, in MiB.
     pub fn memory(&self) -> u64 {
-        self.processes.iter().map(Child::id).map(resident_mib).sum()
+        self.processes().map(resident_mib).sum()
     }
 
     pub fn cpu_time(&self) -> Duration {
-        self.processes.iter().map(Child::id).map(cpu_time).sum()
+        self.processes().map(cpu_time).sum()
+    }
+
+    fn processes(&self) -> impl Iterator<Item = u32> {
+        let nodes = self.nodes.iter().map(Node::pid);
+        nodes.chain(self.restate.as_ref().map(Child::id))
     }
 }
 
@@ -85,7 +91,7 @@ async fn until_answered(port: u16, line: &str, json: &str) {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        for child in &mut self.processes {
+        if let Some(child) = &mut self.restate {
             let _ = child.kill().and_then(|()| child.wait());
         }
     }

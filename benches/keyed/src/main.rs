@@ -1,5 +1,5 @@
 //! Keyed actors beside a `DashMap` of kameo actors, and one of tokio tasks with channels:
-//! `cargo run --release --manifest-path benches/keyed/Cargo.toml [-- asks|first|memory|curve|churn]`.
+//! `cargo run --profile thin-lto --manifest-path benches/keyed/Cargo.toml [-- asks|first|memory|curve|churn]`.
 //!
 //! All requests come from 16 tokio tasks. Each figure is measured in a process of its own, so that
 //! it finds a fresh heap. The contenders take turns, and a time is the median of their rounds.

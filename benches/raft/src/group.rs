@@ -1,13 +1,14 @@
 //! Three processes of one product, with ports and directories of their own.
 
 use std::fs::{self, File};
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::time::{Duration, Instant};
 use std::{env, io};
 
 use tokio::time::{sleep, timeout};
+use zctor_rig::free_port;
 
 use crate::client::{Client, Product, Result};
 
@@ -32,14 +33,12 @@ impl Group {
             Some(data) => data.join(name),
             None => env::current_exe()?.with_file_name(name),
         };
-        let mut peers = free_addresses(2 * NODES)?;
-        let fronts = peers.split_off(NODES);
         fs::create_dir(&folder).map_err(|error| format!("cannot create {folder:?}: {error}"))?;
         let mut group = Group {
             product,
             folder,
-            peers,
-            fronts,
+            peers: free_addresses(),
+            fronts: free_addresses(),
             processes: Vec::new(),
         };
         for node in 0..NODES {
@@ -145,10 +144,9 @@ impl Drop for Group {
     }
 }
 
-fn free_addresses(count: usize) -> io::Result<Vec<SocketAddr>> {
-    let listeners = (0..count).map(|_| TcpListener::bind((Ipv4Addr::LOCALHOST, 0)));
-    let listeners = listeners.collect::<io::Result<Vec<_>>>()?;
-    listeners.iter().map(TcpListener::local_addr).collect()
+fn free_addresses() -> Vec<SocketAddr> {
+    let address = |_| (Ipv4Addr::LOCALHOST, free_port()).into();
+    (0..NODES).map(address).collect()
 }
 
 pub fn etcd_version() -> Result<String> {

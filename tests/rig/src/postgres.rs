@@ -20,15 +20,18 @@ local all all trust
 pub(crate) static PASSWORD: LazyLock<String> = LazyLock::new(|| format!("secret{}", random()));
 
 /// The result of `initdb`, which each server copies, because a copy takes a tenth of the time.
-static TEMPLATE: LazyLock<Folder> = LazyLock::new(|| {
+static TEMPLATE: LazyLock<Folder> = LazyLock::new(|| initdb(&["--wal-segsize=1"]));
+
+fn initdb(options: &[&str]) -> Folder {
     let folder = Folder::new();
     let mut initdb = folder.command("initdb");
     initdb.args(["-D", "data", "-U", "postgres", "-E", "UTF8", "--locale=C"]);
-    initdb.args(["--no-sync", "--wal-segsize=1", "-A", "password", "--pwfile"]);
+    initdb.args(options);
+    initdb.args(["--no-sync", "-A", "password", "--pwfile"]);
     run(initdb.arg(folder.write("password", &PASSWORD)));
     folder.write("data/pg_hba.conf", ACCESS);
     folder
-});
+}
 
 /// How a standby follows its primary.
 #[derive(Clone, Copy, Debug)]
@@ -54,6 +57,16 @@ impl Server {
     /// Starts a server with these lines in `postgresql.conf`.
     pub fn start_with(settings: &[(&str, &str)]) -> Server {
         Server::start_in(Folder::new(), settings)
+    }
+
+    /// Starts a server for measurements. It has the settings of `initdb`, so a commit waits for
+    /// the disk of `TMPDIR`.
+    pub fn with_default_settings() -> Server {
+        let folder = initdb(&[]);
+        let addresses = "listen_addresses = '127.0.0.1'\nunix_socket_directories = ''\n";
+        let settings = folder.read("data/postgresql.conf") + addresses;
+        folder.write("data/postgresql.conf", &settings);
+        Server::start_configured(folder)
     }
 
     /// Starts a read-only server, which has no primary to follow.
@@ -137,6 +150,10 @@ impl Server {
         let lines = (defaults.iter().chain(settings))
             .map(|(name, value)| format!("{name} = '{}'\n", value.replace('\'', "''")));
         folder.write("data/postgresql.conf", &lines.collect::<String>());
+        Server::start_configured(folder)
+    }
+
+    fn start_configured(folder: Folder) -> Server {
         let server = Server {
             process: Mutex::new(None),
             port: free_port(),
