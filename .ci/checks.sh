@@ -129,6 +129,7 @@ test_programs() { # CARGO'S-SELECTION...
 
 benches_compile() {
   local benches=(--manifest-path benches/Cargo.toml)
+  # Without the optional rivals of the cluster's benchmark, which take minutes to compile.
   cargo fmt "${benches[@]}" --all --check &&
-    cargo clippy "${benches[@]}" --workspace --all-targets --target-dir "$target/benches" -- -D warnings
+    cargo clippy "${benches[@]}" --locked --workspace --all-targets --target-dir "$target/benches" -- -D warnings
 }
