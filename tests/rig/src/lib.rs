@@ -12,6 +12,7 @@
 
 pub mod bank;
 mod cleanup;
+mod disk;
 pub mod examples;
 mod folder;
 pub mod http;
@@ -24,6 +25,9 @@ pub mod proxy;
 mod sockets;
 mod wait;
 
+pub use fastrand;
+
+pub use self::disk::SmallDisk;
 pub use self::folder::Folder;
 pub use self::poolers::{Bouncer, Pgpool};
 pub use self::port::free_port;

@@ -7,33 +7,54 @@ use crate::process::Process;
 
 /// PgBouncer in transaction mode, in front of all databases of a server.
 pub struct Bouncer {
-    _process: Process,
+    process: Process,
     port: u16,
-    _folder: Folder,
+    folder: Folder,
 }
 
 impl Bouncer {
     pub fn start(server: &Server) -> Bouncer {
+        Bouncer::start_for(server, "postgres", &PASSWORD, 4)
+    }
+
+    /// Starts a pooler for one role, with so many connections to the server.
+    pub fn start_for(server: &Server, role: &str, password: &str, connections: u32) -> Bouncer {
         let (folder, port) = (Folder::new(), free_port());
-        folder.write("users", &format!("\"postgres\" \"{}\"\n", *PASSWORD));
+        folder.write("users", &format!("\"{role}\" \"{password}\"\n"));
         // A small pool that takes turns, so that a client gets another session each time.
         let settings = format!(
             "[databases]\n* = host=127.0.0.1 port={}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n\
              listen_port = {port}\nunix_socket_dir =\nauth_type = plain\nauth_file = users\n\
-             pool_mode = transaction\ndefault_pool_size = 4\nserver_round_robin = 1\n\
+             pool_mode = transaction\ndefault_pool_size = {connections}\nserver_round_robin = 1\n\
              server_login_retry = 1\n",
             server.port()
         );
-        let mut pgbouncer = folder.command("pgbouncer");
-        pgbouncer.arg(folder.write("pgbouncer.ini", &settings));
-        let listening = format!("listening on 127.0.0.1:{port}");
-        let is_ready = || folder.read("log").contains(&listening);
-        let process = Process::start(pgbouncer, &folder, "KILL", is_ready);
+        folder.write("pgbouncer.ini", &settings);
         Bouncer {
-            _process: process.unwrap_or_else(|| panic!("{}", folder.read("log"))),
+            process: Bouncer::launch(&folder, port),
             port,
-            _folder: folder,
+            folder,
         }
+    }
+
+    fn launch(folder: &Folder, port: u16) -> Process {
+        let mut pgbouncer = folder.command("pgbouncer");
+        pgbouncer.arg("pgbouncer.ini");
+        let listening = format!("listening on 127.0.0.1:{port}");
+        let starts = || folder.read("log").matches(&listening).count();
+        let before = starts();
+        let process = Process::start(pgbouncer, folder, "KILL", || starts() > before);
+        process.unwrap_or_else(|| panic!("{}", folder.read("log")))
+    }
+
+    /// Sends SIGKILL, and starts a new process on the same port.
+    pub fn kill_and_restart(&mut self) {
+        self.process.end("KILL");
+        self.process = Bouncer::launch(&self.folder, self.port);
+    }
+
+    pub fn port(&self) -> u16 {
+        self.port
     }
 
     /// Returns the superuser's URL for the database `postgres`. It has no `?` yet.

@@ -230,3 +230,5 @@ pub(crate) fn psql(folder: &Folder, url: &str, script: &str) -> String {
     let output = run(psql.env("PGCLIENTENCODING", "UTF8"));
     output.strip_suffix('\n').unwrap_or(&output).to_owned()
 }
+
+mod faults;

@@ -117,7 +117,7 @@ impl Drop for Process {
     }
 }
 
-fn kill(signal: &str, target: &str) {
+pub(crate) fn kill(signal: &str, target: &str) {
     let kill = format!("kill -s {signal} -- {target}");
     let _ = Command::new("sh").args(["-c", &kill]).status();
 }

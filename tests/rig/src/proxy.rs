@@ -1,10 +1,14 @@
 //! A TCP proxy in front of a loopback port, with the faults of a network.
 
-use std::io::{self, Read, Write};
+mod cuts;
+
+use std::io::{self, Read};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard};
 use std::thread::{self, JoinHandle};
 
+pub use self::cuts::Cut;
+use self::cuts::{Flow, Relay};
 use crate::port::loopback;
 use crate::sockets;
 
@@ -39,6 +43,8 @@ struct Shared {
 struct State {
     faults: Vec<(Fault, Links)>,
     links: Vec<Link>,
+    /// The fate of the next request that contains these bytes.
+    next_cut: Option<(Cut, &'static [u8])>,
     accepted: u64,
     is_dropped: bool,
 }
@@ -87,10 +93,21 @@ impl Proxy {
         self.begin(Fault::BlackHole, links);
     }
 
+    /// Cuts the connection of the next request to PostgreSQL that contains `marker`.
+    pub fn cut_next(&self, marker: &'static [u8], cut: Cut) {
+        self.shared.lock().next_cut = Some((cut, marker));
+    }
+
+    /// Returns true if a request has met the fault of [`Proxy::cut_next`].
+    pub fn has_cut(&self) -> bool {
+        self.shared.lock().next_cut.is_none()
+    }
+
     /// Ends all faults.
     pub fn heal(&self) {
         let mut state = self.shared.lock();
         state.faults.clear();
+        state.next_cut = None;
         for link in &mut state.links {
             link.is_stalled = false;
         }
@@ -164,27 +181,50 @@ impl Shared {
         let link = link.ok_or(io::ErrorKind::ConnectionAborted)?;
         link.sockets.push(Arc::clone(&server));
         drop(state);
+        client.set_nodelay(true)?;
+        server.set_nodelay(true)?;
+        let relay = Relay::new(client, &server);
         thread::scope(|scope| {
-            for (from, to) in [(client, &*server), (&*server, client)] {
-                scope.spawn(move || {
-                    if self.forward(number, from, to).is_err() {
-                        self.close(number);
-                    }
+            scope.spawn(|| {
+                self.forward(number, client, &server, |bytes| {
+                    relay.request(bytes, || self.take_cut(bytes))
                 });
-            }
+            });
+            self.forward(number, &server, client, |bytes| relay.answer(bytes));
         });
         Ok(())
     }
 
-    fn forward(&self, number: u64, mut from: &TcpStream, mut to: &TcpStream) -> io::Result<()> {
-        to.set_nodelay(true)?;
+    fn take_cut(&self, request: &[u8]) -> Option<Cut> {
+        let is_marked = |marker: &[u8]| request.windows(marker.len()).any(|part| part == marker);
+        let next = self
+            .lock()
+            .next_cut
+            .take_if(|(_, marker)| is_marked(marker));
+        next.map(|(cut, _)| cut)
+    }
+
+    fn forward(
+        &self,
+        number: u64,
+        mut from: &TcpStream,
+        to: &TcpStream,
+        deliver: impl Fn(&[u8]) -> io::Result<Flow>,
+    ) {
         let mut buffer = vec![0; 1 << 16];
-        loop {
+        let mut step = || {
             let read = from.read(&mut buffer);
             self.pass(number)?;
             match read? {
-                0 => return to.shutdown(Shutdown::Write),
-                length => to.write_all(&buffer[..length])?,
+                0 => to.shutdown(Shutdown::Write).map(|()| Flow::Stop),
+                length => deliver(&buffer[..length]),
+            }
+        };
+        loop {
+            match step() {
+                Ok(Flow::Continue) => {}
+                Ok(Flow::Stop) => return,
+                Ok(Flow::Close) | Err(_) => return self.close(number),
             }
         }
     }
@@ -230,6 +270,7 @@ impl Drop for Link {
 
 #[cfg(test)]
 mod tests {
+    use std::io::Write;
     use std::time::Duration;
 
     use super::*;
@@ -286,6 +327,37 @@ mod tests {
         for mut stream in &streams {
             stream.set_read_timeout(Some(crate::patience())).unwrap();
             stream.read_exact(&mut [0]).unwrap();
+        }
+    }
+
+    #[test]
+    fn cut_request_reaches_server_as_named_and_gets_no_answer() {
+        let cuts = [
+            (Cut::Before, ""),
+            (Cut::Halfway, "com"),
+            (Cut::After, "commit"),
+            (Cut::Late, "commit"),
+            (Cut::Silent, "commit"),
+        ];
+        for (cut, expected) in cuts {
+            let listener = TcpListener::bind(loopback(0)).unwrap();
+            let proxy = Proxy::to(listener.local_addr().unwrap().port());
+            proxy.cut_next(b"commit", cut);
+            let mut client = connect(&proxy);
+            client.write_all(b"commit").unwrap();
+            let (mut server, mut received) = (listener.accept().unwrap().0, String::new());
+            (&server).take(6).read_to_string(&mut received).unwrap();
+            assert!(proxy.has_cut());
+            assert_eq!(received, expected, "{cut:?}");
+            let _ = server.write_all(b"Z\0\0\0\x05I");
+            if cut == Cut::Silent {
+                let moment = Duration::from_millis(100);
+                client.set_read_timeout(Some(moment)).unwrap();
+                let error = client.read(&mut [0]).unwrap_err();
+                assert_eq!(error.kind(), io::ErrorKind::WouldBlock);
+            } else {
+                assert_eq!(client.read(&mut [0]).unwrap(), 0, "{cut:?}");
+            }
         }
     }
 

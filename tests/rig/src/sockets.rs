@@ -1,4 +1,4 @@
-//! Tells which process has made a connection, from Linux's `/proc`.
+//! The owners and the queues of connections, from Linux's `/proc`.
 
 use std::fs;
 use std::path::Path;
@@ -21,5 +21,21 @@ fn inode(from: u16, to: u16) -> Option<String> {
     table.lines().skip(1).find_map(|line| {
         let fields = Vec::from_iter(line.split_whitespace());
         (fields[1].ends_with(&from) && fields[2].ends_with(&to)).then(|| fields[9].to_owned())
+    })
+}
+
+/// Returns true while the kernel has connections or bytes that the server on `port` has not taken.
+pub(crate) fn has_unread_input(port: u16) -> bool {
+    let port = format!(":{port:04X}");
+    // A reading may skip lines.
+    (0..3).any(|_| {
+        let table = fs::read_to_string("/proc/net/tcp").expect("the queues of a port need Linux");
+        table
+            .lines()
+            .filter(|line| line.contains(&port))
+            .any(|line| {
+                let fields = Vec::from_iter(line.split_whitespace());
+                fields[1].ends_with(&port) && !fields[4].ends_with(":00000000")
+            })
     })
 }

@@ -1,15 +1,17 @@
 //! Processes of the example `bank` under faults, and beside those of the last release.
 //!
-//! The tests need Linux, the packages `postgresql`, `pgpool2` and `procps`, and the Git history:
+//! The tests need Linux, the packages `postgresql`, `pgbouncer`, `pgpool2` and `procps`, and the Git
+//! history. `faults::full_disk` needs root:
 //!
 //!     cargo test -p zctor-durable --test bank -- --ignored
 //!
-//! They build both programs, unless `ZCTOR_BANK` and `ZCTOR_RELEASED_BANK` name them. `tests/rig` in
-//! the root of the repository lists more variables.
+//! They build both programs, unless `ZCTOR_BANK` and `ZCTOR_RELEASED_BANK` name them. `faults/mod.rs`,
+//! and `tests/rig` in the root of the repository, list more variables.
 
 #![cfg(target_os = "linux")]
 
 mod copies;
+mod faults;
 mod pooler;
 mod readiness;
 mod releases;

@@ -3,11 +3,10 @@
 use std::path::Path;
 use std::process::Command;
 
-use rusqlite::{Connection, OpenFlags};
 use zctor_rig::bank::{Balancer, Load, Node, Tables, wait_for_even_shards};
 use zctor_rig::{Folder, Server};
 
-use crate::setup::{current, released, service_role, start_all};
+use crate::setup::{File, current, released, service_role, start_all};
 
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
@@ -82,18 +81,6 @@ fn take_turns_on_one_file(founder: &Path, other: &Path) {
     load.audit(&file);
     node.terminate();
     assert_eq!(file.rows("PRAGMA integrity_check"), ["ok"]);
-}
-
-struct File(String);
-
-impl Tables for File {
-    fn rows(&self, query: &str) -> Vec<String> {
-        let file = Connection::open_with_flags(&self.0, OpenFlags::SQLITE_OPEN_READ_ONLY).unwrap();
-        file.busy_timeout(zctor_rig::patience()).unwrap();
-        let mut statement = file.prepare(query).unwrap();
-        let rows = statement.query_map([], |row| row.get(0)).unwrap();
-        rows.map(Result::unwrap).collect()
-    }
 }
 
 #[test]

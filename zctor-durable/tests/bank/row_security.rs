@@ -20,10 +20,11 @@ fn hidden_state_is_neither_read_as_missing_nor_overwritten() {
     wait_for_even_shards(std::slice::from_ref(&node));
 
     server.sql("ALTER TABLE zctor.zctor_states ENABLE ROW LEVEL SECURITY");
-    let read = node.request(&balance("read"));
-    assert!(!read.is_answer() || read.number() == Some(1000), "{read:?}");
+    // Each request waits for 30 seconds before it fails, so they wait together.
     let one_more = deposit("written", 1);
-    let written = node.request(&one_more);
+    let calls = [&balance("read"), &one_more].map(|request| request.send(node.port()));
+    let [read, written] = calls.map(|call| call.response());
+    assert!(!read.is_answer() || read.number() == Some(1000), "{read:?}");
     assert!(
         !written.is_answer() || written.number() == Some(1001),
         "{written:?}"

@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use rusqlite::{Connection, OpenFlags};
 use zctor_rig::Server;
-use zctor_rig::bank::Node;
+use zctor_rig::bank::{Node, Tables};
 use zctor_rig::examples::Example;
 use zctor_rig::http::Request;
 
@@ -74,5 +75,18 @@ pub fn assert_all_keys_have(node: &Node, cents: u64) {
     for key in keys() {
         let response = node.answer(&balance(&key));
         assert_eq!(response.number(), Some(cents), "{key}: {response:?}");
+    }
+}
+
+/// The path of a store in SQLite.
+pub struct File(pub String);
+
+impl Tables for File {
+    fn rows(&self, query: &str) -> Vec<String> {
+        let file = Connection::open_with_flags(&self.0, OpenFlags::SQLITE_OPEN_READ_ONLY).unwrap();
+        file.busy_timeout(zctor_rig::patience()).unwrap();
+        let mut statement = file.prepare(query).unwrap();
+        let rows = statement.query_map([], |row| row.get(0)).unwrap();
+        rows.map(Result::unwrap).collect()
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Mutex;
 
 use super::clients::Clients;
-use crate::http::Request;
+use crate::http::{Request, Response};
 use crate::random;
 
 /// With three nodes, the chance that one of them has none of these keys is 1 in 100 million.
@@ -25,6 +25,13 @@ struct Bounds {
     replies: BTreeSet<u64>,
 }
 
+/// A request to a meter, and the lowest balance that its answer may have.
+pub(super) struct Visit {
+    pub(super) request: Request,
+    writes: bool,
+    least: u64,
+}
+
 impl Meter {
     pub(super) fn all() -> Vec<Meter> {
         let meter = |number| Meter {
@@ -36,6 +43,11 @@ impl Meter {
 
     /// Deposits or reads. The answer must include each earlier answer, and no more than was sent.
     pub(super) fn visit(&self, clients: &Clients, writes: bool) {
+        self.finish(clients, self.plan(writes), Response::Refused);
+    }
+
+    /// Returns a visit, which [`Meter::finish`] must get.
+    pub(super) fn plan(&self, writes: bool) -> Visit {
         let path = format!("/accounts/{}", self.name);
         let mut bounds = self.bounds.lock().unwrap();
         bounds.sent += u64::from(writes);
@@ -46,7 +58,25 @@ impl Meter {
         } else {
             Request::get(path)
         };
-        let response = clients.send(&request);
+        Visit {
+            request,
+            writes,
+            least,
+        }
+    }
+
+    /// Sends the request, unless `first` answers it, and checks the answer.
+    pub(super) fn finish(&self, clients: &Clients, visit: Visit, first: Response) {
+        let Visit {
+            request,
+            writes,
+            least,
+        } = visit;
+        let response = if first.is_answer() {
+            first
+        } else {
+            clients.send(&request)
+        };
         let what = format!("{request:?} got {response:?}");
         let Some(cents) = response.number() else {
             return clients.report(what);
@@ -69,5 +99,32 @@ impl Meter {
     /// Returns the balance that must result when no request is open.
     pub(super) fn balance(&self) -> u64 {
         self.bounds.lock().unwrap().sent
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stale_doubled_and_equal_answers_are_reported() {
+        // Two deposits are open together, and a read follows their answers.
+        for (answers, is_right) in [
+            ([1, 2, 2], true),
+            ([2, 1, 2], true),
+            ([1, 2, 1], false),
+            ([1, 3, 3], false),
+            ([2, 2, 2], false),
+            ([0, 1, 1], false),
+        ] {
+            let (meter, clients) = (Meter::all().remove(0), Clients::default());
+            let [first, second, read] = answers.map(|cents| Response::Http(200, cents.to_string()));
+            let [one, other] = [true; 2].map(|writes| meter.plan(writes));
+            meter.finish(&clients, one, first);
+            meter.finish(&clients, other, second);
+            meter.finish(&clients, meter.plan(false), read);
+            let problems = clients.problems.lock().unwrap();
+            assert_eq!(problems.is_empty(), is_right, "{answers:?}: {problems:?}");
+        }
     }
 }

@@ -13,6 +13,7 @@ mod sheets;
 mod tables;
 
 pub use self::balancer::Balancer;
-pub use self::load::Load;
+pub use self::clients::Attempts;
+pub use self::load::{Load, Pace};
 pub use self::node::{Node, wait_for_even_shards};
 pub use self::tables::{Balances, Tables};

@@ -11,7 +11,7 @@ use crate::http::{Request, Response};
 use crate::port::free_port;
 use crate::postgres::PASSWORD;
 use crate::process::Process;
-use crate::wait_for;
+use crate::{sockets, wait_for};
 
 const SHARDS: u32 = 256;
 /// The lines of its log that a node prints when its test fails.
@@ -177,6 +177,11 @@ impl Node {
         let process = self.endpoint.process.lock().unwrap().take();
         let status = process.expect("the node does not run").end("TERM");
         assert!(status.success(), "{} has ended with {status}", self.name());
+    }
+
+    /// Returns false while the kernel has connections or bytes that the node has not taken.
+    pub fn has_read_all_requests(&self) -> bool {
+        !sockets::has_unread_input(self.port())
     }
 
     /// Panics if the process has exited without being told to.
