@@ -20,7 +20,7 @@ fn hidden_state_is_neither_read_as_missing_nor_overwritten() {
     wait_for_even_shards(std::slice::from_ref(&node));
 
     server.sql("ALTER TABLE zctor.zctor_states ENABLE ROW LEVEL SECURITY");
-    // Each request waits for 30 seconds before it fails, so they wait together.
+    // Each ask fails only at its timeout of 30 seconds, so they wait together.
     let one_more = deposit("written", 1);
     let calls = [&balance("read"), &one_more].map(|request| request.send(node.port()));
     let [read, written] = calls.map(|call| call.response());

@@ -24,7 +24,7 @@ pub enum Cut {
     Silent,
 }
 
-/// What happens to one direction of a link.
+/// The next step of one direction of a link.
 pub(super) enum Flow {
     Continue,
     /// This direction ends, and the other continues.
