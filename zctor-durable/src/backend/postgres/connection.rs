@@ -16,7 +16,7 @@ use tokio_postgres::{Client, Error, Row};
 
 use super::Target;
 use super::errors::{Fault, is_about_cancelled_wait};
-use super::statement::Statement;
+use super::statement::{Statement, is_writable};
 use crate::error::StoreError;
 
 pub(super) struct Connection {
@@ -57,8 +57,7 @@ impl Connection {
 
     /// Repeats the check with which a login ends.
     pub(super) async fn is_writable(&self) -> Result<bool, Fault> {
-        let show = Statement::new("SHOW transaction_read_only");
-        Ok(self.query_one(&show).await?.try_get::<_, &str>(0)? == "off")
+        Ok(self.query_one(&is_writable()).await?.try_get(0)?)
     }
 
     async fn within<T>(

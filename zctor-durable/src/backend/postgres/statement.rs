@@ -11,6 +11,14 @@ use crate::backend::seen::Mark;
 /// The time for which a server may be silent before its connection is dropped.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Makes Pgpool-II send a statement to the primary, even if it only reads.
+const ON_PRIMARY: &str = "/*NO LOAD BALANCE*/";
+
+/// Returns the statement that tells whether a server accepts writes.
+pub(super) fn is_writable() -> Statement<'static> {
+    Statement::new("SELECT current_setting('transaction_read_only') = 'off'")
+}
+
 /// A Rust type that has one type in SQL.
 pub(super) trait Value: ToSql + Send + Sync {
     const TYPE: Type;
@@ -114,9 +122,9 @@ impl<'a> Statement<'a> {
         self.bind_array((!rows.is_empty()).then(|| rows.iter().map(value).collect()))
     }
 
-    pub(super) fn sql(&self) -> Cow<'_, str> {
+    pub(super) fn sql(&self) -> String {
         if self.checks.is_empty() {
-            return Cow::Borrowed(&self.text);
+            return format!("{ON_PRIMARY} {}", self.text);
         }
         let mut places = self.places();
         // SQL evaluates a function's arguments before its body, and promises no other order.
@@ -125,7 +133,11 @@ impl<'a> Statement<'a> {
                 *first = format!("CASE WHEN {check} THEN {first} END");
             }
         }
-        format!("SELECT * FROM {}({})", self.text, places.join(",")).into()
+        format!(
+            "{ON_PRIMARY} SELECT * FROM {}({})",
+            self.text,
+            places.join(",")
+        )
     }
 
     pub(super) fn parameters(&self) -> Vec<(&(dyn ToSql + Sync), Type)> {

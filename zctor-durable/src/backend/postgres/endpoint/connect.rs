@@ -2,8 +2,10 @@
 
 use std::future::poll_fn;
 use std::net::IpAddr;
+use std::pin::pin;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
+use std::task::Poll;
 use std::time::Duration;
 
 use tokio::net::lookup_host;
@@ -18,6 +20,7 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 use super::failure::{Failure, Failures};
 use super::server::Server;
 use super::tls::{Mode, Tls};
+use crate::backend::postgres::statement::is_writable;
 
 type Stream = <MakeRustlsConnect as MakeTlsConnect<Socket>>::Stream;
 
@@ -153,14 +156,42 @@ impl Route {
         mode: SslMode,
         tls: &MakeRustlsConnect,
     ) -> Result<Login, Failure> {
-        match timeout(self.timeout, config.ssl_mode(mode).connect(tls.clone())).await {
-            Ok(Ok((client, connection))) => Ok(Login {
+        let log_in = async {
+            let (client, mut connection) = config.ssl_mode(mode).connect(tls.clone()).await?;
+            let is_writable = check_writable(&client, &mut connection).await?;
+            Ok(is_writable.then_some(Login {
                 client,
                 connection,
                 failure_with_tls: None,
-            }),
+            }))
+        };
+        match timeout(self.timeout, log_in).await {
+            Ok(Ok(login)) => login.ok_or(Failure::ReadOnly),
             Ok(Err(error)) => Err(Failure::Driver(error)),
             Err(_) => Err(Failure::Timeout(self.timeout)),
         }
     }
+}
+
+/// tokio-postgres has such a check too, but a pooler may send its statement to a standby.
+async fn check_writable(
+    client: &Client,
+    connection: &mut Connection<Socket, Stream>,
+) -> Result<bool, tokio_postgres::Error> {
+    let sql = is_writable().sql();
+    let mut answer = pin!(client.query_typed_one(&sql, &[]));
+    let row = poll_fn(|cx| {
+        let mut failure = None;
+        while failure.is_none()
+            && let Poll::Ready(Some(message)) = connection.poll_message(cx)
+        {
+            failure = message.err();
+        }
+        // The server's own error says more than the end of its connection.
+        match (answer.as_mut().poll(cx), failure) {
+            (Poll::Pending, Some(error)) => Poll::Ready(Err(error)),
+            (answer, _) => answer,
+        }
+    });
+    row.await?.try_get(0)
 }

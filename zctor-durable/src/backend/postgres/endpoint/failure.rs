@@ -27,6 +27,7 @@ pub(super) enum Failures {
 pub(super) enum Failure {
     Lookup(io::Error),
     Timeout(Duration),
+    ReadOnly,
     Driver(tokio_postgres::Error),
 }
 
@@ -34,6 +35,7 @@ impl Failure {
     pub(super) fn is_unreachable(&self) -> bool {
         match self {
             Failure::Lookup(_) | Failure::Timeout(_) => true,
+            Failure::ReadOnly => false,
             Failure::Driver(error) => io_error(error).is_some_and(|error| {
                 use ErrorKind::*;
                 let kinds = [ConnectionRefused, AddrNotAvailable, NetworkUnreachable];
@@ -159,10 +161,6 @@ fn explain(error: &tokio_postgres::Error) -> String {
     }
     let cause = error.source().map_or_else(|| plain(error), plain);
     let text = match (&*cause, io_error(error).map(io::Error::kind)) {
-        ("database does not allow writes", _) => {
-            "the server is read-only; connect to the primary instead of a standby, or turn off \
-             `default_transaction_read_only`"
-        }
         ("server does not support TLS", _) => {
             "the server does not offer TLS; turn on `ssl` there, or on a trusted network connect \
              with `sslmode=disable`"
@@ -200,6 +198,10 @@ impl fmt::Display for Failure {
                 "the server did not answer within {limit:?}; check the host, the port and \
                  firewalls, or raise `connect_timeout`"
             ),
+            Failure::ReadOnly => f.write_str(
+                "the server is read-only; connect to the primary instead of a standby, or turn off \
+                 `default_transaction_read_only`",
+            ),
             Failure::Driver(error) => f.write_str(&explain(error)),
         }
     }
@@ -230,7 +232,7 @@ impl Error for Failures {
         };
         match &all.first()?.1 {
             Failure::Lookup(error) => Some(error),
-            Failure::Timeout(_) => None,
+            Failure::Timeout(_) | Failure::ReadOnly => None,
             Failure::Driver(error) => Some(error),
         }
     }

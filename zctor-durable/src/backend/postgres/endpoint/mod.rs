@@ -22,7 +22,7 @@ use std::time::Duration;
 use std::{env, fmt};
 
 use tokio::task::AbortHandle;
-use tokio_postgres::config::{ChannelBinding, SslNegotiation, TargetSessionAttrs};
+use tokio_postgres::config::{ChannelBinding, SslNegotiation};
 use tokio_postgres::error::DbError;
 use tokio_postgres::{Client, Config};
 use zctor::System;
@@ -220,7 +220,6 @@ fn config(parameters: &Parameters) -> Result<Config, String> {
         .dbname(parameters.get("dbname").unwrap_or(&user))
         .user(user)
         .application_name(parameters.get("application_name").unwrap_or("zctor"))
-        .target_session_attrs(TargetSessionAttrs::ReadWrite)
         .channel_binding(binding.unwrap_or(ChannelBinding::Prefer))
         .ssl_negotiation(negotiation.unwrap_or(SslNegotiation::Postgres))
         .keepalives(has_keepalives.unwrap_or(true))
