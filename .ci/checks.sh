@@ -124,12 +124,12 @@ book_is_checked() {
 
 test_programs() { # CARGO'S-SELECTION...
   # Without a name, `--test` lists the programs that there are.
-  cargo test "$@" --test 2>&1 | sed -n 's/^    \([a-z_]*\)$/\1/p' | sort -u
+  cargo test "$@" --test 2>&1 | sed -n 's/^    \([a-z0-9_-]*\)$/\1/p' | sort -u
 }
 
 benches_compile() {
   local benches=(--manifest-path benches/Cargo.toml)
   # Without the optional rivals of the cluster's benchmark, which take minutes to compile.
   cargo fmt "${benches[@]}" --all --check &&
-    cargo clippy "${benches[@]}" --locked --workspace --all-targets --target-dir "$target/benches" -- -D warnings
+    cargo clippy "${benches[@]}" --locked --workspace --all-targets -- -D warnings
 }

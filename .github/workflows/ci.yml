@@ -24,7 +24,8 @@ jobs:
     # .ci/run installs Debian's packages as root. This image also has Node.js 20, Python 3.11 and a C compiler.
     container:
       image: node:20-bookworm
-      options: --init --shm-size=1g
+      # The tests of a full disk mount a tmpfs.
+      options: --init --shm-size=1g --cap-add SYS_ADMIN --security-opt apparmor=unconfined
     env:
       ZCTOR_ADVISORIES: 1
     steps:
@@ -53,5 +54,6 @@ jobs:
         with:
           # Each group builds its dependencies with other features.
           key: ${{ matrix.group }}
+          workspaces: ${{ matrix.group == 'benches' && 'benches' || '.' }}
           save-if: ${{ github.ref == 'refs/heads/main' }}
       - run: bash .ci/run ${{ matrix.group }}

@@ -43,7 +43,7 @@ fn promise<F, O>(
     F: Future<Output = O>,
     O: Outcome,
 {
-    let seeds = rounds(seeds);
+    let (seeds, long) = (rounds(seeds), rounds(seeds).max(seeds));
     within(100, move || {
         let explore = |seeds, schedule| {
             let explorer = Explorer::new(seeds)
@@ -52,10 +52,14 @@ fn promise<F, O>(
                 .step_limit(50_000);
             how(explorer).check(&scenario);
         };
-        let (half, rest) = (seeds / 2, seeds - seeds / 8);
-        explore(0..half, Schedule::Random);
-        explore(half..rest, Schedule::pct(3, 100));
-        explore(rest..seeds, Schedule::RoundRobin);
+        // A short run takes the first seeds of each schedule of a long run, which is what CI tests.
+        let (pct, round_robin) = (long / 2, long - long / 8);
+        explore(0..seeds / 2, Schedule::Random);
+        explore(
+            pct..pct + seeds - seeds / 8 - seeds / 2,
+            Schedule::pct(3, 100),
+        );
+        explore(round_robin..round_robin + seeds / 8, Schedule::RoundRobin);
     });
 }
 

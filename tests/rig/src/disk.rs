@@ -31,7 +31,8 @@ impl SmallDisk {
             .expect("`mount` is missing");
         assert!(
             output.status.success(),
-            "cannot mount a tmpfs; run this test as root, or leave it out with `--skip`: {}",
+            "cannot mount a tmpfs; that needs root, and in a container the capability SYS_ADMIN; or leave \
+             this test out with `--skip`: {}",
             String::from_utf8_lossy(&output.stderr)
         );
         _mount.arm(folder.path().to_str().unwrap());

@@ -81,6 +81,12 @@ impl Example {
         let mut options = Vec::from_iter(flags.map(str::to_owned));
         if !words.contains(&"--workspace") {
             options.push(format!("--package={}", self.package));
+            // The other packages may not exist at an earlier commit.
+            options.extend(
+                words
+                    .contains(&"all-features")
+                    .then(|| "--package=all-features".to_owned()),
+            );
         }
         options.push(format!("--profile={profile}"));
         options

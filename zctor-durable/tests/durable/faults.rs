@@ -205,7 +205,8 @@ async fn scenario(sim: SimSystem, troubles: &'static [Trouble]) {
 
 fn explore(troubles: &'static [Trouble]) {
     within(30, move || {
-        let seeds = rounds(400);
+        const SEEDS: u64 = 400;
+        let seeds = rounds(SEEDS);
         let explore = |seeds, schedule| {
             let explorer = Explorer::new(seeds).schedule(schedule).step_limit(200_000);
             explorer
@@ -213,7 +214,9 @@ fn explore(troubles: &'static [Trouble]) {
                 .check(|sim| scenario(sim, troubles));
         };
         explore(0..seeds / 2, Schedule::Random);
-        explore(seeds / 2..seeds, Schedule::pct(3, 1_000));
+        // A short run takes the first seeds of each schedule of a long run, which is what CI tests.
+        let first = seeds.max(SEEDS) / 2;
+        explore(first..first + seeds / 2, Schedule::pct(3, 1_000));
     });
 }
 

@@ -28,13 +28,16 @@ fn explore(troubles: &'static [Trouble], shuts_down: bool) {
         }
     };
     within(30, move || {
-        let seeds = rounds(1_200);
+        const SEEDS: u64 = 1_200;
+        let seeds = rounds(SEEDS);
         let explore = |seeds, schedule| {
             let explorer = Explorer::new(seeds).schedule(schedule);
             explorer.step_limit(50_000).check(scenario);
         };
         explore(0..seeds / 2, Schedule::Random);
-        explore(seeds / 2..seeds, Schedule::pct(3, 100));
+        // A short run takes the first seeds of each schedule of a long run, which is what CI tests.
+        let first = seeds.max(SEEDS) / 2;
+        explore(first..first + seeds / 2, Schedule::pct(3, 100));
     });
 }
 

@@ -31,14 +31,16 @@ fn explore_with<F: Future<Output = ()>>(
     settings: fn(Explorer) -> Explorer,
     scenario: impl Fn(SimSystem) -> F + Sync,
 ) {
-    let seeds = match std::env::var("ZCTOR_LONG_TESTS") {
+    let count = match std::env::var("ZCTOR_LONG_TESTS") {
         Ok(times) => seeds * times.parse::<u64>().expect("a number"),
         Err(_) => seeds.div_ceil(20),
     };
-    let random = seeds - seeds / 3;
+    // A short run takes the first seeds of each schedule of a long run, which is what CI tests.
+    let long = count.max(seeds);
+    let pct = long - long / 3;
     for (seeds, schedule) in [
-        (0..random, Schedule::Random),
-        (random..seeds, Schedule::pct(3, 1000)),
+        (0..count - count / 3, Schedule::Random),
+        (pct..pct + count / 3, Schedule::pct(3, 1000)),
     ] {
         settings(Explorer::new(seeds))
             .schedule(schedule)

@@ -3,7 +3,7 @@
 //! Some clients make deposits, transfers and delayed deposits, and repeat each request with its
 //! idempotency key until it is answered. Others have no keys and never retry, and each of their
 //! answered calls must be applied exactly once. Each read must see all answered deposits. SIGKILL
-//! leaves the kernel's cache intact, so no test is one of a power loss.
+//! leaves the kernel's cache intact, so these tests do not cover a power loss.
 //!
 //! `--nocapture` shows the times of the recoveries. They depend on the machine, so they fail a test
 //! only on request.
@@ -17,6 +17,7 @@
 
 mod database;
 mod full_disk;
+mod mixed;
 mod nodes;
 mod restores;
 mod run;

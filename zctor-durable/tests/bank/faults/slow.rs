@@ -1,4 +1,4 @@
-//! Faults on PostgreSQL that wait for long timeouts, and several faults on one store.
+//! Faults on PostgreSQL that wait for long timeouts. CI leaves them out.
 
 use zctor_rig::bank::Node;
 use zctor_rig::fastrand;

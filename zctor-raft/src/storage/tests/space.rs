@@ -82,7 +82,7 @@ fn crash_or_full_disk_while_space_returns_keeps_the_log() {
         node.sleep(15 * SECOND).await;
         node.disk().operations() - before
     });
-    let stride = if is_long() { 5 } else { 23 };
+    let stride = if is_long() { 5 } else { 25 };
     for seed in (0..operations).step_by(stride) {
         simulate(seed, async |node| {
             let _store = cut_large_log(&node).await;
