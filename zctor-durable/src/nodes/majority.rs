@@ -32,8 +32,11 @@ pub(super) fn connected(peers: &[Peer<'_>]) -> Option<BTreeSet<i64>> {
             .count()
     };
     let mut left = Vec::from_iter(peers.iter().map(|peer| (gaps(peer), peer)));
-    // A node without shards goes first, so one that has stepped out stays the one to step out.
-    let rank = |(gaps, peer): &(usize, &Peer<'_>)| (*gaps, !peer.is_host, peer.process);
+    // A node of an earlier release would not step out, so it goes last. A node without shards goes first,
+    // so one that has stepped out stays the one to step out.
+    let rank = |(gaps, peer): &(usize, &Peer<'_>)| {
+        (*gaps, peer.unreached.is_some(), !peer.is_host, peer.process)
+    };
     while let Some(worst) = (0..left.len()).max_by_key(|place| rank(&left[*place]))
         && left[worst].0 > 0
     {
@@ -83,6 +86,10 @@ mod tests {
     #[test]
     fn nodes_of_an_earlier_release_count_only_if_another_reaches_them() {
         assert_eq!(majority(&[Some(&[2, 3]), None, None], 9), None);
+        assert_eq!(
+            majority(&[Some(&[3]), Some(&[]), None], 9),
+            Some(vec![2, 3])
+        );
         let lists: [Option<&[i64]>; 3] = [Some(&[2, 3]), Some(&[1]), None];
         assert_eq!(majority(&lists, 9), Some(vec![2, 3]));
     }

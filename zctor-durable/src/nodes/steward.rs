@@ -188,6 +188,8 @@ impl Steward {
                 self.node.begin_comparison();
                 let mut status = lock(&self.node.status);
                 (status.term, status.joined_at) = (Arc::clone(&self.term), session.clock);
+                // A roster from another node may lack the new fence, and must not end it.
+                (status.worked_at, status.lacks_database) = (self.now(), false);
                 drop(status);
                 let _ = engine.work.push(Work::Begin(Arc::clone(&self.term)), 0);
                 counts.rejoins.fetch_add(1, Relaxed);

@@ -34,6 +34,7 @@ fn node_without_the_database_is_not_ready_and_still_passes_its_calls_on() {
         fleet.until_even("Notebook", &NAMES).await;
         fleet.sleep(SECOND).await;
         assert_eq!(readiness(&fleet), [true; 3]);
+        assert_eq!(fleet.series("c", "rejoins_total"), 1);
         assert_serves_all_keys(&c).await;
     });
 }
