@@ -156,9 +156,9 @@ async fn check_copy(
     registry: &dyn Registry,
     failure_timeout: Duration,
 ) -> Result<(), StoreError> {
-    let (system, begun) = (&node.engine.system, node.engine.system.now());
+    let system = &node.engine.system;
     node.begin_comparison();
-    let mut numbers = BTreeMap::new();
+    let (mut numbers, mut worked_at) = (BTreeMap::new(), system.now());
     loop {
         // A node that finds another copy leaves its server, which can fail this read.
         let refusal = || lock(&node.status).refusal().map(StoreError::new);
@@ -181,11 +181,18 @@ async fn check_copy(
                 return Ok(());
             }
         }
-        // The comparison waits for as long as this node cannot commit.
-        if system.now().saturating_duration_since(begun) >= failure_timeout
-            && let Some(error) = node.engine.meters.error()
-        {
-            return Err(error);
+        // The comparison waits for as long as this node cannot commit. One failure, or a takeover after
+        // a slow commit, passes by itself and must not fail the start.
+        worked_at = worked_at.max(lock(&node.status).worked_at);
+        match node.engine.meters.error() {
+            None => worked_at = system.now(),
+            Some(error) if system.now().saturating_duration_since(worked_at) >= failure_timeout => {
+                let text = format!(
+                    "this node gives up its start after {failure_timeout:?} without a commit"
+                );
+                return Err(StoreError::caused(text, error));
+            }
+            Some(_) => {}
         }
         let _ = system.timeout(TICK, changed).await;
     }
