@@ -3,11 +3,12 @@
 use crate::executors;
 use crate::support::{Gate, child_process, eventually, within};
 use std::future::{Future, poll_fn};
-use std::task::Poll;
+use std::sync::Arc;
+use std::task::{self, Poll, Wake};
 use std::thread;
 use std::time::{Duration, Instant};
 use zctor::prelude::*;
-use zctor::{ActorLabel, ExitReason, NotSpawned, ShutdownError};
+use zctor::{ActorLabel, EventKinds, ExitReason, NotSpawned, ShutdownError};
 
 #[actor]
 enum Guest {
@@ -307,6 +308,30 @@ fn actors_with_slow_drops_are_not_reported_as_stuck() {
         let error = failure.downcast_ref::<ShutdownError>().unwrap();
         assert_eq!(error.stuck(), []);
         assert!(packers.iter().all(|packer| !packer.is_alive()));
+    });
+}
+
+#[test]
+fn shutdown_waits_for_an_actor_in_the_middle_of_its_end() {
+    /// Delays the worker that reports the end, as if it had lost its processor.
+    struct Slow;
+    impl Wake for Slow {
+        fn wake(self: Arc<Self>) {
+            thread::sleep(Duration::from_millis(100));
+        }
+    }
+    within(20, || {
+        let builder = executors::builder_with(2).grace(Duration::from_secs(60));
+        let system = builder.build().unwrap();
+        let guest = Guest::spawn(&system, Room::default());
+        guest.ping().wait().unwrap();
+        let (mut ends, waker) = (system.events_of(EventKinds::STOPS), Arc::new(Slow).into());
+        assert!(
+            ends.poll_next(&mut task::Context::from_waker(&waker))
+                .is_pending()
+        );
+        system.shutdown().wait().unwrap();
+        assert!(!guest.is_alive());
     });
 }
 

@@ -94,6 +94,9 @@ impl Core {
         if self.is_root() && self.system.registry.find(self.id).is_some() {
             self.root_exited(&reason);
         }
+        // A shutdown that finds the registry empty still waits until this actor's handles see its end.
+        self.system.ending.fetch_add(1, AcqRel);
+        let ending = scopeguard::guard(&self.system.ending, |count| _ = count.fetch_sub(1, AcqRel));
         self.system.registry.remove(self.id, self.name());
         self.end_thread();
         self.record_end(&reason);
@@ -107,6 +110,7 @@ impl Core {
             demand.end(self, &reason);
         }
         self.stage.set_ended(reason);
+        drop(ending);
         if message_hooks::is_on() {
             self.hooks().on_actor_end(self.id);
         }

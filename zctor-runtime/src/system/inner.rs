@@ -6,7 +6,7 @@ use std::sync::Arc;
 #[cfg(feature = "extend")]
 use std::sync::Mutex;
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
-use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 use std::time::Duration;
 
 use crossbeam_utils::CachePadded;
@@ -40,6 +40,8 @@ pub(crate) struct SystemInner {
     pub(crate) ticker: Arc<Ticker>,
     /// The living actors. Padded, since each spawn writes here and each wake reads `executor`.
     pub(crate) registry: CachePadded<Registry>,
+    /// The number of actors that are leaving the registry, and are not marked as ended yet.
+    pub(crate) ending: CachePadded<AtomicUsize>,
     pub(crate) shutdown_limit: Duration,
     /// The time after which a killed actor that blocks its thread counts as ended.
     pub(crate) grace: Duration,
@@ -90,6 +92,7 @@ impl SystemInner {
             #[cfg(feature = "extend")]
             phases: Arc::default(),
             registry: CachePadded::default(),
+            ending: CachePadded::default(),
             meter: None,
             topics: Arc::default(),
             tasks: Arc::default(),

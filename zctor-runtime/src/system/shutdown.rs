@@ -9,6 +9,7 @@ use std::fmt;
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Acquire;
 use std::task::{Context, Poll};
 #[cfg(feature = "extend")]
 use std::time::Instant;
@@ -155,10 +156,10 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
     // A thread that is blocked cannot be joined.
     system.executor.terminate(in_time);
     // That ended the actors that only waited for a thread. The others have one, perhaps only
-    // since a moment ago.
+    // since a moment ago. Tokio's workers are not joined, so one may be in the middle of an actor's end.
     system.executor.await_release(&mut || {
         let actors = system.registry.all();
-        actors.iter().all(|actor| actor.is_given_up())
+        actors.iter().all(|actor| actor.is_given_up()) && system.ending.load(Acquire) == 0
     });
     system.executor.context().enter(|| {
         for actor in system.registry.all() {
