@@ -705,15 +705,18 @@ fn drop_of_a_mapping_may_publish_and_subscribe() {
         let leaving = subscribe(first, &heir.0, true);
         first.stop();
         first.stopped().wait().unwrap();
-        eventually("it has left", || topic.subscriber_count() == 2);
+        // A worker drops the mapping, which publishes only after it has subscribed.
+        let farewells = || of(&heir.1.lock().unwrap(), 7).len();
+        eventually("it has left", || farewells() == 1 + 2);
+        assert_eq!(topic.subscriber_count(), 2);
         assert!(!leaving.is_active());
         // (In the last case the subscribing thread drops the mapping, and gets its panic.)
         assert!(!subscribe(first, &heir.0, false).is_active());
-        eventually("all have left", || topic.subscriber_count() == 3);
+        eventually("all have left", || farewells() == 1 + 2 + 3);
         assert_eq!(topic.publish((0, 0)).delivered(), 3);
         heir.0.ping().wait().unwrap();
         // Each of the three values reached the subscribers at that time.
-        assert_eq!(of(&heir.1.lock().unwrap(), 7).len(), 1 + 2 + 3);
+        assert_eq!(farewells(), 1 + 2 + 3);
         assert_eq!(of(&heir.1.lock().unwrap(), 0).len(), 3);
         system.shutdown().wait().unwrap();
         assert_eq!(topic.subscriber_count(), 0);
