@@ -19,12 +19,18 @@ pub type Pending<T> = zctor::extend::Pending<T, StoreError>;
 pub struct StoreError {
     text: Arc<str>,
     source: Option<Arc<dyn Error + Send + Sync>>,
+    /// True if the database works, but this node has lost its fence and must join again.
+    pub(crate) is_lost_fence: bool,
 }
 
 impl StoreError {
     pub(crate) fn new(text: impl fmt::Display) -> StoreError {
         let (text, source) = (text.to_string().into(), None);
-        StoreError { text, source }
+        StoreError {
+            text,
+            source,
+            is_lost_fence: false,
+        }
     }
 
     /// Returns an error whose text does not yet name the cause.
@@ -35,6 +41,7 @@ impl StoreError {
         StoreError {
             text: format!("{text}: {cause}").into(),
             source: Some(Arc::new(cause)),
+            is_lost_fence: false,
         }
     }
 

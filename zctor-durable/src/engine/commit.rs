@@ -198,7 +198,7 @@ impl Committer {
     /// joins again. The only process of a store stops for good.
     fn give_up(&self, fence: Fence) -> StoreError {
         let is_sole = self.engine.holdings.sole.is_some();
-        let error = StoreError::new(match (is_sole, fence.is_revoked) {
+        let mut error = StoreError::new(match (is_sole, fence.is_revoked) {
             (true, true) => {
                 "another process has taken the store over; this one must be restarted, or stopped"
             }
@@ -215,6 +215,7 @@ impl Committer {
                  states from memory, and joins again"
             }
         });
+        error.is_lost_fence = true;
         if is_sole {
             self.engine.ended.get_or_init(|| error.clone());
         }

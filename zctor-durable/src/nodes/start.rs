@@ -181,10 +181,10 @@ async fn check_copy(
                 return Ok(());
             }
         }
-        // The comparison waits for as long as this node cannot commit. One failure, or a takeover after
-        // a slow commit, passes by itself and must not fail the start.
+        // The comparison waits for as long as this node cannot commit. A single failure must not fail the
+        // start, nor a takeover after a slow commit: the node joins again, or reports why it cannot.
         worked_at = worked_at.max(lock(&node.status).worked_at);
-        match node.engine.meters.error() {
+        match node.engine.meters.error().filter(|it| !it.is_lost_fence) {
             None => worked_at = system.now(),
             Some(error) if system.now().saturating_duration_since(worked_at) >= failure_timeout => {
                 let text = format!(

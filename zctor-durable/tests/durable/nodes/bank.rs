@@ -85,14 +85,7 @@ impl Bank {
         let store = loop {
             match self.fleet.database.join(&cluster).await {
                 Ok(store) => break store,
-                // The database has failed, or has stalled for the whole failure timeout.
-                Err(error) => {
-                    let causes = ["simulated", "without a commit"];
-                    assert!(
-                        causes.iter().any(|it| error.to_string().contains(it)),
-                        "{error}"
-                    );
-                }
+                Err(error) => assert!(error.to_string().contains("simulated"), "{error}"),
             }
             self.pause(300 * MS).await;
         };
