@@ -57,6 +57,7 @@ mod digest;
 mod error;
 mod fingerprint;
 mod format;
+mod held_reply;
 mod lossless;
 mod message;
 mod probe;
@@ -71,6 +72,8 @@ mod waiting_caller;
 pub use digest::{digest, tag_of};
 pub use error::CodecError;
 pub use format::{decode_stored, decode_value, encode_value};
+#[doc(hidden)]
+pub use held_reply::HeldReply;
 pub use remote::{PortSink, PortSource, Remote, tags};
 pub use schema::Schema;
 #[doc(hidden)]

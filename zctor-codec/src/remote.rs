@@ -67,9 +67,9 @@ pub trait PortSink {
 pub trait PortSource {
     /// Returns true if the message comes from a log that has already accepted it.
     ///
-    /// Such a message of an `#[actor(replicated)]` is decoded without the limit on memory, because
-    /// the limit depends on the build, and all replicas must decode the same messages. Other enums
-    /// do not call this method. The default is false.
+    /// Such a message of a replicated or durable actor is decoded without the limit on memory,
+    /// because the limit depends on the build, and every build must decode the same messages. Other
+    /// enums do not call this method. The default is false.
     fn is_committed(&self) -> bool {
         false
     }

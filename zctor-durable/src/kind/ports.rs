@@ -1,12 +1,11 @@
 //! Messages as bytes, and replies that are held back until their commit.
 
 use std::collections::BTreeMap;
-use std::task::{Context, Poll, Waker};
 
 use zctor::extend::guard::{catch, dispose};
 use zctor::extend::remote::Actor;
-use zctor::extend::{self, Envelope, PendingReply, TypedPort, no_caller};
-use zctor_codec::{CodecError, PortSource, Remote, ReplyCodec, TypeNames, record_type_names};
+use zctor::extend::{self, Envelope};
+use zctor_codec::{CodecError, HeldReply, Remote, TypeNames, record_type_names};
 
 use super::shared::check_size;
 
@@ -95,46 +94,69 @@ fn replaced<T: Copy + Ord>(before: Vec<T>, after: Vec<T>) -> Option<(T, T)> {
 }
 
 /// Decodes a message. With an `actor`, the reply of an ask is held back, and else it is discarded.
+///
+/// The bytes come from this program or from its store, so their memory needs no limit.
 pub(super) fn decode<P: Remote>(
     bytes: &[u8],
     actor: Option<Actor>,
 ) -> Result<(Envelope<P>, Option<TakeReply>), String> {
-    let mut ports = Ports { actor, reply: None };
-    let envelope = catch(|| P::decode(bytes, &mut ports))?;
-    Ok((envelope.map_err(|error| error.to_string())?, ports.reply))
+    let (envelope, reply) = HeldReply::decode_message::<P>(bytes, actor, true)?;
+    Ok((envelope, reply.map(take_later)))
 }
 
-struct Ports {
+/// Like [`decode`], for a call from another node. Fails if the decoded values would exceed the
+/// limit on memory of [`Remote::decode`].
+#[cfg_attr(not(test), expect(dead_code))]
+pub(super) fn decode_forwarded<P: Remote>(
+    bytes: &[u8],
     actor: Option<Actor>,
-    reply: Option<TakeReply>,
+) -> Result<(Envelope<P>, Option<TakeReply>), String> {
+    let (envelope, reply) = HeldReply::decode_message::<P>(bytes, actor, false)?;
+    Ok((envelope, reply.map(take_later)))
 }
 
-impl PortSource for Ports {
-    /// The bytes come from this program or from its store, so their memory needs no limit.
-    fn is_committed(&self) -> bool {
-        true
+fn take_later(mut reply: HeldReply) -> TakeReply {
+    let encode = move || {
+        let (bytes, names) = write("its reply", |bytes| reply.encode(bytes))?;
+        // `hold_reply` reports a reply that cannot be decoded.
+        check_types("its reply", names, |again| reply.reencode(&bytes, again))?;
+        Ok(bytes)
+    };
+    Box::new(|| catch(encode).map_err(|panic| format!("its reply cannot be encoded: {panic}"))?)
+}
+
+#[cfg(test)]
+mod tests {
+    use zctor::actor;
+
+    use super::*;
+
+    /// A `None` has one byte when it is encoded, and 136 in memory.
+    type Slot = Option<[u64; 16]>;
+
+    #[actor(durable, key = String)]
+    enum Shelf {
+        Fill { slots: Vec<Slot> },
     }
 
-    fn make<T: TypedPort>(&mut self, codec: ReplyCodec<T::Reply, T::Error>) -> T {
-        let Some(actor) = self.actor.take() else {
-            return no_caller();
-        };
-        let (port, mut pending) = PendingReply::open(actor);
-        let encode = move || {
-            let Poll::Ready(Ok(reply)) = pending.poll(&mut Context::from_waker(Waker::noop()))
-            else {
-                return Err("its reply cannot be encoded: the handler gave none".to_owned());
-            };
-            let (bytes, names) = write("its reply", |bytes| (codec.encode)(reply.as_ref(), bytes))?;
-            // `hold_reply` reports a reply that cannot be decoded.
-            check_types("its reply", names, |again| {
-                (codec.encode)((codec.decode)(&bytes)?.as_ref(), again)
-            })?;
-            Ok(bytes)
-        };
-        self.reply = Some(Box::new(|| {
-            catch(encode).map_err(|panic| format!("its reply cannot be encoded: {panic}"))?
-        }));
-        T::new(port)
+    fn fill(slot: Slot, count: usize) -> Vec<u8> {
+        let slots = vec![slot; count];
+        encode_stored(Shelf::Fill { slots }).unwrap()
+    }
+
+    #[test]
+    fn message_beyond_the_memory_limit_fails_only_if_forwarded() {
+        let bytes = fill(None, 15_000);
+        assert!(decode::<Shelf>(&bytes, None).is_ok());
+        let error = decode_forwarded::<Shelf>(&bytes, None).err().unwrap();
+        assert!(error.contains("more than 1 MiB and 64 times"), "{error}");
+    }
+
+    #[test]
+    fn forwarded_message_within_the_memory_limit_is_decoded() {
+        for bytes in [fill(None, 14_000), fill(Some([0; 16]), 15_000)] {
+            let (envelope, _) = decode_forwarded::<Shelf>(&bytes, None).unwrap();
+            assert_eq!(encode::<Shelf>(&envelope).unwrap(), bytes);
+        }
     }
 }

@@ -1,14 +1,14 @@
 //! Decodes messages, calls their handlers, and encodes the replies.
 
 use std::io::{self, Read, Write};
-use std::task::{Context, Poll, Waker};
+use std::task::Poll;
 
+use zctor::extend::Applier;
 use zctor::extend::guard::{catch, dispose, plain};
 use zctor::extend::remote::Actor;
-use zctor::extend::{Applier, PendingReply, TypedPort, no_caller};
 use zctor::{HandledBy, Kind, System};
 use zctor_cluster::Remote;
-use zctor_codec::{PortSource, ReplyCodec};
+use zctor_codec::HeldReply;
 
 use super::snapshot::Snapshot;
 use crate::machine::application::{Application, Decoders, Loader, Saver, Stamp};
@@ -164,12 +164,9 @@ fn load<S: Snapshot>(input: &mut dyn Read) -> io::Result<S> {
     guarded("loading", || S::load(input))
 }
 
-/// A function that takes the reply out of its channel, and encodes it.
-type TakeReply = Box<dyn FnOnce() -> Result<Vec<u8>, String>>;
-
 struct Decoded<P: Remote> {
     envelope: P::Envelope,
-    reply: Option<TakeReply>,
+    reply: Option<HeldReply>,
 }
 
 /// Decodes a message. Without an actor, its reply is discarded.
@@ -178,16 +175,8 @@ fn decode<P: Remote>(
     actor: Option<Actor>,
     is_committed: bool,
 ) -> Result<Decoded<P>, String> {
-    let mut ports = Ports {
-        actor,
-        is_committed,
-        reply: None,
-    };
-    let envelope = catch(|| P::decode(message, &mut ports))?.map_err(|error| error.to_string())?;
-    Ok(Decoded {
-        envelope,
-        reply: ports.reply,
-    })
+    let (envelope, reply) = HeldReply::decode_message::<P>(message, actor, is_committed)?;
+    Ok(Decoded { envelope, reply })
 }
 
 impl<P: Remote> Decoded<P> {
@@ -215,40 +204,16 @@ impl<P: Remote> Decoded<P> {
     }
 }
 
-fn encode_reply(take: TakeReply) -> Outcome {
-    let problem = match catch(take).flatten() {
+fn encode_reply(mut reply: HeldReply) -> Outcome {
+    let encode = move || {
+        let mut bytes = Vec::new();
+        let encoded = reply.encode(&mut bytes);
+        encoded.map(|()| bytes).map_err(|error| error.to_string())
+    };
+    let problem = match catch(encode).flatten() {
         Ok(bytes) if bytes.len() <= MAX_REPLY => return Outcome::Reply(bytes.into()),
         Ok(bytes) => format!("has {} bytes, and the limit is {MAX_REPLY}", bytes.len()),
         Err(error) => format!("cannot be encoded: {error}"),
     };
     Outcome::Encoding(format!("the message was handled, but its reply {problem}"))
-}
-
-struct Ports {
-    is_committed: bool,
-    actor: Option<Actor>,
-    reply: Option<TakeReply>,
-}
-
-impl PortSource for Ports {
-    fn is_committed(&self) -> bool {
-        self.is_committed
-    }
-
-    fn make<T: TypedPort>(&mut self, codec: ReplyCodec<T::Reply, T::Error>) -> T {
-        let Some(actor) = self.actor.take() else {
-            return no_caller();
-        };
-        let (port, mut pending) = PendingReply::open(actor);
-        self.reply = Some(Box::new(move || {
-            let Poll::Ready(Ok(reply)) = pending.poll(&mut Context::from_waker(Waker::noop()))
-            else {
-                return Err("the handler gave none".to_owned());
-            };
-            let mut bytes = Vec::new();
-            (codec.encode)(reply.as_ref(), &mut bytes).map_err(|error| error.to_string())?;
-            Ok(bytes)
-        }));
-        T::new(port)
-    }
 }
