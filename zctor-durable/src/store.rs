@@ -25,7 +25,7 @@ use crate::engine::call::Access;
 use crate::engine::clock::{Clock, wall_time};
 use crate::engine::shared::Engine;
 use crate::engine::start::start;
-use crate::engine::tenure::{Holdings, Tenure, Term};
+use crate::engine::tenure::{OwnedShards, Tenure, Term};
 use crate::error::{Pending, StoreError};
 
 /// The database in which durable actors keep their states, tells, timers and receipts.
@@ -109,8 +109,8 @@ impl Store {
     fn on(system: &System, backend: impl Backend, session: &Session) -> Store {
         let term = Term::new(session.node);
         let tenure = Tenure::new(&term, 0);
-        let holdings = Holdings::all(&tenure);
-        let engine = start(system, backend, session, &term, holdings, Clock::Wall);
+        let owned = OwnedShards::all(&tenure);
+        let engine = start(system, backend, session, &term, owned, Clock::Wall);
         Store::new(system, engine, Access::Sole(tenure))
     }
 

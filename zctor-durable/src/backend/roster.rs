@@ -94,7 +94,7 @@ pub(crate) struct Member {
 
 /// The row of a shard. One that has no row yet has the default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Holder {
+pub(crate) struct ShardRow {
     /// 0 after a release. The shard is also free if this node is not a member.
     pub(crate) node: i64,
     /// The number of claims so far.
@@ -106,7 +106,7 @@ pub(crate) struct Roster {
     /// In the order of `node`.
     pub(crate) members: Vec<Member>,
     /// All `SHARDS` holders of each kind that has a row, if they were asked for.
-    pub(crate) shards: BTreeMap<Arc<str>, Vec<Holder>>,
+    pub(crate) shards: BTreeMap<Arc<str>, Vec<ShardRow>>,
     /// The highest clock of any node, including the revoked ones.
     pub(crate) clock: i64,
     /// The time of the database's server, if it has one.

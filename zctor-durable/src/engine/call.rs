@@ -1,7 +1,7 @@
 //! A call from outside of the store, on its way between a handle and the actor of its key.
 //!
 //! If the store has one process, a handle is that of the actor itself. Otherwise the handle gives
-//! each [`Call`] to a [`Relay`], which finds the owner of the key, and makes one [`Attempt`] after
+//! each [`Call`] to a [`CallRouter`], which finds the owner of the key, and makes one [`Attempt`] after
 //! the other until the call has an outcome.
 
 use std::pin::Pin;
@@ -17,7 +17,7 @@ use super::lanes::Ticket;
 use super::tenure::Tenure;
 use crate::backend::rows::Address;
 
-/// The actors of one kind, as the courier and the relay see them.
+/// The actors of one kind, as the courier and the router see them.
 pub(crate) trait Inbox: Send + Sync {
     /// Queues the messages of one run, as far as that is possible.
     ///
@@ -33,7 +33,7 @@ pub(crate) trait Inbox: Send + Sync {
 }
 
 /// The nodes of a shared store, as the actors of one process see them.
-pub(crate) trait Relay: Send + Sync {
+pub(crate) trait CallRouter: Send + Sync {
     /// Lets this node take shards of a kind.
     fn host(&self, kind: Arc<str>, inbox: Arc<dyn Inbox>);
 
@@ -53,7 +53,7 @@ pub(crate) trait Relay: Send + Sync {
 pub(crate) enum Access {
     /// The store has one process, so each call is handled here.
     Sole(Arc<Tenure>),
-    Shared(Arc<dyn Relay>),
+    Shared(Arc<dyn CallRouter>),
 }
 
 pub(crate) struct Call {
@@ -71,7 +71,7 @@ pub(crate) struct Call {
 pub(crate) enum CallId {
     /// From `.id(…)`.
     Given(Arc<str>),
-    /// Made up so that the relay can repeat the call.
+    /// Made up so that the router can repeat the call.
     Automatic(Arc<str>),
     /// An automatic ID that needs no receipt, and only identifies the call to its handler.
     Unrecorded(Arc<str>),
@@ -98,37 +98,41 @@ pub(crate) struct Attempt {
     pub(crate) doubt: Option<Doubt>,
     pub(crate) body: Arc<[u8]>,
     /// None for an untyped tell in a store with one process.
-    pub(crate) caller: Option<Box<dyn Caller>>,
+    pub(crate) caller: Option<Box<dyn Replier>>,
 }
 
 /// The reason why an attempt has no reply.
 pub(crate) enum Miss {
     /// It was not applied, and a later attempt may be.
-    Passing(String),
+    Retryable(String),
+    /// It may have been applied, so only an attempt with the same ID may follow.
+    Unknown(String),
+    /// Another attempt would not help.
     Final(RouteError),
 }
 
 impl Miss {
     /// Returns the miss of an attempt that was dropped before its transaction was queued.
     pub(crate) fn dropped() -> Miss {
-        Miss::Passing("its actor has stopped, or its mailbox is full".to_owned())
+        Miss::Retryable("its actor has stopped, or its mailbox is full".to_owned())
     }
 }
 
 impl From<Miss> for RouteError {
     fn from(miss: Miss) -> RouteError {
         match miss {
-            Miss::Passing(reason) => RouteError::Unavailable(reason),
+            Miss::Retryable(reason) => RouteError::Unavailable(reason),
+            Miss::Unknown(reason) => RouteError::OutcomeUnknown(reason),
             Miss::Final(error) => error,
         }
     }
 }
 
 /// The one who waits for the outcome of an attempt.
-pub(crate) trait Caller: Send {
+pub(crate) trait Replier: Send {
     fn is_withdrawn(&self) -> bool;
 
-    /// Keeps the encoded reply until [`settle`](Caller::settle).
+    /// Keeps the encoded reply until [`settle`](Replier::settle).
     ///
     /// # Errors
     /// The reason why it cannot be decoded, which fails the transaction.
@@ -137,7 +141,7 @@ pub(crate) trait Caller: Send {
     fn settle(self: Box<Self>, result: Result<(), Miss>);
 }
 
-impl Caller for WaitingCaller {
+impl Replier for WaitingCaller {
     fn is_withdrawn(&self) -> bool {
         WaitingCaller::is_withdrawn(self)
     }

@@ -13,7 +13,7 @@ use super::call::Inbox;
 use super::clock::millis;
 use super::lanes::{Finished, Lanes};
 use super::shared::{Engine, Work};
-use super::tenure::Owned;
+use super::tenure::KindShards;
 use crate::backend::batch::Batch;
 use crate::backend::roster::Shards;
 use crate::backend::rows::{Lane, Message};
@@ -117,9 +117,9 @@ impl Courier {
     }
 
     pub(super) fn stored(&mut self, batch: &Batch) {
-        let mut kinds = BTreeMap::<&Arc<str>, (Owned, Shards)>::new();
+        let mut kinds = BTreeMap::<&Arc<str>, (KindShards, Shards)>::new();
         for Message { lane, due, .. } in batch.new_messages() {
-            let first = || (self.engine.holdings.of(&lane.to.kind), Shards::default());
+            let first = || (self.engine.owned.of(&lane.to.kind), Shards::default());
             let (owned, elsewhere) = kinds.entry(&lane.to.kind).or_insert_with(first);
             let shard = shard_of(&lane.to.key);
             if owned.tenure(shard).is_none() {
@@ -197,7 +197,7 @@ impl Courier {
     }
 
     async fn advance(&mut self, sweep: &mut Sweep, kind: &Arc<str>, is_timer: bool, now: i64) {
-        let owned = self.engine.holdings.of(kind);
+        let owned = self.engine.owned.of(kind);
         let (shards, mut limit) = (owned.shards(), PAGE);
         if shards.is_empty() {
             (sweep.cursor, sweep.due) = (None, None);
@@ -239,7 +239,7 @@ impl Courier {
                 let took = millis(self.engine.system.now().saturating_duration_since(begun));
                 // One slow scan may be a busy machine, or a pause of this process.
                 let was_slow = std::mem::replace(&mut sweep.last_scan, took).min(took);
-                if was_slow > SLOW_SCAN && !page.has_more && self.engine.holdings.sole.is_none() {
+                if was_slow > SLOW_SCAN && !page.has_more && self.engine.owned.sole.is_none() {
                     sweep.long_pause = 4 * was_slow;
                     sweep.paused_until = self.engine.now() + sweep.long_pause;
                 }
@@ -256,7 +256,7 @@ impl Courier {
         }
     }
 
-    fn deliver_page(&mut self, sweep: &mut Sweep, page: &Page, owned: &Owned, now: i64) {
+    fn deliver_page(&mut self, sweep: &mut Sweep, page: &Page, owned: &KindShards, now: i64) {
         for messages in page
             .messages
             .chunk_by(|first, next| first.lane == next.lane)

@@ -15,7 +15,7 @@ use super::ids::Ids;
 use super::lanes::Finished;
 use super::queue::Queue;
 use super::survey::Findings;
-use super::tenure::{Holdings, Term};
+use super::tenure::{OwnedShards, Term};
 use super::transaction::{Lost, Transaction};
 use crate::backend::roster::Shards;
 use crate::backend::{Backend, Found, Read, Session};
@@ -47,7 +47,7 @@ pub(crate) struct Engine {
     pub(crate) system: System,
     pub(crate) backend: Box<dyn Backend>,
     pub(crate) store_id: String,
-    pub(crate) holdings: Holdings,
+    pub(crate) owned: OwnedShards,
     pub(crate) clock: Clock,
     /// The shards of other nodes to which tells were stored.
     pub(crate) posted: Queue<(Arc<str>, Shards)>,
@@ -68,7 +68,7 @@ impl Engine {
         system: &System,
         backend: Box<dyn Backend>,
         session: &Session,
-        holdings: Holdings,
+        owned: OwnedShards,
         clock: Clock,
     ) -> Engine {
         let ids = Ids::default();
@@ -77,7 +77,7 @@ impl Engine {
             system: system.for_services(),
             backend,
             store_id: session.store_id.clone(),
-            holdings,
+            owned,
             clock,
             posted: Queue::default(),
             ids,

@@ -9,7 +9,7 @@ use zctor::extend::guard::lock;
 use super::clock::Clock;
 use super::health::{Status, describe};
 use super::shared::Engine;
-use super::tenure::{Holdings, Term};
+use super::tenure::{OwnedShards, Term};
 use super::{reader, writer};
 use crate::backend::{Backend, Session};
 
@@ -18,14 +18,14 @@ pub(crate) fn start(
     backend: impl Backend,
     session: &Session,
     term: &Arc<Term>,
-    holdings: Holdings,
+    owned: OwnedShards,
     clock: Clock,
 ) -> Arc<Engine> {
     let engine = Arc::new(Engine::new(
         system,
         Box::new(backend),
         session,
-        holdings,
+        owned,
         clock,
     ));
     let work = "the commits of a durable store".to_owned();
@@ -44,7 +44,7 @@ pub(crate) fn start(
             kinds: &lock(&engine.kinds).clone(),
             hosted: &engine.findings.hosted(),
             // The start of each enum of a shared store can take a second.
-            is_starting: engine.holdings.sole.is_none()
+            is_starting: engine.owned.sole.is_none()
                 && engine.system.now().saturating_duration_since(opened) < reader::GRACE,
             unreadable: engine.findings.unreadable(),
             ended: engine.ended.get(),

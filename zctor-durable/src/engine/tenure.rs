@@ -98,56 +98,56 @@ impl Drop for Stay<'_> {
     }
 }
 
-pub(crate) type Tenures = BTreeMap<u8, Arc<Tenure>>;
+pub(crate) type TenureByShard = BTreeMap<u8, Arc<Tenure>>;
 
 /// The shards of one kind that this process has.
 #[derive(Clone)]
-pub(crate) enum Owned {
+pub(crate) enum KindShards {
     /// The one process of a store has all shards, for as long as its term lasts.
     All(Arc<Tenure>),
-    Some(Arc<Tenures>),
+    Some(Arc<TenureByShard>),
 }
 
-impl Owned {
+impl KindShards {
     pub(crate) fn tenure(&self, shard: u8) -> Option<&Arc<Tenure>> {
         match self {
-            Owned::All(tenure) => Some(tenure),
-            Owned::Some(tenures) => tenures.get(&shard),
+            KindShards::All(tenure) => Some(tenure),
+            KindShards::Some(tenures) => tenures.get(&shard),
         }
     }
 
     pub(crate) fn shards(&self) -> Shards {
         match self {
-            Owned::All(_) => Shards::ALL,
-            Owned::Some(tenures) => tenures.keys().copied().collect(),
+            KindShards::All(_) => Shards::ALL,
+            KindShards::Some(tenures) => tenures.keys().copied().collect(),
         }
     }
 }
 
 /// The shards of all kinds that this process has.
 #[derive(Default)]
-pub(crate) struct Holdings {
+pub(crate) struct OwnedShards {
     /// Set if the store has one process.
     pub(crate) sole: Option<Arc<Tenure>>,
-    kinds: Mutex<BTreeMap<Arc<str>, Arc<Tenures>>>,
+    kinds: Mutex<BTreeMap<Arc<str>, Arc<TenureByShard>>>,
 }
 
-impl Holdings {
-    pub(crate) fn all(tenure: &Arc<Tenure>) -> Holdings {
-        Holdings {
+impl OwnedShards {
+    pub(crate) fn all(tenure: &Arc<Tenure>) -> OwnedShards {
+        OwnedShards {
             sole: Some(Arc::clone(tenure)),
-            ..Holdings::default()
+            ..OwnedShards::default()
         }
     }
 
-    pub(crate) fn of(&self, kind: &str) -> Owned {
+    pub(crate) fn of(&self, kind: &str) -> KindShards {
         match &self.sole {
-            Some(tenure) => Owned::All(Arc::clone(tenure)),
-            None => Owned::Some(lock(&self.kinds).get(kind).cloned().unwrap_or_default()),
+            Some(tenure) => KindShards::All(Arc::clone(tenure)),
+            None => KindShards::Some(lock(&self.kinds).get(kind).cloned().unwrap_or_default()),
         }
     }
 
-    pub(crate) fn set(&self, kind: &Arc<str>, tenures: Tenures) {
+    pub(crate) fn set(&self, kind: &Arc<str>, tenures: TenureByShard) {
         lock(&self.kinds).insert(Arc::clone(kind), Arc::new(tenures));
     }
 }

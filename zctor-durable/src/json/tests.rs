@@ -144,12 +144,12 @@ fn intended_change_of_type_is_accepted() {
         #[serde(transparent)]
         struct Wrapper(New);
         #[serde(untagged)]
-        enum Held<T> { Owned(New), #[serde(skip_deserializing)] Shared(T) }
+        enum Handovers<T> { KindShards(New), #[serde(skip_deserializing)] Shared(T) }
     }
     encode_state(&Order::V1(Old { cents: 1 })).unwrap();
-    encode_state(&Held::Shared(Renamed { cents: 1 })).unwrap();
-    encode_state(&Held::Shared(Wrapper(New { cents: 1 }))).unwrap();
-    let error = encode_state(&Held::Shared(Old { cents: 1 })).unwrap_err();
+    encode_state(&Handovers::Shared(Renamed { cents: 1 })).unwrap();
+    encode_state(&Handovers::Shared(Wrapper(New { cents: 1 }))).unwrap();
+    let error = encode_state(&Handovers::Shared(Old { cents: 1 })).unwrap_err();
     assert!(error.contains("one `#[serde(rename"), "{error}");
 }
 

@@ -15,7 +15,7 @@ use super::durable::{Durable, Handles};
 use super::entity::{Entity, Factory};
 use super::inbox::KeyedInbox;
 use super::route::Proxies;
-use super::shared::{Kind, Settings};
+use super::shared::{KindState, Settings};
 use crate::engine::call::Access;
 use crate::engine::shared::Work;
 use crate::error::{Pending, StoreError};
@@ -60,17 +60,17 @@ pub trait SpawnDurable: Protocol {
     {
         let (owned, call) = (store.clone(), format!("the client of `{}`", Self::NAME));
         Pending::named(&store.system, call, async move {
-            let Access::Shared(relay) = owned.access else {
+            let Access::Shared(router) = owned.access else {
                 return Err(StoreError::new(format_args!(
                     "this store has one process, so no other runs the actors of `{0}`; start them \
                      with `{0}::durable`, or open a `postgres://` URL",
                     Self::NAME
                 )));
             };
-            relay.prepare(Self::KIND.into()).await;
+            router.prepare(Self::KIND.into()).await;
             let proxies = Proxies {
                 system: owned.system,
-                relay,
+                router,
                 name: Self::KIND.into(),
                 actors: None,
             };
@@ -216,7 +216,7 @@ impl<P: DurableActor> DurableBuilder<P> {
                      another enum of that name a `#[tag(\"…\")]`"
                 )));
             }
-            let kind = Arc::new(Kind {
+            let kind = Arc::new(KindState {
                 access: store.access.clone(),
                 engine: Arc::clone(&engine),
                 name: Arc::clone(&name),
@@ -238,13 +238,13 @@ impl<P: DurableActor> DurableBuilder<P> {
             engine.request_survey();
             let handles = match store.access {
                 Access::Sole(_) => Handles::Direct(actors),
-                Access::Shared(relay) => {
-                    relay.host(Arc::clone(&name), inbox);
-                    relay.prepare(Arc::clone(&name)).await;
+                Access::Shared(router) => {
+                    router.host(Arc::clone(&name), inbox);
+                    router.prepare(Arc::clone(&name)).await;
                     let (system, actors) = (store.system, Some(actors));
                     Handles::Proxies(Arc::new(Proxies {
                         system,
-                        relay,
+                        router,
                         name,
                         actors,
                     }))

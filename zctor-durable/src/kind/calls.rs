@@ -15,7 +15,7 @@ use super::shared::check_name;
 use super::staged::{Origin, Refusal};
 use crate::backend::rows::{Receipt, Write};
 use crate::backend::{Found, Read};
-use crate::engine::call::{Attempt, CallId, Caller, Miss};
+use crate::engine::call::{Attempt, CallId, Miss, Replier};
 use crate::engine::clock::millis;
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::Lost;
@@ -66,7 +66,9 @@ where
         let tenure = Arc::clone(&attempt.tenure);
         let _stay = match tenure.enter() {
             Ok(stay) => stay,
-            Err(reason) => return self.refuse(variant, attempt.caller, Miss::Passing(reason), ctx),
+            Err(reason) => {
+                return self.refuse(variant, attempt.caller, Miss::Retryable(reason), ctx);
+            }
         };
         let result = match self.answer(variant, &mut attempt, ctx).await {
             Ok(()) => Ok(()),
@@ -81,13 +83,13 @@ where
             let result = match stored {
                 Ok(()) => result,
                 Err(Lost::Unknown(error)) if !variant.is_query() => {
-                    Err(Miss::Final(RouteError::OutcomeUnknown(error.to_string())))
+                    Err(Miss::Unknown(error.to_string()))
                 }
                 Err(Lost::Refused(error)) => {
                     Err(Miss::Final(RouteError::Unavailable(error.to_string())))
                 }
                 Err(Lost::Aborted(error) | Lost::Unknown(error)) => {
-                    Err(Miss::Passing(error.to_string()))
+                    Err(Miss::Retryable(error.to_string()))
                 }
             };
             if let Some(caller) = attempt.caller {
@@ -99,7 +101,7 @@ where
     pub(super) fn refuse(
         &self,
         variant: &Variant,
-        caller: Option<Box<dyn Caller>>,
+        caller: Option<Box<dyn Replier>>,
         miss: Miss,
         ctx: &Context<P>,
     ) {
@@ -154,11 +156,11 @@ where
                 && doubt.age.saturating_add(waited) > keep / 2
             {
                 let reason = "an earlier attempt got no answer, and its receipt may have expired";
-                return Err(Miss::Final(RouteError::OutcomeUnknown(reason.to_owned())));
+                return Err(Miss::Unknown(reason.to_owned()));
             }
         }
         if attempt.caller.as_ref().is_some_and(|it| it.is_withdrawn()) {
-            return Err(Miss::Passing("its caller has gone".to_owned()));
+            return Err(Miss::Retryable("its caller has gone".to_owned()));
         }
         let decoded = ports::decode::<P>(&attempt.body, Some(Actor::of(&ctx.handle())));
         let (envelope, take_reply) =
@@ -206,7 +208,7 @@ where
                 Ok(receipt.filter(|receipt| receipt.expires > engine.now()))
             }
             Ok(_) => unreachable!("a read finds what it asks for"),
-            Err(error) => Err(Miss::Passing(error.to_string())),
+            Err(error) => Err(Miss::Retryable(error.to_string())),
         }
     }
 }
@@ -222,7 +224,7 @@ fn check_id(id: &str) -> Result<(), String> {
 /// one that repeats the request, and a reply that cannot be stored fails before the commit.
 fn hold_reply(
     take_reply: Option<TakeReply>,
-    caller: Option<&mut (dyn Caller + 'static)>,
+    caller: Option<&mut (dyn Replier + 'static)>,
 ) -> Result<Vec<u8>, String> {
     let (Some(take_reply), Some(caller)) = (take_reply, caller) else {
         return Ok(Vec::new());
@@ -238,7 +240,7 @@ fn repeat(
     receipt: &Receipt,
     digest: i64,
     id: &str,
-    caller: Option<&mut (dyn Caller + 'static)>,
+    caller: Option<&mut (dyn Replier + 'static)>,
 ) -> Result<(), RouteError> {
     if receipt.digest != digest {
         let reason =

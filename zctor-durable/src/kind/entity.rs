@@ -22,7 +22,7 @@ use super::actor::{DurableActor, DurableState};
 use super::outcome;
 use super::request_id::RequestId;
 use super::route;
-use super::shared::{Kind, address};
+use super::shared::{KindState, address};
 use super::staged::{Callback, Changes, Origin, Refusal, Staged};
 use crate::backend::rows::{Address, Receipt, StateRow, Write};
 use crate::backend::{Found, Read};
@@ -34,7 +34,7 @@ use crate::engine::transaction::{Chain, Lost, Transaction};
 pub(super) type Factory<K, S> = Arc<dyn Fn(K) -> S + Send + Sync>;
 
 pub(super) struct Entity<P: DurableActor, S> {
-    pub(super) kind: Arc<Kind>,
+    pub(super) kind: Arc<KindState>,
     key: P::Key,
     factory: Factory<P::Key, S>,
     pub(super) chain: Arc<Chain>,
@@ -85,9 +85,9 @@ where
         match self.kind.access.clone() {
             Access::Sole(tenure) => self.handle_direct(tenure, id, envelope, ctx).await,
             // It was sent to `ctx.handle()`, and the key may be on another node by now.
-            Access::Shared(relay) => {
+            Access::Shared(router) => {
                 let to = address(&self.kind.name, &self.key);
-                if let Err((error, envelope)) = route::send::<P>(&relay, to, id, envelope, None) {
+                if let Err((error, envelope)) = route::send::<P>(&router, to, id, envelope, None) {
                     let caller = WaitingCaller::of::<P>(envelope).map(|it| Box::new(it) as _);
                     self.refuse(variant, caller, Miss::Final(error), ctx);
                 }
@@ -112,7 +112,7 @@ where
     P: DurableActor + HandledBy<S>,
     S: DurableState,
 {
-    pub(super) fn new(kind: Arc<Kind>, key: P::Key, factory: Factory<P::Key, S>) -> Self {
+    pub(super) fn new(kind: Arc<KindState>, key: P::Key, factory: Factory<P::Key, S>) -> Self {
         Entity {
             kind,
             key,
@@ -201,7 +201,7 @@ where
         tenure: &Arc<Tenure>,
         ctx: &mut Context<P>,
     ) -> Result<Loaded<S>, Miss> {
-        let Kind {
+        let KindState {
             engine,
             name,
             orphans,
@@ -214,7 +214,7 @@ where
         }
         self.chain = Chain::of(&tenure.term);
         let found = engine.read(Read::Actor(address.clone())).await;
-        let restored = match found.map_err(|error| Miss::Passing(error.to_string()))? {
+        let restored = match found.map_err(|error| Miss::Retryable(error.to_string()))? {
             Found::Actor(row, timers) => match self.restore(row.as_ref()) {
                 Ok(state) => Ok((state, row, timers)),
                 Err(error) => Err((row.is_some(), error)),

@@ -14,12 +14,12 @@ use super::ports;
 use super::request_id::RequestId;
 use super::shared::address;
 use crate::backend::rows::Address;
-use crate::engine::call::{Call, Relay};
+use crate::engine::call::{Call, CallRouter};
 
 /// Makes the handles of one enum.
 pub(super) struct Proxies<P: DurableActor> {
     pub(super) system: System,
-    pub(super) relay: Arc<dyn Relay>,
+    pub(super) router: Arc<dyn CallRouter>,
     pub(super) name: Arc<str>,
     /// None if this node only calls.
     pub(super) actors: Option<Keyed<P>>,
@@ -44,7 +44,7 @@ struct KeyRoute<P: DurableActor> {
 
 impl<P: DurableActor> Route<P> for KeyRoute<P> {
     fn send(&self, mut envelope: Envelope<P>, caller: Caller) -> Routed<P> {
-        let Proxies { system, relay, .. } = &*self.proxies;
+        let Proxies { system, router, .. } = &*self.proxies;
         let timeout = match caller {
             Caller::Asks(deadline) | Caller::Relays(deadline) => deadline,
             _ => None,
@@ -52,7 +52,7 @@ impl<P: DurableActor> Route<P> for KeyRoute<P> {
         let timeout = timeout.map(|at| at.saturating_duration_since(system.now()));
         let attached = extend::attachment::<P>(&mut envelope).and_then(Option::take);
         let id = attached.and_then(RequestId::of);
-        send::<P>(relay, self.to.clone(), id, envelope, timeout).map(|()| None)
+        send::<P>(router, self.to.clone(), id, envelope, timeout).map(|()| None)
     }
 
     fn command(&self, command: Command<'_>) {
@@ -65,12 +65,12 @@ impl<P: DurableActor> Route<P> for KeyRoute<P> {
     }
 }
 
-/// Gives a message to the relay.
+/// Gives a message to the router.
 ///
 /// # Errors
 /// Gives the message back if it cannot be encoded, or too many calls are open.
 pub(super) fn send<P: DurableActor>(
-    relay: &Arc<dyn Relay>,
+    router: &Arc<dyn CallRouter>,
     to: Result<Address, RouteError>,
     id: Option<Arc<str>>,
     envelope: Envelope<P>,
@@ -78,13 +78,13 @@ pub(super) fn send<P: DurableActor>(
 ) -> Result<(), (RouteError, Envelope<P>)> {
     let admitted = to.and_then(|to| {
         let body = ports::encode::<P>(&envelope).map_err(RouteError::MessageEncoding)?;
-        relay.admit(body.len()).map(|()| (to, body))
+        router.admit(body.len()).map(|()| (to, body))
     });
     let (to, body) = match admitted {
         Ok(admitted) => admitted,
         Err(error) => return Err((error, envelope)),
     };
-    Arc::clone(relay).send(Call {
+    Arc::clone(router).send(Call {
         to,
         variant: extend::variant::<P>(&envelope),
         id,

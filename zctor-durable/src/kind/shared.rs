@@ -34,7 +34,7 @@ pub(super) struct Settings {
     pub(super) resources: Vec<Arc<dyn Any + Send + Sync>>,
 }
 
-pub(super) struct Kind {
+pub(super) struct KindState {
     pub(super) access: Access,
     pub(super) engine: Arc<Engine>,
     pub(super) name: Arc<str>,
@@ -43,7 +43,7 @@ pub(super) struct Kind {
     pub(super) orphans: AtomicUsize,
 }
 
-impl Kind {
+impl KindState {
     pub(super) fn encode<S: DurableState>(&self, state: &S) -> Result<StateRow, String> {
         let json = catch(|| json::encode_state(state)).flatten();
         let json = json.map_err(|error| format!("its new state cannot be stored: {error}"))?;

@@ -8,7 +8,7 @@ use zctor::extend::{self, Effects, Timer};
 
 use super::actor::DurableActor;
 use super::ports;
-use super::shared::{Kind, check_name};
+use super::shared::{KindState, check_name};
 use crate::backend::rows::{Address, Lane, Message, Write};
 use crate::engine::clock::millis;
 
@@ -42,7 +42,7 @@ pub(super) enum Origin {
 }
 
 pub(super) struct Staged {
-    pub(super) kind: Arc<Kind>,
+    pub(super) kind: Arc<KindState>,
     pub(super) address: Address,
     pub(super) origin: Option<Origin>,
     pub(super) changes: Changes,
@@ -52,7 +52,11 @@ pub(super) struct Staged {
 }
 
 impl Staged {
-    pub(super) fn new(kind: Arc<Kind>, address: Address, timers: Vec<(Arc<str>, i64)>) -> Staged {
+    pub(super) fn new(
+        kind: Arc<KindState>,
+        address: Address,
+        timers: Vec<(Arc<str>, i64)>,
+    ) -> Staged {
         Staged {
             kind,
             address,

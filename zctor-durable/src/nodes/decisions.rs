@@ -9,7 +9,7 @@ use zctor::extend::guard::lock;
 use super::balance;
 use super::directory::Directory;
 use super::node::Node;
-use super::shards::Held;
+use super::shards::Handovers;
 use super::status::Comparison;
 use super::watch::Watch;
 use crate::backend::roster::{Change, Member, SHARDS};
@@ -37,7 +37,12 @@ impl Decisions {
     }
 
     /// Returns the changes for the fence row `me`, and closes the shards that are to leave.
-    pub(super) fn decide(&mut self, me: i64, directory: &Directory, held: &Held) -> Vec<Change> {
+    pub(super) fn decide(
+        &mut self,
+        me: i64,
+        directory: &Directory,
+        handovers: &Handovers,
+    ) -> Vec<Change> {
         let Some(own) = directory.member(me) else {
             // The commit shows whether the fence is revoked or missing.
             return vec![Change::Beat];
@@ -67,7 +72,9 @@ impl Decisions {
         };
         let kinds = Vec::from_iter(lock(&self.node.hosted).keys().cloned());
         let (given_up, hosted): (Vec<_>, Vec<_>) = kinds.into_iter().partition(is_given_up);
-        given_up.iter().for_each(|kind| held.close(kind, SHARDS));
+        given_up
+            .iter()
+            .for_each(|kind| handovers.close(kind, SHARDS));
         for kind in &hosted {
             let others = directory.hosts(kind).filter(|it| it.node != me);
             let lively = others.filter(|it| self.watch.is_lively(it.node));
@@ -77,13 +84,13 @@ impl Decisions {
                 // The last host keeps its shards, so that its actors handle their queued messages. Of
                 // nodes that leave together, that is the last one to withdraw its kinds.
                 if own.kinds.is_empty() && !reached.is_empty() {
-                    held.close(kind, SHARDS);
+                    handovers.close(kind, SHARDS);
                 }
                 continue;
             }
             let hosts = Vec::from_iter(reached.iter().map(|it| it.node).chain([me]));
             let plan = balance::plan(me, &hosts, &directory.owners(kind));
-            held.close(kind, plan.surplus);
+            handovers.close(kind, plan.surplus);
             if comparison != Comparison::Pending
                 && self.may_claim(kind, &plan.claims, hosts.len() > unreached.len())
             {
@@ -94,7 +101,7 @@ impl Decisions {
                 }));
             }
         }
-        changes.extend(held.releases());
+        changes.extend(handovers.releases());
         let kinds = if is_leaving { Vec::new() } else { hosted };
         if own.kinds != kinds {
             changes.push(Change::Host(kinds));

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::backend::roster::{Holder, Member, SHARDS};
+use crate::backend::roster::{Member, SHARDS, ShardRow};
 
 #[derive(Default)]
 pub(super) struct Directory {
     /// In the order of `node`.
     pub(super) members: Vec<Member>,
-    pub(super) shards: Arc<BTreeMap<Arc<str>, Vec<Holder>>>,
+    pub(super) shards: Arc<BTreeMap<Arc<str>, Vec<ShardRow>>>,
 }
 
 impl Directory {
@@ -19,7 +19,7 @@ impl Directory {
         self.members.get(place.ok()?)
     }
 
-    pub(super) fn holder(&self, kind: &str, shard: u8) -> Holder {
+    pub(super) fn holder(&self, kind: &str, shard: u8) -> ShardRow {
         let holders = self.shards.get(kind);
         let holder = holders.and_then(|holders| holders.get(usize::from(shard)));
         holder.copied().unwrap_or_default()

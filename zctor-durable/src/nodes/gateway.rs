@@ -13,7 +13,7 @@ use zctor_cluster::ClusterEvent;
 use super::node::Node;
 use super::status::Comparison;
 use super::wire::{Answer, Gateway, GatewayActor, Listing, Request, Standing};
-use crate::engine::call::{Attempt, CallId, Caller, Doubt, Miss};
+use crate::engine::call::{Attempt, CallId, Doubt, Miss, Replier};
 use crate::engine::shared::Work;
 use crate::engine::tenure::MOVING;
 use crate::json::shard_of;
@@ -28,7 +28,7 @@ impl GatewayActor for GatewayState {
         let Node {
             engine, contact, ..
         } = &*self.0;
-        let owned = engine.holdings.of(&request.kind);
+        let owned = engine.owned.of(&request.kind);
         let tenure = owned.tenure(shard_of(&request.key));
         let tenure = tenure.filter(|it| (it.term.node, it.epoch) == (request.node, request.epoch));
         let (Some(tenure), Some(inbox)) = (tenure, self.0.inbox(&request.kind)) else {
@@ -65,7 +65,7 @@ impl GatewayActor for GatewayState {
         // After an upgrade, the next owner can read it.
         let unreadable = |error| {
             let name = &contact.name;
-            Miss::Passing(format!(
+            Miss::Retryable(format!(
                 "its key is on the node `{name}`, whose version cannot read it: {error}"
             ))
         };
@@ -124,7 +124,7 @@ struct Forwarded {
     held: Bytes,
 }
 
-impl Caller for Forwarded {
+impl Replier for Forwarded {
     fn is_withdrawn(&self) -> bool {
         !self.reply.as_ref().is_some_and(Reply::is_awaited)
     }

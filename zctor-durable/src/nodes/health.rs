@@ -104,7 +104,7 @@ fn describe_counts(node: &Node, report: &mut Report) {
         report.sample(series, &[], count.load(Relaxed) as f64);
     }
     for kind in Vec::from_iter(lock(&node.hosted).keys().cloned()) {
-        let shards = node.engine.holdings.of(&kind).shards().iter().count();
+        let shards = node.engine.owned.of(&kind).shards().iter().count();
         report.sample(OWNED, &[("kind", &plain(&kind))], shards as f64);
     }
 }

@@ -2,7 +2,7 @@
 //! database as theirs, and whether it fails only for this node.
 //!
 //! It asks each node of the cluster whose fence it does not see moving, so a healthy store sends no
-//! question. The steward cannot do this, because it waits for as long as a commit has no outcome.
+//! question. The shard manager cannot do this, because it waits for as long as a commit has no outcome.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};

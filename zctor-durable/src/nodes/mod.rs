@@ -1,9 +1,9 @@
 //! The nodes of a store that many processes share.
 //!
-//! The database decides who owns a shard: see `backend/roster.rs`. Each node has a *steward*, a task
+//! The database decides who owns a shard: see `backend/roster.rs`. Each node has a *shard manager*, a task
 //! that keeps its fence moving, reads the roster, and commits the changes of `decisions.rs`, whose
 //! rules are the pure functions of `watch.rs` and `balance.rs`. `router.rs` takes each call to the
-//! owner of its key, on another node through that node's `gateway.rs`. Begin with `steward.rs`.
+//! owner of its key, on another node through that node's `gateway.rs`. Begin with `shard_manager.rs`.
 //!
 //! Two more tasks find a node that should not serve. `partitions.rs` finds one that is cut off from the
 //! `majority.rs`, and `lookout.rs` one that is alone in an `outage.rs`, or uses one of the `copies.rs`.
@@ -14,7 +14,6 @@ mod decisions;
 mod directory;
 mod gateway;
 mod health;
-mod journey;
 mod links;
 mod load;
 mod lookout;
@@ -25,10 +24,11 @@ mod node;
 mod outage;
 mod pace;
 mod partitions;
+mod retries;
 mod router;
+mod shard_manager;
 mod shards;
 pub(crate) mod start;
 mod status;
-mod steward;
 mod watch;
 mod wire;

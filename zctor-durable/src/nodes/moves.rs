@@ -30,7 +30,7 @@ pub(super) struct Moves {
 }
 
 impl Moves {
-    pub(super) fn look(&mut self, directory: &Directory, now: Instant) {
+    pub(super) fn record(&mut self, directory: &Directory, now: Instant) {
         let is_news = std::mem::replace(&mut self.has_looked, true);
         for kind in directory.shards.keys() {
             for shard in 0..=u8::MAX {

@@ -36,7 +36,7 @@ pub(super) struct Node {
     pub(super) gateways: Mutex<BTreeMap<i64, GatewayHandle>>,
     /// Wakes the calls that wait, when a shard has moved or a link has changed.
     pub(super) changed: Notify,
-    /// Wakes the steward before its next tick.
+    /// Wakes the shard manager before its next tick.
     pub(super) review: Notify,
     /// Wakes the lookout before its next round, and after each read of the roster.
     pub(super) compare: Notify,

@@ -1,4 +1,4 @@
-//! [`Pace`]: the steward's wait between two rounds, and the moment at which its node leaves.
+//! [`Pace`]: the shard manager's wait between two rounds, and the moment at which its node leaves.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use zctor::extend::{ShutdownHook, ShutdownPhase};
 
 use super::node::Node;
-use super::shards::Held;
+use super::shards::Handovers;
 
 /// The shortest pause, so that many nodes that wake one another do not keep the database busy.
 const STEP: Duration = Duration::from_millis(10);
@@ -51,7 +51,7 @@ impl Pace {
 
     /// Waits until `next`, or until there is work, such as a shard of `draining` whose last handler
     /// has finished. Returns false if the node is to leave.
-    pub(super) async fn wait(&mut self, next: Instant, draining: Option<&Held>) -> bool {
+    pub(super) async fn wait(&mut self, next: Instant, draining: Option<&Handovers>) -> bool {
         let node = Arc::clone(&self.node);
         let system = &node.engine.system;
         system.sleep(STEP).await;
@@ -62,10 +62,10 @@ impl Pace {
                 return false;
             }
             let left = next.saturating_duration_since(system.now());
-            if has_news || left.is_zero() || draining.is_some_and(Held::has_releases) {
+            if has_news || left.is_zero() || draining.is_some_and(Handovers::has_releases) {
                 return true;
             }
-            // Neither a handler nor a call that finishes wakes the steward.
+            // Neither a handler nor a call that finishes wakes the shard manager.
             let is_polling = draining.is_some() || self.actors_stopped_at.is_some();
             let woken = poll_fn(|cx| match self.take_events(cx) {
                 true => Poll::Ready(()),

@@ -47,7 +47,7 @@ pub(super) async fn watch(node: &Node, registry: &dyn Registry, failure_timeout:
         }
         let lists = registry.exchange_links(me, unreached.clone()).await;
         stored = lists.is_ok().then_some(unreached);
-        // The steward reports a database that fails.
+        // The shard manager reports a database that fails.
         let Ok(lists) = lists else {
             continue;
         };

@@ -19,11 +19,11 @@ use zctor::AskError;
 use zctor::extend::RouteError;
 use zctor::extend::guard::lock;
 
-use super::journey::Journey;
 use super::node::Node;
+use super::retries::OpenCall;
 use super::wire::{GatewayHandle, Request};
 use crate::backend::roster::Member;
-use crate::engine::call::{Attempt, Call, CallId, Caller, Doubt, Inbox, Miss, Relay};
+use crate::engine::call::{Attempt, Call, CallId, CallRouter, Doubt, Inbox, Miss, Replier};
 use crate::engine::clock::millis;
 use crate::engine::queue::Queue;
 use crate::engine::tenure::MOVING;
@@ -31,11 +31,11 @@ use crate::engine::tenure::MOVING;
 pub(super) struct Router {
     node: Arc<Node>,
     /// For the task. A call whose last attempt has failed comes with the cause.
-    queue: Queue<(Journey, Option<String>)>,
+    queue: Queue<(OpenCall, Option<String>)>,
     numbers: AtomicU64,
 }
 
-impl Relay for Router {
+impl CallRouter for Router {
     fn host(&self, kind: Arc<str>, inbox: Arc<dyn Inbox>) {
         lock(&self.node.hosted).insert(kind, inbox);
         self.node.review.notify_one();
@@ -56,9 +56,9 @@ impl Relay for Router {
 
     fn send(self: Arc<Self>, call: Call) {
         let number = self.numbers.fetch_add(1, Relaxed);
-        let journey = Journey::new(Arc::clone(&self.node), call, number);
-        if let Some(journey) = self.try_here(journey) {
-            self.enqueue(journey, None);
+        let open = OpenCall::new(Arc::clone(&self.node), call, number);
+        if let Some(open) = self.try_here(open) {
+            self.enqueue(open, None);
         }
     }
 }
@@ -72,31 +72,31 @@ impl Router {
         }
     }
 
-    fn enqueue(&self, journey: Journey, cause: Option<String>) {
-        if let Err((journey, _)) = self.queue.push((journey, cause), 0) {
-            journey.finish(Err(RouteError::Unavailable(
+    fn enqueue(&self, open: OpenCall, cause: Option<String>) {
+        if let Err((open, _)) = self.queue.push((open, cause), 0) {
+            open.finish(Err(RouteError::Unavailable(
                 self.node.engine.end().to_string(),
             )));
         }
     }
 
     /// Puts a call into the mailbox of its key. Returns the call if the key is not on this node.
-    fn try_here(self: &Arc<Self>, mut journey: Journey) -> Option<Journey> {
-        let (engine, to) = (&self.node.engine, journey.call.to.clone());
-        let owned = engine.holdings.of(&to.kind);
-        let tenure = owned.tenure(journey.shard);
+    fn try_here(self: &Arc<Self>, mut open: OpenCall) -> Option<OpenCall> {
+        let (engine, to) = (&self.node.engine, open.call.to.clone());
+        let owned = engine.owned.of(&to.kind);
+        let tenure = owned.tenure(open.shard);
         let tenure = tenure.filter(|tenure| !tenure.is_closed() && tenure.term.end.get().is_none());
         let (Some(tenure), Some(inbox)) = (tenure, self.node.inbox(&to.kind)) else {
-            return Some(journey);
+            return Some(open);
         };
-        journey.begin_attempt();
+        open.begin_attempt();
         let at = engine.system.now();
         let attempt = Attempt {
             tenure: Arc::clone(tenure),
-            id: journey.id(false),
-            doubt: journey.doubt().map(|age| Doubt { age, at }),
-            body: Arc::clone(&journey.call.body),
-            caller: Some(Box::new(Here(Arc::clone(self), Some(journey)))),
+            id: open.id(false),
+            doubt: open.doubt().map(|age| Doubt { age, at }),
+            body: Arc::clone(&open.call.body),
+            caller: Some(Box::new(Here(Arc::clone(self), Some(open)))),
         };
         let unreadable = |error| {
             let reason = format!("the message cannot be decoded: {error}");
@@ -120,54 +120,54 @@ impl Router {
     }
 
     /// Makes attempts until the call has an outcome, or is in a mailbox of this node.
-    async fn carry(self: &Arc<Self>, mut journey: Journey, mut cause: Option<String>) {
+    async fn carry(self: &Arc<Self>, mut open: OpenCall, mut cause: Option<String>) {
         let node = &*self.node;
         let mut changed = pin!(node.changed.notified());
         loop {
             if let Some(cause) = cause {
-                if !self.has_hope(&journey) {
-                    return journey.finish(Err(RouteError::Unavailable(cause)));
+                if !self.has_hope(&open) {
+                    return open.finish(Err(RouteError::Unavailable(cause)));
                 }
-                let pause = journey.next_pause();
+                let pause = open.next_pause();
                 let _ = node.engine.system.timeout(pause, changed.as_mut()).await;
-                if journey.is_withdrawn() {
+                if open.is_withdrawn() {
                     return;
                 }
-                if journey.is_late() {
-                    return journey.finish(Err(RouteError::Unavailable(cause)));
+                if open.is_late() {
+                    return open.finish(Err(RouteError::Unavailable(cause)));
                 }
             }
             // Before the look at the shards, so that no later change is missed.
             changed.set(node.changed.notified());
-            let Some(mut away) = self.try_here(journey) else {
+            let Some(mut away) = self.try_here(open) else {
                 return;
             };
             let result = self.forward(&mut away).await;
             let Some((again, why)) = away.conclude(result, true) else {
                 return;
             };
-            (journey, cause) = (again, Some(why));
+            (open, cause) = (again, Some(why));
         }
     }
 
     /// Returns false if this node shuts down, and no other can take the key.
-    fn has_hope(&self, journey: &Journey) -> bool {
+    fn has_hope(&self, open: &OpenCall) -> bool {
         let is_other = |host: &Member| !self.node.is(host) && self.node.reaches(host);
         !self.node.engine.system.is_shutting_down()
             || self
                 .node
                 .directory()
-                .hosts(&journey.call.to.kind)
+                .hosts(&open.call.to.kind)
                 .any(is_other)
     }
 
     /// Returns the gateway of a key's owner, and the request for it.
-    fn address(&self, journey: &Journey) -> Result<(GatewayHandle, Request), String> {
+    fn address(&self, open: &OpenCall) -> Result<(GatewayHandle, Request), String> {
         if let Some(refusal) = lock(&self.node.status).refusal() {
             return Err(refusal);
         }
-        let (directory, to) = (self.node.directory(), &journey.call.to);
-        let owner = directory.owner(&to.kind, journey.shard);
+        let (directory, to) = (self.node.directory(), &open.call.to);
+        let owner = directory.owner(&to.kind, open.shard);
         let Some((owner, epoch)) = owner.filter(|(owner, _)| !self.node.is(owner)) else {
             return Err(match self.node.engine.meters.error() {
                 Some(error) => error.to_string(),
@@ -182,7 +182,7 @@ impl Router {
         };
         let unreached = || format!("its key is on {}", self.node.unreached(owner));
         let gateway = self.node.gateway(owner).ok_or_else(unreached)?;
-        let id = journey.id(true);
+        let id = open.id(true);
         let request = Request {
             kind: to.kind.to_string(),
             key: to.key.to_string(),
@@ -190,26 +190,25 @@ impl Router {
             epoch,
             is_id_automatic: matches!(id, Some(CallId::Automatic(_))),
             id: id.map(|id| id.text().to_string()),
-            doubt: journey.doubt().map(|age| millis(age).unsigned_abs()),
-            body: Bytes::from_owner(Arc::clone(&journey.call.body)),
+            doubt: open.doubt().map(|age| millis(age).unsigned_abs()),
+            body: Bytes::from_owner(Arc::clone(&open.call.body)),
         };
         Ok((gateway, request))
     }
 
     /// Makes one attempt on another node.
-    async fn forward(&self, journey: &mut Journey) -> Result<(), Miss> {
-        let (gateway, request) = self.address(journey).map_err(Miss::Passing)?;
-        let unknown = |reason| Miss::Final(RouteError::OutcomeUnknown(reason));
+    async fn forward(&self, open: &mut OpenCall) -> Result<(), Miss> {
+        let (gateway, request) = self.address(open).map_err(Miss::Retryable)?;
         let replaced = pin!(self.replaced(request.node));
         self.node.counts.forwarded.fetch_add(1, Relaxed);
-        journey.begin_attempt();
-        let ask = match journey.time_left() {
+        open.begin_attempt();
+        let ask = match open.time_left() {
             Some(left) => gateway.call(request).timeout(left),
             None => gateway.call(request),
         };
         let reply = match select(pin!(ask), replaced).await {
             Either::Left((Ok(answer), _)) => {
-                journey.note_answer();
+                open.note_answer();
                 answer.into_result()?
             }
             Either::Left((Err(error), _)) => {
@@ -220,15 +219,19 @@ impl Router {
                     (AskError::Encoding { .. }, false) => {
                         Miss::Final(RouteError::MessageEncoding(error.to_string()))
                     }
-                    (_, true) => unknown("the node of its key has not answered".to_owned()),
-                    (_, false) => Miss::Passing("the node of its key cannot be reached".to_owned()),
+                    (_, true) => Miss::Unknown("the node of its key has not answered".to_owned()),
+                    (_, false) => {
+                        Miss::Retryable("the node of its key cannot be reached".to_owned())
+                    }
                 });
             }
             Either::Right(_) => {
-                return Err(unknown("the node of its key was taken over".to_owned()));
+                return Err(Miss::Unknown(
+                    "the node of its key was taken over".to_owned(),
+                ));
             }
         };
-        let held = journey.call.caller.as_mut().map(|it| it.hold(&reply));
+        let held = open.call.caller.as_mut().map(|it| it.hold(&reply));
         held.unwrap_or(Ok(())).map_err(|error| {
             let reason = format!("it was handled, but its reply cannot be decoded: {error}");
             Miss::Final(RouteError::Encoding(reason))
@@ -253,27 +256,27 @@ struct Closes<'a>(&'a Router);
 
 impl Drop for Closes<'_> {
     fn drop(&mut self) {
-        for (journey, cause) in self.0.queue.close() {
-            self.0.enqueue(journey, cause);
+        for (open, cause) in self.0.queue.close() {
+            self.0.enqueue(open, cause);
         }
     }
 }
 
 /// The caller of an attempt on this node.
-struct Here(Arc<Router>, Option<Journey>);
+struct Here(Arc<Router>, Option<OpenCall>);
 
 impl Here {
     fn conclude(&mut self, result: Result<(), Miss>) {
         let again = self.1.take().and_then(|it| it.conclude(result, false));
-        if let Some((journey, cause)) = again {
-            self.0.enqueue(journey, Some(cause));
+        if let Some((open, cause)) = again {
+            self.0.enqueue(open, Some(cause));
         }
     }
 }
 
-impl Caller for Here {
+impl Replier for Here {
     fn is_withdrawn(&self) -> bool {
-        self.1.as_ref().is_none_or(Journey::is_withdrawn)
+        self.1.as_ref().is_none_or(OpenCall::is_withdrawn)
     }
 
     fn hold(&mut self, reply: &[u8]) -> Result<(), String> {

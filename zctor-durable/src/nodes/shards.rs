@@ -1,4 +1,4 @@
-//! [`Held`]: the shards of this node, from their claims to their releases.
+//! [`Handovers`]: the shards of this node, from their claims to their releases.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,18 +8,18 @@ use super::directory::Directory;
 use super::node::Node;
 use crate::backend::roster::Change;
 use crate::engine::shared::Work;
-use crate::engine::tenure::{Tenure, Tenures, Term};
+use crate::engine::tenure::{Tenure, TenureByShard, Term};
 
-/// Only the steward changes it, and each change is passed on to the engine.
-pub(super) struct Held {
+/// Only the shard manager changes it, and each change is passed on to the engine.
+pub(super) struct Handovers {
     node: Arc<Node>,
-    kinds: BTreeMap<Arc<str>, Tenures>,
+    kinds: BTreeMap<Arc<str>, TenureByShard>,
 }
 
-impl Held {
-    pub(super) fn new(node: Arc<Node>) -> Held {
+impl Handovers {
+    pub(super) fn new(node: Arc<Node>) -> Handovers {
         let kinds = BTreeMap::new();
-        Held { node, kinds }
+        Handovers { node, kinds }
     }
 
     /// Begins a tenure for each shard that the database shows as newly this node's. The directory was
@@ -38,7 +38,7 @@ impl Held {
             if tenures.len() > before {
                 let gained = (tenures.len() - before) as u64;
                 self.node.counts.gained.fetch_add(gained, Relaxed);
-                engine.holdings.set(kind, tenures.clone());
+                engine.owned.set(kind, tenures.clone());
                 let _ = engine.work.push(Work::Gained(Arc::clone(kind)), 0);
             }
         }
@@ -94,7 +94,7 @@ impl Held {
                 }
             }
             if tenures.len() < before {
-                self.node.engine.holdings.set(kind, tenures.clone());
+                self.node.engine.owned.set(kind, tenures.clone());
             }
         }
     }
@@ -102,7 +102,7 @@ impl Held {
     /// Forgets all shards, after the end of the term.
     pub(super) fn clear(&mut self) {
         for kind in std::mem::take(&mut self.kinds).keys() {
-            self.node.engine.holdings.set(kind, BTreeMap::new());
+            self.node.engine.owned.set(kind, BTreeMap::new());
         }
     }
 }

@@ -17,25 +17,25 @@ use super::lookout::Lookout;
 use super::node::Node;
 use super::pace::Pace;
 use super::router::Router;
+use super::shard_manager::{ShardManager, admitted, new_id};
 use super::status::{Comparison, Status};
-use super::steward::{Steward, admitted, new_id};
 use super::watch::TICK;
 use super::wire::{Gateway, gateway_name};
 use super::{health, links, loopback, partitions};
 use crate::backend::Backend;
 use crate::backend::roster::{Applicant, Contact, Joined, Member, Registry, Roster};
-use crate::engine::call::Relay;
+use crate::engine::call::CallRouter;
 use crate::engine::clock::{Clock, wall_time};
 use crate::engine::shared::Engine;
 use crate::engine::start::start;
-use crate::engine::tenure::{Holdings, Term};
+use crate::engine::tenure::{OwnedShards, Term};
 use crate::error::StoreError;
 
 pub(crate) async fn join(
     cluster: &Cluster,
     host: String,
     backend: impl Backend + Registry + Clone,
-) -> Result<(Arc<Engine>, Arc<dyn Relay>), StoreError> {
+) -> Result<(Arc<Engine>, Arc<dyn CallRouter>), StoreError> {
     let (system, registry) = (cluster.system(), Arc::new(backend.clone()));
     let contact = Contact {
         process: new_id(system),
@@ -50,7 +50,14 @@ pub(crate) async fn join(
         now,
     } = enter(cluster, &*registry, &contact).await?;
     let (term, clock) = (Term::new(session.node), Clock::of_server(system, now));
-    let engine = start(system, backend, &session, &term, Holdings::default(), clock);
+    let engine = start(
+        system,
+        backend,
+        &session,
+        &term,
+        OwnedShards::default(),
+        clock,
+    );
     let status = Status::new(term, session.clock, system.now());
     let node = Arc::new(Node::new(Arc::clone(&engine), contact, place, status));
 
@@ -61,7 +68,7 @@ pub(crate) async fn join(
         health::register(&node),
     );
     let links = Arc::new(Mutex::new(Links::new(Arc::clone(&node), cluster.clone())));
-    let steward = Steward::new(
+    let manager = ShardManager::new(
         Arc::clone(&node),
         registry.clone(),
         Arc::clone(&links),
@@ -76,7 +83,7 @@ pub(crate) async fn join(
         let _health = health;
         let partitions = partitions::watch(&watched.0, &*watched.1, failure_timeout);
         let watches = future::join(lookout.run(&gateway), partitions);
-        select(pin!(steward.run(pace)), pin!(watches)).await;
+        select(pin!(manager.run(pace)), pin!(watches)).await;
         gateway.stop();
     });
 

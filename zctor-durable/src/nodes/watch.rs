@@ -26,7 +26,7 @@ pub(super) struct Watch(BTreeMap<i64, Pulse>);
 
 impl Watch {
     /// `elapsed` is the time since the last look, if this node could commit meanwhile, and else zero.
-    pub(super) fn look(&mut self, members: &[Member], elapsed: Duration) {
+    pub(super) fn observe(&mut self, members: &[Member], elapsed: Duration) {
         // A long gap means that this node or the database was slow, which is not the others' fault.
         let elapsed = elapsed.min(2 * TICK);
         let seen = members.iter().map(|&Member { node, number, .. }| {
@@ -86,7 +86,7 @@ mod tests {
     fn node_is_dead_sooner_if_its_link_is_broken() {
         let mut watch = Watch::default();
         let mut verdicts = |looks, number| {
-            (0..looks).for_each(|_| watch.look(&member(number), TICK));
+            (0..looks).for_each(|_| watch.observe(&member(number), TICK));
             [false, true].map(|is_linked| watch.is_dead(7, is_linked, LIMIT))
         };
         assert_eq!(verdicts(4, 1), [false, false]);
@@ -98,8 +98,8 @@ mod tests {
     #[test]
     fn own_pause_does_not_count_against_others() {
         let mut watch = Watch::default();
-        watch.look(&member(1), TICK);
-        watch.look(&member(1), 100 * LIMIT);
+        watch.observe(&member(1), TICK);
+        watch.observe(&member(1), 100 * LIMIT);
         assert!(watch.is_lively(7) && !watch.is_dead(7, false, LIMIT));
     }
 }

@@ -11,7 +11,7 @@ use zctor_cluster::ClusterEvent;
 
 use super::copies::Rank;
 use super::directory::Directory;
-use crate::backend::roster::{Contact, Holder, Member};
+use crate::backend::roster::{Contact, Member, ShardRow};
 use crate::backend::seen::Mark;
 use crate::engine::call::Miss;
 
@@ -124,7 +124,7 @@ impl From<Listing> for Directory {
                 host: member.host,
             },
             kinds: member.kinds.into_iter().map(Arc::from).collect(),
-            // No row has these, so no decision rests on them, and the steward reads the shards again.
+            // No row has these, so no decision rests on them, and the shard manager reads the shards again.
             number: -1,
             moved_at: -1,
             clock: -1,
@@ -132,7 +132,7 @@ impl From<Listing> for Directory {
         let shards = listing.shards.into_iter().map(|(kind, holders)| {
             let holders = holders
                 .into_iter()
-                .map(|(node, epoch)| Holder { node, epoch });
+                .map(|(node, epoch)| ShardRow { node, epoch });
             (kind.into(), holders.collect())
         });
         Directory {
@@ -172,9 +172,9 @@ pub(super) enum Answer {
 impl From<Miss> for Answer {
     fn from(miss: Miss) -> Answer {
         match miss {
-            Miss::Passing(reason) => Answer::Passing(reason),
+            Miss::Retryable(reason) => Answer::Passing(reason),
             Miss::Final(RouteError::Unavailable(reason)) => Answer::Unavailable(reason),
-            Miss::Final(RouteError::OutcomeUnknown(reason)) => Answer::Unknown(reason),
+            Miss::Unknown(reason) => Answer::Unknown(reason),
             Miss::Final(RouteError::Rejected(reason)) => Answer::Rejected(reason),
             Miss::Final(RouteError::MessageEncoding(reason)) => Answer::BadMessage(reason),
             Miss::Final(RouteError::Encoding(reason)) => Answer::BadReply(reason),
@@ -187,9 +187,9 @@ impl Answer {
     pub(super) fn into_result(self) -> Result<Bytes, Miss> {
         Err(Miss::Final(match self {
             Answer::Reply(reply) => return Ok(reply),
-            Answer::Passing(reason) => return Err(Miss::Passing(reason)),
+            Answer::Passing(reason) => return Err(Miss::Retryable(reason)),
             Answer::Unavailable(reason) => RouteError::Unavailable(reason),
-            Answer::Unknown(reason) => RouteError::OutcomeUnknown(reason),
+            Answer::Unknown(reason) => return Err(Miss::Unknown(reason)),
             Answer::Rejected(reason) => RouteError::Rejected(reason),
             Answer::BadMessage(reason) => RouteError::MessageEncoding(reason),
             Answer::BadReply(reason) => RouteError::Encoding(reason),

@@ -83,7 +83,7 @@ impl Store {
         host: String,
         backend: impl Backend + Registry + Clone,
     ) -> Result<Store, StoreError> {
-        let (engine, relay) = start::join(cluster, host, backend).await?;
-        Ok(Store::new(cluster.system(), engine, Access::Shared(relay)))
+        let (engine, router) = start::join(cluster, host, backend).await?;
+        Ok(Store::new(cluster.system(), engine, Access::Shared(router)))
     }
 }

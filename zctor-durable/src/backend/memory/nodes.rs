@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::backend::roster::{
-    Applicant, Change, Contact, Holder, Joined, MAX_NODES, Member, Roster, SHARDS, Timeline,
+    Applicant, Change, Contact, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Timeline,
     Unreached,
 };
 use crate::backend::{Fence, Session, Step, first_clock};
@@ -26,7 +26,7 @@ pub(super) struct Nodes {
     store_id: Option<String>,
     pub(super) timeline: i64,
     rows: BTreeMap<i64, Row>,
-    shards: BTreeMap<Arc<str>, Vec<Holder>>,
+    shards: BTreeMap<Arc<str>, Vec<ShardRow>>,
 }
 
 impl Nodes {
@@ -146,7 +146,7 @@ impl Nodes {
                 let holder = *self.holder(kind, *shard);
                 if holder.epoch == *epoch && self.fence(holder.node).is_revoked {
                     let (node, epoch) = (step.node, epoch + 1);
-                    *self.holder(kind, *shard) = Holder { node, epoch };
+                    *self.holder(kind, *shard) = ShardRow { node, epoch };
                 }
                 self.own(step).member.moved_at = step.to;
             }
@@ -170,9 +170,9 @@ impl Nodes {
         self.rows.get_mut(&step.node).expect("its fence was raised")
     }
 
-    fn holder(&mut self, kind: &Arc<str>, shard: u8) -> &mut Holder {
+    fn holder(&mut self, kind: &Arc<str>, shard: u8) -> &mut ShardRow {
         let holders = self.shards.entry(Arc::clone(kind));
-        &mut holders.or_insert_with(|| vec![Holder::default(); SHARDS])[usize::from(shard)]
+        &mut holders.or_insert_with(|| vec![ShardRow::default(); SHARDS])[usize::from(shard)]
     }
 
     pub(super) fn roster(&self, with_shards: bool) -> Roster {

@@ -8,7 +8,7 @@ use super::connection::Connection;
 use super::errors::Fault;
 use super::statement::{Scope, Statement, bigint};
 use crate::backend::roster::{
-    Applicant, Contact, Holder, Joined, MAX_NODES, Member, Roster, SHARDS, Unreached,
+    Applicant, Contact, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Unreached,
 };
 use crate::backend::{Fence, Session};
 
@@ -111,13 +111,13 @@ fn member(row: &Row) -> Result<Member, Error> {
     })
 }
 
-fn holders(row: &Row) -> Result<Vec<Holder>, Error> {
+fn holders(row: &Row) -> Result<Vec<ShardRow>, Error> {
     let shards: Vec<i16> = row.try_get("shards")?;
     let (nodes, epochs): (Vec<i64>, Vec<i64>) = (row.try_get("holders")?, row.try_get("epochs")?);
-    let mut holders = vec![Holder::default(); SHARDS];
+    let mut holders = vec![ShardRow::default(); SHARDS];
     for ((shard, node), epoch) in shards.into_iter().zip(nodes).zip(epochs) {
         if let Some(holder) = holders.get_mut(shard as usize) {
-            *holder = Holder { node, epoch };
+            *holder = ShardRow { node, epoch };
         }
     }
     Ok(holders)

@@ -15,7 +15,7 @@ use zctor::sim::Sim;
 
 use crate::backend::batch::Batch;
 use crate::backend::memory::{Memory, Tables};
-use crate::backend::roster::{Applicant, Change, Contact, Holder, Registry, Roster, Shards};
+use crate::backend::roster::{Applicant, Change, Contact, Registry, Roster, ShardRow, Shards};
 use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, StateRow, Write};
 use crate::backend::sqlite::Sqlite;
 use crate::backend::{
@@ -254,7 +254,7 @@ impl<B: Shared + ?Sized> Node<'_, B> {
     /// Returns the node and the epoch of a shard of the kind `K`.
     pub(super) fn holder(&self, shard: u8) -> (i64, i64) {
         let holders = self.roster().shards.remove("K");
-        let holder = holders.map_or_else(Holder::default, |all| all[usize::from(shard)]);
+        let holder = holders.map_or_else(ShardRow::default, |all| all[usize::from(shard)]);
         (holder.node, holder.epoch)
     }
 

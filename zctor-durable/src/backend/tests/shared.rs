@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::rig::{JoinAs, applicant, claim, contact, ids, new_node, put, state, tell, timer};
-use crate::backend::roster::{Applicant, Change, Holder, Member, SHARDS, Shards, Timeline};
+use crate::backend::roster::{Applicant, Change, Member, SHARDS, ShardRow, Shards, Timeline};
 use crate::backend::rows::Write;
 use crate::backend::seen::Mark;
 use crate::backend::{Commit, Cursor, Fence, Step, first_clock};
@@ -152,7 +152,7 @@ fn roster_shows_the_live_nodes_in_order(join: JoinAs) {
             kinds: vec!["K".into(), "{L,\"".into()],
         },
     ];
-    let (roster, mut holders) = (last.roster(), vec![Holder::default(); SHARDS]);
+    let (roster, mut holders) = (last.roster(), vec![ShardRow::default(); SHARDS]);
     (holders[255].node, holders[255].epoch) = (first.session.node, 1);
     assert_eq!(roster.members, members);
     assert_eq!(roster.shards, [("K".into(), holders)].into());

@@ -15,7 +15,7 @@ use super::directory::Directory;
 use super::links::Links;
 use super::node::Node;
 use super::pace::Pace;
-use super::shards::Held;
+use super::shards::Handovers;
 use super::watch::TICK;
 use crate::backend::roster::{
     Applicant, Change, Joined, MAX_NODES, Member, Registry, Roster, Timeline,
@@ -34,19 +34,19 @@ enum Round {
     Failed,
 }
 
-pub(super) struct Steward {
+pub(super) struct ShardManager {
     node: Arc<Node>,
     registry: Arc<dyn Registry>,
     term: Arc<Term>,
     links: Arc<Mutex<Links>>,
     failure_timeout: Duration,
-    held: Held,
+    handovers: Handovers,
     decisions: Decisions,
     /// The commit number at the last tick, and the time of that tick.
     beaten: (i64, Instant),
     /// True if this node's fence has moved in the last tick.
     can_commit: bool,
-    looked_at: Instant,
+    read_at: Instant,
     /// The highest clock in the last roster.
     clock: i64,
 }
@@ -65,24 +65,24 @@ pub(super) fn admitted(joined: Option<Joined>) -> Result<Joined, StoreError> {
     })
 }
 
-impl Steward {
+impl ShardManager {
     pub(super) fn new(
         node: Arc<Node>,
         registry: Arc<dyn Registry>,
         links: Arc<Mutex<Links>>,
         failure_timeout: Duration,
-    ) -> Steward {
+    ) -> ShardManager {
         let system = &node.engine.system;
-        Steward {
+        ShardManager {
             registry,
             term: node.term(),
             links,
             failure_timeout,
-            held: Held::new(Arc::clone(&node)),
+            handovers: Handovers::new(Arc::clone(&node)),
             decisions: Decisions::new(Arc::clone(&node), failure_timeout),
             beaten: (0, system.now()),
             can_commit: true,
-            looked_at: system.now(),
+            read_at: system.now(),
             clock: 0,
             node,
         }
@@ -98,7 +98,10 @@ impl Steward {
             let round = self.round().await;
             let tick = self.beaten.1 + TICK;
             let (next, draining) = match round {
-                Round::Calm => (tick, self.held.is_draining().then_some(&self.held)),
+                Round::Calm => (
+                    tick,
+                    self.handovers.is_draining().then_some(&self.handovers),
+                ),
                 Round::Moved => (self.now(), None),
                 Round::Failed => (tick, None),
             };
@@ -106,7 +109,7 @@ impl Steward {
                 break;
             }
         }
-        self.held.clear();
+        self.handovers.clear();
         self.commit(&[Change::Leave]).await;
         lock(&self.links).announce();
         if pace.is_abandoned() {
@@ -122,19 +125,21 @@ impl Steward {
         if self.term.end.get().is_some() && !self.node.engine.system.is_shutting_down() {
             return Round::Failed;
         }
-        if self.look().await.is_err() || self.term.end.get().is_some() {
+        if self.read_roster().await.is_err() || self.term.end.get().is_some() {
             return Round::Failed;
         }
         let before = self.node.directory();
-        let changes = self.decisions.decide(self.term.node, &before, &self.held);
+        let changes = self
+            .decisions
+            .decide(self.term.node, &before, &self.handovers);
         if changes.is_empty() {
             return Round::Calm;
         }
         if !self.commit(&changes).await {
             return Round::Failed;
         }
-        self.held.released(&changes);
-        if self.look().await.is_err() {
+        self.handovers.released(&changes);
+        if self.read_roster().await.is_err() {
             return Round::Failed;
         }
         let after = self.node.directory();
@@ -154,7 +159,7 @@ impl Steward {
         self.can_commit = self.term.end.get().is_none()
             && (self.term.number() != self.beaten.0 || self.commit(&[Change::Beat]).await);
         if self.term.end.get().is_some() {
-            self.held.clear();
+            self.handovers.clear();
             if !self.node.engine.system.is_shutting_down() {
                 self.rejoin().await;
             }
@@ -224,7 +229,7 @@ impl Steward {
     }
 
     /// Reads the roster, and passes it on to the rest of the node.
-    async fn look(&mut self) -> Result<(), ()> {
+    async fn read_roster(&mut self) -> Result<(), ()> {
         let (node, known) = (Arc::clone(&self.node), self.node.directory());
         let number = {
             let begun = &mut lock(&node.status).reads_begun;
@@ -233,14 +238,14 @@ impl Steward {
         };
         let read = self.read(&known).await;
         let at = self.now();
-        let elapsed = at.saturating_duration_since(std::mem::replace(&mut self.looked_at, at));
+        let elapsed = at.saturating_duration_since(std::mem::replace(&mut self.read_at, at));
         let (roster, has_moved) = read.map_err(|error| node.engine.note_failure(&error, true))?;
         let counted = if self.can_commit {
             elapsed
         } else {
             Duration::ZERO
         };
-        self.decisions.watch.look(&roster.members, counted);
+        self.decisions.watch.observe(&roster.members, counted);
         lock(&self.links).follow(&roster.members);
         let directory = Arc::new(Directory {
             members: roster.members,
@@ -257,7 +262,7 @@ impl Steward {
         if has_moved && self.term.end.get().is_none() {
             // The tells of a key that arrives must sort after those that it has sent elsewhere.
             node.engine.ids.pass(roster.clock);
-            self.held.adopt(&directory, &self.term);
+            self.handovers.adopt(&directory, &self.term);
         }
         let clocks = |directory: &Directory| {
             let others = directory.members.iter().filter(|it| !node.is(it));
@@ -266,14 +271,14 @@ impl Steward {
         // The highest clock also shows a node that has come and gone between two looks.
         let is_higher = std::mem::replace(&mut self.clock, roster.clock) != roster.clock;
         if is_higher || clocks(&directory) != clocks(&known) {
-            for kind in self.held.kinds() {
+            for kind in self.handovers.kinds() {
                 let _ = node.engine.work.push(Work::Look(kind), 0);
             }
         }
         *lock(&node.directory) = Arc::clone(&directory);
         self.note_read(number, &directory, roster.timeline);
         if has_moved {
-            lock(&node.moves).look(&directory, at);
+            lock(&node.moves).record(&directory, at);
             node.changed.notify_waiters();
         }
         Ok(())
@@ -323,7 +328,7 @@ impl Steward {
     }
 }
 
-impl Drop for Steward {
+impl Drop for ShardManager {
     fn drop(&mut self) {
         // The actors refer to the node, and the node to them.
         let hosted = std::mem::take(&mut *lock(&self.node.hosted));

@@ -1,4 +1,4 @@
-//! [`Journey`]: one call with all of its attempts, and the decision whether to make another.
+//! [`OpenCall`]: one call with all of its attempts, and the decision whether to make another.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use zctor::extend::{LogEntry, RouteError, Unanswered};
 
 use super::node::Node;
-use crate::engine::call::{Call, CallId, Caller, Miss};
+use crate::engine::call::{Call, CallId, Miss, Replier};
 use crate::json::shard_of;
 
 /// A call without a timeout is repeated for this time.
@@ -19,7 +19,7 @@ const MARGIN: Duration = Duration::from_millis(250);
 const MIN_PAUSE: Duration = Duration::from_millis(5);
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 
-pub(super) struct Journey {
+pub(super) struct OpenCall {
     node: Arc<Node>,
     pub(super) call: Call,
     pub(super) shard: u8,
@@ -35,11 +35,11 @@ pub(super) struct Journey {
     round_trip: Duration,
 }
 
-impl Journey {
-    pub(super) fn new(node: Arc<Node>, call: Call, number: u64) -> Journey {
+impl OpenCall {
+    pub(super) fn new(node: Arc<Node>, call: Call, number: u64) -> OpenCall {
         node.counts.open.add(call.body.len());
         let begun = node.engine.system.now();
-        Journey {
+        OpenCall {
             shard: shard_of(&call.to.key),
             node,
             call,
@@ -66,7 +66,7 @@ impl Journey {
     }
 
     pub(super) fn is_withdrawn(&self) -> bool {
-        self.call.caller.as_ref().is_some_and(Caller::is_withdrawn)
+        self.call.caller.as_ref().is_some_and(Replier::is_withdrawn)
     }
 
     /// Returns the age of the first attempt of unknown outcome.
@@ -97,18 +97,18 @@ impl Journey {
         self.round_trip = self.since(self.sent);
     }
 
-    /// Takes the result of an attempt. Returns the journey and the cause if it needs another.
+    /// Takes the result of an attempt. Returns the call and the cause if it needs another.
     pub(super) fn conclude(
         mut self,
         result: Result<(), Miss>,
         is_forwarded: bool,
-    ) -> Option<(Journey, String)> {
+    ) -> Option<(OpenCall, String)> {
         match result {
-            Err(Miss::Passing(cause)) => return Some((self, cause)),
-            Err(Miss::Final(RouteError::OutcomeUnknown(cause))) if self.call.variant.is_query() => {
+            Err(Miss::Retryable(cause)) => return Some((self, cause)),
+            Err(Miss::Unknown(cause)) if self.call.variant.is_query() => {
                 return Some((self, cause));
             }
-            Err(Miss::Final(RouteError::OutcomeUnknown(cause)))
+            Err(Miss::Unknown(cause))
                 if !matches!(self.id(is_forwarded), Some(CallId::Unrecorded(_))) =>
             {
                 let first = *self.doubt.get_or_insert(self.sent);
@@ -173,7 +173,7 @@ impl Journey {
     }
 }
 
-impl Drop for Journey {
+impl Drop for OpenCall {
     fn drop(&mut self) {
         self.node.counts.open.remove(self.call.body.len());
     }
