@@ -25,8 +25,9 @@ pub(crate) trait Inbox: Send + Sync {
     /// The reason why the first message, or its key, cannot be read.
     fn deliver(&self, tickets: Vec<Ticket>) -> Result<(), String>;
 
-    /// Queues a call. If its key or message cannot be read, its caller gets the result of `unreadable`.
-    fn attempt(&self, key: &str, attempt: Attempt, unreadable: &dyn Fn(String) -> Miss);
+    /// Queues a call, or refuses it if its key or message cannot be read. `receiver` is the name of
+    /// this node if the call comes from another one.
+    fn attempt(&self, key: &str, attempt: Attempt, receiver: Option<&str>);
 
     /// Returns how many timers may fire in a second.
     fn timer_rate(&self) -> u32;

@@ -10,14 +10,15 @@ use zctor_codec::WaitingCaller;
 
 use super::actor::{DurableActor, DurableState};
 use super::entity::{Entity, Loaded, staged};
+use super::input::Unhandled;
 use super::ports::{self, TakeReply};
-use super::shared::check_name;
+use super::route;
+use super::shared::{address, check_name};
 use super::staged::{Origin, Refusal};
 use crate::backend::rows::{Receipt, Write};
 use crate::backend::{Found, Read};
-use crate::engine::call::{Attempt, CallId, Miss, Replier};
+use crate::engine::call::{Access, Attempt, CallId, Miss, Replier};
 use crate::engine::clock::millis;
-use crate::engine::tenure::Tenure;
 use crate::engine::transaction::Lost;
 
 /// The life of a receipt with an automatic ID. Only the handle that has made the ID repeats it.
@@ -29,18 +30,40 @@ where
     S: DurableState,
 {
     /// Handles a call that a handle has put directly into the mailbox.
+    ///
+    /// Even this call is encoded and decoded. Its receipt needs a digest of the bytes, the decoded
+    /// message gets a port that holds the reply back, and a value that serde changes must reach the
+    /// handler in the same way on each store.
     pub(super) async fn handle_direct(
         &mut self,
-        tenure: Arc<Tenure>,
         id: Option<Arc<str>>,
         envelope: Envelope<P>,
         ctx: &mut Context<P>,
     ) {
         let variant = extend::variant::<P>(&envelope);
+        let caller_of =
+            |envelope| WaitingCaller::of::<P>(envelope).map(|caller| Box::new(caller) as _);
+        let tenure = match &self.kind.access {
+            Access::Sole(tenure) => Arc::clone(tenure),
+            // It was sent to `ctx.handle()`, and the key may be on another node by now.
+            Access::Shared(router) => {
+                let to = address(&self.kind.name, &self.key);
+                if let Err((error, envelope)) = route::send::<P>(router, to, id, envelope, None) {
+                    self.refuse(variant, caller_of(envelope), Miss::Final(error), ctx);
+                }
+                return;
+            }
+        };
         let body = ports::encode::<P>(&envelope);
-        let caller = WaitingCaller::of::<P>(envelope).map(|caller| Box::new(caller) as _);
-        match body {
-            Ok(body) => {
+        let caller = caller_of(envelope);
+        let decoded = body.and_then(|body| {
+            let decoded = ports::decode::<P>(&body, Some(Actor::of(&ctx.handle())));
+            let decoded =
+                decoded.map_err(|error| format!("the message cannot be decoded: {error}"));
+            Ok((body, decoded?))
+        });
+        match decoded {
+            Ok((body, (envelope, take_reply))) => {
                 let attempt = Attempt {
                     tenure,
                     id: id.map(CallId::Given),
@@ -48,7 +71,7 @@ where
                     body: body.into(),
                     caller,
                 };
-                self.handle_call(variant, attempt, ctx).await;
+                self.handle_call(attempt, envelope, take_reply, ctx).await;
             }
             Err(error) => {
                 let miss = Miss::Final(RouteError::MessageEncoding(error));
@@ -59,10 +82,13 @@ where
 
     pub(super) async fn handle_call(
         &mut self,
-        variant: &'static Variant,
         mut attempt: Attempt,
+        envelope: Envelope<P>,
+        take_reply: Option<TakeReply>,
         ctx: &mut Context<P>,
     ) {
+        let variant = extend::variant::<P>(&envelope);
+        let mut message = Unhandled(Some(envelope));
         let tenure = Arc::clone(&attempt.tenure);
         let _stay = match tenure.enter() {
             Ok(stay) => stay,
@@ -70,7 +96,10 @@ where
                 return self.refuse(variant, attempt.caller, Miss::Retryable(reason), ctx);
             }
         };
-        let result = match self.answer(variant, &mut attempt, ctx).await {
+        let result = match self
+            .answer(variant, &mut attempt, &mut message, take_reply, ctx)
+            .await
+        {
             Ok(()) => Ok(()),
             // A handler's failure may follow from changes that are not stored yet. Other errors do not.
             Err(Miss::Final(error @ RouteError::Rejected(_))) => {
@@ -98,7 +127,7 @@ where
         });
     }
 
-    pub(super) fn refuse(
+    fn refuse(
         &self,
         variant: &Variant,
         caller: Option<Box<dyn Replier>>,
@@ -121,6 +150,8 @@ where
         &mut self,
         variant: &Variant,
         attempt: &mut Attempt,
+        message: &mut Unhandled<Envelope<P>>,
+        take_reply: Option<TakeReply>,
         ctx: &mut Context<P>,
     ) -> Result<(), Miss> {
         let invalid = |error| Miss::Final(RouteError::MessageEncoding(error));
@@ -162,12 +193,9 @@ where
         if attempt.caller.as_ref().is_some_and(|it| it.is_withdrawn()) {
             return Err(Miss::Retryable("its caller has gone".to_owned()));
         }
-        let decoded = ports::decode::<P>(&attempt.body, Some(Actor::of(&ctx.handle())));
-        let (envelope, take_reply) =
-            decoded.map_err(|error| invalid(format!("the message cannot be decoded: {error}")))?;
         staged(ctx).origin = id.as_ref().map(|id| Origin::Request(Arc::clone(id.text())));
         let caller = attempt.caller.as_deref_mut();
-        let reply = self.transact(envelope, ctx, || hold_reply(take_reply, caller));
+        let reply = self.transact(message.take(), ctx, || hold_reply(take_reply, caller));
         let reply = reply.await.map_err(|refusal| match refusal {
             Refusal::Invalid(error) => Miss::Final(RouteError::Rejected(error)),
             Refusal::Backlog(reason) => Miss::Final(RouteError::Unavailable(reason)),

@@ -16,17 +16,15 @@ use std::task::Poll;
 use zctor::extend::guard::{catch, dispose, plain};
 use zctor::extend::{self, Envelope, Handler, LogEntry, RouteError};
 use zctor::{Context, Failure, HandledBy, Variant};
-use zctor_codec::WaitingCaller;
 
 use super::actor::{DurableActor, DurableState};
+use super::input::Input;
 use super::outcome;
-use super::request_id::RequestId;
-use super::route;
 use super::shared::{KindState, address};
 use super::staged::{Callback, Changes, Origin, Refusal, Staged};
 use crate::backend::rows::{Address, Receipt, StateRow, Write};
 use crate::backend::{Found, Read};
-use crate::engine::call::{Access, Attempt, Miss};
+use crate::engine::call::Miss;
 use crate::engine::lanes::Ticket;
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::{Chain, Lost, Transaction};
@@ -35,7 +33,7 @@ pub(super) type Factory<K, S> = Arc<dyn Fn(K) -> S + Send + Sync>;
 
 pub(super) struct Entity<P: DurableActor, S> {
     pub(super) kind: Arc<KindState>,
-    key: P::Key,
+    pub(super) key: P::Key,
     factory: Factory<P::Key, S>,
     pub(super) chain: Arc<Chain>,
     /// None before the first message, and after a failure that has left the state unknown.
@@ -65,33 +63,12 @@ where
         mut envelope: Envelope<P>,
         ctx: &mut Context<P>,
     ) -> Result<(), Failure> {
-        let attached = extend::attachment::<P>(&mut envelope).and_then(Option::take);
-        let attached = match attached.map(|attached| attached.downcast::<Ticket>()) {
-            Some(Ok(ticket)) => {
-                self.handle_stored(*ticket, envelope, ctx).await;
-                return Ok(());
+        match Input::take::<P>(&mut envelope) {
+            Input::Direct(id) => self.handle_direct(id, envelope, ctx).await,
+            Input::Routed(attempt, take_reply) => {
+                self.handle_call(attempt, envelope, take_reply, ctx).await;
             }
-            other => other.and_then(Result::err),
-        };
-        let variant = extend::variant::<P>(&envelope);
-        let id = match attached.map(|attached| attached.downcast::<Attempt>()) {
-            Some(Ok(attempt)) => {
-                dispose(envelope);
-                self.handle_call(variant, *attempt, ctx).await;
-                return Ok(());
-            }
-            other => other.and_then(|other| RequestId::of(other.err()?)),
-        };
-        match self.kind.access.clone() {
-            Access::Sole(tenure) => self.handle_direct(tenure, id, envelope, ctx).await,
-            // It was sent to `ctx.handle()`, and the key may be on another node by now.
-            Access::Shared(router) => {
-                let to = address(&self.kind.name, &self.key);
-                if let Err((error, envelope)) = route::send::<P>(&router, to, id, envelope, None) {
-                    let caller = WaitingCaller::of::<P>(envelope).map(|it| Box::new(it) as _);
-                    self.refuse(variant, caller, Miss::Final(error), ctx);
-                }
-            }
+            Input::Stored(ticket) => self.handle_stored(ticket, envelope, ctx).await,
         }
         Ok(())
     }

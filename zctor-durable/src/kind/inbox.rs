@@ -1,10 +1,12 @@
 //! Puts stored messages and the attempts of calls into the mailboxes of their actors.
 
-use zctor::extend;
 use zctor::extend::guard::catch;
+use zctor::extend::remote::Actor;
+use zctor::extend::{self, RouteError};
 use zctor_keyed::Keyed;
 
 use super::actor::DurableActor;
+use super::input::Input;
 use super::ports;
 use crate::engine::call::{Attempt, Inbox, Miss};
 use crate::engine::lanes::Ticket;
@@ -40,9 +42,7 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
                 // It is the first one of the next run.
                 Err(_) => break,
             };
-            if let Some(attachment) = extend::attachment::<P>(&mut envelope) {
-                *attachment = Some(Box::new(ticket));
-            }
+            Input::Stored(ticket).attach::<P>(&mut envelope);
             // A message that is refused is dropped here, which is the user's code.
             if catch(|| extend::deliver(&actor, envelope)) != Ok(true) {
                 break;
@@ -51,28 +51,42 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
         Ok(())
     }
 
-    fn attempt(&self, key: &str, attempt: Attempt, unreadable: &dyn Fn(String) -> Miss) {
-        let decode = |actor| Ok((actor, ports::decode::<P>(&attempt.body, None)?.0));
-        match (self.find(key).and_then(decode), attempt) {
-            (Ok((actor, mut envelope)), attempt) => {
-                if let Some(attachment) = extend::attachment::<P>(&mut envelope) {
-                    *attachment = Some(Box::new(attempt));
-                }
+    fn attempt(&self, key: &str, attempt: Attempt, receiver: Option<&str>) {
+        let decode = match receiver {
+            Some(_) => ports::decode_forwarded::<P>,
+            None => ports::decode::<P>,
+        };
+        let decoded = self.find(key).and_then(|actor| {
+            let (envelope, take_reply) = decode(&attempt.body, Some(Actor::of(&actor)))?;
+            Ok((actor, envelope, take_reply))
+        });
+        match decoded {
+            Ok((actor, mut envelope, take_reply)) => {
+                Input::Routed(attempt, take_reply).attach::<P>(&mut envelope);
                 // If the message is refused, the drop of the attempt tells its caller.
                 let _ = catch(|| extend::deliver(&actor, envelope));
             }
-            (
-                Err(error),
-                Attempt {
-                    caller: Some(caller),
-                    ..
-                },
-            ) => caller.settle(Err(unreadable(error))),
-            (Err(_), _) => {}
+            Err(error) => {
+                if let Some(caller) = attempt.caller {
+                    caller.settle(Err(unreadable(&error, receiver)));
+                }
+            }
         }
     }
 
     fn timer_rate(&self) -> u32 {
         self.timer_rate
+    }
+}
+
+fn unreadable(error: &str, receiver: Option<&str>) -> Miss {
+    match receiver {
+        // After an upgrade, the next owner can read it.
+        Some(name) => Miss::Retryable(format!(
+            "its key is on the node `{name}`, whose version cannot read it: {error}"
+        )),
+        None => Miss::Final(RouteError::MessageEncoding(format!(
+            "the message cannot be decoded: {error}"
+        ))),
     }
 }

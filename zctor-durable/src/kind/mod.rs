@@ -9,6 +9,7 @@ pub(crate) mod context;
 pub(crate) mod durable;
 mod entity;
 mod inbox;
+mod input;
 mod outcome;
 mod ports;
 pub(crate) mod request_id;

@@ -106,7 +106,6 @@ pub(super) fn decode<P: Remote>(
 
 /// Like [`decode`], for a call from another node. Fails if the decoded values would exceed the
 /// limit on memory of [`Remote::decode`].
-#[cfg_attr(not(test), expect(dead_code))]
 pub(super) fn decode_forwarded<P: Remote>(
     bytes: &[u8],
     actor: Option<Actor>,

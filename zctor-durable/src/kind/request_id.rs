@@ -1,21 +1,11 @@
 //! `.id(…)` on an ask.
 
-use std::any::Any;
 use std::fmt::Display;
-use std::sync::Arc;
 
 use zctor::{Ask, Protocol, extend};
 
 use super::actor::DurableActor;
-
-/// The attachment of a call with an ID.
-pub(super) struct RequestId(Arc<str>);
-
-impl RequestId {
-    pub(super) fn of(attached: Box<dyn Any + Send>) -> Option<Arc<str>> {
-        Some(attached.downcast::<RequestId>().ok()?.0)
-    }
-}
+use super::input::Input;
 
 /// The method that the asks of a durable actor gain.
 pub trait DurableAsk<P>: Sized {
@@ -42,8 +32,8 @@ impl<P: Protocol, T, E> DurableAsk<P> for Ask<P, T, E> {
     where
         P: DurableActor,
     {
-        if let Some(attachment) = extend::unsent(&mut self).and_then(extend::attachment::<P>) {
-            *attachment = Some(Box::new(RequestId(id.to_string().into())));
+        if let Some(envelope) = extend::unsent(&mut self) {
+            Input::Direct(Some(id.to_string().into())).attach::<P>(envelope);
         }
         self
     }

@@ -10,8 +10,8 @@ use zctor_codec::WaitingCaller;
 use zctor_keyed::Keyed;
 
 use super::actor::DurableActor;
+use super::input::Input;
 use super::ports;
-use super::request_id::RequestId;
 use super::shared::address;
 use crate::backend::rows::Address;
 use crate::engine::call::{Call, CallRouter};
@@ -50,8 +50,10 @@ impl<P: DurableActor> Route<P> for KeyRoute<P> {
             _ => None,
         };
         let timeout = timeout.map(|at| at.saturating_duration_since(system.now()));
-        let attached = extend::attachment::<P>(&mut envelope).and_then(Option::take);
-        let id = attached.and_then(RequestId::of);
+        let id = match Input::take::<P>(&mut envelope) {
+            Input::Direct(id) => id,
+            Input::Routed(..) | Input::Stored(_) => None,
+        };
         send::<P>(router, self.to.clone(), id, envelope, timeout).map(|()| None)
     }
 

@@ -62,14 +62,7 @@ impl GatewayActor for GatewayState {
                 held: Bytes::new(),
             })),
         };
-        // After an upgrade, the next owner can read it.
-        let unreadable = |error| {
-            let name = &contact.name;
-            Miss::Retryable(format!(
-                "its key is on the node `{name}`, whose version cannot read it: {error}"
-            ))
-        };
-        inbox.attempt(&request.key, attempt, &unreadable);
+        inbox.attempt(&request.key, attempt, Some(&contact.name));
     }
 
     fn look(&mut self, kind: String) {

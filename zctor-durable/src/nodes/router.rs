@@ -98,11 +98,7 @@ impl Router {
             body: Arc::clone(&open.call.body),
             caller: Some(Box::new(Here(Arc::clone(self), Some(open)))),
         };
-        let unreadable = |error| {
-            let reason = format!("the message cannot be decoded: {error}");
-            Miss::Final(RouteError::MessageEncoding(reason))
-        };
-        inbox.attempt(&to.key, attempt, &unreadable);
+        inbox.attempt(&to.key, attempt, None);
         None
     }
 

@@ -1,0 +1,47 @@
+//! [`Input`]: what a message carries through the mailbox to tell its entity how to handle it.
+
+use std::sync::Arc;
+
+use zctor::Protocol;
+use zctor::extend::{self, Envelope};
+
+use super::ports::TakeReply;
+use crate::engine::call::Attempt;
+use crate::engine::lanes::Ticket;
+
+pub(super) enum Input {
+    /// A call as a handle has sent it, with the caller's port and the value of `.id(…)`.
+    Direct(Option<Arc<str>>),
+    /// One attempt of a call through the router. The message's port holds the reply back.
+    Routed(Attempt, Option<TakeReply>),
+    Stored(Ticket),
+}
+
+impl Input {
+    pub(super) fn attach<P: Protocol>(self, envelope: &mut Envelope<P>) {
+        if let Some(attachment) = extend::attachment::<P>(envelope) {
+            *attachment = Some(Box::new(self));
+        }
+    }
+
+    pub(super) fn take<P: Protocol>(envelope: &mut Envelope<P>) -> Input {
+        let attached = extend::attachment::<P>(envelope).and_then(Option::take);
+        let input = attached.and_then(|attached| attached.downcast().ok());
+        input.map_or(Input::Direct(None), |input| *input)
+    }
+}
+
+/// A message that may never reach its handler. A panic in the drop of one of its fields is ignored.
+pub(super) struct Unhandled<T>(pub(super) Option<T>);
+
+impl<T> Unhandled<T> {
+    pub(super) fn take(&mut self) -> T {
+        self.0.take().expect("a message is handled once")
+    }
+}
+
+impl<T> Drop for Unhandled<T> {
+    fn drop(&mut self) {
+        extend::guard::dispose(self.0.take());
+    }
+}
