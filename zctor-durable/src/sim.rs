@@ -46,8 +46,7 @@ impl Database {
 
         let (cluster, name) = (cluster.clone(), cluster.name().to_owned());
         let system = cluster.system().clone();
-        let mut memory = Memory::new(system.for_services(), Arc::clone(&self.0));
-        memory.name.clone_from(&name);
+        let memory = Memory::new(system.for_services(), Arc::clone(&self.0)).of_node(name.clone());
         let joined = async move { Store::shared(&cluster, name, memory).await };
         crate::Pending::named(&system, "opening the store".to_owned(), joined)
     }

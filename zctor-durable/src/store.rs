@@ -23,9 +23,10 @@ use crate::backend::sqlite::location::check_new_name;
 use crate::backend::{Backend, Session};
 use crate::engine::call::Access;
 use crate::engine::clock::{Clock, wall_time};
+use crate::engine::ids::Ids;
 use crate::engine::shared::Engine;
 use crate::engine::start::start;
-use crate::engine::tenure::{OwnedShards, Tenure, Term};
+use crate::engine::tenure::{Inheritance, OwnedShards, Tenure, Term};
 use crate::error::{Pending, StoreError};
 
 /// The database in which durable actors keep their states, tells, timers and receipts.
@@ -108,7 +109,11 @@ impl Store {
     /// Starts the one process of a store.
     fn on(system: &System, backend: impl Backend, session: &Session) -> Store {
         let term = Term::new(session.node);
-        let tenure = Tenure::new(&term, 0);
+        let inheritance = session.follows_crash.then(|| Inheritance {
+            last_id: Ids::highest(session.clock),
+            at: wall_time(system),
+        });
+        let tenure = Tenure::new(&term, 0, 0, inheritance);
         let owned = OwnedShards::all(&tenure);
         let engine = start(system, backend, session, &term, owned, Clock::Wall);
         Store::new(system, engine, Access::Sole(tenure))

@@ -6,6 +6,7 @@ use std::io::{self, Read};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard};
 use std::thread::{self, JoinHandle};
+use std::time::Duration;
 
 pub use self::cuts::Cut;
 use self::cuts::{Flow, Relay};
@@ -45,6 +46,8 @@ struct State {
     links: Vec<Link>,
     /// The fate of the next request that contains these bytes.
     next_cut: Option<(Cut, &'static [u8])>,
+    /// The bytes per second that each connection may send to the server.
+    upload_rate: Option<u32>,
     accepted: u64,
     is_dropped: bool,
 }
@@ -93,6 +96,11 @@ impl Proxy {
         self.begin(Fault::BlackHole, links);
     }
 
+    /// Lets each connection send so many bytes per second to the server.
+    pub fn limit_uploads(&self, rate: u32) {
+        self.shared.lock().upload_rate = Some(rate);
+    }
+
     /// Cuts the connection of the next request to PostgreSQL that contains `marker`.
     pub fn cut_next(&self, marker: &'static [u8], cut: Cut) {
         self.shared.lock().next_cut = Some((cut, marker));
@@ -107,7 +115,7 @@ impl Proxy {
     pub fn heal(&self) {
         let mut state = self.shared.lock();
         state.faults.clear();
-        state.next_cut = None;
+        (state.next_cut, state.upload_rate) = (None, None);
         for link in &mut state.links {
             link.is_stalled = false;
         }
@@ -187,6 +195,10 @@ impl Shared {
         thread::scope(|scope| {
             scope.spawn(|| {
                 self.forward(number, client, &server, |bytes| {
+                    let rate = self.lock().upload_rate;
+                    if let Some(rate) = rate {
+                        thread::sleep(Duration::from_secs(bytes.len() as u64) / rate);
+                    }
                     relay.request(bytes, || self.take_cut(bytes))
                 });
             });

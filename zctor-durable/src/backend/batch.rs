@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::roster::Change;
-use super::rows::{Address, Dead, Message, Receipt, Slot, StateRow, Write};
+use super::rows::{Address, Dead, Failure, Message, Receipt, Slot, StateRow, Write};
 
 /// Each row occurs once, with its last value, so a hot key costs one write. The rows are sorted,
 /// which a B-tree writes fastest.
@@ -15,6 +15,7 @@ pub(crate) struct Batch {
     /// The tells that must be stored before this batch.
     pub(crate) handled: BTreeSet<Slot>,
     pub(crate) receipts: BTreeMap<(Address, Arc<str>), Receipt>,
+    pub(crate) failures: BTreeMap<i64, Option<Failure>>,
     pub(crate) dead: BTreeMap<i64, Option<Dead>>,
     /// By their IDs. They are applied before the messages and the dead letters.
     pub(crate) revived: BTreeMap<i64, Message>,
@@ -38,6 +39,7 @@ impl Batch {
                 Write::Receipt(address, id, receipt) => {
                     _ = batch.receipts.insert((address, id), receipt)
                 }
+                Write::Failure(id, failure) => _ = batch.failures.insert(id, failure),
                 Write::Dead(id, dead) => _ = batch.dead.insert(id, dead),
                 Write::Revive(message) => _ = batch.revived.insert(message.id, message),
                 Write::Change(change) => batch.changes.push(change),
@@ -48,7 +50,20 @@ impl Batch {
 
     pub(crate) fn rows(&self) -> usize {
         let messages = self.messages.len() + self.dead.len() + self.revived.len();
-        self.states.len() + messages + self.receipts.len()
+        self.states.len() + messages + self.failures.len() + self.receipts.len()
+    }
+
+    /// Returns roughly the size of its statement.
+    pub(crate) fn bytes(&self) -> usize {
+        const KEYS_OF_A_ROW: usize = 256;
+        let states = self.states.values().flatten().map(|row| row.json.len());
+        let messages = self.new_messages().map(|message| message.body.len());
+        let replies = self.receipts.values().map(|receipt| receipt.reply.len());
+        let errors = self.failures.values().flatten().map(|row| row.error.len());
+        let dead = self.dead.values().flatten();
+        let dead = dead.map(|dead| dead.message.body.len() + dead.error.len());
+        let values = states.chain(messages).chain(replies).chain(errors);
+        values.chain(dead).sum::<usize>() + self.rows() * KEYS_OF_A_ROW
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -1,5 +1,7 @@
 //! A database in memory, which can fail on purpose.
 
+mod audit;
+mod delivery;
 mod nodes;
 mod rows;
 
@@ -12,14 +14,14 @@ use std::time::Duration;
 use zctor::System;
 use zctor::extend::guard::lock;
 
+use self::audit::Audit;
 use self::rows::Rows;
 use super::batch::Batch;
+use super::delivery::{LanePage, LaneRead, Page, Scan};
 use super::roster::{Applicant, Joined, Registry, Roster, Unreached};
-use super::rows::Dead;
+use super::rows::{Address, Dead};
 use super::seen::Seen;
-use super::{
-    Answer, Backend, Commit, Failed, Fence, Found, Page, Read, Scan, Session, Step, Survey,
-};
+use super::{Answer, Backend, Commit, Failed, Fence, Found, Read, Session, Step, Survey};
 use crate::error::StoreError;
 
 /// The rows and the faults, which outlive the processes of a simulation.
@@ -52,7 +54,9 @@ pub(crate) struct Memory {
     pub(crate) system: System,
     pub(crate) tables: Arc<Mutex<Tables>>,
     /// The name of its node in a shared store, and else empty.
-    pub(crate) name: String,
+    name: String,
+    /// Set for a node of a shared store.
+    audit: Option<Arc<Audit>>,
     seen: Arc<Seen>,
 }
 
@@ -75,7 +79,19 @@ impl Memory {
             system,
             tables,
             name: String::new(),
+            audit: None,
             seen: Arc::default(),
+        }
+    }
+
+    /// Makes it the connection of the node with this name in a shared store.
+    #[cfg(feature = "postgres")]
+    pub(crate) fn of_node(self, name: String) -> Memory {
+        let audit = Some(Arc::default());
+        Memory {
+            name,
+            audit,
+            ..self
         }
     }
 
@@ -145,11 +161,23 @@ impl Memory {
         &self,
         query: impl FnOnce(&Rows) -> T + Send + 'static,
     ) -> Answer<T> {
+        self.query_on(true, query)
+    }
+
+    fn query_on<T: Send + 'static>(
+        &self,
+        may_use_standby: bool,
+        query: impl FnOnce(&Rows) -> T + Send + 'static,
+    ) -> Answer<T> {
         let mark = self.seen.mark();
         self.call(move |tables, fault| {
             let rows = match (fault, &tables.standby) {
                 (Fault::Fails, _) => return Err(on_purpose()),
-                (Fault::Refuses | Fault::Unanswered | Fault::Strays, Some(standby)) => standby,
+                (Fault::Refuses | Fault::Unanswered | Fault::Strays, Some(standby))
+                    if may_use_standby =>
+                {
+                    standby
+                }
                 _ => &tables.rows,
             };
             if mark.is_some_and(|mark| rows.nodes.fence(mark.node).number < mark.number) {
@@ -178,9 +206,13 @@ fn on_purpose() -> StoreError {
 
 impl Backend for Memory {
     fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed> {
+        let audit = self.audit.clone();
         let seen = Arc::clone(&self.seen);
         let answer = self.call(move |tables, fault| match fault {
-            Fault::None => tables.rows.commit(step, &batch),
+            Fault::None => {
+                audit.inspect(|audit| audit.commit(&tables.rows, step, &batch));
+                tables.rows.commit(step, &batch)
+            }
             Fault::Fails => Err(Failed::Unavailable(on_purpose())),
             Fault::Refuses => Err(Failed::Refused(on_purpose())),
             Fault::Unanswered => {
@@ -195,16 +227,34 @@ impl Backend for Memory {
         Box::pin(async move { answer.await.inspect(|commit| seen.answered(step, *commit)) })
     }
 
+    fn beat(&self, step: Step) -> Answer<bool> {
+        self.on_primary(move |rows| rows.nodes.beat(step))
+    }
+
     fn fence(&self, node: i64) -> Answer<Fence> {
         self.on_primary(move |rows| rows.nodes.fence(node))
     }
 
     fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>> {
-        self.query(|rows| reads.into_iter().map(|read| Ok(rows.read(read))).collect())
+        let audit = self.audit.clone();
+        self.query(move |rows| {
+            if let Some(audit) = audit {
+                reads.iter().for_each(|read| audit.read(rows, read));
+            }
+            reads.into_iter().map(|read| Ok(rows.read(read))).collect()
+        })
     }
 
     fn scan(&self, scan: Scan) -> Answer<Page> {
-        self.query(move |rows| rows.scan(&scan))
+        self.query_on(false, move |rows| rows.scan(&scan))
+    }
+
+    fn lanes(&self, read: LaneRead) -> Answer<Vec<LanePage>> {
+        self.query_on(false, move |rows| rows.lanes(&read))
+    }
+
+    fn backlog(&self, to: Address) -> Answer<u64> {
+        self.query(move |rows| rows.backlog(&to))
     }
 
     fn survey(&self, now: i64, crowded: u64) -> Answer<Survey> {

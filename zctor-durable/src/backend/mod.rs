@@ -7,6 +7,7 @@
 
 pub(crate) mod batch;
 mod debris;
+pub(crate) mod delivery;
 pub(crate) mod location;
 pub(crate) mod memory;
 #[cfg(feature = "postgres")]
@@ -24,12 +25,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use self::batch::Batch;
-use self::roster::Shards;
-use self::rows::{Address, Dead, Message, Receipt, StateRow};
+use self::delivery::{LanePage, LaneRead, Page, Scan};
+use self::rows::{Address, Dead, Receipt, StateRow};
 use crate::error::StoreError;
-
-/// A scan stops early when its messages have this many bytes.
-pub(crate) const SCAN_BYTES: usize = 4 << 20;
 
 /// The survey counts timers as late after this many milliseconds, and counts at most so many.
 pub(crate) const LATE: i64 = 5_000;
@@ -40,15 +38,25 @@ pub(crate) type Answer<T, E = StoreError> = Pin<Box<dyn Future<Output = Result<T
 /// A database. A read sees every commit of this node that was answered before the read is called, or
 /// else fails: see `seen.rs`.
 pub(crate) trait Backend: Send + Sync + 'static {
-    /// Applies the batch and moves the fence in one transaction, if the fence is at `step.from`.
+    /// Applies the batch and moves the fence in one transaction, if the fence is where `step` begins.
     /// Refuses the batch if one of its `handled` tells has no row.
     /// The answer `Fenced` is as durable as a commit, so a fail-over cannot take back what it shows.
     fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed>;
+    /// Raises a fence by one within the slack of a commit that is under way, without waiting for that
+    /// commit. Returns false if the fence has not moved. Only a shared store needs this.
+    fn beat(&self, _: Step) -> Answer<bool> {
+        Box::pin(std::future::ready(Ok(false)))
+    }
     /// Reads a fence row, which shows whether the states in memory are still current.
     fn fence(&self, node: i64) -> Answer<Fence>;
     /// Returns one result for each read.
     fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>>;
+    /// Returns one page for each lane. Unlike other reads, this and `scan` also see the commits of
+    /// other nodes that were answered before, because no later read would look for their tells.
+    fn lanes(&self, read: LaneRead) -> Answer<Vec<LanePage>>;
     fn scan(&self, scan: Scan) -> Answer<Page>;
+    /// Counts the tells that wait for one actor.
+    fn backlog(&self, to: Address) -> Answer<u64>;
     /// Counts the waiting work. An actor with `crowded` tells or more is listed.
     fn survey(&self, now: i64, crowded: u64) -> Answer<Survey>;
     /// Returns keys that have a state, in the order of their bytes.
@@ -57,6 +65,11 @@ pub(crate) trait Backend: Send + Sync + 'static {
     fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>>;
     fn backup(&self, path: PathBuf) -> Answer<()>;
     fn close(&self) -> Answer<()>;
+
+    /// Returns the most [`bytes`](Batch::bytes) of one transaction.
+    fn max_transaction(&self) -> usize {
+        1 << 30
+    }
 
     /// Returns the longest sleep until a timer is due. The wall clock may jump meanwhile.
     fn longest_sleep(&self) -> Duration {
@@ -75,6 +88,8 @@ pub(crate) struct Session {
     pub(crate) clock: i64,
     /// Tells this database from all others.
     pub(crate) store_id: String,
+    /// True if the store has one process, and the one before has ended without closing it.
+    pub(crate) follows_crash: bool,
 }
 
 /// The move of a fence by one commit.
@@ -82,9 +97,18 @@ pub(crate) struct Session {
 pub(crate) struct Step {
     pub(crate) node: i64,
     pub(crate) from: i64,
+    /// Heartbeats may have raised the fence by up to so much above `from`.
+    pub(crate) slack: i64,
     pub(crate) to: i64,
     /// Stored in the fence row, for the node that takes over.
     pub(crate) clock: i64,
+}
+
+impl Step {
+    /// Returns true if the commit may pass this fence.
+    pub(crate) fn begins_at(self, fence: Fence) -> bool {
+        !fence.is_revoked && (self.from..=self.from + self.slack).contains(&fence.number)
+    }
 }
 
 /// A revoked row keeps its number. A row that is missing reads as revoked, with the number -1.
@@ -114,8 +138,20 @@ pub(crate) enum Failed {
     Unavailable(StoreError),
     /// This attempt was not applied because of one of its rows.
     Refused(StoreError),
+    /// This attempt was not applied, because it needed too much time or memory. A smaller one may pass.
+    Exhausted(StoreError),
     /// This attempt may have been applied, or may still be.
     Unknown(StoreError),
+}
+
+impl Failed {
+    pub(crate) fn into_error(self) -> StoreError {
+        let (Failed::Unavailable(error)
+        | Failed::Refused(error)
+        | Failed::Exhausted(error)
+        | Failed::Unknown(error)) = self;
+        error
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -131,64 +167,6 @@ pub(crate) enum Found {
     /// The actor's row has a version or a text that no commit writes.
     Unreadable(String),
     Receipt(Option<Receipt>),
-}
-
-/// A request for the next stored messages to actors of one kind.
-#[derive(Clone, Debug)]
-pub(crate) struct Scan {
-    pub(crate) kind: Arc<str>,
-    /// Messages to the keys of other shards are passed over, as if they did not exist.
-    pub(crate) shards: Shards,
-    pub(crate) after: Cursor,
-    pub(crate) limit: usize,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Cursor {
-    /// Tells, in the order of key, sender and ID, from the start.
-    Tells,
-    /// Tells to the keys after this one.
-    Key(Arc<str>),
-    /// Tells in the lanes after this key and sender.
-    Lane(Arc<str>, Arc<str>),
-    /// Timers that are due at `until`, in the order of time, key and name.
-    Timers {
-        until: i64,
-        after: Option<(i64, Arc<str>, Arc<str>)>,
-    },
-}
-
-#[derive(Debug, Default)]
-pub(crate) struct Page {
-    pub(crate) messages: Vec<Message>,
-    /// The scan has stopped at a limit.
-    pub(crate) has_more: bool,
-    /// The time of the first timer that is not due, if the scan has reached it.
-    pub(crate) next_due: Option<i64>,
-}
-
-impl Page {
-    /// Collects rows that are in the order of the scan.
-    pub(crate) fn of<E>(
-        scan: &Scan,
-        rows: impl Iterator<Item = Result<Message, E>>,
-    ) -> Result<Page, E> {
-        let (mut page, mut bytes) = (Page::default(), 0);
-        for message in rows {
-            let message = message?;
-            if matches!(scan.after, Cursor::Timers { until, .. } if message.due > until) {
-                page.next_due = Some(message.due);
-                break;
-            }
-            if page.messages.len() >= scan.limit || bytes >= SCAN_BYTES {
-                page.has_more = true;
-                break;
-            }
-            bytes += message.body.len();
-            page.messages.push(message);
-        }
-        Ok(page)
-    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -35,6 +35,13 @@ pub(crate) struct Lane {
     pub(crate) name: Arc<str>,
 }
 
+impl fmt::Display for Lane {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let what = if self.is_timer { "timer" } else { "tell from" };
+        write!(f, "the {what} {:?}", self.name)
+    }
+}
+
 /// The primary key of a stored message: its lane, and its ID if it is a tell. A timer has 0, so that
 /// setting it again replaces its row.
 pub(crate) type Slot = (Lane, i64);
@@ -56,6 +63,41 @@ impl Message {
     pub(crate) fn slot(&self) -> Slot {
         let position = if self.lane.is_timer { 0 } else { self.id };
         (self.lane.clone(), position)
+    }
+}
+
+/// The record of the attempts of a stored message that still waits. Its key is the message's ID.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Failure {
+    pub(crate) lane: Lane,
+    /// The time of the next attempt. The message has the same one, which earlier releases read.
+    pub(crate) due: i64,
+    /// The time at which the message was first due. A periodic timer counts its ticks from there.
+    pub(crate) scheduled: i64,
+    pub(crate) first_attempt: i64,
+    /// The attempts in a row during which the process has ended: see `engine/dispatch/suspects.rs`.
+    pub(crate) crashes: u32,
+    /// The node that has recorded an attempt in advance, or 0.
+    pub(crate) running_on: i64,
+    /// The milliseconds for which that node had owned the key, when it last wrote this row.
+    pub(crate) uptime: i64,
+    /// The error of the last attempt that has failed, if there is one.
+    pub(crate) error: Arc<str>,
+}
+
+impl Failure {
+    /// Returns the row of a message whose first attempt has begun at this time, without an outcome.
+    pub(crate) fn first(message: &Message, begun: i64) -> Failure {
+        Failure {
+            lane: message.lane.clone(),
+            due: message.due,
+            scheduled: message.due,
+            first_attempt: begun,
+            crashes: 0,
+            running_on: 0,
+            uptime: 0,
+            error: "".into(),
+        }
     }
 }
 
@@ -85,6 +127,7 @@ pub(crate) enum Write {
     /// once, whatever a scan has found.
     Handled(Slot),
     Receipt(Address, Arc<str>, Receipt),
+    Failure(i64, Option<Failure>),
     Dead(i64, Option<Dead>),
     /// Deletes the dead letter with this message's ID, and stores the message if there was one. So a
     /// letter that two nodes retry at once is handled once.
@@ -93,13 +136,14 @@ pub(crate) enum Write {
 }
 
 impl Write {
-    /// Returns roughly how much memory it takes.
+    /// Returns roughly how much memory it takes, and how large it is in a statement.
     pub(crate) fn bytes(&self) -> usize {
-        128 + match self {
+        256 + match self {
             Write::State(_, Some(state)) => state.json.len(),
             Write::Message(_, Some(message)) | Write::Revive(message) => message.body.len(),
             Write::Receipt(_, _, receipt) => receipt.reply.len(),
-            Write::Dead(_, Some(dead)) => dead.message.body.len(),
+            Write::Dead(_, Some(dead)) => dead.message.body.len() + dead.error.len(),
+            Write::Failure(_, Some(failure)) => failure.error.len(),
             _ => 0,
         }
     }

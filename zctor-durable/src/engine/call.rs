@@ -13,24 +13,18 @@ use zctor::extend::guard::catch;
 use zctor::extend::{RouteError, Unanswered};
 use zctor_codec::WaitingCaller;
 
-use super::lanes::Ticket;
+use super::dispatch::turn::Ticket;
 use super::tenure::Tenure;
 use crate::backend::rows::Address;
 
-/// The actors of one kind, as the courier and the router see them.
+/// The actors of one kind, as the dispatcher and the router see them.
 pub(crate) trait Inbox: Send + Sync {
-    /// Queues the messages of one run, as far as that is possible.
-    ///
-    /// # Errors
-    /// The reason why the first message, or its key, cannot be read.
-    fn deliver(&self, tickets: Vec<Ticket>) -> Result<(), String>;
+    /// Queues the messages of one turn, as far as that is possible, and reports those that cannot be read.
+    fn deliver(self: Arc<Self>, tickets: Vec<Ticket>);
 
     /// Queues a call, or refuses it if its key or message cannot be read. `receiver` is the name of
     /// this node if the call comes from another one.
     fn attempt(&self, key: &str, attempt: Attempt, receiver: Option<&str>);
-
-    /// Returns how many timers may fire in a second.
-    fn timer_rate(&self) -> u32;
 }
 
 /// The nodes of a shared store, as the actors of one process see them.

@@ -3,39 +3,94 @@
 //! A commit of unknown outcome may still land, so no read can decide it. The same batch is sent
 //! again on the same condition, until the database either applies it or shows a fence that has
 //! moved. Meanwhile nothing else is committed.
+//!
+//! The fence's number is also the node's heartbeat, and a large batch can take long to upload. Such a
+//! batch accepts a range of numbers, its *slack*, within which heartbeats on another connection raise
+//! the fence. They end with its first attempt, so a node that cannot commit is still taken over.
 
+use std::future::poll_fn;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
+
+use zctor::extend::guard::lock;
 
 use super::shared::Engine;
 use super::tenure::Term;
 use super::transaction::{Lost, Transaction};
 use crate::backend::batch::Batch;
+use crate::backend::roster::Change;
+use crate::backend::rows::Write;
 use crate::backend::{Commit, Failed, Fence, Step};
 use crate::error::StoreError;
 
 const MIN_PAUSE: Duration = Duration::from_millis(10);
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 
-/// A batch of several transactions has at most this size. No heartbeat passes while it is uploaded.
+/// A batch of several transactions has at most this size.
 const MAX_BATCH: usize = 8 << 20;
+
+/// From this size on, a batch has heartbeats beside it, and a timeout is considered its own fault.
+const LARGE_BATCH: usize = 256 << 10;
+
+const BEAT: Duration = Duration::from_millis(300);
+/// Enough heartbeats for five hours.
+const SLACK: i64 = 1 << 16;
+
+/// A large batch whose attempt got no answer in this time would not get one the next time either.
+const OVERLONG: Duration = Duration::from_secs(10);
 
 /// The outcome of a batch.
 enum Outcome {
     Stored,
     /// One of its rows is refused.
     Refused(StoreError),
+    /// It needs too much time or memory.
+    Exhausted(StoreError),
     Lost(Lost),
 }
 
 pub(super) struct Committer {
     engine: Arc<Engine>,
-    pub(super) term: Arc<Term>,
+    term: Arc<Term>,
+    /// Heartbeats may have raised the fence by so much, or may still do so, until a batch is stored.
+    slack: i64,
 }
 
 impl Committer {
     pub(super) fn new(engine: Arc<Engine>, term: Arc<Term>) -> Committer {
-        Committer { engine, term }
+        Committer {
+            engine,
+            term,
+            slack: 0,
+        }
+    }
+
+    /// Continues with a new fence.
+    pub(super) fn begin(&mut self, term: Arc<Term>) {
+        (self.term, self.slack) = (term, 0);
+    }
+
+    /// Revokes the fence, which shows the next process that this one has ended cleanly. If that fails,
+    /// the next process only takes needless care, so there is one attempt.
+    pub(super) async fn leave(&self) {
+        let batch = Batch::new([Write::Change(Change::Leave)].iter(), self.engine.now());
+        let _ = self
+            .engine
+            .backend
+            .commit(self.step(), Arc::new(batch))
+            .await;
+    }
+
+    fn step(&self) -> Step {
+        let (from, slack) = (self.term.number(), self.slack);
+        Step {
+            node: self.term.node,
+            from,
+            slack,
+            to: from + slack + 1,
+            clock: self.engine.ids.clock(),
+        }
     }
 
     /// Settles the transactions in order, and shows `stored` each batch that was stored.
@@ -52,11 +107,16 @@ impl Committer {
             let outcome = match self.store(&batch, needs_fence).await {
                 Outcome::Stored => Ok(()),
                 // A batch is split only between transactions, and its first half goes first.
-                Outcome::Refused(_) if size > 1 => {
+                Outcome::Refused(_) | Outcome::Exhausted(_) if size > 1 => {
                     size /= 2;
                     continue;
                 }
-                Outcome::Refused(error) => {
+                // A lock or an overloaded server is the more likely cause.
+                Outcome::Exhausted(error) if batch.bytes() < LARGE_BATCH => {
+                    self.engine.note_failure(&error, batch.rows() == 0);
+                    Err(Lost::Aborted(error))
+                }
+                Outcome::Refused(error) | Outcome::Exhausted(error) => {
                     self.engine.note_failure(&error, false);
                     Err(Lost::Refused(error))
                 }
@@ -113,7 +173,7 @@ impl Committer {
                 }
             }
             Outcome::Lost(Lost::Aborted(error)) => engine.note_failure(error, batch.rows() == 0),
-            Outcome::Refused(_) | Outcome::Lost(_) => {}
+            Outcome::Refused(_) | Outcome::Exhausted(_) | Outcome::Lost(_) => {}
         }
         outcome
     }
@@ -122,29 +182,33 @@ impl Committer {
     /// query has run, no other process had written before it.
     async fn check_fence(&mut self) -> Outcome {
         match self.engine.backend.fence(self.term.node).await {
-            Ok(fence) if !fence.is_revoked && fence.number == self.term.number() => Outcome::Stored,
+            Ok(fence) if self.step().begins_at(fence) => Outcome::Stored,
             Ok(fence) => Outcome::Lost(Lost::Aborted(self.give_up(fence))),
             Err(error) => Outcome::Lost(Lost::Aborted(error)),
         }
     }
 
     async fn write(&mut self, batch: &Arc<Batch>) -> Outcome {
-        let (from, is_routine) = (self.term.number(), batch.rows() == 0);
+        let (is_large, is_routine) = (batch.bytes() >= LARGE_BATCH, batch.rows() == 0);
         if batch.new_messages().next().is_some() {
             // Other nodes look for new tells when they see the clock rise.
             self.engine.ids.next();
         }
-        let mut step = Step {
-            node: self.term.node,
-            from,
-            to: from + 1,
-            clock: self.engine.ids.clock(),
-        };
+        let needs_beats = is_large && self.engine.owned.sole.is_none();
+        if needs_beats {
+            self.slack = SLACK;
+        }
+        let mut step = self.step();
         let (mut batch, mut pause) = (Arc::clone(batch), None);
         let mut refusal = None;
         loop {
             let is_in_doubt = pause.is_some();
-            let fence = match self.engine.backend.commit(step, Arc::clone(&batch)).await {
+            let begun = self.engine.system.now();
+            let result = self
+                .attempt(step, &batch, needs_beats && !is_in_doubt)
+                .await;
+            let took = self.engine.system.now().saturating_duration_since(begun);
+            let fence = match result {
                 Ok(Commit::Applied) => Fence {
                     number: step.to,
                     is_revoked: false,
@@ -157,15 +221,26 @@ impl Committer {
                     return Outcome::Lost(Lost::Aborted(error));
                 }
                 Err(Failed::Refused(error)) if !is_in_doubt => return Outcome::Refused(error),
+                Err(Failed::Exhausted(error)) if !is_in_doubt => return Outcome::Exhausted(error),
+                // This batch may never pass, but an earlier attempt might still land. An empty batch
+                // with another number either shuts that attempt out, or finds it.
                 Err(Failed::Refused(error)) if refusal.is_none() => {
-                    // This batch may never pass, but an earlier attempt might still land. An empty
-                    // batch with another number either shuts that attempt out, or finds it.
-                    (batch, step.to, refusal) = (Arc::default(), from + 2, Some(error));
+                    (batch, step.to) = (Arc::default(), step.to + 1);
+                    refusal = Some(Outcome::Refused(error));
                     continue;
                 }
-                Err(
-                    Failed::Unknown(error) | Failed::Unavailable(error) | Failed::Refused(error),
-                ) => {
+                Err(failed @ (Failed::Exhausted(_) | Failed::Unknown(_)))
+                    if refusal.is_none()
+                        && (matches!(failed, Failed::Exhausted(_))
+                            || is_large && took >= OVERLONG) =>
+                {
+                    (batch, step.to) = (Arc::default(), step.to + 1);
+                    refusal = Some(Outcome::Exhausted(failed.into_error()));
+                    pause.get_or_insert(MIN_PAUSE);
+                    continue;
+                }
+                Err(failed) => {
+                    let error = failed.into_error();
                     self.engine.note_failure(&error, is_routine);
                     let wait = pause.map_or(MIN_PAUSE, |last: Duration| MAX_PAUSE.min(2 * last));
                     self.engine.system.sleep(*pause.insert(wait)).await;
@@ -175,16 +250,48 @@ impl Committer {
                     continue;
                 }
             };
-            return self.conclude(from, fence, refusal);
+            return self.conclude(fence, refusal);
         }
     }
 
-    /// Decides by the fence the outcome of the batch that was to move it from `from`.
-    fn conclude(&mut self, from: i64, fence: Fence, refusal: Option<StoreError>) -> Outcome {
-        let outcome = match (fence.number - from, refusal) {
-            (1, _) => Outcome::Stored,
-            (2, Some(error)) => Outcome::Refused(error),
-            (0, _) if fence.is_revoked => Outcome::Lost(Lost::Aborted(self.give_up(fence))),
+    /// Sends a batch once.
+    async fn attempt(
+        &self,
+        step: Step,
+        batch: &Arc<Batch>,
+        with_beats: bool,
+    ) -> Result<Commit, Failed> {
+        let Engine {
+            backend, system, ..
+        } = &*self.engine;
+        let mut commit = backend.commit(step, Arc::clone(batch));
+        if !with_beats {
+            return commit.await;
+        }
+        let mut beats = pin!(async {
+            loop {
+                system.sleep(BEAT).await;
+                if backend.beat(step).await.is_ok() {
+                    *lock(&self.term.beaten_at) = Some(system.now());
+                }
+            }
+        });
+        poll_fn(|cx| {
+            let _: std::task::Poll<()> = beats.as_mut().poll(cx);
+            commit.as_mut().poll(cx)
+        })
+        .await
+    }
+
+    /// Decides by the fence the outcome of the batch that was to move it.
+    fn conclude(&mut self, fence: Fence, refusal: Option<Outcome>) -> Outcome {
+        let slack = std::mem::take(&mut self.slack);
+        let outcome = match (fence.number - self.term.number(), refusal) {
+            (moved, _) if moved == slack + 1 => Outcome::Stored,
+            (moved, Some(refusal)) if moved == slack + 2 => refusal,
+            (moved, _) if (0..=slack).contains(&moved) && fence.is_revoked => {
+                Outcome::Lost(Lost::Aborted(self.give_up(fence)))
+            }
             _ => Outcome::Lost(Lost::Unknown(self.give_up(fence))),
         };
         if fence.is_revoked {

@@ -35,6 +35,11 @@ impl Ids {
         (self.clock.fetch_add(1, Relaxed) + 1) << NODE_BITS | self.slot.load(Relaxed)
     }
 
+    /// Returns the highest ID that any node can have made with this clock.
+    pub(crate) fn highest(clock: i64) -> i64 {
+        clock << NODE_BITS | ((1 << NODE_BITS) - 1)
+    }
+
     pub(crate) fn clock(&self) -> i64 {
         self.clock.load(Relaxed)
     }

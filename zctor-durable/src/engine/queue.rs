@@ -54,6 +54,10 @@ impl<T> Queue<T> {
         Poll::Ready(std::mem::take(&mut state.items))
     }
 
+    pub(crate) fn is_closed(&self) -> bool {
+        lock(&self.0).is_closed
+    }
+
     /// Refuses further items, and returns those that are left.
     pub(crate) fn close(&self) -> Vec<T> {
         let mut state = lock(&self.0);

@@ -41,7 +41,6 @@ pub(super) async fn survey(engine: Arc<Engine>, opened: Instant) {
     while !poll_fn(|cx| engine.surveys.poll_all(cx)).await.is_empty() {
         let begun = engine.system.now();
         let survey = engine.backend.survey(engine.now(), engine.lowest_backlog());
-        // After an error, the next sender that is refused asks again.
         if let Ok(survey) = survey.await {
             if begun.saturating_duration_since(opened) >= GRACE {
                 report_unclaimed(&engine, &survey, &mut reported);

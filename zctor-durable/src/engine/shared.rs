@@ -2,22 +2,23 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use zctor::System;
 use zctor::extend::LogEntry;
-use zctor::extend::guard::lock;
+use zctor::extend::guard::{lock, plain};
 
-use super::call::Inbox;
+use super::backlog;
 use super::clock::{Clock, millis};
+use super::dispatch::event::Dispatchers;
+use super::dispatch::suspects::Trials;
 use super::health::Meters;
 use super::ids::Ids;
-use super::lanes::Finished;
 use super::queue::Queue;
 use super::survey::Findings;
 use super::tenure::{OwnedShards, Term};
 use super::transaction::{Lost, Transaction};
-use crate::backend::roster::Shards;
+use crate::backend::rows::{Lane, Message};
 use crate::backend::{Backend, Found, Read, Session};
 use crate::error::StoreError;
 
@@ -27,16 +28,18 @@ const MAX_QUEUED: usize = 32 << 20;
 /// The work of the writer's task.
 pub(crate) enum Work {
     Commit(Transaction),
-    Finished(Finished),
-    Register(Arc<str>, Arc<dyn Inbox>),
     /// This process has joined again, and all transactions of its last term are lost.
     Begin(Arc<Term>),
-    /// Another node has stored tells of this kind.
-    Look(Arc<str>),
-    /// This node has new shards of this kind.
-    Gained(Arc<str>),
     /// The store has failed to open.
     Close,
+}
+
+/// The tells that one commit has stored for other nodes.
+pub(crate) struct Posted {
+    /// Each lane, with the ID of its first new tell.
+    pub(crate) tells: Vec<(Lane, i64)>,
+    /// At least the commit's clock, and below that of any later commit with a tell.
+    pub(crate) clock: i64,
 }
 
 /// A read, and its caller.
@@ -49,12 +52,15 @@ pub(crate) struct Engine {
     pub(crate) store_id: String,
     pub(crate) owned: OwnedShards,
     pub(crate) clock: Clock,
-    /// The shards of other nodes to which tells were stored.
-    pub(crate) posted: Queue<(Arc<str>, Shards)>,
+    opened: Instant,
+    pub(crate) dispatchers: Dispatchers,
+    pub(crate) trials: Trials,
+    pub(crate) posted: Queue<Posted>,
     pub(crate) ids: Ids,
     pub(crate) work: Arc<Queue<Work>>,
     pub(crate) reads: Queue<Request>,
     pub(crate) surveys: Queue<()>,
+    pub(crate) counts: Queue<backlog::Request>,
     /// The stored names of the kinds that run here, with their limits of waiting tells.
     pub(crate) kinds: Mutex<BTreeMap<Arc<str>, u64>>,
     pub(crate) findings: Findings,
@@ -79,7 +85,11 @@ impl Engine {
             store_id: session.store_id.clone(),
             owned,
             clock,
+            opened: system.for_services().now(),
+            dispatchers: Dispatchers::default(),
+            trials: Trials::default(),
             posted: Queue::default(),
+            counts: Queue::default(),
             ids,
             work: Arc::default(),
             reads: Queue::default(),
@@ -94,6 +104,11 @@ impl Engine {
     /// Returns the time on which the nodes of the store agree.
     pub(crate) fn now(&self) -> i64 {
         millis(self.clock.since_1970(&self.system))
+    }
+
+    /// Returns the milliseconds since the store was opened, by a clock that never jumps.
+    pub(crate) fn uptime(&self) -> i64 {
+        millis(self.system.now().saturating_duration_since(self.opened))
     }
 
     /// Returns the time at which a delay expires, rounded up so that no timer fires early.
@@ -150,7 +165,8 @@ impl Engine {
 
     /// Returns the limit of waiting tells for a kind. One that does not run here has the lowest.
     pub(crate) fn max_backlog(&self, kind: &str) -> u64 {
-        lock(&self.kinds).get(kind).copied().unwrap_or(0)
+        let own = lock(&self.kinds).get(kind).copied();
+        own.unwrap_or_else(|| self.lowest_backlog())
     }
 
     /// Returns the lowest limit of waiting tells among all kinds.
@@ -168,6 +184,34 @@ impl Engine {
         if self.meters.failed(error, is_routine) && self.ended.get().is_none() {
             self.warn(format_args!("{error}"));
         }
+    }
+
+    /// Counts a read of stored messages, and logs the first failure of an outage.
+    pub(crate) fn note_scan(&self, error: Option<&StoreError>) {
+        if self.meters.scanned(error)
+            && let Some(error) = error
+        {
+            self.warn(format_args!("{error}"));
+        }
+    }
+
+    pub(crate) fn report_unreadable(&self, lane: &Lane, error: &str) {
+        let to = &lane.to;
+        let text = format!(
+            "a stored message to {to} waits for a version that can read it: {error} ({lane})"
+        );
+        if self.findings.add_unreadable(to, true, &text) {
+            self.warn(format_args!("{text}"));
+        }
+    }
+
+    pub(crate) fn report_suspect(&self, message: &Message, crashes: u32) {
+        let name = plain(zctor_codec::tag_of(&message.body).unwrap_or("?"));
+        let (lane, to) = (&message.lane, &message.lane.to);
+        self.warn(format_args!(
+            "the process has ended during each of the last {crashes} attempts of the stored `{name}` \
+             to {to} ({lane}); it is tried again after a pause, apart from other such messages"
+        ));
     }
 
     pub(crate) fn warn(&self, text: std::fmt::Arguments<'_>) {

@@ -10,7 +10,7 @@ use super::clock::Clock;
 use super::health::{Status, describe};
 use super::shared::Engine;
 use super::tenure::{OwnedShards, Term};
-use super::{reader, writer};
+use super::{backlog, reader, writer};
 use crate::backend::{Backend, Session};
 
 pub(crate) fn start(
@@ -56,6 +56,7 @@ pub(crate) fn start(
         let _health = health;
         writer.await;
     });
+    engine.system.spawn(backlog::count(Arc::clone(&engine)));
     engine.system.spawn(reader::read(Arc::clone(&engine)));
     engine
         .system

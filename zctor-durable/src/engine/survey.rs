@@ -65,6 +65,21 @@ impl Findings {
         Some(survey.crowded[place.ok()?].1)
     }
 
+    /// Replaces one actor's number in the last survey. None removes the actor from the crowded ones.
+    pub(super) fn set_backlog(&self, to: &Address, tells: Option<u64>) {
+        let survey = &mut *lock(&self.survey);
+        let place = survey.crowded.binary_search_by(|(other, _)| other.cmp(to));
+        match (place, tells) {
+            (Ok(place), Some(tells)) => Arc::make_mut(survey).crowded[place].1 = tells,
+            (Ok(place), None) => drop(Arc::make_mut(survey).crowded.remove(place)),
+            (Err(place), Some(tells)) => Arc::make_mut(survey)
+                .crowded
+                .insert(place, (to.clone(), tells)),
+            (Err(_), None) => {}
+        }
+        self.has_crowded.store(!survey.crowded.is_empty(), Relaxed);
+    }
+
     /// Notes a row that cannot be read. Returns true if that is news.
     pub(crate) fn add_unreadable(&self, of: &Address, is_message: bool, error: &str) -> bool {
         let mut rows = lock(&self.unreadable);

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
 use std::sync::atomic::{AtomicI64, AtomicUsize};
 use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Instant;
 
 use zctor::extend::guard::lock;
 
@@ -21,6 +22,8 @@ pub(crate) struct Term {
     pub(crate) node: i64,
     /// The number in the row. Only the committer changes it.
     number: AtomicI64,
+    /// The last heartbeat that was sent beside a long commit.
+    pub(crate) beaten_at: Mutex<Option<Instant>>,
     /// Set when the fence is found revoked, or gone back.
     pub(crate) end: OnceLock<StoreError>,
 }
@@ -28,7 +31,12 @@ pub(crate) struct Term {
 impl Term {
     pub(crate) fn new(node: i64) -> Arc<Term> {
         let (number, end) = (AtomicI64::new(0), OnceLock::new());
-        Arc::new(Term { node, number, end })
+        Arc::new(Term {
+            node,
+            number,
+            beaten_at: Mutex::default(),
+            end,
+        })
     }
 
     pub(crate) fn number(&self) -> i64 {
@@ -43,19 +51,39 @@ impl Term {
 /// The bit of a tenure that admits no more handlers.
 const CLOSED: usize = 1 << (usize::BITS - 1);
 
+/// What a node that has ended uncleanly may have been handling.
+#[derive(Clone, Copy)]
+pub(crate) struct Inheritance {
+    /// No message with a higher ID was stored by then.
+    pub(crate) last_id: i64,
+    /// The time at which its shard was taken over.
+    pub(crate) at: i64,
+}
+
 /// The ownership of one shard, from its claim until its release or the end of the term.
 pub(crate) struct Tenure {
     pub(crate) term: Arc<Term>,
     pub(crate) epoch: i64,
+    /// The engine's uptime at its start.
+    pub(crate) since: i64,
+    /// None if the owner before has released the shard.
+    pub(crate) inheritance: Option<Inheritance>,
     /// The number of handlers that are running, and `CLOSED`.
     handlers: AtomicUsize,
 }
 
 impl Tenure {
-    pub(crate) fn new(term: &Arc<Term>, epoch: i64) -> Arc<Tenure> {
+    pub(crate) fn new(
+        term: &Arc<Term>,
+        epoch: i64,
+        since: i64,
+        inheritance: Option<Inheritance>,
+    ) -> Arc<Tenure> {
         Arc::new(Tenure {
             term: Arc::clone(term),
             epoch,
+            since,
+            inheritance,
             handlers: AtomicUsize::new(0),
         })
     }

@@ -1,17 +1,14 @@
-//! The task that commits, and delivers stored messages between two commits.
-//!
-//! Because scans and commits take turns, a scan never finds a message whose deletion is under way.
+//! The task that commits all transactions that have gathered, one batch after the other.
 
 use std::future::poll_fn;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Poll;
-use std::time::Duration;
 
 use zctor::extend::ShutdownHook;
 
+use super::backlog::Sampler;
 use super::commit::Committer;
-use super::courier::Courier;
+use super::dispatch::announce::announce;
 use super::shared::{Engine, Work};
 use super::tenure::Term;
 use crate::backend::batch::Batch;
@@ -20,72 +17,44 @@ pub(super) async fn run(engine: Arc<Engine>, term: Arc<Term>, mut shutdown: Shut
     // Also if the task is dropped with its system. The queue would else keep its callers waiting.
     let _closes = Closes(Arc::clone(&engine));
     let mut committer = Committer::new(Arc::clone(&engine), term);
-    let mut courier = Courier::new(Arc::clone(&engine));
-    let mut tell_changes = 0;
-    'work: while let Some(work) = next_work(&engine, &mut shutdown, courier.pause()).await {
+    let mut sampler = Sampler::new();
+    'work: while let Some(work) = next_work(&engine, &mut shutdown).await {
         let mut transactions = Vec::with_capacity(work.len());
         for work in work {
             match work {
                 Work::Commit(transaction) => transactions.push(transaction),
-                Work::Finished(finished) => courier.finished(finished),
-                Work::Register(kind, inbox) => courier.register(kind, inbox),
+                Work::Begin(term) => committer.begin(term),
                 Work::Close => break 'work,
-                Work::Begin(term) => committer.term = term,
-                Work::Look(kind) => courier.look(&kind, false),
-                Work::Gained(kind) => {
-                    courier.look(&kind, false);
-                    courier.look(&kind, true);
-                }
             }
         }
         let stored = &mut |batch: &Batch| {
-            courier.stored(batch);
-            tell_changes += batch
-                .messages
-                .keys()
-                .filter(|(lane, _)| !lane.is_timer)
-                .count() as u64;
+            if !batch.is_empty() {
+                announce(&engine, batch);
+                sampler.stored(&engine, batch);
+            }
         };
         committer.commit(&mut transactions, stored).await;
-        drop(transactions);
-        // A backlog is noticed before it is a tenth above its limit.
-        if tell_changes > 0 && tell_changes >= engine.lowest_backlog() / 10 {
-            tell_changes = 0;
-            engine.request_survey();
-        }
-        courier.deliver().await;
+    }
+    if engine.owned.sole.is_some() {
+        committer.leave().await;
     }
     if let Err(error) = engine.backend.close().await {
         engine.warn(format_args!("{error}"));
     }
 }
 
-/// Waits for work, at most for `pause`. Returns None when the system shuts down and none is left.
-async fn next_work(
-    engine: &Engine,
-    shutdown: &mut ShutdownHook,
-    pause: Option<Duration>,
-) -> Option<Vec<Work>> {
-    let (mut sleep, mut has_yielded) = (None, false);
+/// Waits for work. Returns None when the system shuts down and none is left.
+async fn next_work(engine: &Engine, shutdown: &mut ShutdownHook) -> Option<Vec<Work>> {
+    let mut has_yielded = false;
     poll_fn(|cx| {
         // Other services get a turn, even if the database answers at once.
         if !std::mem::replace(&mut has_yielded, true) {
             cx.waker().wake_by_ref();
             return Poll::Pending;
         }
-        if let Poll::Ready(work) = engine.work.poll_all(cx) {
-            return Poll::Ready(Some(work));
-        }
-        if shutdown.poll_due(cx).is_ready() {
-            return Poll::Ready(None);
-        }
-        match pause {
-            None => Poll::Pending,
-            Some(Duration::ZERO) => Poll::Ready(Some(Vec::new())),
-            Some(pause) => {
-                let sleep = sleep.get_or_insert_with(|| engine.system.sleep(pause));
-                Pin::new(sleep).poll(cx).map(|()| Some(Vec::new()))
-            }
+        match engine.work.poll_all(cx) {
+            Poll::Ready(work) => Poll::Ready(Some(work)),
+            Poll::Pending => shutdown.poll_due(cx).map(|()| None),
         }
     })
     .await
@@ -98,5 +67,7 @@ impl Drop for Closes {
         drop(self.0.work.close());
         drop(self.0.reads.close());
         drop(self.0.surveys.close());
+        drop(self.0.counts.close());
+        self.0.dispatchers.close();
     }
 }

@@ -17,7 +17,7 @@ use super::inbox::KeyedInbox;
 use super::route::Proxies;
 use super::shared::{KindState, Settings};
 use crate::engine::call::Access;
-use crate::engine::shared::Work;
+use crate::engine::dispatch::dispatcher::{self, Limits};
 use crate::error::{Pending, StoreError};
 use crate::json;
 use crate::store::Store;
@@ -86,12 +86,15 @@ pub trait SpawnDurable: Protocol {
     {
         DurableBuilder {
             keyed: Self::keyed_builder(),
+            limits: Limits {
+                timer_rate: 10_000,
+                max_active: Self::MAX_ACTIVE.unwrap_or(usize::MAX).max(1),
+            },
             settings: Settings {
                 handler_timeout: Duration::from_secs(20),
                 keep_receipts: Duration::from_secs(24 * 60 * 60),
                 max_attempts: 12,
                 max_backlog: 100_000,
-                timer_rate: 10_000,
                 version: 1,
                 upgrade: None,
                 resources: Vec::new(),
@@ -107,6 +110,7 @@ impl<P: Protocol> SpawnDurable for P {}
 #[must_use = "it does nothing until it is built"]
 pub struct DurableBuilder<P> {
     keyed: KeyedBuilder<P>,
+    limits: Limits,
     settings: Settings,
 }
 
@@ -155,6 +159,7 @@ impl<P: DurableActor> DurableBuilder<P> {
     /// attribute's `max_active`, or else 100,000.
     pub fn max_active(mut self, limit: usize) -> Self {
         self.keyed = self.keyed.max_active(limit);
+        self.limits.max_active = limit.max(1);
         self
     }
 
@@ -191,7 +196,7 @@ impl<P: DurableActor> DurableBuilder<P> {
     /// Limits how many timers fire in a second, to 10,000 by default. After an outage, this keeps
     /// the overdue timers from crowding out requests. The lowest rate is 10.
     pub fn timer_rate(mut self, per_second: u32) -> Self {
-        self.settings.timer_rate = per_second.max(1);
+        self.limits.timer_rate = per_second.max(1);
         self
     }
 
@@ -205,11 +210,17 @@ impl<P: DurableActor> DurableBuilder<P> {
         P: HandledBy<S>,
         S: DurableState,
     {
-        let (store, DurableBuilder { keyed, settings }) = (store.clone(), self);
+        let (
+            store,
+            DurableBuilder {
+                keyed,
+                limits,
+                settings,
+            },
+        ) = (store.clone(), self);
         let (system, call) = (store.system.clone(), format!("starting `{}`", P::NAME));
         Pending::named(&system, call, async move {
-            let (engine, name, timer_rate) =
-                (store.engine, Arc::from(P::KIND), settings.timer_rate);
+            let (engine, name) = (store.engine, Arc::from(P::KIND));
             if !engine.claim(&name, settings.max_backlog) {
                 return Err(StoreError::new(format_args!(
                     "the store already has actors of the kind `{name}`; clone their `Durable`, or give \
@@ -229,12 +240,12 @@ impl<P: DurableActor> DurableBuilder<P> {
             let actors = keyed.build_spelled(&store.system, json::spelling(), entity);
             let inbox = Arc::new(KeyedInbox {
                 actors: actors.clone(),
-                timer_rate,
+                engine: Arc::clone(&engine),
             });
-            engine
-                .work
-                .push(Work::Register(Arc::clone(&name), inbox.clone()), 0)
-                .map_err(|_| engine.end())?;
+            if engine.work.is_closed() {
+                return Err(engine.end());
+            }
+            dispatcher::spawn(&engine, &name, inbox.clone(), &limits);
             engine.request_survey();
             let handles = match store.access {
                 Access::Sole(_) => Handles::Direct(actors),

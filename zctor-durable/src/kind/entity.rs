@@ -5,7 +5,7 @@
 //! top of it, and the next message loads the state again. Errors and the replies of queries go
 //! through the same queue, because they too may reflect changes that are not stored yet.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
 use std::future::poll_fn;
 use std::pin::pin;
@@ -19,13 +19,12 @@ use zctor::{Context, Failure, HandledBy, Variant};
 
 use super::actor::{DurableActor, DurableState};
 use super::input::Input;
-use super::outcome;
 use super::shared::{KindState, address};
-use super::staged::{Callback, Changes, Origin, Refusal, Staged};
+use super::staged::{Callback, Changes, Refusal, Staged};
 use crate::backend::rows::{Address, Receipt, StateRow, Write};
 use crate::backend::{Found, Read};
 use crate::engine::call::Miss;
-use crate::engine::lanes::Ticket;
+use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::{Chain, Lost, Transaction};
 
@@ -100,59 +99,6 @@ where
         }
     }
 
-    async fn handle_stored(&mut self, ticket: Ticket, envelope: Envelope<P>, ctx: &mut Context<P>) {
-        let variant = extend::variant::<P>(&envelope);
-        // A ticket that is dropped here comes again, after a shutdown in the next process. So stored
-        // messages do not use up the time that the shutdown has for the queued calls.
-        if self.kind.engine.system.is_shutting_down() {
-            return dispose(envelope);
-        }
-        let tenure = Arc::clone(ticket.tenure());
-        let Ok(_stay) = tenure.enter() else {
-            return dispose(envelope);
-        };
-        if !ticket.is_next()
-            || self.prepare(variant, &tenure, ctx).await.is_err()
-            || !ticket.is_next()
-        {
-            return dispose(envelope);
-        }
-        let message = &ticket.message;
-        if message.lane.is_timer && !staged(ctx).has_timer(message) {
-            ticket.advance();
-            return dispose(envelope);
-        }
-        staged(ctx).origin = Some(Origin::Stored(message.id));
-        outcome::consume(staged(ctx), message);
-        match self.transact(envelope, ctx, || Ok(())).await {
-            Ok(()) => ticket.advance(),
-            Err(Refusal::Backlog(_)) => {
-                outcome::postpone(staged(ctx), message);
-                ticket.hold();
-            }
-            Err(Refusal::Invalid(error)) => {
-                let fate = if outcome::fail(staged(ctx), message, &error) {
-                    "is a dead letter now"
-                } else {
-                    "will be tried again"
-                };
-                self.report(
-                    ctx,
-                    format_args!(
-                        "failed in the stored `{}`, which {fate}: {error}",
-                        variant.name()
-                    ),
-                );
-                ticket.hold();
-            }
-        }
-        self.submit(ctx, move |stored| {
-            if stored.is_err() {
-                ticket.break_run();
-            }
-        });
-    }
-
     /// Waits until the handler of `variant` may run, with the state in memory.
     pub(super) async fn prepare(
         &mut self,
@@ -173,11 +119,22 @@ where
         Ok(())
     }
 
-    async fn load(
+    /// Like [`prepare`](Entity::prepare), for a transaction that changes only tells and timers.
+    pub(super) async fn prepare_without_state(
         &mut self,
         tenure: &Arc<Tenure>,
         ctx: &mut Context<P>,
-    ) -> Result<Loaded<S>, Miss> {
+    ) -> Result<(), Miss> {
+        dispose(self.loaded.take());
+        self.read_rows(tenure, ctx).await.map(drop)
+    }
+
+    /// Begins a new chain, reads the key's rows, and gives its timers to the context.
+    async fn read_rows(
+        &mut self,
+        tenure: &Arc<Tenure>,
+        ctx: &mut Context<P>,
+    ) -> Result<(Address, Option<StateRow>), Miss> {
         let KindState {
             engine,
             name,
@@ -191,34 +148,29 @@ where
         }
         self.chain = Chain::of(&tenure.term);
         let found = engine.read(Read::Actor(address.clone())).await;
-        let restored = match found.map_err(|error| Miss::Retryable(error.to_string()))? {
-            Found::Actor(row, timers) => match self.restore(row.as_ref()) {
-                Ok(state) => Ok((state, row, timers)),
-                Err(error) => Err((row.is_some(), error)),
-            },
+        match found.map_err(|error| Miss::Retryable(error.to_string()))? {
+            Found::Actor(row, timers) => {
+                let staged = Staged::new(Arc::clone(&self.kind), address.clone(), timers);
+                extend::set_effects(ctx, staged);
+                Ok((address, row))
+            }
             Found::Unreadable(error) => {
-                Err((true, format!("its version or text is invalid: {error}")))
+                let error = format!("its version or text is invalid: {error}");
+                Err(self.unreadable(&address, true, &error))
             }
             Found::Receipt(_) => unreachable!("a read finds what it asks for"),
-        };
-        let (state, row, timers) = restored.map_err(|(has_row, error)| {
-            let text = if has_row {
-                format!(
-                    "the stored state of {address} cannot be read, and is left as it is: {error}"
-                )
-            } else {
-                format!("the factory of {address} {error}")
-            };
-            if engine.findings.add_unreadable(&address, false, &text) {
-                engine.warn(format_args!("{text}"));
-            }
-            Miss::Final(RouteError::Unavailable(text))
-        })?;
-        engine.findings.clear_unreadable(&address);
-        extend::set_effects(
-            ctx,
-            Staged::new(Arc::clone(&self.kind), address.clone(), timers),
-        );
+        }
+    }
+
+    async fn load(
+        &mut self,
+        tenure: &Arc<Tenure>,
+        ctx: &mut Context<P>,
+    ) -> Result<Loaded<S>, Miss> {
+        let (address, row) = self.read_rows(tenure, ctx).await?;
+        let state = self.restore(row.as_ref());
+        let state = state.map_err(|error| self.unreadable(&address, row.is_some(), &error))?;
+        self.kind.engine.findings.clear_unreadable(&address);
         Ok(Loaded {
             tenure: Arc::clone(tenure),
             address,
@@ -226,6 +178,20 @@ where
             row,
             receipts: VecDeque::new(),
         })
+    }
+
+    /// Reports a state that cannot be made.
+    fn unreadable(&self, address: &Address, has_row: bool, error: &str) -> Miss {
+        let text = if has_row {
+            format!("the stored state of {address} cannot be read, and is left as it is: {error}")
+        } else {
+            format!("the factory of {address} {error}")
+        };
+        let engine = &self.kind.engine;
+        if engine.findings.add_unreadable(address, false, &text) {
+            engine.warn(format_args!("{text}"));
+        }
+        Miss::Final(RouteError::Unavailable(text))
     }
 
     fn restore(&self, row: Option<&StateRow>) -> Result<S, String> {
@@ -252,6 +218,12 @@ where
             .call_handler(variant, &mut loaded.state, envelope, ctx)
             .await;
         let changes = &mut staged(ctx).changes;
+        if handled.is_ok() && changes.refusal.is_none() && !changes.crowded.is_empty() {
+            let crowded = std::mem::take(&mut changes.crowded);
+            changes.refusal = Box::pin(check_backlogs(&self.kind.engine, crowded))
+                .await
+                .err();
+        }
         let result = handled.map_err(Refusal::Invalid).and_then(|()| {
             changes.refusal.take().map_or(Ok(()), Err)?;
             let reply = reply().map_err(Refusal::Invalid)?;
@@ -362,6 +334,18 @@ impl<P: DurableActor, S> Drop for Entity<P, S> {
             .engine
             .submit(Transaction::new(None, Vec::new(), settled));
     }
+}
+
+/// Fails if one of these receivers, which had reached their `max_backlog`, is still full.
+async fn check_backlogs(engine: &Engine, receivers: BTreeSet<Address>) -> Result<(), Refusal> {
+    for to in receivers {
+        if let Some(tells) = engine.excess(&to).await {
+            return Err(Refusal::Backlog(format!(
+                "{tells} tells wait for {to}, which is its `max_backlog`; try again later"
+            )));
+        }
+    }
+    Ok(())
 }
 
 pub(super) fn staged<P: DurableActor>(ctx: &mut Context<P>) -> &mut Staged {

@@ -1,7 +1,11 @@
 //! Puts stored messages and the attempts of calls into the mailboxes of their actors.
 
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Waker};
+
 use zctor::extend::guard::catch;
-use zctor::extend::remote::Actor;
+use zctor::extend::remote::{Actor, Inlet};
 use zctor::extend::{self, RouteError};
 use zctor_keyed::Keyed;
 
@@ -9,12 +13,13 @@ use super::actor::DurableActor;
 use super::input::Input;
 use super::ports;
 use crate::engine::call::{Attempt, Inbox, Miss};
-use crate::engine::lanes::Ticket;
+use crate::engine::dispatch::turn::{Fate, Ticket};
+use crate::engine::shared::Engine;
 use crate::json;
 
 pub(super) struct KeyedInbox<P: DurableActor> {
     pub(super) actors: Keyed<P>,
-    pub(super) timer_rate: u32,
+    pub(super) engine: Arc<Engine>,
 }
 
 impl<P: DurableActor> KeyedInbox<P> {
@@ -23,32 +28,52 @@ impl<P: DurableActor> KeyedInbox<P> {
         let found = catch(find).flatten();
         found.map_err(|error| format!("its key cannot be decoded: {error}"))
     }
+
+    fn set_aside(&self, ticket: &Ticket, error: &str) {
+        ticket.end(Fate::Unreadable);
+        self.engine.report_unreadable(&ticket.message.lane, error);
+    }
+
+    fn queue(&self, actor: &P::Handle, tickets: Vec<Ticket>) {
+        for ticket in tickets.into_iter().filter(Ticket::is_untouched) {
+            match ports::decode::<P>(&ticket.message.body, None) {
+                Ok((mut envelope, _)) => {
+                    Input::Stored(ticket).attach::<P>(&mut envelope);
+                    // A message that is refused is dropped here, which is the user's code.
+                    if catch(|| extend::deliver(actor, envelope)) != Ok(true) {
+                        return;
+                    }
+                }
+                Err(error) => self.set_aside(&ticket, &error),
+            }
+        }
+    }
 }
 
 impl<P: DurableActor> Inbox for KeyedInbox<P> {
-    fn deliver(&self, tickets: Vec<Ticket>) -> Result<(), String> {
+    fn deliver(self: Arc<Self>, tickets: Vec<Ticket>) {
         let Some(first) = tickets.first() else {
-            return Ok(());
+            return;
         };
-        let found = self.find(&first.message.lane.to.key);
-        let actor = found.inspect_err(|_| first.set_aside())?;
-        for (position, ticket) in tickets.into_iter().enumerate() {
-            let mut envelope = match ports::decode::<P>(&ticket.message.body, None) {
-                Ok((envelope, _)) => envelope,
-                Err(error) if position == 0 => {
-                    ticket.set_aside();
-                    return Err(error);
-                }
-                // It is the first one of the next run.
-                Err(_) => break,
-            };
-            Input::Stored(ticket).attach::<P>(&mut envelope);
-            // A message that is refused is dropped here, which is the user's code.
-            if catch(|| extend::deliver(&actor, envelope)) != Ok(true) {
-                break;
+        let actor = match self.find(&first.message.lane.to.key) {
+            Ok(actor) => actor,
+            Err(error) => {
+                return tickets
+                    .iter()
+                    .for_each(|ticket| self.set_aside(ticket, &error));
             }
+        };
+        let mut capacity = Box::pin(Inlet::of(&actor).credit());
+        let cx = &mut Context::from_waker(Waker::noop());
+        if Pin::as_mut(&mut capacity).poll(cx).is_ready() {
+            return self.queue(&actor, tickets);
         }
-        Ok(())
+        // The turn waits in line with the callers, or they could keep the mailbox full for ever.
+        let system = self.engine.system.clone();
+        system.spawn(async move {
+            capacity.await;
+            self.queue(&actor, tickets);
+        });
     }
 
     fn attempt(&self, key: &str, attempt: Attempt, receiver: Option<&str>) {
@@ -72,10 +97,6 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
                 }
             }
         }
-    }
-
-    fn timer_rate(&self) -> u32 {
-        self.timer_rate
     }
 }
 

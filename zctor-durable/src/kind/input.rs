@@ -7,7 +7,7 @@ use zctor::extend::{self, Envelope};
 
 use super::ports::TakeReply;
 use crate::engine::call::Attempt;
-use crate::engine::lanes::Ticket;
+use crate::engine::dispatch::turn::Ticket;
 
 pub(super) enum Input {
     /// A call as a handle has sent it, with the caller's port and the value of `.id(…)`.

@@ -16,3 +16,4 @@ pub(crate) mod request_id;
 mod route;
 mod shared;
 mod staged;
+mod stored;

@@ -1,7 +1,8 @@
 //! The writes that follow from a stored message: it is gone, comes again, or is a dead letter.
 
 use super::staged::Staged;
-use crate::backend::rows::{Dead, Message, Write};
+use crate::backend::rows::{Dead, Failure, Message, Write};
+use crate::engine::dispatch::turn::{Fate, Ticket};
 
 /// The delays before a message whose handler has failed is tried again, in milliseconds.
 const MIN_DELAY: i64 = 200;
@@ -10,68 +11,104 @@ const MAX_DELAY: i64 = 5 * 60 * 1_000;
 /// The delay of a message whose receiver has too many tells.
 const BACKLOG_DELAY: i64 = 1_000;
 
-fn put(staged: &mut Staged, old: &Message, new: Option<Message>) {
-    if old.lane.is_timer {
-        staged.put_timer(old.lane.name.clone(), new);
-    } else {
-        let writes = [Write::Handled(old.slot()), Write::Message(old.slot(), new)];
-        staged.changes.writes.extend(writes);
-    }
+/// A waiting message keeps so many bytes of its error, which may quote a whole response.
+const MAX_ERROR: usize = 2_000;
+
+/// One attempt of a stored message.
+pub(super) struct Outcome<'a> {
+    message: &'a Message,
+    earlier: Option<&'a Failure>,
+    begun: i64,
 }
 
-/// Deletes a message, or sets a periodic timer to its next tick. Called before the handler, which
-/// may then replace or cancel that timer.
-pub(super) fn consume(staged: &mut Staged, message: &Message) {
-    let engine = &staged.kind.engine;
-    let next = message.period.map(|period| {
-        // Ticks that were missed are skipped.
-        let (period, late) = (
-            period.max(1),
-            engine.now().saturating_sub(message.due).max(0),
-        );
-        Message {
-            id: engine.ids.next(),
-            due: message
-                .due
-                .saturating_add((late / period + 1).saturating_mul(period)),
-            attempts: 0,
-            ..message.clone()
+impl Outcome<'_> {
+    pub(super) fn of(ticket: &Ticket, begun: i64) -> Outcome<'_> {
+        Outcome {
+            message: &ticket.message,
+            earlier: ticket.failure.as_deref(),
+            begun,
         }
-    });
-    put(staged, message, next);
-}
-
-/// Lets a message wait, without counting an attempt.
-pub(super) fn postpone(staged: &mut Staged, message: &Message) {
-    let due = staged.kind.engine.now() + BACKLOG_DELAY;
-    put(
-        staged,
-        message,
-        Some(Message {
-            due,
-            ..message.clone()
-        }),
-    );
-}
-
-/// Counts a failed attempt. Returns true if the message has become a dead letter.
-pub(super) fn fail(staged: &mut Staged, message: &Message, error: &str) -> bool {
-    let (now, mut failed) = (staged.kind.engine.now(), message.clone());
-    failed.attempts = failed.attempts.saturating_add(1);
-    if failed.attempts < staged.kind.settings.max_attempts {
-        failed.due = now + MAX_DELAY.min(MIN_DELAY << message.attempts.min(20));
-        put(staged, message, Some(failed));
-        return false;
     }
-    consume(staged, message);
-    let dead = Dead {
-        message: failed,
-        error: error.to_owned(),
-        at: now,
-    };
-    staged
-        .changes
-        .writes
-        .push(Write::Dead(message.id, Some(dead)));
-    true
+
+    fn put(&self, staged: &mut Staged, new: Option<Message>) {
+        let old = self.message;
+        if old.lane.is_timer {
+            staged.put_timer(old.lane.name.clone(), new);
+        } else {
+            staged.write(Write::Handled(old.slot()));
+            staged.write(Write::Message(old.slot(), new));
+        }
+    }
+
+    /// Deletes the record of its attempts.
+    pub(super) fn forget(&self, staged: &mut Staged) {
+        if self.earlier.is_some() {
+            staged.write(Write::Failure(self.message.id, None));
+        }
+    }
+
+    /// Deletes the message, or sets a periodic timer to its next tick. Called before the handler, which
+    /// may then replace or cancel that timer.
+    pub(super) fn consume(&self, staged: &mut Staged) {
+        let (engine, message) = (&staged.kind.engine, self.message);
+        let next = message.period.map(|period| {
+            // A retry has moved `due`. Ticks that were missed are skipped.
+            let scheduled = self.earlier.map_or(message.due, |row| row.scheduled);
+            let (period, late) = (period.max(1), engine.now().saturating_sub(scheduled).max(0));
+            Message {
+                id: engine.ids.next(),
+                due: scheduled.saturating_add((late / period + 1).saturating_mul(period)),
+                attempts: 0,
+                ..message.clone()
+            }
+        });
+        self.put(staged, next);
+        self.forget(staged);
+    }
+
+    /// Lets the message wait, without counting an attempt.
+    pub(super) fn postpone(&self, staged: &mut Staged, reason: &str) {
+        self.wait(staged, BACKLOG_DELAY, self.message.attempts, reason);
+    }
+
+    /// Counts a failed attempt. The message is gone if it has become a dead letter.
+    pub(super) fn fail(&self, staged: &mut Staged, error: &str) -> Fate {
+        let before = self.message.attempts;
+        if before.saturating_add(1) >= staged.kind.settings.max_attempts {
+            self.bury(staged, 1, error);
+            return Fate::Gone;
+        }
+        let delay = MAX_DELAY.min(MIN_DELAY << before.min(20));
+        self.wait(staged, delay, before + 1, error);
+        Fate::Waits
+    }
+
+    fn wait(&self, staged: &mut Staged, delay: i64, attempts: u32, error: &str) {
+        let (message, due) = (self.message, staged.kind.engine.now() + delay);
+        let earlier = self.earlier.cloned();
+        let failure = Failure {
+            due,
+            crashes: 0,
+            running_on: 0,
+            uptime: 0,
+            error: error[..error.floor_char_boundary(MAX_ERROR)].into(),
+            ..earlier.unwrap_or_else(|| Failure::first(message, self.begun))
+        };
+        let waiting = Message {
+            due,
+            attempts,
+            ..message.clone()
+        };
+        self.put(staged, Some(waiting));
+        staged.write(Write::Failure(message.id, Some(failure)));
+    }
+
+    /// Makes the message a dead letter, after so many further `attempts`.
+    pub(super) fn bury(&self, staged: &mut Staged, attempts: u32, error: &str) {
+        self.consume(staged);
+        let mut message = self.message.clone();
+        message.attempts = message.attempts.saturating_add(attempts);
+        let (error, at) = (error.to_owned(), staged.kind.engine.now());
+        staged.write(Write::Dead(message.id, Some(Dead { message, error, at })));
+    }
 }

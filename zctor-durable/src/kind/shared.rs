@@ -28,7 +28,6 @@ pub(super) struct Settings {
     pub(super) keep_receipts: Duration,
     pub(super) max_attempts: u32,
     pub(super) max_backlog: u64,
-    pub(super) timer_rate: u32,
     pub(super) version: u32,
     pub(super) upgrade: Option<Upgrade>,
     pub(super) resources: Vec<Arc<dyn Any + Send + Sync>>,

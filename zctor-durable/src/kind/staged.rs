@@ -1,6 +1,6 @@
 //! [`Staged`]: the tells and timers of the handler that is running, which its context collects.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -31,8 +31,18 @@ pub(super) struct Changes {
     pub(super) callbacks: Vec<Callback>,
     pub(super) is_deleted: bool,
     pub(super) refusal: Option<Refusal>,
-    /// The earlier ID of each timer that was changed, in the order of the changes.
-    undo: Vec<(Arc<str>, Option<i64>)>,
+    /// The receivers of its tells that had reached their `max_backlog` at the last count.
+    pub(super) crowded: BTreeSet<Address>,
+    bytes: usize,
+    /// Each timer that was changed as it was before, in the order of the changes.
+    undo: Vec<(Arc<str>, Option<SetTimer>)>,
+}
+
+#[derive(Clone, Copy)]
+struct SetTimer {
+    id: i64,
+    /// Its time, if it was set since the key was loaded and has had no attempt.
+    fresh: Option<i64>,
 }
 
 /// The origin of the current message, if it stays the same when the message is tried again.
@@ -47,8 +57,10 @@ pub(super) struct Staged {
     pub(super) origin: Option<Origin>,
     pub(super) changes: Changes,
     /// The timers of the key, as they will be when all its transactions are stored.
-    timers: BTreeMap<Arc<str>, i64>,
+    timers: BTreeMap<Arc<str>, SetTimer>,
     names: BTreeMap<i64, Arc<str>>,
+    /// The time and the ID of each fresh timer. The dispatcher may not know of it yet.
+    fresh: BTreeSet<(i64, i64)>,
 }
 
 impl Staged {
@@ -66,31 +78,64 @@ impl Staged {
                 .iter()
                 .map(|(name, id)| (*id, Arc::clone(name)))
                 .collect(),
-            timers: timers.into_iter().collect(),
+            timers: (timers.into_iter())
+                .map(|(name, id)| (name, SetTimer { id, fresh: None }))
+                .collect(),
+            fresh: BTreeSet::new(),
         }
     }
 
-    /// Returns false if a timer was replaced or cancelled since the courier read it.
+    /// Returns false if a timer was replaced or cancelled since the dispatcher read it.
     pub(super) fn has_timer(&self, timer: &Message) -> bool {
-        self.timers.get(&timer.lane.name) == Some(&timer.id)
+        self.timers
+            .get(&timer.lane.name)
+            .is_some_and(|set| set.id == timer.id)
+    }
+
+    /// Returns true if a timer with an earlier time still waits for its first attempt.
+    pub(super) fn has_timer_before(&self, due: i64) -> bool {
+        self.fresh.first().is_some_and(|(first, _)| *first < due)
+    }
+
+    /// Adds a write, unless the transaction has become too large. Its memory then grows no further.
+    pub(super) fn write(&mut self, write: Write) {
+        let limit = self.kind.engine.backend.max_transaction();
+        let before = self.changes.bytes;
+        self.changes.bytes += write.bytes();
+        if self.changes.bytes <= limit {
+            self.changes.writes.push(write);
+        } else if before <= limit {
+            self.refuse(format!(
+                "its tells and timers have more than {} MiB, which is the limit of a transaction; \
+                 send them in portions, and let the handler tell its own key to continue",
+                limit >> 20
+            ));
+        }
     }
 
     /// Sets a timer, or deletes it.
     pub(super) fn put_timer(&mut self, name: Arc<str>, timer: Option<Message>) {
-        let before = self.note_timer(&name, timer.as_ref().map(|timer| timer.id));
+        let set = timer.as_ref().map(|timer| SetTimer {
+            id: timer.id,
+            // A timer that waits for its next attempt keeps its ID.
+            fresh: (!self.has_timer(timer)).then_some(timer.due),
+        });
+        let before = self.note_timer(&name, set);
         let lane = self.timer_lane(Arc::clone(&name));
-        self.changes.writes.push(Write::Message((lane, 0), timer));
+        self.write(Write::Message((lane, 0), timer));
         self.changes.undo.push((name, before));
     }
 
-    fn note_timer(&mut self, name: &Arc<str>, id: Option<i64>) -> Option<i64> {
+    fn note_timer(&mut self, name: &Arc<str>, set: Option<SetTimer>) -> Option<SetTimer> {
         let before = self.timers.remove(name);
-        if let Some(before) = before {
-            self.names.remove(&before);
+        if let Some(SetTimer { id, fresh }) = before {
+            self.names.remove(&id);
+            fresh.map(|due| self.fresh.remove(&(due, id)));
         }
-        if let Some(id) = id {
-            self.timers.insert(Arc::clone(name), id);
+        if let Some(set @ SetTimer { id, fresh }) = set {
+            self.timers.insert(Arc::clone(name), set);
             self.names.insert(id, Arc::clone(name));
+            self.fresh.extend(fresh.map(|due| (due, id)));
         }
         before
     }
@@ -105,8 +150,8 @@ impl Staged {
         let Changes {
             undo, callbacks, ..
         } = std::mem::take(&mut self.changes);
-        for (name, id) in undo.into_iter().rev() {
-            self.note_timer(&name, id);
+        for (name, set) in undo.into_iter().rev() {
+            self.note_timer(&name, set);
         }
         callbacks.into_iter().for_each(extend::guard::dispose);
     }
@@ -125,23 +170,14 @@ impl Staged {
 
     pub(super) fn tell<P: DurableActor>(&mut self, to: Address, message: P) {
         let engine = &self.kind.engine;
-        let excess = |actor: &Address| {
-            let tells = engine.findings.backlog(actor);
-            tells.filter(|tells| *tells >= engine.max_backlog(&actor.kind))
-        };
+        if self.changes.refusal.is_some() {
+            return extend::guard::dispose(message);
+        }
         // An actor must be able to work its own backlog off, or two that tell each other would wait
         // for ever.
         let is_stored = matches!(self.origin, Some(Origin::Stored(_)));
-        if let Some(tells) = excess(&to)
-            && !(is_stored && excess(&self.address).is_some())
-        {
-            if engine.findings.take_turn(engine.now()) {
-                engine.request_survey();
-            }
-            let reason =
-                format!("{tells} tells wait for {to}, which is its `max_backlog`; try again later");
-            self.changes.refusal.get_or_insert(Refusal::Backlog(reason));
-            return;
+        if engine.had_excess(&to) && !(is_stored && engine.had_excess(&self.address)) {
+            self.changes.crowded.insert(to.clone());
         }
         let body = match ports::encode_stored(message) {
             Ok(body) => body.into(),
@@ -159,9 +195,7 @@ impl Staged {
             attempts: 0,
             body,
         };
-        self.changes
-            .writes
-            .push(Write::Message(tell.slot(), Some(tell)));
+        self.write(Write::Message(tell.slot(), Some(tell)));
     }
 
     fn try_timer<P: DurableActor>(
@@ -216,7 +250,7 @@ impl<P: DurableActor> Effects<P> for Staged {
     }
 
     fn find_timer(&mut self, name: &str) -> Option<u64> {
-        Some(self.timers.get(&stored_name(name))?.unsigned_abs())
+        Some(self.timers.get(&stored_name(name))?.id.unsigned_abs())
     }
 
     fn cancel_timer(&mut self, number: u64) -> bool {

@@ -11,9 +11,24 @@ pub(super) struct Directory {
     /// In the order of `node`.
     pub(super) members: Vec<Member>,
     pub(super) shards: Arc<BTreeMap<Arc<str>, Vec<ShardRow>>>,
+    /// The number of all claims so far. Two nodes that have the same number go by the same owners.
+    pub(super) claims: i64,
 }
 
 impl Directory {
+    pub(super) fn new(
+        members: Vec<Member>,
+        shards: Arc<BTreeMap<Arc<str>, Vec<ShardRow>>>,
+    ) -> Directory {
+        let epochs = shards.values().flatten().map(|row| row.epoch);
+        let claims = epochs.fold(0, i64::wrapping_add);
+        Directory {
+            members,
+            shards,
+            claims,
+        }
+    }
+
     pub(super) fn member(&self, node: i64) -> Option<&Member> {
         let place = self.members.binary_search_by_key(&node, |it| it.node);
         self.members.get(place.ok()?)

@@ -12,9 +12,10 @@ use zctor_cluster::ClusterEvent;
 
 use super::node::Node;
 use super::status::Comparison;
-use super::wire::{Answer, Gateway, GatewayActor, Listing, Request, Standing};
+use super::wire::{Answer, Gateway, GatewayActor, Listing, Notice, Request, Standing};
+use crate::backend::rows::{Address, Lane};
 use crate::engine::call::{Attempt, CallId, Doubt, Miss, Replier};
-use crate::engine::shared::Work;
+use crate::engine::dispatch::event::{Event, Stored};
 use crate::engine::tenure::MOVING;
 use crate::json::shard_of;
 
@@ -65,8 +66,25 @@ impl GatewayActor for GatewayState {
         inbox.attempt(&request.key, attempt, Some(&contact.name));
     }
 
-    fn look(&mut self, kind: String) {
-        let _ = self.0.engine.work.push(Work::Look(kind.into()), 0);
+    fn look(&mut self, kind: String, notice: Option<Notice>) {
+        let (node, dispatchers) = (&self.0, &self.0.engine.dispatchers);
+        let Some(notice) = notice else {
+            return dispatchers.notify(&kind, Event::Sweep);
+        };
+        if lock(&node.coverage).receive(&notice, &node.directory()) {
+            dispatchers.sweep_all();
+        }
+        let kind = Arc::<str>::from(kind);
+        let tells = notice.lanes.into_iter().map(|(key, sender, id)| {
+            let (kind, key) = (Arc::clone(&kind), key.into());
+            let (to, is_timer, name) = (Address { kind, key }, false, sender.into());
+            (Lane { to, is_timer, name }, id)
+        });
+        let stored = Stored {
+            tells: tells.collect(),
+            ..Stored::default()
+        };
+        dispatchers.notify(&kind, Event::Stored(stored));
     }
 
     fn review(&mut self) {

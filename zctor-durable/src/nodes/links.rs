@@ -1,7 +1,6 @@
-//! Connects a node to the other members of the roster, and tells them of their new messages.
+//! Connects a node to the other members of the roster.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::future::poll_fn;
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -89,23 +88,5 @@ async fn keep(node: Arc<Node>, cluster: Cluster, peer: Contact) {
             node.review.notify_one();
         }
         system.sleep(PAUSE).await;
-    }
-}
-
-/// Wakes the owners of the shards to which this node has stored tells. If that is lost, an owner sees
-/// this node's clock rise in the roster.
-pub(super) async fn wake_receivers(node: Arc<Node>) {
-    loop {
-        let posted = poll_fn(|cx| node.engine.posted.poll_all(cx)).await;
-        let (directory, mut woken) = (node.directory(), BTreeSet::new());
-        for (kind, shards) in &posted {
-            for (owner, _) in shards.iter().filter_map(|it| directory.owner(kind, it)) {
-                if woken.insert((owner.node, kind))
-                    && let Some(gateway) = node.gateway(owner)
-                {
-                    let _ = gateway.look(kind.to_string());
-                }
-            }
-        }
     }
 }

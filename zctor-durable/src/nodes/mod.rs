@@ -21,6 +21,7 @@ pub(crate) mod loopback;
 mod majority;
 mod moves;
 mod node;
+mod notices;
 mod outage;
 mod pace;
 mod partitions;

@@ -11,6 +11,7 @@ use zctor::extend::guard::{lock, plain};
 use super::directory::Directory;
 use super::load::Load;
 use super::moves::Moves;
+use super::notices::Coverage;
 use super::status::{Comparison, Status};
 use super::wire::GatewayHandle;
 use crate::backend::roster::{Contact, Member};
@@ -44,6 +45,7 @@ pub(super) struct Node {
     /// The latest problems of the cluster, which say why a link is missing.
     pub(super) problems: Mutex<VecDeque<String>>,
     pub(super) moves: Mutex<Moves>,
+    pub(super) coverage: Mutex<Coverage>,
     pub(super) counts: Counts,
 }
 
@@ -81,6 +83,7 @@ impl Node {
             roster_read: Notify::new(),
             problems: Mutex::default(),
             moves: Mutex::default(),
+            coverage: Mutex::default(),
             counts: Counts::default(),
         }
     }

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::task::Poll;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::StreamExt;
@@ -198,16 +199,21 @@ impl Router {
         let replaced = pin!(self.replaced(request.node));
         self.node.counts.forwarded.fetch_add(1, Relaxed);
         open.begin_attempt();
-        let ask = match open.time_left() {
-            Some(left) => gateway.call(request).timeout(left),
-            None => gateway.call(request),
-        };
+        // The ask has no deadline, which the owner would convert by its estimate of this node's clock.
+        // If that clock is slow or was paused, the owner would drop each call as expired.
+        let (left, system) = (open.time_left(), &self.node.engine.system);
+        let ask = system.timeout(left.unwrap_or(Duration::MAX), gateway.call(request));
         let reply = match select(pin!(ask), replaced).await {
-            Either::Left((Ok(answer), _)) => {
+            Either::Left((Err(_), _)) => {
+                return Err(Miss::Unknown(
+                    "the node of its key has not answered".to_owned(),
+                ));
+            }
+            Either::Left((Ok(Ok(answer)), _)) => {
                 open.note_answer();
                 answer.into_result()?
             }
-            Either::Left((Err(error), _)) => {
+            Either::Left((Ok(Err(error)), _)) => {
                 return Err(match (&error, error.may_have_been_handled()) {
                     (AskError::Encoding { .. }, true) => {
                         Miss::Final(RouteError::Encoding(error.to_string()))

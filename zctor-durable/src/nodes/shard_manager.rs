@@ -4,10 +4,12 @@
 //! Its changes go through the same queue and fence as the actors' transactions, and it waits for their
 //! outcome before it reads again.
 
+use std::pin::pin;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use futures_util::future::{Either, select};
 use zctor::extend::guard::{lock, plain};
 
 use super::decisions::Decisions;
@@ -47,8 +49,6 @@ pub(super) struct ShardManager {
     /// True if this node's fence has moved in the last tick.
     can_commit: bool,
     read_at: Instant,
-    /// The highest clock in the last roster.
-    clock: i64,
 }
 
 /// Returns a random ID for a fence row or a process.
@@ -83,7 +83,6 @@ impl ShardManager {
             beaten: (0, system.now()),
             can_commit: true,
             read_at: system.now(),
-            clock: 0,
             node,
         }
     }
@@ -109,8 +108,10 @@ impl ShardManager {
                 break;
             }
         }
+        let mut changes = self.handovers.close_all();
+        changes.push(Change::Leave);
         self.handovers.clear();
-        self.commit(&[Change::Leave]).await;
+        self.commit(&changes).await;
         lock(&self.links).announce();
         if pace.is_abandoned() {
             let _ = self.node.engine.work.push(Work::Close, 0);
@@ -228,6 +229,22 @@ impl ShardManager {
         Ok((self.registry.roster(true).await?, true))
     }
 
+    /// Sends heartbeats while `read` waits, because it shares its connection with the loads of states.
+    async fn beating<T>(&self, read: impl Future<Output = T>) -> T {
+        let beats = async {
+            loop {
+                let number = self.term.number();
+                self.node.engine.system.sleep(TICK).await;
+                if self.term.number() == number {
+                    self.commit(&[Change::Beat]).await;
+                }
+            }
+        };
+        match select(pin!(read), pin!(beats)).await {
+            Either::Left((read, _)) | Either::Right((read, _)) => read,
+        }
+    }
+
     /// Reads the roster, and passes it on to the rest of the node.
     async fn read_roster(&mut self) -> Result<(), ()> {
         let (node, known) = (Arc::clone(&self.node), self.node.directory());
@@ -236,7 +253,7 @@ impl ShardManager {
             *begun += 1;
             *begun
         };
-        let read = self.read(&known).await;
+        let read = self.beating(self.read(&known)).await;
         let at = self.now();
         let elapsed = at.saturating_duration_since(std::mem::replace(&mut self.read_at, at));
         let (roster, has_moved) = read.map_err(|error| node.engine.note_failure(&error, true))?;
@@ -247,13 +264,14 @@ impl ShardManager {
         };
         self.decisions.watch.observe(&roster.members, counted);
         lock(&self.links).follow(&roster.members);
-        let directory = Arc::new(Directory {
-            members: roster.members,
-            shards: match has_moved {
-                true => Arc::new(roster.shards),
-                false => Arc::clone(&known.shards),
-            },
-        });
+        let shards = if has_moved {
+            Arc::new(roster.shards)
+        } else {
+            Arc::clone(&known.shards)
+        };
+        let directory = Arc::new(Directory::new(roster.members, shards));
+        // Before the new shards are swept, so that a later notice by the old owners causes a sweep.
+        *lock(&node.directory) = Arc::clone(&directory);
         let hosted = directory
             .members
             .iter()
@@ -262,20 +280,15 @@ impl ShardManager {
         if has_moved && self.term.end.get().is_none() {
             // The tells of a key that arrives must sort after those that it has sent elsewhere.
             node.engine.ids.pass(roster.clock);
-            self.handovers.adopt(&directory, &self.term);
+            self.handovers
+                .adopt(&directory, &known, &self.term, roster.clock);
         }
-        let clocks = |directory: &Directory| {
-            let others = directory.members.iter().filter(|it| !node.is(it));
-            Vec::from_iter(others.map(|it| (it.node, it.clock)))
-        };
-        // The highest clock also shows a node that has come and gone between two looks.
-        let is_higher = std::mem::replace(&mut self.clock, roster.clock) != roster.clock;
-        if is_higher || clocks(&directory) != clocks(&known) {
-            for kind in self.handovers.kinds() {
-                let _ = node.engine.work.push(Work::Look(kind), 0);
-            }
+        let (own, others): (Vec<_>, Vec<_>) =
+            directory.members.iter().partition(|member| node.is(member));
+        let own = own.first().map_or(0, |member| member.clock);
+        if lock(&node.coverage).observe(&others, own, roster.clock, at) {
+            node.engine.dispatchers.sweep_all();
         }
-        *lock(&node.directory) = Arc::clone(&directory);
         self.note_read(number, &directory, roster.timeline);
         if has_moved {
             lock(&node.moves).record(&directory, at);

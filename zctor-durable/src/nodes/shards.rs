@@ -7,8 +7,9 @@ use std::sync::atomic::Ordering::Relaxed;
 use super::directory::Directory;
 use super::node::Node;
 use crate::backend::roster::Change;
-use crate::engine::shared::Work;
-use crate::engine::tenure::{Tenure, TenureByShard, Term};
+use crate::engine::dispatch::event::Event;
+use crate::engine::ids::Ids;
+use crate::engine::tenure::{Inheritance, Tenure, TenureByShard, Term};
 
 /// Only the shard manager changes it, and each change is passed on to the engine.
 pub(super) struct Handovers {
@@ -23,15 +24,25 @@ impl Handovers {
     }
 
     /// Begins a tenure for each shard that the database shows as newly this node's. The directory was
-    /// read after the last claim or release had its outcome.
-    pub(super) fn adopt(&mut self, directory: &Directory, term: &Arc<Term>) {
+    /// read after the last claim or release had its outcome, and `known` before that. `clock` is the
+    /// highest of all nodes.
+    pub(super) fn adopt(
+        &mut self,
+        directory: &Directory,
+        known: &Directory,
+        term: &Arc<Term>,
+        clock: i64,
+    ) {
         let engine = &self.node.engine;
+        let (since, at, last_id) = (engine.uptime(), engine.now(), Ids::highest(clock));
         for (kind, holders) in directory.shards.iter() {
             let tenures = self.kinds.entry(Arc::clone(kind)).or_default();
             let before = tenures.len();
             for (shard, holder) in (0..=u8::MAX).zip(holders) {
                 if holder.node == term.node {
-                    let begin = || Tenure::new(term, holder.epoch);
+                    let is_released = known.holder(kind, shard).node == 0;
+                    let inheritance = (!is_released).then_some(Inheritance { last_id, at });
+                    let begin = || Tenure::new(term, holder.epoch, since, inheritance);
                     tenures.entry(shard).or_insert_with(begin);
                 }
             }
@@ -39,13 +50,18 @@ impl Handovers {
                 let gained = (tenures.len() - before) as u64;
                 self.node.counts.gained.fetch_add(gained, Relaxed);
                 engine.owned.set(kind, tenures.clone());
-                let _ = engine.work.push(Work::Gained(Arc::clone(kind)), 0);
+                engine.dispatchers.notify(kind, Event::Gained);
             }
         }
     }
 
-    pub(super) fn kinds(&self) -> Vec<Arc<str>> {
-        self.kinds.keys().cloned().collect()
+    /// Closes all shards. Returns the releases of those without a running handler, which show their
+    /// next owners that this node has ended cleanly.
+    pub(super) fn close_all(&self) -> Vec<Change> {
+        self.kinds
+            .keys()
+            .for_each(|kind| self.close(kind, usize::MAX));
+        self.releases().collect()
     }
 
     /// Lets no more handlers begin in `count` shards of a kind, including those that are closed

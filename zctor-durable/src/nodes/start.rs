@@ -21,7 +21,7 @@ use super::shard_manager::{ShardManager, admitted, new_id};
 use super::status::{Comparison, Status};
 use super::watch::TICK;
 use super::wire::{Gateway, gateway_name};
-use super::{health, links, loopback, partitions};
+use super::{health, loopback, notices, partitions};
 use crate::backend::Backend;
 use crate::backend::roster::{Applicant, Contact, Joined, Member, Registry, Roster};
 use crate::engine::call::CallRouter;
@@ -95,7 +95,7 @@ pub(crate) async fn join(
     lock(&node.status).has_opened = true;
     let _ = opened.send(());
     engine.system.spawn(Arc::clone(&router).run());
-    engine.system.spawn(links::wake_receivers(node));
+    engine.system.spawn(notices::send(node));
     Ok((engine, router))
 }
 
@@ -134,9 +134,15 @@ async fn check_links(
         &node.engine.system,
         failure_timeout.max(Duration::from_secs(3)),
     );
-    let begun = system.now();
+    let (begun, mut numbers) = (system.now(), BTreeMap::new());
     loop {
         let owners = owners(registry).await?;
+        let mut is_alive = false;
+        for owner in &owners {
+            is_alive |= *numbers.entry(owner.node).or_insert(owner.number) < owner.number;
+        }
+        // Owners that do not commit are taken over, which only takes longer while the database is slow.
+        let limit = if is_alive { limit } else { 6 * limit };
         let changed = node.changed.notified();
         let Some(first) = owners
             .first()
@@ -210,8 +216,7 @@ async fn owners(registry: &dyn Registry) -> Result<Vec<Member>, StoreError> {
     let Roster {
         members, shards, ..
     } = registry.roster(true).await?;
-    let shards = Arc::new(shards);
-    let directory = Directory { members, shards };
+    let directory = Directory::new(members, Arc::new(shards));
     let owners = directory
         .members
         .iter()

@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use zctor::extend::guard::lock;
+
 use super::copies::Rank;
 use crate::backend::roster::Timeline;
 use crate::engine::tenure::Term;
@@ -79,7 +81,11 @@ impl Status {
 
     /// Returns the time for which this node has been unable to commit or to read, if it is unusual.
     pub(super) fn outage(&self, now: Instant) -> Option<Duration> {
-        Some(now.saturating_duration_since(self.worked_at)).filter(|time| *time >= OUTAGE)
+        // The shard manager waits for its own commit while a long one is uploaded.
+        let worked_at = self
+            .worked_at
+            .max(lock(&self.term.beaten_at).unwrap_or(self.worked_at));
+        Some(now.saturating_duration_since(worked_at)).filter(|time| *time >= OUTAGE)
     }
 
     /// Returns the reason why this node handles and forwards no call.

@@ -20,8 +20,12 @@ use crate::engine::call::Miss;
 pub(super) enum Gateway {
     #[reply(Answer, deferred)]
     Call { request: Request },
-    /// Tells to the receiver's shards of this kind were stored.
-    Look { kind: String },
+    /// Tells to the receiver's shards of this kind were stored. Earlier releases neither send nor read
+    /// the notice, and sweep instead.
+    Look {
+        kind: String,
+        notice: Option<Notice>,
+    },
     /// The sender has changed the roster.
     Review,
     /// None while the receiver does not serve. Nodes that know this variant have a `witness_name`.
@@ -46,6 +50,20 @@ pub(super) fn witness_name(store_id: &str, node: &str) -> String {
         (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
     });
     format!("zctor-durable/witness/{hash:x}")
+}
+
+/// The lanes that have new tells: see `notices.rs`.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Notice {
+    /// The sender's fence row.
+    pub(super) node: i64,
+    pub(super) serial: u64,
+    /// All of the sender's tells to the receiver up to this clock have been announced.
+    pub(super) clock: i64,
+    /// The `claims` of the directory by which they were.
+    pub(super) claims: i64,
+    /// The key, the sender, and the ID of the first new tell.
+    pub(super) lanes: Vec<(String, String, i64)>,
 }
 
 /// The last commit of a node that was answered.
@@ -135,10 +153,7 @@ impl From<Listing> for Directory {
                 .map(|(node, epoch)| ShardRow { node, epoch });
             (kind.into(), holders.collect())
         });
-        Directory {
-            members: members.collect(),
-            shards: Arc::new(shards.collect()),
-        }
+        Directory::new(members.collect(), Arc::new(shards.collect()))
     }
 }
 

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -12,12 +12,16 @@ use zctor_durable::prelude::*;
 
 use crate::wallet::Wallet;
 
+type Kill = Box<dyn Fn(&System) + Send + Sync>;
+
 /// The resource through which handlers act outside of their transactions.
 #[derive(Default)]
 pub struct World {
     is_broken: AtomicBool,
     log: Mutex<Vec<String>>,
     timer: Mutex<Option<zctor::TimerKey>>,
+    /// Ends the process of a system, for `Step::Crash`.
+    pub kill: OnceLock<Kill>,
 }
 
 impl World {
@@ -58,10 +62,24 @@ pub enum Step {
     WriteNan,
     /// Makes the state larger by so many bytes.
     Grow(usize),
+    /// Tells a key to run the steps, and then to sleep.
+    Slow(String, Duration, Vec<Step>),
+    /// Tells the keys `0`, `1` and so on to write a line, with so many bytes in each message.
+    Broadcast {
+        keys: u32,
+        bytes: usize,
+    },
+    Ballast(String),
+    /// Ends the process, as a stack overflow would.
+    Crash,
 }
 
 pub fn tell(key: &str, steps: &[Step]) -> Step {
     Step::Tell(key.to_owned(), steps.to_vec())
+}
+
+pub fn slow(key: impl ToString, time: Duration, steps: &[Step]) -> Step {
+    Step::Slow(key.to_string(), time, steps.to_vec())
 }
 
 pub fn timer(name: &str, delay: Duration, steps: &[Step]) -> Step {
@@ -131,6 +149,15 @@ impl NotebookState {
             Step::PanicAfterCommit => ctx.after_commit(|| panic!("as ordered")),
             Step::WriteNan => self.ratio = Some(f64::NAN),
             Step::Grow(bytes) => self.padding += &"x".repeat(bytes),
+            Step::Slow(key, time, steps) => ctx.tell(key, Notebook::Linger { steps, time }),
+            Step::Broadcast { keys, bytes } => {
+                for key in 0..keys {
+                    let ballast = Step::Ballast("x".repeat(bytes));
+                    ctx.tell(key.to_string(), run(vec![Step::Write(key), ballast]));
+                }
+            }
+            Step::Ballast(_) => {}
+            Step::Crash => world.kill.get().expect("the test has set it")(&ctx.system()),
         }
         Ok(())
     }

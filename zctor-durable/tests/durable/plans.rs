@@ -23,7 +23,9 @@ const PLANS: &[(&str, &[&str])] = &[
     ("SELECT application_id", &[]),
     ("INSERT INTO zctor_store", &[]),
     ("max(clock)", &["all of store", "all of nodes"]),
-    ("SET revoked = 1", &["all of nodes"]),
+    ("SET revoked = 1 WHERE revoked", &["all of nodes"]),
+    ("SET revoked = 1 WHERE id", &["nodes (rowid=?)"]),
+    ("FROM sqlite_schema WHERE name", &[]),
     ("INSERT INTO zctor_nodes", &[]),
     ("DELETE FROM zctor_nodes", &["nodes (rowid<?)"]),
     // Commits.
@@ -36,6 +38,8 @@ const PLANS: &[(&str, &[&str])] = &[
     ("DELETE FROM zctor_messages", &["messages (kind=? AND timer=? AND key=? AND lane=? AND position=?)"]),
     ("INTO zctor_receipts", &[]),
     (PURGE, &["receipts (kind=? AND key=? AND id=?)", "receipts (expires<?)"]),
+    ("INTO zctor_failures", &[]),
+    ("DELETE FROM zctor_failures", &["failures (rowid=?)"]),
     ("INTO zctor_dead_letters", &[]),
     ("DELETE FROM zctor_dead_letters", &["dead_letters (rowid=?)"]),
     // Loads.
@@ -43,17 +47,17 @@ const PLANS: &[(&str, &[&str])] = &[
     ("SELECT lane, id", &["messages (kind=? AND timer=? AND key=?)"]),
     ("SELECT digest", &["receipts (kind=? AND key=? AND id=?)"]),
     // Pages, which end early because nothing is sorted.
-    ("timer = 0 ORDER BY", &["messages (kind=? AND timer=?)"]),
-    ("timer = 0 AND key >", &["messages (kind=? AND timer=? AND key>?)"]),
-    ("(key, lane, position) >", &["messages (kind=? AND timer=? AND (key,lane,position)>(?,?,?))"]),
-    ("timer = 1 ORDER BY", &["messages (kind=?)"]),
-    ("(due, key, lane) >", &["messages (kind=? AND (due,key,lane)>(?,?,?))"]),
+    ("m.position > ?", &["m (kind=? AND timer=? AND key=? AND lane=? AND position>?)", "f (rowid=?)"]),
+    ("(key, lane) >=", &["m (kind=? AND timer=? AND (key,lane)>(?,?))", "f (rowid=?)"]),
+    ("(due, key, lane) >=", &["messages (kind=? AND (due,key,lane)>(?,?,?))"]),
+    ("(due, id) >=", &["f (kind=? AND due>?)", "m (kind=? AND timer=? AND key=? AND lane=? AND position=?)"]),
     ("key > ? ORDER BY key;", &["states (kind=? AND key>?)"]),
     ("key >= ? ORDER BY key;", &["states (kind=? AND key>?)"]),
     ("WHERE id >= ?", &["dead_letters (rowid>?)"]),
     // The survey, which counts the waiting tells and the dead letters on a separate connection.
     ("SELECT min(kind)", &["states (kind>?)", "messages (kind>?)"]),
     ("timer = 0;", &["messages (kind=? AND timer=?)"]),
+    ("timer = 0 AND key = ?;", &["messages (kind=? AND timer=? AND key=?)"]),
     ("GROUP BY key", &["messages (kind=? AND timer=?)"]),
     ("due <= ? LIMIT", &["messages (kind=? AND due<?)"]),
     ("count(*) FROM zctor_dead_letters", &["all of dead_letters"]),
@@ -110,7 +114,7 @@ fn plan(connection: &Connection, statement: &str) -> Vec<String> {
         }
         let table = name.trim_start_matches("zctor_");
         Some(match step.find('(') {
-            Some(start) => format!("{table} {}", &step[start..]),
+            Some(start) => format!("{table} {}", step[start..].trim_end_matches(" LEFT-JOIN")),
             None => format!("all of {table}"),
         })
     };

@@ -163,6 +163,11 @@ pub fn in_memory(test: impl AsyncFn(Rig)) {
     }
 }
 
+/// Runs an expensive test with one seed.
+pub fn in_memory_once(test: impl AsyncFn(Rig)) {
+    run(0, None, &|rig| Box::pin(test(rig)));
+}
+
 pub fn on_file(test: impl AsyncFn(Rig)) {
     run(0, Some(Folder::new()), &|rig| Box::pin(test(rig)));
 }

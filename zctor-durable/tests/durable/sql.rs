@@ -1,11 +1,13 @@
 //! Another program reads and edits the tables.
 
+use std::time::UNIX_EPOCH;
+
 use zctor::prelude::*;
 
 use crate::notebook::Step::*;
-use crate::notebook::{lines, run, tell};
+use crate::notebook::{lines, run, tell, timer};
 use crate::rig::{fails_with, on_file, wallets};
-use crate::{MINUTE, SECOND};
+use crate::{MINUTE, MS, SECOND};
 
 #[test]
 fn select_reports_across_keys_while_the_store_is_open() {
@@ -129,5 +131,97 @@ fn refused_row_fails_its_whole_transaction_and_no_other_of_the_batch() {
         rig.sql().execute_batch("DROP TRIGGER veto").unwrap();
         rig.sleep(SECOND).await;
         assert_eq!(lines(&notebooks, "7").await, [1]);
+    });
+}
+
+#[test]
+fn refused_commit_is_an_attempt_and_a_broken_store_is_none() {
+    on_file(async |rig| {
+        let (store, notebooks) = rig.start_with(|builder| builder.max_attempts(2)).await;
+        let trigger = "CREATE TRIGGER veto BEFORE INSERT ON zctor_states WHEN new.key = 'vetoed'
+            BEGIN SELECT raise(ABORT, 'not this one'); END";
+        let sql = rig.sql();
+        sql.execute_batch(trigger).unwrap();
+        run(&notebooks, "a", &[tell("vetoed", &[NoteId])]).await;
+        rig.sleep(MINUTE).await;
+        let letter = store.dead_letters(None, 9).await.unwrap().remove(0);
+        assert!(letter.error.contains("not this one"), "{letter:?}");
+        assert_eq!((letter.attempts, rig.world.take().len()), (2, 2));
+
+        run(&notebooks, "a", &[timer("t", SECOND, &[Write(1), NoteId])]).await;
+        sql.execute_batch(
+            "CREATE TRIGGER broken BEFORE UPDATE ON zctor_states BEGIN SELECT * FROM missing; END",
+        )
+        .unwrap();
+        rig.sleep(10 * SECOND).await;
+        assert!(rig.world.take().len() > 2);
+        sql.execute_batch("DROP TRIGGER broken").unwrap();
+        rig.sleep(10 * SECOND).await;
+        assert_eq!(lines(&notebooks, "a").await, [1]);
+        assert_eq!(store.dead_letters(None, 9).await.unwrap(), [letter]);
+    });
+}
+
+#[test]
+fn waiting_message_has_its_last_error_and_first_attempt_until_it_is_gone() {
+    on_file(async |rig| {
+        let (notebooks, sql) = (rig.start().await, rig.sql());
+        let waiting = || -> Vec<(String, i64, u32)> {
+            let select = "SELECT error, first_attempt, coalesce(attempts, 0)
+                FROM zctor_failures LEFT JOIN zctor_messages USING (id)";
+            let mut select = sql.prepare(select).unwrap();
+            let rows = select.query_map([], |row| row.try_into()).unwrap();
+            rows.map(Result::unwrap).collect()
+        };
+        rig.world.set_broken(true);
+        let begun = rig
+            .node
+            .time()
+            .duration_since(UNIX_EPOCH)
+            .unwrap()
+            .as_millis() as i64;
+        run(
+            &notebooks,
+            "a",
+            &[tell("b", &[FailIfBroken]), timer("t", MS, &[Fail])],
+        )
+        .await;
+        rig.sleep(SECOND).await;
+        assert_eq!(waiting().len(), 2);
+        for (error, first_attempt, attempts) in waiting() {
+            assert!(
+                error.contains("as ordered") && attempts == 3,
+                "{error} {attempts}"
+            );
+            assert!((begun..begun + 9).contains(&first_attempt));
+        }
+        run(&notebooks, "a", &[Cancel("t".to_owned())]).await;
+        rig.world.set_broken(false);
+        rig.sleep(MINUTE).await;
+        assert_eq!(waiting(), []);
+    });
+}
+
+#[test]
+fn retry_that_an_earlier_release_has_planned_is_made_on_time() {
+    on_file(async |rig| {
+        run(
+            &rig.start().await,
+            "a",
+            &[Pay("bob".to_owned(), 5), Pay("bob".to_owned(), 2)],
+        )
+        .await;
+        rig.stop().await;
+        let due = (rig.node.time() + MINUTE)
+            .duration_since(UNIX_EPOCH)
+            .unwrap();
+        let fail = "UPDATE zctor_messages SET attempts = 8, due = ?
+            WHERE id = (SELECT min(id) FROM zctor_messages)";
+        rig.sql().execute(fail, [due.as_millis() as i64]).unwrap();
+        let wallets = wallets(&rig.open().await).await;
+        for (time, cents) in [(MINUTE - SECOND, 0), (2 * SECOND, 7)] {
+            rig.sleep(time).await;
+            assert_eq!(wallets.get("bob").balance().await.unwrap(), cents);
+        }
     });
 }

@@ -105,3 +105,44 @@ fn full_backlog_refuses_callers_and_lets_stored_messages_wait() {
         send(11).await.unwrap();
     });
 }
+
+#[test]
+fn backlog_that_is_worked_off_refuses_no_caller() {
+    on_both(async |rig| {
+        let (_, notebooks) = rig.start_with(|builder| builder.max_backlog(10)).await;
+        rig.world.set_broken(true);
+        run(&notebooks, "a", &vec![tell("slow", &[FailIfBroken]); 10]).await;
+        rig.sleep(MS).await;
+        fails_with(
+            notebooks.get("a").run(vec![tell("slow", &[])]).await,
+            &["max_backlog"],
+        );
+        rig.world.set_broken(false);
+        rig.sleep(300 * MS).await;
+        run(&notebooks, "a", &[tell("slow", &[])]).await;
+    });
+}
+
+#[test]
+#[ignore = "needs 1 GiB of memory"]
+fn transaction_beyond_the_limit_fails_in_its_handler() {
+    crate::rig::in_memory_once(async |rig| {
+        let notebooks = rig.start().await;
+        let steps = vec![
+            Write(1),
+            Broadcast {
+                keys: 100,
+                bytes: 15 << 20,
+            },
+        ];
+        let error = fails_with(
+            notebooks.get("a").run(steps).await,
+            &["1024 MiB", "portions"],
+        );
+        assert!(matches!(error, AskError::Rejected { .. }));
+        assert_eq!(
+            (rig.database.waiting_tells(), lines(&notebooks, "a").await),
+            (0, vec![])
+        );
+    });
+}

@@ -142,3 +142,42 @@ fn timer_follows_a_jump_of_the_wall_clock() {
         assert_eq!(lines(&notebooks, "a").await, [1]);
     });
 }
+
+#[test]
+fn periodic_timer_keeps_its_phase_after_retries_and_a_restart() {
+    on_both(async |rig| {
+        let tick = Every("t".to_owned(), MINUTE, vec![FailIfBroken, NoteAfterCommit]);
+        run(&rig.start().await, "a", &[tick]).await;
+        rig.world.set_broken(true);
+        rig.sleep(MINUTE + 10 * SECOND).await;
+        rig.restart().await;
+        rig.world.set_broken(false);
+        for (time, ticks) in [(49 * SECOND, 1), (2 * SECOND, 1), (58 * SECOND, 0)] {
+            rig.sleep(time).await;
+            assert_eq!(rig.world.take().len(), ticks);
+        }
+    });
+}
+
+#[test]
+fn first_attempts_of_a_key_follow_their_times() {
+    on_both(async |rig| {
+        let notebooks = rig.start().await;
+        let set = |line: u32| {
+            timer(
+                &format!("{}", 999 - line),
+                SECOND + line * MS,
+                &[Write(line)],
+            )
+        };
+        run(&notebooks, "a", &Vec::from_iter((1..200).map(set))).await;
+        // The earliest timer is committed when the others are in the mailbox already.
+        notebooks
+            .get("a")
+            .linger(vec![set(0)], 5 * SECOND)
+            .await
+            .unwrap();
+        rig.sleep(SECOND).await;
+        assert_eq!(lines(&notebooks, "a").await, Vec::from_iter(0..200));
+    });
+}

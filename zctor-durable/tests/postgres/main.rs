@@ -7,6 +7,7 @@
 #![cfg(unix)]
 
 mod copy;
+mod delivery;
 mod names;
 #[allow(dead_code)]
 #[path = "../durable/notebook.rs"]

@@ -7,8 +7,10 @@ use crate::backend::roster::{
     Applicant, Change, Contact, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Timeline,
     Unreached,
 };
+use crate::backend::rows::Address;
 use crate::backend::{Fence, Session, Step, first_clock};
 use crate::error::StoreError;
+use crate::json::shard_of;
 
 #[derive(Clone)]
 struct Row {
@@ -32,8 +34,12 @@ pub(super) struct Nodes {
 impl Nodes {
     /// Revokes all fences, and adds one, as the one process of a file does.
     pub(super) fn take_over(&mut self, now: i64) -> Session {
+        let follows_crash = self.live().next().is_some();
         self.rows.values_mut().for_each(|row| row.is_revoked = true);
-        self.add(self.rows.len() as i64 + 1, 0, Contact::default(), now)
+        Session {
+            follows_crash,
+            ..self.add(self.rows.len() as i64 + 1, 0, Contact::default(), now)
+        }
     }
 
     pub(super) fn join(&mut self, applicant: Applicant) -> Result<Option<Joined>, StoreError> {
@@ -107,6 +113,7 @@ impl Nodes {
             slot,
             clock,
             store_id: self.store_id.as_deref().unwrap_or("memory").to_owned(),
+            follows_crash: false,
         }
     }
 
@@ -128,13 +135,23 @@ impl Nodes {
 
     /// Moves a fence. Returns false if it is not where `step` begins.
     pub(super) fn raise(&mut self, step: Step) -> bool {
+        let fence = self.fence(step.node);
         match self.rows.get_mut(&step.node) {
-            Some(row) if !row.is_revoked && row.member.number == step.from => {
+            Some(row) if step.begins_at(fence) => {
                 (row.member.number, row.member.clock) = (step.to, step.clock);
                 true
             }
             _ => false,
         }
+    }
+
+    pub(super) fn beat(&mut self, step: Step) -> bool {
+        let fence = self.fence(step.node);
+        let has_room = step.begins_at(fence) && fence.number < step.from + step.slack;
+        if has_room {
+            self.own(step).member.number += 1;
+        }
+        has_room
     }
 
     /// Applies a change of the commit `step`.
@@ -168,6 +185,13 @@ impl Nodes {
 
     fn own(&mut self, step: Step) -> &mut Row {
         self.rows.get_mut(&step.node).expect("its fence was raised")
+    }
+
+    pub(super) fn shard_of(&self, address: &Address) -> ShardRow {
+        let rows = self.shards.get(&address.kind);
+        rows.map_or_else(ShardRow::default, |rows| {
+            rows[usize::from(shard_of(&address.key))]
+        })
     }
 
     fn holder(&mut self, kind: &Arc<str>, shard: u8) -> &mut ShardRow {

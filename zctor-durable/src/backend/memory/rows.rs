@@ -1,19 +1,14 @@
 //! [`Rows`]: the tables of the database in memory, and the statements on them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::sync::Arc;
 
 use super::nodes::Nodes;
 use crate::backend::batch::Batch;
-use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, Slot, StateRow};
-use crate::backend::{
-    Commit, Cursor, Failed, Fence, Found, KindSurvey, LATE, MAX_LATE, Page, Read, Scan, Step,
-    Survey,
-};
+use crate::backend::rows::{Address, Dead, Failure, Lane, Message, Receipt, Slot, StateRow};
+use crate::backend::{Commit, Failed, Found, KindSurvey, LATE, MAX_LATE, Read, Step, Survey};
 use crate::error::StoreError;
-use crate::json::shard_of;
 
 /// The kind, the time, the key and the name of a timer.
 type DueEntry = (Arc<str>, i64, Arc<str>, Arc<str>);
@@ -25,13 +20,16 @@ pub(crate) struct Rows {
     pub(crate) tells: BTreeMap<Slot, Message>,
     pub(crate) timers: BTreeMap<Lane, Message>,
     /// The timers by kind and time.
-    due: BTreeSet<DueEntry>,
+    pub(super) due: BTreeSet<DueEntry>,
+    pub(super) failures: BTreeMap<i64, Failure>,
+    /// The kind, the time and the ID of each failure.
+    pub(super) retries: BTreeSet<(Arc<str>, i64, i64)>,
     receipts: BTreeMap<(Address, Arc<str>), Receipt>,
     expiries: BTreeSet<(i64, Address, Arc<str>)>,
     dead: BTreeMap<i64, Dead>,
 }
 
-fn lane(to: &Address, is_timer: bool, name: &Arc<str>) -> Lane {
+pub(super) fn lane(to: &Address, is_timer: bool, name: &Arc<str>) -> Lane {
     let (to, name) = (to.clone(), Arc::clone(name));
     Lane { to, is_timer, name }
 }
@@ -42,9 +40,9 @@ impl Rows {
     }
 
     pub(super) fn commit(&mut self, step: Step, batch: &Batch) -> Result<Commit, Failed> {
-        let (fence, number, is_revoked) = (self.nodes.fence(step.node), step.from, false);
+        let fence = self.nodes.fence(step.node);
         let is_missing = |slot| !self.tells.contains_key(slot);
-        if fence == (Fence { number, is_revoked }) && batch.handled.iter().any(is_missing) {
+        if step.begins_at(fence) && batch.handled.iter().any(is_missing) {
             let error = StoreError::new("a tell that was handled is not stored");
             return Err(Failed::Refused(error));
         }
@@ -70,6 +68,13 @@ impl Rows {
                 self.due.remove(&entry(old.due));
             }
             self.due.extend(message.as_ref().map(|new| entry(new.due)));
+        }
+        for (id, failure) in &batch.failures {
+            let entry = |failure: &Failure| (failure.lane.to.kind.clone(), failure.due, *id);
+            if let Some(old) = put(&mut self.failures, id, failure) {
+                self.retries.remove(&entry(&old));
+            }
+            self.retries.extend(failure.as_ref().map(entry));
         }
         for _ in 0..batch.receipts_to_purge() {
             if self
@@ -109,38 +114,6 @@ impl Rows {
                 Found::Actor(self.states.get(&address).cloned(), names.collect())
             }
         }
-    }
-
-    pub(super) fn scan(&self, scan: &Scan) -> Page {
-        let empty: Arc<str> = "".into();
-        let at = |key: &Arc<str>| Address {
-            kind: scan.kind.clone(),
-            key: key.clone(),
-        };
-        let rows: Box<dyn Iterator<Item = &Message>> = match &scan.after {
-            Cursor::Timers { after, .. } => {
-                let start = match after.clone() {
-                    Some((due, key, name)) => Excluded((scan.kind.clone(), due, key, name)),
-                    None => Included((scan.kind.clone(), i64::MIN, empty.clone(), empty)),
-                };
-                let due = self.due.range((start, Unbounded));
-                let due = due.take_while(|(kind, ..)| *kind == scan.kind);
-                Box::new(due.map(|(_, _, key, name)| &self.timers[&lane(&at(key), true, name)]))
-            }
-            tells => {
-                let start = match tells {
-                    Cursor::Lane(key, name) => (lane(&at(key), false, name), i64::MAX),
-                    // The lanes of timers come after those of all tells to the key.
-                    Cursor::Key(key) => (lane(&at(key), true, &empty), 0),
-                    _ => (lane(&at(&empty), false, &empty), i64::MIN),
-                };
-                let rows = self.tells.range(start..).map(|(_, tell)| tell);
-                Box::new(rows.take_while(|tell| tell.lane.to.kind == scan.kind))
-            }
-        };
-        let rows = rows.filter(|message| scan.shards.contains(shard_of(&message.lane.to.key)));
-        let Ok(page) = Page::of(scan, rows.cloned().map(Ok::<_, Infallible>));
-        page
     }
 
     pub(super) fn keys(

@@ -98,7 +98,8 @@ impl Fault {
     pub(super) fn into_failed(self, target: &Target) -> Failed {
         let outcome = match (&self, self.rollback_code()) {
             (Fault::Unsent(_) | Fault::Unfit(_), _) => Failed::Unavailable,
-            (_, Some(code)) if is_about_a_row(code) || is_about_size(code) => Failed::Refused,
+            (_, Some(code)) if is_about_a_row(code) => Failed::Refused,
+            (_, Some(code)) if is_about_size(code) => Failed::Exhausted,
             (_, Some(_)) => Failed::Unavailable,
             (_, None) => Failed::Unknown,
         };
@@ -133,11 +134,20 @@ impl Fault {
     }
 }
 
-/// Bad data, a violated constraint, an exceeded limit, or a damaged page.
+/// Bad data, a violated constraint, an exceeded limit, a trigger's exception, or a damaged page.
 fn is_about_a_row(code: &str) -> bool {
-    ["21", "22", "23", "54", "XX001", "XX002", MISSING_TELL]
-        .iter()
-        .any(|class| code.starts_with(class))
+    [
+        "21",
+        "22",
+        "23",
+        "54",
+        "P0001",
+        "XX001",
+        "XX002",
+        MISSING_TELL,
+    ]
+    .iter()
+    .any(|class| code.starts_with(class))
 }
 
 /// A statement timeout or a lack of memory. A smaller batch may pass.

@@ -6,6 +6,7 @@
 
 mod connection;
 pub(crate) mod copy;
+mod delivery;
 mod endpoint;
 mod errors;
 mod hosts;
@@ -38,10 +39,11 @@ use self::pool::{Pool, Purpose};
 use self::statement::Scope;
 use self::writes::Purge;
 use super::batch::Batch;
+use super::delivery::{LanePage, LaneRead, Page, Scan};
 use super::roster::{Applicant, Joined, Registry, Roster, Unreached};
-use super::rows::Dead;
+use super::rows::{Address, Dead};
 use super::seen::Seen;
-use super::{Answer, Backend, Commit, Failed, Fence, Found, Page, Read, Scan, Step, Survey};
+use super::{Answer, Backend, Commit, Failed, Fence, Found, Read, Step, Survey};
 use crate::error::StoreError;
 
 #[derive(Clone)]
@@ -98,10 +100,11 @@ impl Postgres {
         Ok(postgres)
     }
 
-    /// Runs `work` on the thread, when its connection is free. The outer error is a panic.
+    /// Runs `work` on the thread, when its connection is free, or without a purpose beside a commit.
+    /// The outer error is a panic.
     fn run<T: Send + 'static>(
         &self,
-        purpose: Purpose,
+        purpose: Option<Purpose>,
         work: impl for<'a> FnOnce(&'a Connection, &'a Shared) -> Work<'a, T> + Send + 'static,
     ) -> Answer<Result<T, Fault>> {
         let shared = Arc::clone(&self.shared);
@@ -109,8 +112,11 @@ impl Postgres {
         let done = self.thread.run(async move {
             // While the server is away, calls that were given up must not pile up.
             let mut turn = {
-                let (turn, given_up) = (shared.pool.turn(purpose).boxed(), wanted.closed().boxed());
-                match select(given_up, turn).await {
+                let turn = match purpose {
+                    Some(purpose) => shared.pool.turn(purpose).boxed(),
+                    None => shared.pool.spare_turn().boxed(),
+                };
+                match select(wanted.closed().boxed(), turn).await {
                     Either::Left(_) => {
                         return Err(Fault::Unfit("the call was given up".into()));
                     }
@@ -129,11 +135,11 @@ impl Postgres {
 
     fn ask<T: Send + 'static>(
         &self,
-        purpose: Purpose,
+        purpose: impl Into<Option<Purpose>>,
         verb: &'static str,
         work: impl for<'a> FnOnce(&'a Connection, &'a Shared) -> Work<'a, T> + Send + 'static,
     ) -> Answer<T> {
-        let (done, shared) = (self.run(purpose, work), Arc::clone(&self.shared));
+        let (done, shared) = (self.run(purpose.into(), work), Arc::clone(&self.shared));
         Box::pin(async move {
             let result = done.await?;
             result.map_err(|fault| fault.explain(verb, &shared.pool.target))
@@ -164,18 +170,24 @@ impl Shared {
 impl Backend for Postgres {
     fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed> {
         let shared = Arc::clone(&self.shared);
-        if writes::bytes(&batch) > writes::MAX_BYTES {
-            let limit = writes::MAX_BYTES >> 20;
+        if batch.bytes() > self.max_transaction() {
+            let limit = self.max_transaction() >> 20;
             let fault = Fault::Unfit(format!("a transaction has more than {limit} MiB"));
             let error = fault.explain("write to", &shared.pool.target);
             return Box::pin(ready(Err(Failed::Refused(error))));
         }
-        let done = self.run(Purpose::Write, move |connection, shared| {
+        let done = self.run(Some(Purpose::Write), move |connection, shared| {
             shared.commit(connection, step, batch).boxed()
         });
         Box::pin(async move {
             let result = done.await.map_err(Failed::Unknown)?;
             result.map_err(|fault| fault.into_failed(&shared.pool.target))
+        })
+    }
+
+    fn beat(&self, step: Step) -> Answer<bool> {
+        self.ask(None, "write to", move |connection, shared| {
+            nodes::beat(connection, &shared.schema, step).boxed()
         })
     }
 
@@ -193,11 +205,25 @@ impl Backend for Postgres {
     }
 
     fn scan(&self, scan: Scan) -> Answer<Page> {
-        if scan.shards.is_empty() {
-            return Box::pin(ready(Ok(Page::default())));
-        }
-        self.ask(Purpose::Write, "read", move |connection, shared| {
-            Box::pin(async move { reads::scan(connection, shared.scope(), &scan).await })
+        let purpose = if delivery::is_long(&scan) {
+            Purpose::Survey
+        } else {
+            Purpose::Load
+        };
+        self.ask(purpose, "read", move |connection, shared| {
+            Box::pin(async move { delivery::scan(connection, shared.scope(), &scan).await })
+        })
+    }
+
+    fn lanes(&self, read: LaneRead) -> Answer<Vec<LanePage>> {
+        self.ask(Purpose::Load, "read", move |connection, shared| {
+            Box::pin(async move { delivery::lanes(connection, shared.scope(), &read).await })
+        })
+    }
+
+    fn backlog(&self, to: Address) -> Answer<u64> {
+        self.ask(Purpose::Survey, "read", move |connection, shared| {
+            Box::pin(async move { delivery::backlog(connection, shared.scope(), &to).await })
         })
     }
 
@@ -230,6 +256,11 @@ impl Backend for Postgres {
     fn close(&self) -> Answer<()> {
         let shared = Arc::clone(&self.shared);
         Box::pin(self.thread.run(async move { shared.pool.close().await }))
+    }
+
+    /// The server takes no message and no array of 1 GiB.
+    fn max_transaction(&self) -> usize {
+        512 << 20
     }
 }
 

@@ -10,7 +10,7 @@ use super::statement::{Scope, Statement, bigint};
 use crate::backend::roster::{
     Applicant, Contact, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Unreached,
 };
-use crate::backend::{Fence, Session};
+use crate::backend::{Fence, Session, Step};
 
 pub(super) async fn join(
     connection: &Connection,
@@ -37,6 +37,7 @@ pub(super) async fn join(
         slot: slot as u16,
         clock: row.try_get(1)?,
         store_id: row.try_get(2)?,
+        follows_crash: false,
     };
     Ok(Some(Joined {
         session,
@@ -56,6 +57,12 @@ pub(super) async fn fence(
         (Some(number), Some(is_revoked)) => Fence { number, is_revoked },
         _ => Fence::MISSING,
     })
+}
+
+pub(super) async fn beat(connection: &Connection, schema: &str, step: Step) -> Result<bool, Fault> {
+    let mut call = Statement::call(Scope { schema, seen: None }, "zctor_beat_1");
+    call.bind(step.node).bind(step.from).bind(step.slack);
+    Ok(connection.query_one(&call).await?.try_get(0)?)
 }
 
 pub(super) async fn links(

@@ -31,9 +31,9 @@ const SLOW_SURVEY: Duration = Duration::from_secs(1);
 /// The use of a connection. Calls with the same purpose take turns.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// Commits, joins, scans and reads of the fence.
+    /// Commits, joins, and reads of the fence.
     Write,
-    /// Loads and rosters, which must not wait for a sync.
+    /// Loads of states and messages, and rosters, which must not wait for a sync.
     Load,
     /// Reads that may take long.
     Survey,
@@ -82,6 +82,14 @@ impl Pool {
             purpose,
             last_duration: self.turns[purpose as usize].lock().await,
             taken: None,
+        }
+    }
+
+    /// Returns the first turn that is free while a commit has its own.
+    pub(super) async fn spare_turn(&self) -> Turn<'_> {
+        let turns = (self.turn(Purpose::Load), self.turn(Purpose::Survey));
+        match select(pin!(turns.0), pin!(turns.1)).await {
+            Either::Left((turn, _)) | Either::Right((turn, _)) => turn,
         }
     }
 

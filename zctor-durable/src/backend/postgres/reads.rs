@@ -1,4 +1,4 @@
-//! The queries of states, messages and dead letters. Each calls a function of `sql/`.
+//! The queries of states, receipts and dead letters. Each calls a function of `sql/`.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -9,28 +9,25 @@ use tokio_postgres::{Error, Row};
 use super::connection::Connection;
 use super::errors::Fault;
 use super::statement::{Scope, Statement, bigint, escape, unescape};
-use crate::backend::roster::SHARDS;
 use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, StateRow};
-use crate::backend::{
-    Cursor, Found, KindSurvey, LATE, MAX_LATE, Page, Read, SCAN_BYTES, Scan, Survey,
-};
+use crate::backend::{Found, KindSurvey, LATE, MAX_LATE, Read, Survey};
 
 /// A survey counts every waiting tell before it answers.
-const SURVEY_TIMEOUT: Duration = Duration::from_secs(60);
+pub(super) const SURVEY_TIMEOUT: Duration = Duration::from_secs(60);
 
-fn text(row: &Row, column: usize) -> Result<Arc<str>, Error> {
+pub(super) fn text(row: &Row, column: usize) -> Result<Arc<str>, Error> {
     row.try_get::<_, &str>(column).map(Arc::from)
 }
 
-fn bytes(row: &Row, column: usize) -> Result<Arc<[u8]>, Error> {
+pub(super) fn bytes(row: &Row, column: usize) -> Result<Arc<[u8]>, Error> {
     row.try_get::<_, &[u8]>(column).map(Arc::from)
 }
 
-fn count(row: &Row, column: usize) -> Result<u64, Error> {
+pub(super) fn count(row: &Row, column: usize) -> Result<u64, Error> {
     row.try_get(column).map(|count: i64| count.max(0) as u64)
 }
 
-fn attempts(row: &Row, column: usize) -> Result<u32, Error> {
+pub(super) fn attempts(row: &Row, column: usize) -> Result<u32, Error> {
     count(row, column).map(|count| u32::try_from(count).unwrap_or(u32::MAX))
 }
 
@@ -100,45 +97,6 @@ fn receipt(row: &Row) -> Result<Found, Error> {
         expires: row.try_get(5)?,
         reply: bytes(row, 6)?,
     })))
-}
-
-pub(super) async fn scan(
-    connection: &Connection,
-    scope: Scope<'_>,
-    scan: &Scan,
-) -> Result<Page, Fault> {
-    let mut shards = [0u8; SHARDS / 8];
-    for shard in scan.shards.iter() {
-        shards[usize::from(shard / 8)] |= 1 << (shard % 8);
-    }
-    let (until, key, lane, number): (_, Cow<'_, str>, &str, _) = match &scan.after {
-        Cursor::Tells => (None, "".into(), "", i64::MIN),
-        Cursor::Key(key) => (None, successor(key), "", i64::MIN),
-        Cursor::Lane(key, lane) => (None, Cow::Borrowed(key), lane, i64::MAX),
-        Cursor::Timers { until, after } => match after {
-            Some((due, key, lane)) => (Some(*until), Cow::Borrowed(key), lane, *due),
-            None => (Some(*until), "".into(), "", i64::MIN),
-        },
-    };
-    let mut call = Statement::call(scope, "zctor_scan_1");
-    call.bind(&*scan.kind).bind(&shards[..]).bind(until);
-    call.bind(key).bind(escape(lane)).bind(number);
-    call.bind(bigint(scan.limit)).bind(bigint(SCAN_BYTES));
-    let rows = connection.query(&call).await?;
-    let messages = rows.iter().map(|row| {
-        let (kind, key) = (Arc::clone(&scan.kind), text(row, 0)?);
-        let (to, is_timer) = (Address { kind, key }, until.is_some());
-        let name = unescape(row.try_get(1)?);
-        Ok(Message {
-            lane: Lane { to, is_timer, name },
-            id: row.try_get(2)?,
-            due: row.try_get(3)?,
-            period: row.try_get(4)?,
-            attempts: attempts(row, 5)?,
-            body: bytes(row, 6)?,
-        })
-    });
-    Page::of(scan, messages)
 }
 
 pub(super) async fn survey(

@@ -25,7 +25,7 @@ SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET j
 SET plan_cache_mode = force_generic_plan SET lock_timeout = '3s'";
 
 /// The tables whose rows a node must see completely, without their prefix `zctor_`.
-const TABLES: [&str; 9] = [
+const TABLES: [&str; 10] = [
     "store",
     "nodes",
     "shards",
@@ -35,12 +35,13 @@ const TABLES: [&str; 9] = [
     "dead_letters",
     "sightings",
     "links",
+    "failures",
 ];
 
 /// A function of the first release, and one of the latest addition. Released nodes must keep running
 /// on the schema, so a change adds tables and functions, and alters none.
 const FIRST_FUNCTION: &str = "zctor_commit_1";
-const LATEST_FUNCTION: &str = "zctor_check_1";
+const LATEST_FUNCTION: &str = "zctor_backlog_1";
 
 /// Returns the statement that creates a store in `schema`, or adds what the store there lacks.
 pub(crate) fn sql(schema: &str) -> String {
@@ -52,6 +53,7 @@ pub(crate) fn sql(schema: &str) -> String {
     let additions = [
         include_str!("sql/members.sql"),
         include_str!("sql/checks.sql"),
+        include_str!("sql/delivery.sql"),
         include_str!("sql/rights.sql"),
     ];
     // The server reads such a name only with plain quotes.

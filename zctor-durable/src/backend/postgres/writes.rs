@@ -10,9 +10,6 @@ use crate::backend::roster::Change;
 use crate::backend::{Commit, Fence, Step};
 use crate::json::shard_of;
 
-/// The server takes no message and no array of 1 GiB.
-pub(super) const MAX_BYTES: usize = 512 << 20;
-
 /// The milliseconds after which a purge begins with the oldest receipt again.
 const PURGE_ROUND: u64 = 10_000;
 
@@ -38,18 +35,6 @@ impl Purge {
     }
 }
 
-/// Returns roughly the size of the batch's statement.
-pub(super) fn bytes(batch: &Batch) -> usize {
-    const KEYS_OF_A_ROW: usize = 256;
-    let states = batch.states.values().flatten().map(|row| row.json.len());
-    let messages = batch.new_messages().map(|message| message.body.len());
-    let replies = batch.receipts.values().map(|receipt| receipt.reply.len());
-    let dead = batch.dead.values().flatten();
-    let dead = dead.map(|dead| dead.message.body.len() + dead.error.len());
-    let values = states.chain(messages).chain(replies).chain(dead);
-    values.sum::<usize>() + batch.rows() * KEYS_OF_A_ROW
-}
-
 /// Returns the outcome, and where the next purge begins.
 pub(super) async fn commit(
     connection: &Connection,
@@ -60,6 +45,11 @@ pub(super) async fn commit(
 ) -> Result<(Commit, Purge), Fault> {
     let scope = Scope { schema, seen: None };
     let mut call = Statement::call(scope, "zctor_commit_1");
+    if step.slack > 0 || !batch.failures.is_empty() {
+        call.bind(step.node).bind(step.from).bind(step.slack);
+        failures(&mut call, batch);
+        call.check_with(scope, "zctor_prepare_commit_1");
+    }
     if !batch.handled.is_empty() {
         let tells = Vec::from_iter(&batch.handled);
         call.bind(step.node)
@@ -71,7 +61,7 @@ pub(super) async fn commit(
             .check_with(scope, "zctor_check_tells_1");
     }
     // The server is silent while it receives and writes the rows.
-    call.timeout += Duration::from_secs(bytes(batch) as u64 >> 20);
+    call.timeout += Duration::from_secs(batch.bytes() as u64 >> 20);
     call.bind(step.node).bind(step.from).bind(step.to);
     call.bind(step.clock);
     let purge = purge.before(batch);
@@ -160,6 +150,32 @@ fn receipts<'a>(call: &mut Statement<'a>, batch: &'a Batch, purge: Purge) {
         .bind(purge.from)
         .bind(batch.now)
         .bind(bigint(batch.receipts_to_purge()));
+}
+
+fn failures<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
+    let (mut put, mut deleted) = (Vec::new(), Vec::new());
+    for (id, failure) in &batch.failures {
+        match failure {
+            Some(failure) => put.push((*id, failure)),
+            None => deleted.push(*id),
+        }
+    }
+    call.column(&put, |(id, _)| *id)
+        .column(&put, |(_, failure)| &*failure.lane.to.kind)
+        .column(&put, |(_, failure)| failure.lane.is_timer)
+        .column(&put, |(_, failure)| &*failure.lane.to.key)
+        .column(&put, |(_, failure)| escape(&failure.lane.name))
+        .column(&put, |(_, failure)| {
+            i16::from(shard_of(&failure.lane.to.key))
+        })
+        .column(&put, |(_, failure)| failure.due)
+        .column(&put, |(_, failure)| failure.scheduled)
+        .column(&put, |(_, failure)| failure.first_attempt)
+        .column(&put, |(_, failure)| i64::from(failure.crashes))
+        .column(&put, |(_, failure)| failure.running_on)
+        .column(&put, |(_, failure)| failure.uptime)
+        .column(&put, |(_, failure)| escape(&failure.error))
+        .column(&deleted, |id| *id);
 }
 
 fn dead_letters<'a>(call: &mut Statement<'a>, batch: &'a Batch) {

@@ -241,10 +241,12 @@ fn join(connection: &mut Connection, is_new: bool, now: i64) -> rusqlite::Result
         transaction.pragma_update(None, "application_id", APPLICATION)?;
         transaction.pragma_update(None, "user_version", FORMAT)?;
     }
+    transaction.execute_batch(include_str!("failures.sql"))?;
     let known = "SELECT id, (SELECT coalesce(max(clock), 0) FROM zctor_nodes) FROM zctor_store";
     let (store_id, highest) = transaction.query_row(known, [], |row| row.try_into())?;
     let clock = first_clock(highest, now);
-    transaction.execute("UPDATE zctor_nodes SET revoked = 1 WHERE revoked = 0", [])?;
+    let unclosed =
+        transaction.execute("UPDATE zctor_nodes SET revoked = 1 WHERE revoked = 0", [])?;
     let insert = "INSERT INTO zctor_nodes (commit_number, clock, revoked) VALUES (0, ?, 0)";
     transaction.execute(insert, [clock])?;
     let node = transaction.last_insert_rowid();
@@ -255,6 +257,7 @@ fn join(connection: &mut Connection, is_new: bool, now: i64) -> rusqlite::Result
         node,
         clock,
         store_id,
+        follows_crash: unclosed > 0,
     })
 }
 

@@ -1,6 +1,6 @@
 //! A store in a SQLite file, for one process.
 //!
-//! One connection commits and scans. A second one loads states, so that a load does not wait for a
+//! One connection commits. A second one loads states and messages, so that a load does not wait for a
 //! sync, and a third one serves the reads that may take long. Each call runs on a thread for blocking
 //! work.
 //!
@@ -10,6 +10,7 @@
 //!
 //! Write each statement as one string literal, so that `tests/durable/plans.rs` finds it.
 
+mod delivery;
 mod file;
 pub(crate) mod location;
 mod mistakes;
@@ -29,10 +30,9 @@ use zctor::extend::guard::lock;
 use self::file::explain;
 use self::mistakes::OpenFiles;
 use super::batch::Batch;
-use super::rows::Dead;
-use super::{
-    Answer, Backend, Commit, Failed, Fence, Found, Page, Read, Scan, Session, Step, Survey,
-};
+use super::delivery::{Index, LanePage, LaneRead, Page, Scan};
+use super::rows::{Address, Dead};
+use super::{Answer, Backend, Commit, Failed, Fence, Found, Read, Session, Step, Survey};
 use crate::error::StoreError;
 
 /// None after the store is closed.
@@ -167,9 +167,25 @@ impl Backend for Sqlite {
         })
     }
 
+    fn lanes(&self, read: LaneRead) -> Answer<Vec<LanePage>> {
+        self.query(&self.reader, move |connection, _| {
+            delivery::lanes(connection, &read)
+        })
+    }
+
     fn scan(&self, scan: Scan) -> Answer<Page> {
-        self.query(&self.writer, move |connection, _| {
-            reads::scan(connection, &scan)
+        let connection = match scan.index {
+            Index::Tells => &self.surveyor,
+            Index::Timers | Index::Retries => &self.reader,
+        };
+        self.query(connection, move |connection, _| {
+            delivery::scan(connection, &scan)
+        })
+    }
+
+    fn backlog(&self, to: Address) -> Answer<u64> {
+        self.query(&self.surveyor, move |connection, _| {
+            reads::backlog(connection, &to)
         })
     }
 

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use rusqlite::{Connection, OptionalExtension, Result, Row, ToSql};
+use rusqlite::{Connection, OptionalExtension, Result, Row};
 
 use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, StateRow};
-use crate::backend::{Cursor, Found, KindSurvey, LATE, MAX_LATE, Page, Read, Scan, Survey};
+use crate::backend::{Found, KindSurvey, LATE, MAX_LATE, Read, Survey};
 
 pub(super) fn read(connection: &Connection, read: &Read) -> Result<Found> {
     match read {
@@ -47,79 +47,24 @@ pub(super) fn read(connection: &Connection, read: &Read) -> Result<Found> {
     }
 }
 
-fn blob(row: &Row<'_>, column: usize) -> Result<Arc<[u8]>> {
+pub(super) fn blob(row: &Row<'_>, column: usize) -> Result<Arc<[u8]>> {
     Ok(row.get_ref(column)?.as_blob()?.into())
 }
 
 /// Reads a text that may have been edited by hand. One bad row must not end a scan.
-fn lossy(row: &Row<'_>, column: usize) -> Result<Arc<str>> {
+pub(super) fn lossy(row: &Row<'_>, column: usize) -> Result<Arc<str>> {
     Ok(String::from_utf8_lossy(row.get_ref(column)?.as_bytes()?).into())
 }
 
-fn count(row: &Row<'_>, column: usize) -> Result<u64> {
+pub(super) fn count(row: &Row<'_>, column: usize) -> Result<u64> {
     row.get(column).map(|count: i64| count.max(0) as u64)
 }
 
-/// Rows are read only as far as the page needs them, so the statements have no `LIMIT`. The one
-/// process of a file has all shards.
-pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<Page> {
-    let kind = &scan.kind;
-    let (sql, parameters): (_, &[&dyn ToSql]) = match &scan.after {
-        Cursor::Tells => (
-            "SELECT key, lane, id, due, period, attempts, body, position FROM zctor_messages
-             WHERE kind = ? AND timer = 0 ORDER BY key, lane, position",
-            &[kind],
-        ),
-        Cursor::Key(key) => (
-            "SELECT key, lane, id, due, period, attempts, body, position FROM zctor_messages
-             WHERE kind = ? AND timer = 0 AND key > ? ORDER BY key, lane, position",
-            &[kind, key],
-        ),
-        Cursor::Lane(key, lane) => (
-            "SELECT key, lane, id, due, period, attempts, body, position FROM zctor_messages
-             WHERE kind = ? AND timer = 0 AND (key, lane, position) > (?, ?, 9223372036854775807)
-             ORDER BY key, lane, position",
-            &[kind, key, lane],
-        ),
-        Cursor::Timers { after: None, .. } => (
-            "SELECT key, lane, id, due, period, attempts, body, position FROM zctor_messages
-             INDEXED BY zctor_timers WHERE kind = ? AND timer = 1 ORDER BY due, key, lane",
-            &[kind],
-        ),
-        Cursor::Timers {
-            after: Some((due, key, lane)),
-            ..
-        } => (
-            "SELECT key, lane, id, due, period, attempts, body, position FROM zctor_messages
-             INDEXED BY zctor_timers WHERE kind = ? AND timer = 1 AND (due, key, lane) > (?, ?, ?)
-             ORDER BY due, key, lane",
-            &[kind, due, key, lane],
-        ),
-    };
-    let is_timer = matches!(scan.after, Cursor::Timers { .. });
-    let mut select = connection.prepare_cached(sql)?;
-    let rows = select.query_map(parameters, |row| {
-        let (kind, key, name) = (Arc::clone(kind), lossy(row, 0)?, lossy(row, 1)?);
-        let to = Address { kind, key };
-        let mut message = Message {
-            lane: Lane { to, is_timer, name },
-            id: row.get(2)?,
-            due: row.get(3)?,
-            period: row.get(4)?,
-            attempts: u32::try_from(count(row, 5)?).unwrap_or(u32::MAX),
-            body: blob(row, 6)?,
-        };
-        // After an edit by hand, the message's slot may differ from its row's primary key. No commit
-        // would delete the row, so it would be handled forever. Without a body, it waits as unreadable.
-        let is_intact = row.get_ref(0)?.as_bytes()? == message.lane.to.key.as_bytes()
-            && row.get_ref(1)?.as_bytes()? == message.lane.name.as_bytes()
-            && row.get::<_, i64>(7)? == if is_timer { 0 } else { message.id };
-        if !is_intact {
-            message.body = Arc::default();
-        }
-        Ok(message)
-    })?;
-    Page::of(scan, rows)
+pub(super) fn backlog(connection: &Connection, to: &Address) -> Result<u64> {
+    let mut select = connection.prepare_cached(
+        "SELECT count(*) FROM zctor_messages WHERE kind = ? AND timer = 0 AND key = ?",
+    )?;
+    select.query_row((&to.kind, &to.key), |row| count(row, 0))
 }
 
 pub(super) fn survey(connection: &Connection, now: i64, crowded: u64) -> Result<Survey> {

@@ -55,6 +55,15 @@ impl Source {
         })
     }
 
+    /// Returns false for a table that was added after the release that has last opened the file.
+    pub(crate) fn has_table(&self, name: &str) -> Result<bool, StoreError> {
+        let found = self
+            .connection
+            .prepare("SELECT 1 FROM sqlite_schema WHERE name = ?");
+        let found = found.and_then(|mut select| select.exists([name]));
+        found.map_err(|error| explain(&self.path, "read", error))
+    }
+
     /// Calls `visit` for each row of a query, until it fails. This blocks.
     pub(crate) fn each_row(
         &self,

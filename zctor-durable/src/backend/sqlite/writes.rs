@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use rusqlite::{Connection, OptionalExtension, Result, params};
 
 use crate::backend::batch::Batch;
-use crate::backend::rows::{Address, Dead, Lane, Message, Slot};
+use crate::backend::roster::Change;
+use crate::backend::rows::{Address, Dead, Failure, Lane, Message, Slot};
 use crate::backend::{Commit, Fence, Step};
 use crate::json::shard_of;
 
@@ -38,6 +39,15 @@ pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Resul
     }
     for (id, dead) in &batch.dead {
         dead_letter(connection, *id, dead.as_ref())?;
+    }
+    for (id, row) in &batch.failures {
+        failure(connection, *id, row.as_ref())?;
+    }
+    if batch.changes.contains(&Change::Leave) {
+        connection.execute(
+            "UPDATE zctor_nodes SET revoked = 1 WHERE id = ?",
+            [step.node],
+        )?;
     }
     Ok(Commit::Applied)
 }
@@ -139,6 +149,35 @@ fn receipts(connection: &Connection, batch: &Batch) -> Result<()> {
             &*receipt.reply,
         ))?;
     }
+    Ok(())
+}
+
+fn failure(connection: &Connection, id: i64, failure: Option<&Failure>) -> Result<()> {
+    let Some(failure) = failure else {
+        let mut delete = connection.prepare_cached("DELETE FROM zctor_failures WHERE id = ?")?;
+        return delete.execute([id]).map(drop);
+    };
+    let Lane { to, is_timer, name } = &failure.lane;
+    let mut put = connection.prepare_cached(
+        "INSERT OR REPLACE INTO zctor_failures (id, kind, timer, key, lane, shard, due, scheduled,
+         first_attempt, crashes, running_on, uptime, error)
+         VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+    )?;
+    put.execute(params![
+        id,
+        to.kind,
+        is_timer,
+        to.key,
+        name,
+        shard_of(&to.key),
+        failure.due,
+        failure.scheduled,
+        failure.first_attempt,
+        failure.crashes,
+        failure.running_on,
+        failure.uptime,
+        failure.error,
+    ])?;
     Ok(())
 }
 

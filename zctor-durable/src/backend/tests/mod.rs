@@ -20,6 +20,7 @@ macro_rules! suite {
     )*};
 }
 
+mod delivery;
 #[cfg(all(unix, feature = "postgres"))]
 mod postgres;
 mod rig;

@@ -14,13 +14,12 @@ use zctor::extend::guard::lock;
 use zctor::sim::Sim;
 
 use crate::backend::batch::Batch;
+use crate::backend::delivery::{Index, LanePage, LaneRange, LaneRead, Page, Position, Scan};
 use crate::backend::memory::{Memory, Tables};
 use crate::backend::roster::{Applicant, Change, Contact, Registry, Roster, ShardRow, Shards};
-use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, StateRow, Write};
+use crate::backend::rows::{Address, Dead, Failure, Lane, Message, Receipt, StateRow, Write};
 use crate::backend::sqlite::Sqlite;
-use crate::backend::{
-    Answer, Backend, Commit, Cursor, Failed, Fence, Found, Page, Read, Scan, Session, Step,
-};
+use crate::backend::{Answer, Backend, Commit, Failed, Fence, Found, Read, Session, Step};
 
 /// A process that has joined.
 pub(super) struct Node<'a, B: ?Sized = dyn Backend> {
@@ -72,6 +71,7 @@ impl<B: Backend + ?Sized> Node<'_, B> {
             Step {
                 node,
                 from,
+                slack: 0,
                 to,
                 clock,
             },
@@ -103,18 +103,37 @@ impl<B: Backend + ?Sized> Node<'_, B> {
             .join(",")
     }
 
-    pub(super) fn scan(&self, after: Cursor, limit: usize) -> Page {
-        self.scan_of(Shards::ALL, after, limit)
+    pub(super) fn scan(&self, scan: Scan) -> Page {
+        self.wait(self.backend.scan(scan))
     }
 
-    pub(super) fn scan_of(&self, shards: Shards, after: Cursor, limit: usize) -> Page {
-        let kind = "K".into();
-        self.wait(self.backend.scan(Scan {
-            kind,
-            shards,
-            after,
-            limit,
-        }))
+    /// Reads at most `limit` messages of each lane, behind the ID `after`.
+    pub(super) fn lanes(
+        &self,
+        lanes: &[&Lane],
+        after: i64,
+        limit: usize,
+        now: i64,
+    ) -> Vec<LanePage> {
+        self.wait(self.backend.lanes(lane_read(lanes, after, limit, now)))
+    }
+
+    /// Returns all messages of the lanes that a scan finds.
+    pub(super) fn messages(&self, scan: Scan) -> Vec<Message> {
+        let now = scan.now;
+        let entries = self.scan(scan).entries.into_iter();
+        let pages = entries.flat_map(|entry| self.lanes(&[&entry.lane], i64::MIN, 99, now));
+        Vec::from_iter(
+            pages
+                .flat_map(|page| page.messages)
+                .map(|waiting| waiting.message),
+        )
+    }
+
+    /// Returns the IDs of the tells to the kind `K`.
+    pub(super) fn tells(&self) -> Vec<i64> {
+        let tells = self.messages(scan(Index::Tells, 0)).into_iter();
+        tells.map(|tell| tell.id).collect()
     }
 }
 
@@ -184,8 +203,51 @@ pub(super) fn put(message: Message) -> Write {
     Write::Message(message.slot(), Some(message))
 }
 
+/// Returns a scan of the kind `K` from the start.
+pub(super) fn scan(index: Index, now: i64) -> Scan {
+    Scan {
+        kind: "K".into(),
+        shards: Shards::ALL,
+        index,
+        from: Position::start(),
+        now,
+        horizon: i64::MAX,
+        limit: 99,
+    }
+}
+
+pub(super) fn lane_read(lanes: &[&Lane], after: i64, limit: usize, now: i64) -> LaneRead {
+    let range = |lane: &&Lane| LaneRange {
+        lane: (*lane).clone(),
+        after,
+        limit,
+    };
+    LaneRead {
+        kind: Arc::clone(&lanes[0].to.kind),
+        lanes: lanes.iter().map(range).collect(),
+        now,
+        max_body: usize::MAX,
+    }
+}
+
 pub(super) fn ids(page: &Page) -> Vec<i64> {
-    page.messages.iter().map(|message| message.id).collect()
+    page.entries.iter().map(|entry| entry.id).collect()
+}
+
+/// Returns the row of a message whose next attempt is at its `due`.
+pub(super) fn failure(message: &Message) -> Failure {
+    Failure {
+        scheduled: 1,
+        crashes: 2,
+        running_on: i64::MAX,
+        uptime: 4,
+        error: "why\0".into(),
+        ..Failure::first(message, 3)
+    }
+}
+
+pub(super) fn failed(message: &Message) -> Write {
+    Write::Failure(message.id, Some(failure(message)))
 }
 
 pub(super) fn dead(message: Message) -> Write {

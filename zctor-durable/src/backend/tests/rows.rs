@@ -2,18 +2,15 @@
 
 use zctor::sim::Sim;
 
-use super::rig::{Join, at, dead, ids, put, receipt, state, tell, timer};
-use crate::backend::roster::Shards;
+use super::rig::{Join, at, dead, put, receipt, scan, state, tell, timer};
+use crate::backend::delivery::{Index, Position, Scan};
 use crate::backend::rows::{Dead, Receipt, Write};
-use crate::backend::{Commit, Cursor, Failed, Fence, Found, LATE, Read, SCAN_BYTES, Scan};
+use crate::backend::{Commit, Failed, Fence, Found, LATE, Read};
 
 suite!(on_memory_and_sqlite, on_postgres:
     batch_that_is_sent_again_is_not_applied,
     join_revokes_the_earlier_fence_and_begins_above_its_clock,
     read_finds_the_last_state_and_the_timers_of_one_actor,
-    scan_of_tells_goes_on_after_each_cursor,
-    scan_of_timers_is_in_the_order_of_time_and_names_the_next_one,
-    scan_stops_after_a_large_message,
     commit_with_a_receipt_purges_some_expired_ones_and_no_other,
     keys_and_dead_letters_come_in_pages,
     survey_counts_each_kind_and_lists_crowded_actors,
@@ -74,74 +71,6 @@ fn read_finds_the_last_state_and_the_timers_of_one_actor(join: Join) {
     ]);
     let found = node.read(Read::Actor(at("K", "a")));
     assert!(matches!(found, Found::Actor(None, timers) if timers.is_empty()));
-}
-
-fn scan_of_tells_goes_on_after_each_cursor(join: Join) {
-    let node = join();
-    let tells = [
-        ("", "s", 6),
-        ("a", "s", 2),
-        ("a", "s", 10),
-        ("a", "t", 1),
-        ("b", "s", 3),
-    ];
-    let tells = tells.map(|(key, sender, id)| tell("K", key, sender, id));
-    node.write(&tells.clone().map(put));
-    node.write(
-        &[
-            tell("J", "z", "s", 7),
-            tell("L", "a", "s", 8),
-            timer("K", "a", "u", 9, 0),
-        ]
-        .map(put),
-    );
-    assert_eq!(node.scan(Cursor::Tells, 9).messages, tells);
-    for (cursor, limit, found, has_more) in [
-        (Cursor::Tells, 2, &[6, 2][..], true),
-        (Cursor::Lane("a".into(), "s".into()), 2, &[1, 3], false),
-        (Cursor::Key("a".into()), 2, &[3], false),
-        (Cursor::Key("b".into()), 2, &[], false),
-    ] {
-        let page = node.scan(cursor, limit);
-        assert_eq!((&ids(&page)[..], page.has_more), (found, has_more));
-    }
-}
-
-fn scan_of_timers_is_in_the_order_of_time_and_names_the_next_one(join: Join) {
-    let node = join();
-    node.write(
-        &[
-            timer("K", "a", "t", 9, 1),
-            timer("L", "a", "t", 8, 1),
-            tell("K", "a", "s", 7),
-        ]
-        .map(put),
-    );
-    let timers = [
-        ("b", "t", 1, 10),
-        ("a", "t", 2, 20),
-        ("a", "u", 3, 20),
-        ("a", "v", 4, 21),
-    ];
-    let timers = timers.map(|(key, name, id, due)| timer("K", key, name, id, due));
-    node.write(&timers.clone().map(put));
-    let scan = |until, after, limit| {
-        let page = node.scan(Cursor::Timers { until, after }, limit);
-        (page.messages, page.has_more, page.next_due)
-    };
-    assert_eq!(scan(9, None, 2), (vec![], false, Some(10)));
-    assert_eq!(scan(20, None, 2), (timers[..2].to_vec(), true, None));
-    let after = Some((20, "a".into(), "t".into()));
-    assert_eq!(scan(20, after, 2), (timers[2..3].to_vec(), false, Some(21)));
-    assert_eq!(scan(21, None, 9), (timers.to_vec(), false, None));
-}
-
-fn scan_stops_after_a_large_message(join: Join) {
-    let (node, mut large) = (join(), tell("K", "a", "s", 1));
-    large.body = vec![0; SCAN_BYTES].into();
-    node.write(&[large, tell("K", "a", "s", 2)].map(put));
-    let page = node.scan(Cursor::Tells, 9);
-    assert_eq!((ids(&page), page.has_more), (vec![1], true));
 }
 
 fn commit_with_a_receipt_purges_some_expired_ones_and_no_other(join: Join) {
@@ -225,13 +154,13 @@ fn revived_message_is_stored_only_if_it_was_a_dead_letter(join: Join) {
     let mut writes = Vec::from([0, 1, 2, 3].map(revive));
     writes.extend([later.clone(), tells[4].clone()].map(put));
     node.write(&writes);
-    let page = node.scan(Cursor::Tells, 9);
-    assert_eq!((ids(&page), &page.messages[2]), (vec![1, 3, 4, 5], &later));
+    assert_eq!(node.tells(), [1, 3, 4, 5]);
+    assert_eq!(node.messages(scan(Index::Tells, 0))[2], later);
     assert_eq!(node.wait(node.backend.dead_letters(0, 9)), []);
 
     node.write(&[Write::Message(tells[0].slot(), None)]);
     node.write(&[revive(0)]);
-    assert_eq!(ids(&node.scan(Cursor::Tells, 9)), [3, 4, 5]);
+    assert_eq!(node.tells(), [3, 4, 5]);
 }
 
 fn reads_of_one_call_are_answered_in_their_order(join: Join) {
@@ -282,8 +211,14 @@ fn names_and_errors_may_have_any_character(join: Join) {
     );
     node.write(&Vec::from_iter(timers.iter().cloned().map(put)));
     let after = |name: Option<&str>| {
-        let after = name.map(|name| (0, "\u{1}".into(), name.into()));
-        node.scan(Cursor::Timers { until: 0, after }, 9).messages
+        let mut from = Position::at(0);
+        if let Some(name) = name {
+            (from.key, from.name) = ("\u{1}".into(), format!("{name}\0").into());
+        }
+        node.messages(Scan {
+            from,
+            ..scan(Index::Timers, 0)
+        })
     };
     assert_eq!(after(None), timers);
     assert_eq!(after(Some(names[2])), timers[3..]);
@@ -323,14 +258,14 @@ fn longest_keys_and_large_batches_are_stored(join: Join) {
     let mut writes = Vec::from_iter((0..24).map(|key| state("K", &key.to_string(), &json)));
     writes.push(put(message.clone()));
     node.write(&writes);
-    let (kind, shards, after, limit) = (kind.into(), Shards::ALL, Cursor::Tells, 9);
-    let page = node.wait(node.backend.scan(Scan {
-        kind,
-        shards,
-        after,
-        limit,
-    }));
-    assert_eq!(page.messages, [message]);
+    let kind = kind.into();
+    assert_eq!(
+        node.messages(Scan {
+            kind,
+            ..scan(Index::Tells, 0)
+        }),
+        [message]
+    );
     let found = node.read(Read::Actor(at("K", "23")));
     assert!(matches!(found, Found::Actor(Some(row), _) if *row.json == json));
 }

@@ -2,11 +2,15 @@
 
 use std::time::Duration;
 
-use super::rig::{JoinAs, applicant, claim, contact, ids, new_node, put, state, tell, timer};
+use super::rig::{
+    JoinAs, applicant, claim, contact, failed, ids, new_node, put, scan, state, tell, timer,
+};
+use crate::backend::batch::Batch;
+use crate::backend::delivery::{Index, Scan};
 use crate::backend::roster::{Applicant, Change, Member, SHARDS, ShardRow, Shards, Timeline};
 use crate::backend::rows::Write;
 use crate::backend::seen::Mark;
-use crate::backend::{Commit, Cursor, Fence, Step, first_clock};
+use crate::backend::{Commit, Fence, Step, first_clock};
 use crate::json::shard_of;
 
 suite!(on_memory, shared_on_postgres:
@@ -22,6 +26,7 @@ suite!(on_memory, shared_on_postgres:
     node_that_leaves_stores_its_last_batch,
     fenced_commit_makes_no_change,
     scan_passes_over_other_shards,
+    heartbeats_move_the_fence_only_within_the_slack_of_a_commit,
 );
 
 fn release(shard: u8) -> Change {
@@ -52,6 +57,7 @@ fn join_begins_above_the_clock_of_each_node(join: JoinAs) {
     let step = Step {
         node: ahead.session.node,
         from: 0,
+        slack: 0,
         to: 1,
         clock,
     };
@@ -225,19 +231,65 @@ fn scan_passes_over_other_shards(join: JoinAs) {
     let node = join(1);
     for (key, id) in ["a", "b", "c", "d", "e"].into_iter().zip(1..) {
         node.write(&[tell("K", key, "s", id), timer("K", key, "t", 10 + id, id)].map(put));
+        node.write(&[failed(&timer("K", key, "t", 10 + id, id))]);
     }
-    let scan = |keys: &[&str], after, limit| {
+    let scan = |keys: &[&str], index, now| {
         let shards = Shards::from_iter(keys.iter().map(|key| shard_of(key)));
-        let page = node.scan_of(shards, after, limit);
-        (ids(&page), page.has_more, page.next_due)
+        let page = node.scan(Scan {
+            shards,
+            ..scan(index, now)
+        });
+        (ids(&page), page.next_due)
     };
-    let timers = |until| Cursor::Timers { until, after: None };
-    assert_eq!(scan(&["b", "d"], Cursor::Tells, 1), (vec![2], true, None));
+    assert_eq!(scan(&["b", "d"], Index::Tells, 0), (vec![2, 4], None));
+    for index in [Index::Timers, Index::Retries] {
+        assert_eq!(scan(&["b", "d"], index, 2), (vec![12], Some(4)));
+        assert_eq!(scan(&["b", "d"], index, 4), (vec![12, 14], None));
+        assert_eq!(scan(&[], index, 4), (vec![], None));
+    }
+}
+
+fn heartbeats_move_the_fence_only_within_the_slack_of_a_commit(join: JoinAs) {
+    let (node, other, first) = (join(1), join(2), tell("K", "a", "s", 1));
+    node.write(&[put(first.clone())]);
+    let step = Step {
+        node: node.session.node,
+        from: 1,
+        slack: 2,
+        to: 4,
+        clock: node.session.clock,
+    };
+    let beats = [(); 3].map(|()| node.wait(node.backend.beat(step)));
+    assert_eq!((beats, node.fence().number), ([true, true, false], 3));
+    other.change([node.revoke(1)]);
+    let commit = |step, writes: &[Write]| {
+        node.wait(
+            node.backend
+                .commit(step, Batch::new(writes.iter(), 0).into()),
+        )
+    };
+    let handle = [
+        Write::Handled(first.slot()),
+        Write::Message(first.slot(), None),
+        failed(&first),
+    ];
+    assert_eq!(commit(step, &handle), Commit::Applied);
+    assert!(!node.wait(node.backend.beat(step)), "it was delayed");
+    let again = [failed(&tell("K", "a", "s", 2))];
+    assert_eq!(commit(step, &again), Commit::Fenced(node.fence()));
+    other.change([node.revoke(4)]);
+    let step = Step {
+        from: 4,
+        to: 7,
+        ..step
+    };
+    assert!(!node.wait(node.backend.beat(step)), "it is revoked");
     assert_eq!(
-        scan(&["b", "d"], Cursor::Tells, 2),
-        (vec![2, 4], false, None)
+        commit(step, &again),
+        Commit::Fenced(Fence {
+            number: 4,
+            is_revoked: true
+        })
     );
-    assert_eq!(scan(&["b", "d"], timers(2), 9), (vec![12], false, Some(4)));
-    assert_eq!(scan(&["b", "d"], timers(4), 9), (vec![12, 14], false, None));
-    assert_eq!(scan(&[], timers(4), 9), (vec![], false, None));
+    assert_eq!(ids(&other.scan(scan(Index::Retries, 0))), [1]);
 }

@@ -12,6 +12,7 @@ mod health;
 mod joining;
 mod load;
 mod outages;
+mod progress;
 mod readiness;
 mod troubles;
 mod upgrades;

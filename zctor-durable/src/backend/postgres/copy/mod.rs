@@ -20,7 +20,7 @@ use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Row};
 use zctor::extend::guard::plain;
 
-use self::tables::{TABLES, Table};
+use self::tables::{FAILURES, TABLES, Table};
 use super::errors::{Fault, is_about_cancelled_wait};
 use super::io_thread::IoThread;
 use super::{Target, schema};
@@ -100,6 +100,12 @@ impl Transfer {
             (source, rows) = self.fill(table, source).await?;
             counts.push((table.name, rows));
         }
+        let has_failures = source.has_table(FAILURES.name);
+        if has_failures.map_err(|error| Fault::Unfit(error.to_string()))? {
+            let clear = format!("DELETE FROM {}.{}", self.schema, FAILURES.name);
+            self.client.batch_execute(&clear).await?;
+            (source, _) = self.fill(&FAILURES, source).await?;
+        }
         self.adopt_identity(&source.store_id, source.clock).await?;
         self.client.batch_execute("COMMIT").await?;
         Ok(counts)
@@ -112,15 +118,8 @@ impl Transfer {
     /// A node that starts now cannot join, because it has to lock the store's row.
     async fn create_and_lock(&self, name: &str) -> Result<(), Fault> {
         let schema = &self.schema;
-        let find = "SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-            WHERE n.nspname = $1 AND c.relname = 'zctor_store'";
-        let found = self
-            .client
-            .query_typed(find, &[(&name, Type::TEXT)])
-            .await?;
-        if found.is_empty() {
-            self.client.batch_execute(&schema::sql(name)).await?;
-        }
+        // This only adds what the schema lacks, so a complete one needs no right to create.
+        self.client.batch_execute(&schema::sql(name)).await?;
         let lock = format!("LOCK TABLE {schema}.zctor_store IN EXCLUSIVE MODE");
         self.client.batch_execute(&lock).await?;
         let format = format!("SELECT format FROM {schema}.zctor_store");

@@ -66,6 +66,17 @@ pub(super) const TABLES: &[Table] = &[
     },
 ];
 
+/// It only adds details to the messages, and a file of an earlier release lacks it.
+#[rustfmt::skip]
+pub(super) const FAILURES: Table = Table {
+    name: "zctor_failures",
+    columns: &[
+        ("kind", Text), ("key", Text), ("id", Bigint), ("timer", Boolean), ("lane", Escaped),
+        ("shard", Smallint), ("due", Bigint), ("scheduled", Bigint), ("first_attempt", Bigint),
+        ("crashes", Bigint), ("running_on", Bigint), ("uptime", Bigint), ("error", Escaped),
+    ],
+};
+
 impl Table {
     pub(super) fn column_list(&self) -> String {
         let names: Vec<_> = self.columns.iter().map(|(name, _)| *name).collect();

@@ -6,24 +6,23 @@ use super::rig::{
     Frozen, SERVER, assert_says, eventually, grant, join, new_schema, new_store, refusal,
     url_of_new_role,
 };
+use crate::backend::delivery::Index;
 use crate::backend::postgres::{Postgres, schema};
-use crate::backend::roster::{Registry, Shards};
-use crate::backend::tests::rig::{Node, applicant, at, block_on, state};
-use crate::backend::{Backend, Cursor, Failed, Found, Read, Scan, first_clock};
+use crate::backend::roster::Registry;
+use crate::backend::tests::rig::{Node, applicant, at, block_on, lane_read, scan, state, tell};
+use crate::backend::{Backend, Failed, Found, Read, first_clock};
 use crate::error::StoreError;
 
 /// Returns the error of each call that reads rows.
 fn errors_of_reads(node: &Node<'_, Postgres>) -> Vec<Option<StoreError>> {
-    let scan = Scan {
-        kind: "K".into(),
-        shards: Shards::ALL,
-        after: Cursor::Tells,
-        limit: 9,
-    };
+    let lane = tell("K", "a", "s", 1).lane;
     let backend = &node.backend;
     vec![
         block_on(backend.read(vec![Read::Actor(at("K", "a"))])).err(),
-        block_on(backend.scan(scan)).err(),
+        block_on(backend.scan(scan(Index::Tells, 0))).err(),
+        block_on(backend.scan(scan(Index::Retries, 0))).err(),
+        block_on(backend.lanes(lane_read(&[&lane], 0, 9, 0))).err(),
+        block_on(backend.backlog(at("K", "a"))).err(),
         block_on(backend.roster(true)).err(),
         block_on(backend.survey(0, 9)).err(),
         block_on(backend.keys("K".into(), None, 9)).err(),

@@ -76,13 +76,21 @@ fn errors_of_the_server_are_told_apart() {
         match block_on(node.send(0, 0, &[state("K", "a", "1")])).unwrap_err() {
             Failed::Unavailable(error) => ("unavailable", error),
             Failed::Refused(error) => ("refused", error),
+            Failed::Exhausted(error) => ("exhausted", error),
             Failed::Unknown(error) => ("unknown", error),
         }
     };
     for (action, outcome, text) in [
         ("RAISE disk_full", "unavailable", "disk is full"),
-        ("RAISE query_canceled", "refused", "statement_timeout"),
-        ("RAISE out_of_memory", "refused", "out of memory"),
+        ("RAISE query_canceled", "exhausted", "statement_timeout"),
+        ("RAISE out_of_memory", "exhausted", "out of memory"),
+        ("RAISE 'not this one'", "refused", "not this one"),
+        (
+            "RAISE insufficient_privilege",
+            "unavailable",
+            "lacks a right",
+        ),
+        ("RAISE lock_not_available", "unavailable", "holds a lock"),
         ("RAISE check_violation", "refused", "23514"),
         (
             "RAISE read_only_sql_transaction",

@@ -5,10 +5,11 @@ use std::process::Command;
 
 use super::rig::{SERVER, join};
 use super::support::program;
+use crate::backend::delivery::{Index, Scan};
 use crate::backend::roster::Change;
 use crate::backend::rows::{Message, Write};
-use crate::backend::tests::rig::{at, claim, dead, ids, put, receipt, state, tell, timer};
-use crate::backend::{Backend, Cursor, Found, Read};
+use crate::backend::tests::rig::{at, claim, dead, put, receipt, scan, state, tell, timer};
+use crate::backend::{Backend, Found, Read};
 use crate::json::shard_of;
 
 const FORMAT_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/postgres/format-1.sql");
@@ -64,18 +65,14 @@ fn dump_of_format_1_keeps_opening() {
     assert_eq!(timers, [(timer.lane.name.clone(), 2)]);
     assert!(node.has_receipt("a", "r\0"));
     let shards = [shard_of("é")].into_iter().collect();
-    assert_eq!(node.scan_of(shards, Cursor::Tells, 9).messages, [pending]);
     assert_eq!(
-        node.scan(
-            Cursor::Timers {
-                until: 20,
-                after: None
-            },
-            9
-        )
-        .messages,
-        [timer]
+        node.messages(Scan {
+            shards,
+            ..scan(Index::Tells, 0)
+        }),
+        [pending]
     );
+    assert_eq!(node.messages(scan(Index::Timers, 20)), [timer]);
     assert_eq!(
         node.wait(node.backend.dead_letters(0, 9))[0].message,
         failed
@@ -94,5 +91,5 @@ fn dump_of_format_1_keeps_opening() {
         Write::Revive(failed),
     ]);
     assert_eq!(node.holder(7), (node.session.node, 2));
-    assert_eq!(ids(&node.scan(Cursor::Tells, 9)), [3, 1]);
+    assert_eq!(node.tells(), [3, 1]);
 }

@@ -10,8 +10,8 @@ use super::support::{Bouncer, Server};
 use crate::backend::postgres::schema;
 use crate::backend::roster::{Change, Registry};
 use crate::backend::rows::Write;
-use crate::backend::tests::rig::{applicant, block_on, claim, ids, put, receipt, state, tell};
-use crate::backend::{Backend, Cursor, Failed};
+use crate::backend::tests::rig::{applicant, block_on, claim, put, receipt, state, tell};
+use crate::backend::{Backend, Failed};
 
 #[test]
 #[ignore = "needs PostgreSQL"]
@@ -49,7 +49,7 @@ fn store_works_through_pgbouncer() {
                         receipt(key, request, 9),
                     ]);
                     assert!(node.has_receipt(key, request));
-                    assert!(ids(&node.scan(Cursor::Tells, 99)).contains(&id));
+                    assert!(node.tells().contains(&id));
                     assert!(node.keys(None, 9).contains(key));
                     assert_eq!(node.wait(node.backend.survey(0, 9)).kinds.len(), 1);
                     node.write(&[Write::Message(message.slot(), None)]);

@@ -1,10 +1,11 @@
 //! The work of the server, counted in rows so that the machine's speed does not matter.
 
 use super::rig::{SERVER, eventually, join, new_store};
+use crate::backend::delivery::{Index, Position, Scan};
 use crate::backend::postgres::Postgres;
 use crate::backend::rows::Write;
-use crate::backend::tests::rig::{Node, at, dead, put, receipt, state, tell, timer};
-use crate::backend::{Backend, Cursor, Read};
+use crate::backend::tests::rig::{Node, at, dead, failed, put, receipt, scan, state, tell, timer};
+use crate::backend::{Backend, Read};
 
 /// More than the calls after which the server keeps a plan.
 const ROUNDS: i64 = 8;
@@ -19,14 +20,28 @@ fn use_each_statement(node: &Node<'_, Postgres>) {
         node.write(&[state("K", "z", "1"), receipt("z", "r", 9)]);
         node.read(Read::Actor(at("K", "z")));
         assert!(node.has_receipt("z", "r"));
-        node.scan(Cursor::Key("5".into()), 2);
-        node.scan(
-            Cursor::Timers {
-                until: 9,
-                after: None,
-            },
+        node.write(&messages.each_ref().map(failed));
+        for index in [Index::Tells, Index::Timers, Index::Retries] {
+            for now in [9, 2_000] {
+                let from = Position {
+                    key: "5".into(),
+                    ..Position::start()
+                };
+                node.scan(Scan {
+                    from,
+                    limit: 2,
+                    ..scan(index, now)
+                });
+            }
+        }
+        node.lanes(
+            &messages.each_ref().map(|message| &message.lane),
+            i64::MIN,
             2,
+            9,
         );
+        node.wait(node.backend.backlog(at("K", "z")));
+        node.write(&[Write::Failure(id, None), Write::Failure(-id, None)]);
         node.keys(Some("5"), 2);
         node.write(&[
             Write::Revive(letters[0].clone()),
@@ -52,6 +67,8 @@ fn plans_for_tiny_tables_stay_right_when_the_tables_are_large() {
              INSERT INTO {schema}.zctor_messages
              SELECT 'K', timer, key, 's', CASE WHEN timer THEN 0 ELSE n END, 0, n, n, NULL, 0, ''
              FROM numbers, unnest(ARRAY[false, true]) timer ON CONFLICT DO NOTHING;
+             INSERT INTO {schema}.zctor_failures SELECT n, 'K', false, key, 's', 0, n, 0, 0, 0, 0, 0, ''
+             FROM numbers ON CONFLICT DO NOTHING;
              INSERT INTO {schema}.zctor_receipts SELECT 'K', key, 'r', 0, n, '' FROM numbers ON CONFLICT DO NOTHING;
              INSERT INTO {schema}.zctor_dead_letters SELECT n, 'K', false, key, 's', 0, 0, '', ''
              FROM numbers ON CONFLICT DO NOTHING;"
@@ -60,7 +77,7 @@ fn plans_for_tiny_tables_stay_right_when_the_tables_are_large() {
     for analyzed_rows in [None, Some(0), Some(1)] {
         let (schema, url) = new_store();
         let node = join(&format!("{url}&application_name={schema}"), 1);
-        let tables = ["states", "messages", "receipts", "dead_letters"];
+        let tables = ["states", "messages", "failures", "receipts", "dead_letters"];
         let each = |sql: &str| {
             String::from_iter(
                 tables.map(|name| sql.replace('?', &format!("{schema}.zctor_{name}"))),

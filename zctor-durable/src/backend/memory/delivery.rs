@@ -1,0 +1,85 @@
+//! The reads of the database in memory that find and return stored messages.
+
+use std::convert::Infallible;
+
+use super::rows::{Rows, lane};
+use crate::backend::delivery::{
+    Condition, Entry, Index, LanePage, LaneRange, LaneRead, Page, Position, Scan, Waiting,
+};
+use crate::backend::rows::{Address, Lane, Message};
+use crate::json::shard_of;
+
+impl Rows {
+    fn messages_of<'a>(&'a self, lane: &'a Lane, after: i64) -> impl Iterator<Item = &'a Message> {
+        let tells = self.tells.range((lane.clone(), after.saturating_add(1))..);
+        let tells = tells.map(|(_, tell)| tell);
+        let timer = self.timers.get(lane).into_iter();
+        timer.chain(tells.take_while(move |tell| tell.lane == *lane))
+    }
+
+    pub(super) fn lanes(&self, read: &LaneRead) -> Vec<LanePage> {
+        let Ok(pages) = read.collect(|LaneRange { lane, after, .. }, take| {
+            let waiting = |message: &Message| Waiting {
+                message: message.clone(),
+                failure: self.failures.get(&message.id).cloned(),
+            };
+            let _ = self.messages_of(lane, *after).map(waiting).all(take);
+            Ok::<_, Infallible>(())
+        });
+        pages
+    }
+
+    pub(super) fn scan(&self, scan: &Scan) -> Page {
+        let (kind, Position { due, key, name, id }) = (&scan.kind, scan.from.clone());
+        let at = |key| Address {
+            kind: kind.clone(),
+            key,
+        };
+        let entry = |lane: &Lane, id, due, condition| Entry {
+            lane: lane.clone(),
+            id,
+            due,
+            condition,
+        };
+        let rows: Box<dyn Iterator<Item = Entry>> = match scan.index {
+            Index::Tells => {
+                let tells = self.tells.range((lane(&at(key), false, &name), i64::MIN)..);
+                Box::new(tells.map(|(_, tell)| {
+                    let condition = match self.failures.get(&tell.id) {
+                        Some(failure) if failure.due == tell.due => Condition::Indexed,
+                        _ => Condition::Normal,
+                    };
+                    entry(&tell.lane, tell.id, tell.due, condition)
+                }))
+            }
+            Index::Timers => {
+                let timers = self.due.range((kind.clone(), due, key, name)..);
+                let timers = timers.take_while(|(of, ..)| of == kind);
+                Box::new(timers.map(|(_, _, key, name)| {
+                    let timer = &self.timers[&lane(&at(key.clone()), true, name)];
+                    entry(&timer.lane, timer.id, timer.due, Condition::Normal)
+                }))
+            }
+            Index::Retries => {
+                let retries = self.retries.range((kind.clone(), due, id)..);
+                Box::new(retries.map(|(_, due, id)| {
+                    let lane = &self.failures[id].lane;
+                    let condition = match self.messages_of(lane, id - 1).next() {
+                        Some(message) if message.id == *id => Condition::Normal,
+                        _ => Condition::Orphaned,
+                    };
+                    entry(lane, *id, *due, condition)
+                }))
+            }
+        };
+        let rows = rows.take_while(|entry| entry.lane.to.kind == *kind);
+        let rows = rows.filter(|entry| scan.shards.contains(shard_of(&entry.lane.to.key)));
+        let Ok(page) = Page::of(scan, rows.map(Ok::<_, Infallible>));
+        page
+    }
+
+    pub(super) fn backlog(&self, to: &Address) -> u64 {
+        let tells = self.tells.range((lane(to, false, &"".into()), i64::MIN)..);
+        tells.take_while(|(_, tell)| tell.lane.to == *to).count() as u64
+    }
+}

@@ -1,0 +1,110 @@
+//! The queries that find and read stored messages. Rows are read only as far as a page needs them, so
+//! the statements have no `LIMIT`. The one process of a file has all shards.
+
+use std::sync::Arc;
+
+use rusqlite::{Connection, Result, Row, ToSql};
+
+use super::reads::{blob, count, lossy};
+use crate::backend::delivery::{
+    Condition, Entry, Index, LanePage, LaneRead, Page, Position, Scan, Waiting,
+};
+use crate::backend::rows::{Address, Failure, Lane, Message};
+
+pub(super) fn lanes(connection: &Connection, read: &LaneRead) -> Result<Vec<LanePage>> {
+    // One transaction takes the file's locks once.
+    let transaction = connection.unchecked_transaction()?;
+    let mut select = transaction.prepare_cached(
+        "SELECT m.id, m.due, m.period, m.attempts, m.body, m.position,
+         f.due, f.scheduled, f.first_attempt, f.crashes, f.running_on, f.uptime, f.error
+         FROM zctor_messages m LEFT JOIN zctor_failures f ON f.id = m.id
+         WHERE m.kind = ? AND m.timer = ? AND m.key = ? AND m.lane = ? AND m.position > ?
+         ORDER BY m.position",
+    )?;
+    read.collect(|range, take| {
+        let Lane { to, is_timer, name } = &range.lane;
+        let mut rows = select.query((&to.kind, is_timer, &to.key, name, range.after))?;
+        while let Some(row) = rows.next()?
+            && take(waiting(&range.lane, row)?)
+        {}
+        Ok(())
+    })
+}
+
+fn waiting(lane: &Lane, row: &Row<'_>) -> Result<Waiting> {
+    let small = |column| count(row, column).map(|count| count.try_into().unwrap_or(u32::MAX));
+    let mut message = Message {
+        lane: lane.clone(),
+        id: row.get(0)?,
+        due: row.get(1)?,
+        period: row.get(2)?,
+        attempts: small(3)?,
+        body: blob(row, 4)?,
+    };
+    // After an edit by hand, the message's slot may differ from its row's primary key. No commit
+    // would delete the row, so it would be handled forever. Without a body, it waits as unreadable.
+    if row.get::<_, i64>(5)? != if lane.is_timer { 0 } else { message.id } {
+        message.body = Arc::default();
+    }
+    let failure = match row.get(6)? {
+        None => None,
+        Some(due) => Some(Failure {
+            lane: lane.clone(),
+            due,
+            scheduled: row.get(7)?,
+            first_attempt: row.get(8)?,
+            crashes: small(9)?,
+            running_on: row.get(10)?,
+            uptime: row.get(11)?,
+            error: lossy(row, 12)?,
+        }),
+    };
+    Ok(Waiting { message, failure })
+}
+
+pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<Page> {
+    let (kind, Position { due, key, name, id }) = (&scan.kind, &scan.from);
+    // The last column is true if the row has this condition.
+    let (sql, parameters, condition): (_, &[&dyn ToSql], _) = match scan.index {
+        Index::Tells => (
+            "SELECT key, lane, timer, id, due, CASE WHEN due <= ? THEN 0 ELSE EXISTS
+             (SELECT 1 FROM zctor_failures f WHERE f.id = m.id AND f.due = m.due) END
+             FROM zctor_messages m WHERE kind = ? AND timer = 0 AND (key, lane) >= (?, ?)
+             ORDER BY key, lane, position",
+            &[&scan.now, kind, key, name],
+            Condition::Indexed,
+        ),
+        Index::Timers => (
+            "SELECT key, lane, timer, id, due, 0 FROM zctor_messages INDEXED BY zctor_timers
+             WHERE kind = ? AND timer = 1 AND (due, key, lane) >= (?, ?, ?) ORDER BY due, key, lane",
+            &[kind, due, key, name],
+            Condition::Normal,
+        ),
+        Index::Retries => (
+            "SELECT key, lane, timer, id, due, NOT EXISTS (SELECT 1 FROM zctor_messages m
+             WHERE m.kind = f.kind AND m.timer = f.timer AND m.key = f.key AND m.lane = f.lane
+             AND m.position = iif(f.timer, 0, f.id) AND m.id = f.id)
+             FROM zctor_failures f WHERE kind = ? AND (due, id) >= (?, ?) ORDER BY due, id",
+            &[kind, due, id],
+            Condition::Orphaned,
+        ),
+    };
+    let mut select = connection.prepare_cached(sql)?;
+    let rows = select.query_map(parameters, |row| {
+        let (kind, key, name) = (Arc::clone(kind), lossy(row, 0)?, lossy(row, 1)?);
+        let is_intact = row.get_ref(0)?.as_bytes()? == key.as_bytes()
+            && row.get_ref(1)?.as_bytes()? == name.as_bytes();
+        let (to, is_timer) = (Address { kind, key }, row.get(2)?);
+        Ok(Entry {
+            lane: Lane { to, is_timer, name },
+            id: row.get(3)?,
+            due: row.get(4)?,
+            condition: match (is_intact, row.get(5)?) {
+                (false, _) => Condition::Damaged,
+                (true, true) => condition,
+                (true, false) => Condition::Normal,
+            },
+        })
+    })?;
+    Page::of(scan, rows)
+}

@@ -1,0 +1,101 @@
+//! Finds the actors that have reached their `max_backlog`, without counting the tells of all others.
+//!
+//! The writer samples the tells that it stores, and has the receiver of each sample counted. So the
+//! actors that get many tells are counted often. A refusal is always confirmed by another count.
+
+use std::collections::BTreeMap;
+use std::future::poll_fn;
+use std::sync::Arc;
+use std::time::Instant;
+
+use super::shared::Engine;
+use crate::backend::batch::Batch;
+use crate::backend::roster::SHARDS;
+use crate::backend::rows::Address;
+use crate::json::shard_of;
+
+/// An actor to count, and a caller who waits for the number.
+pub(crate) type Request = (Address, Option<oneshot::Sender<u64>>);
+
+/// For each shard, the tells that were stored since its last sample.
+pub(super) struct Sampler([u64; SHARDS]);
+
+impl Sampler {
+    pub(super) fn new() -> Sampler {
+        Sampler([0; SHARDS])
+    }
+
+    /// Takes about 15 samples while an actor's backlog grows to its limit.
+    pub(super) fn stored(&mut self, engine: &Engine, batch: &Batch) {
+        let mut interval = None;
+        for tell in batch.new_messages().filter(|message| message.due == 0) {
+            let interval = *interval.get_or_insert_with(|| engine.lowest_backlog() / 10);
+            let count = &mut self.0[usize::from(shard_of(&tell.lane.to.key))];
+            *count += 1;
+            if *count >= interval {
+                // With a fixed interval, one of two receivers that alternate could get all samples.
+                *count = engine.system.random() % (interval / 2 + 1);
+                drop(engine.counts.push((tell.lane.to.clone(), None), 0));
+            }
+        }
+    }
+}
+
+impl Engine {
+    /// Returns the tells that wait for an actor, if they are its `max_backlog` or more. If the store
+    /// cannot count them, returns the last known number.
+    pub(crate) async fn excess(&self, to: &Address) -> Option<u64> {
+        let (counted, wait) = oneshot::async_channel();
+        drop(self.counts.push((to.clone(), Some(counted)), 0));
+        let tells = wait.await.ok().or_else(|| self.findings.backlog(to));
+        tells.filter(|tells| *tells >= self.max_backlog(&to.kind))
+    }
+
+    /// Like [`excess`](Engine::excess), by the last count.
+    pub(crate) fn had_excess(&self, to: &Address) -> bool {
+        let tells = self.findings.backlog(to);
+        tells.is_some_and(|tells| tells >= self.max_backlog(&to.kind))
+    }
+}
+
+/// The task that counts. A count is used again for four times as long as it took, so that the senders
+/// to a full actor keep the database busy for at most a fifth of the time.
+pub(super) async fn count(engine: Arc<Engine>) {
+    let mut recent = BTreeMap::<Address, (u64, Instant)>::new();
+    loop {
+        let requests = poll_fn(|cx| engine.counts.poll_all(cx)).await;
+        if requests.is_empty() {
+            return;
+        }
+        let now = engine.system.now();
+        recent.retain(|_, (_, valid_until)| *valid_until > now);
+        let mut callers = BTreeMap::<Address, Vec<_>>::new();
+        for (to, caller) in requests {
+            callers.entry(to).or_default().extend(caller);
+        }
+        for (to, callers) in callers {
+            // A sample follows new tells, which an earlier count has missed.
+            let known = recent.get(&to).map(|(tells, _)| *tells);
+            let tells = match known.filter(|tells| *tells >= engine.max_backlog(&to.kind)) {
+                Some(tells) => tells,
+                None => {
+                    let begun = engine.system.now();
+                    let Ok(tells) = engine.backend.backlog(to.clone()).await else {
+                        continue;
+                    };
+                    let now = engine.system.now();
+                    let valid_until = now + 4 * now.saturating_duration_since(begun);
+                    let is_crowded = tells >= engine.lowest_backlog();
+                    engine
+                        .findings
+                        .set_backlog(&to, is_crowded.then_some(tells));
+                    recent.insert(to, (tells, valid_until));
+                    tells
+                }
+            };
+            for caller in callers {
+                drop(caller.send(tells));
+            }
+        }
+    }
+}

@@ -1,0 +1,274 @@
+//! [`Keys`]: the lanes that may have a message that is due, by key, and the order of the keys' turns.
+//!
+//! Keys take turns, and so do the senders of a key. A lane that is listed in vain costs one read, so
+//! when in doubt it is listed.
+
+use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
+use std::sync::Arc;
+
+use crate::backend::rows::Lane;
+
+/// From this number of listed lanes of tells on, only keys with few lanes get more, and none from a
+/// fan-out. A later sweep finds the others.
+const MANY_LANES: usize = 1 << 17;
+const FEW_LANES: usize = 1_024;
+
+/// The most lanes of tells, and the most timers, that are listed.
+const MAX_LANES: usize = 1 << 19;
+
+/// A scan waits while so many keys of its class are ready, if it would only fill the memory.
+const LONG_QUEUE: usize = 4_096;
+
+/// The messages of a key's first turn, and of any turn.
+const FIRST_WINDOW: usize = 64;
+const MAX_WINDOW: usize = 512;
+
+/// The queue in which a key waits for its turn. The classes take turns too, so a new tell or a timer
+/// does not wait behind a backlog.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Class {
+    Tell,
+    Timer,
+    /// Retries, the findings of a sweep, the tells of a fan-out, and what a turn has left.
+    Backlog,
+}
+
+const CLASSES: [Class; 3] = [Class::Tell, Class::Timer, Class::Backlog];
+
+/// A lane in a turn.
+pub(super) struct Listed {
+    pub(super) is_timer: bool,
+    pub(super) name: Arc<str>,
+    /// The time of a timer, or the lowest ID that was announced for a lane of tells.
+    pub(super) first: i64,
+}
+
+struct Key {
+    /// By time. A timer that was set again can be here twice.
+    timers: BTreeSet<(i64, Arc<str>)>,
+    senders: VecDeque<Arc<str>>,
+    lowest_ids: HashMap<Arc<str>, i64>,
+    /// The classes of the lanes that were listed since its last turn began.
+    classes: [bool; 3],
+    /// False during its turn and its rest.
+    is_ready: bool,
+    window: usize,
+    timers_first: bool,
+    /// The time of the first of its turns in a row that have achieved nothing.
+    stuck_since: Option<i64>,
+}
+
+/// The maps are never iterated, so their random order has no effect.
+#[derive(Default)]
+pub(super) struct Keys {
+    keys: HashMap<Arc<str>, Key>,
+    /// By class. A key can be in several, so an entry counts only while its key is ready.
+    ready: [VecDeque<Arc<str>>; 3],
+    last_class: usize,
+    resting: BTreeSet<(i64, Arc<str>)>,
+    senders: usize,
+    timers: usize,
+}
+
+impl Keys {
+    /// Lists a lane of tells, of which `id` is stored. Returns false if there is no capacity.
+    pub(super) fn list_tell(&mut self, lane: &Lane, id: i64, class: Class) -> bool {
+        let known = self.keys.get(&lane.to.key);
+        let is_listed = known.is_some_and(|key| key.lowest_ids.contains_key(&lane.name));
+        let has_few = known.is_none_or(|key| key.senders.len() < FEW_LANES);
+        let limit = if has_few { MAX_LANES } else { MANY_LANES };
+        if !is_listed && self.senders >= limit {
+            return false;
+        }
+        let key = self.wake(&lane.to.key, class);
+        let lowest = key.lowest_ids.entry(Arc::clone(&lane.name)).or_insert(id);
+        *lowest = id.min(*lowest);
+        if !is_listed {
+            key.senders.push_back(Arc::clone(&lane.name));
+            self.senders += 1;
+        }
+        true
+    }
+
+    pub(super) fn list_timer(&mut self, lane: &Lane, due: i64) {
+        let key = self.wake(&lane.to.key, Class::Timer);
+        let is_new = key.timers.insert((due, Arc::clone(&lane.name)));
+        self.timers += usize::from(is_new);
+    }
+
+    fn wake(&mut self, name: &Arc<str>, class: Class) -> &mut Key {
+        let key = self.keys.entry(Arc::clone(name)).or_insert_with(|| Key {
+            timers: BTreeSet::new(),
+            senders: VecDeque::new(),
+            lowest_ids: HashMap::new(),
+            classes: [false; 3],
+            is_ready: true,
+            window: FIRST_WINDOW,
+            timers_first: true,
+            stuck_since: None,
+        });
+        if !std::mem::replace(&mut key.classes[class as usize], true) && key.is_ready {
+            self.ready[class as usize].push_back(Arc::clone(name));
+        }
+        key
+    }
+
+    pub(super) fn has_many_senders(&self) -> bool {
+        self.senders >= MANY_LANES
+    }
+
+    /// Returns true if a scan for tells may list more. Lanes that wait for slow keys do not stop it.
+    pub(super) fn wants_tells(&self) -> bool {
+        let is_short = self.ready[Class::Backlog as usize].len() < LONG_QUEUE;
+        !self.has_many_senders() || is_short && self.senders < MAX_LANES
+    }
+
+    pub(super) fn wants_timers(&self) -> bool {
+        self.ready[Class::Timer as usize].len() < LONG_QUEUE && self.timers < MAX_LANES
+    }
+
+    /// Returns an upper bound of the keys that wait for a turn.
+    pub(super) fn ready(&self) -> usize {
+        self.ready.iter().map(VecDeque::len).sum()
+    }
+
+    /// Begins the turn of the next key. Returns the key, its lanes, and the most messages of each lane.
+    /// `share` limits the messages of the turn.
+    pub(super) fn begin_turn(&mut self, share: usize) -> Option<(Arc<str>, Vec<Listed>, usize)> {
+        let name = self.next_ready()?;
+        let key = self.keys.get_mut(&name)?;
+        (key.is_ready, key.classes) = (false, [false; 3]);
+        let window = key.window.min(share).max(1);
+        // Each side gets half, and what the other does not need. They alternate in getting the odd one.
+        let for_timers = (window + usize::from(key.timers_first)) / 2;
+        let for_timers = for_timers.max(window.saturating_sub(key.senders.len()));
+        let (mut timers, mut names) = (Vec::new(), HashSet::new());
+        while timers.len() < for_timers
+            && let Some((first, name)) = key.timers.pop_first()
+        {
+            self.timers -= 1;
+            if key.timers.is_empty() && timers.is_empty() || names.insert(Arc::clone(&name)) {
+                let is_timer = true;
+                timers.push(Listed {
+                    is_timer,
+                    name,
+                    first,
+                });
+            }
+        }
+        let for_senders = key.senders.len().min(window - timers.len());
+        self.senders -= for_senders;
+        let tells = key.senders.drain(..for_senders).map(|name| Listed {
+            is_timer: false,
+            first: key.lowest_ids.remove(&name).unwrap_or(i64::MIN),
+            name,
+        });
+        let lanes = match key.timers_first {
+            true => Vec::from_iter(timers.into_iter().chain(tells)),
+            false => Vec::from_iter(tells.chain(timers)),
+        };
+        key.timers_first = !key.timers_first;
+        let limit = window / lanes.len().max(1);
+        Some((name, lanes, limit))
+    }
+
+    fn next_ready(&mut self) -> Option<Arc<str>> {
+        for _ in CLASSES {
+            self.last_class = (self.last_class + 1) % CLASSES.len();
+            while let Some(name) = self.ready[self.last_class].pop_front() {
+                if self.keys.get(&name).is_some_and(|key| key.is_ready) {
+                    return Some(name);
+                }
+            }
+        }
+        None
+    }
+
+    /// Lists the lanes of a turn again. Those that were not `served` keep their place in the queue.
+    pub(super) fn put_back(&mut self, name: &Arc<str>, unserved: Vec<Listed>, served: Vec<Listed>) {
+        let Some(key) = self.keys.get_mut(name) else {
+            return;
+        };
+        let is_listed = |lane: &&Listed| !lane.is_timer && key.lowest_ids.contains_key(&lane.name);
+        let twice =
+            HashSet::<_>::from_iter(unserved.iter().filter(is_listed).map(|lane| &lane.name));
+        let before = key.senders.len();
+        if !twice.is_empty() {
+            key.senders.retain(|sender| !twice.contains(sender));
+        }
+        let unserved = unserved.into_iter().rev().map(|lane| (lane, false));
+        for (lane, is_served) in unserved.chain(served.into_iter().map(|lane| (lane, true))) {
+            if lane.is_timer {
+                self.timers += usize::from(key.timers.insert((lane.first, lane.name)));
+                continue;
+            }
+            let listed = key.lowest_ids.get(&lane.name).copied();
+            let lowest = lane.first.min(listed.unwrap_or(i64::MAX));
+            key.lowest_ids.insert(Arc::clone(&lane.name), lowest);
+            if !is_served {
+                key.senders.push_front(lane.name);
+            } else if listed.is_none() {
+                key.senders.push_back(lane.name);
+            }
+        }
+        self.senders = self.senders + key.senders.len() - before;
+    }
+
+    /// Ends a turn that has `handled` so many messages. If its time ran out, the next one is smaller.
+    pub(super) fn end_turn(&mut self, name: &Arc<str>, handled: usize, is_cut_short: bool) {
+        if let Some(key) = self.keys.get_mut(name) {
+            let least = if is_cut_short { 1 } else { key.window };
+            let factor = if is_cut_short { 2 } else { 4 };
+            key.window = (factor * handled).clamp(least, MAX_WINDOW);
+            key.stuck_since = None;
+        }
+        self.resume(name);
+    }
+
+    /// Ends a turn that has failed. `pause` gets the time for which the key has been stuck, and
+    /// returns how long it rests.
+    pub(super) fn rest(&mut self, name: &Arc<str>, now: i64, pause: impl FnOnce(i64) -> i64) {
+        if let Some(key) = self.keys.get_mut(name) {
+            let pause = pause(now - *key.stuck_since.get_or_insert(now));
+            self.resting.insert((now + pause, Arc::clone(name)));
+        }
+    }
+
+    /// Forgets a key during its turn, because its shard has left this node.
+    pub(super) fn forget(&mut self, name: &str) {
+        if let Some(key) = self.keys.remove(name) {
+            self.senders -= key.senders.len();
+            self.timers -= key.timers.len();
+        }
+    }
+
+    pub(super) fn first_rest_end(&self) -> Option<i64> {
+        self.resting.first().map(|(until, _)| *until)
+    }
+
+    pub(super) fn end_rests(&mut self, now: i64) {
+        while self.first_rest_end().is_some_and(|until| until <= now)
+            && let Some((_, name)) = self.resting.pop_first()
+        {
+            self.resume(&name);
+        }
+    }
+
+    fn resume(&mut self, name: &Arc<str>) {
+        let Some(key) = self.keys.get_mut(name) else {
+            return;
+        };
+        if key.senders.is_empty() && key.timers.is_empty() {
+            self.keys.remove(name);
+            return;
+        }
+        key.is_ready = true;
+        key.classes[Class::Backlog as usize] |= key.classes == [false; 3];
+        for class in CLASSES
+            .into_iter()
+            .filter(|class| key.classes[*class as usize])
+        {
+            self.ready[class as usize].push_back(Arc::clone(name));
+        }
+    }
+}

@@ -1,0 +1,197 @@
+//! Counts the attempts that end the whole process, for example by a stack overflow.
+//!
+//! Such an attempt cannot record itself afterwards, and recording each attempt in advance would cost a
+//! commit. So attempts are recorded in advance only for the messages that a node has *inherited* from
+//! one that ended uncleanly. A record that the next node finds is a *crash* of that message, which is
+//! then a *suspect*. Most suspects are innocent, so each further *trial* proves more:
+//!
+//! | crashes | its trial begins | beside it |
+//! |---|---|---|
+//! | 1 | immediately | at most 15 such trials that began in the last 100 ms |
+//! | 2 | after a probation of at least 1 s | no such trial that began in the last second |
+//! | 3 | after a probation of at least 3 s | no other trial at all |
+//! | 4 | never: it is a dead letter | |
+//!
+//! The *probation* tells a fatal message from a process that is killed again and again. The node must
+//! first live twice as long without the message as the last node lived with it.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, Weak};
+
+use zctor::extend::guard::lock;
+
+use crate::backend::delivery::Waiting;
+use crate::backend::rows::{Failure, Lane};
+use crate::engine::tenure::Tenure;
+
+/// The crashes that make a dead letter. The first end of a process is not recorded.
+pub(super) const FATAL: u32 = 4;
+
+/// The milliseconds after which a trial's record gets the node's present uptime.
+pub(super) const REFRESH: i64 = 250;
+
+/// The milliseconds between two looks at suspects that wait for the trials of others.
+const PAUSE: i64 = 20;
+
+const MAX_PROBATION: i64 = 5 * 60 * 1_000;
+
+/// The `error` of a suspect.
+const CRASHED: &str = "its process has ended during the attempt";
+
+/// Returns the number of crashes of a message, including one that is not stored as such yet.
+pub(super) fn crashes(waiting: &Waiting, tenure: &Tenure) -> u32 {
+    waiting.failure.as_ref().map_or(0, |failure| {
+        // After a clean handover, a record is from an attempt that has not begun or was cancelled.
+        let is_foreign = ![0, tenure.term.node].contains(&failure.running_on);
+        let has_crashed = is_foreign && tenure.inheritance.is_some();
+        failure.crashes.saturating_add(has_crashed.into())
+    })
+}
+
+/// Returns true if the node before may have been handling this message when it ended.
+pub(super) fn is_inherited(waiting: &Waiting, tenure: &Tenure) -> bool {
+    let Waiting { message, .. } = waiting;
+    (tenure.inheritance).is_some_and(|left| message.id <= left.last_id && message.due <= left.at)
+}
+
+/// Returns the milliseconds for which a node must have owned a suspect's key before its trial.
+pub(super) fn probation(crashes: u32, last_uptime: i64) -> i64 {
+    let least = match crashes {
+        ..=1 => return 0,
+        2 => 1_000,
+        _ => 3_000,
+    };
+    // The record can be one refresh behind.
+    let lived = last_uptime.saturating_add(REFRESH);
+    lived.saturating_mul(2).clamp(least, MAX_PROBATION)
+}
+
+/// Returns the row that stores a message's crashes.
+pub(super) fn record(waiting: &Waiting, crashes: u32, now: i64) -> Failure {
+    let Waiting { message, failure } = waiting;
+    let earlier = failure
+        .clone()
+        .unwrap_or_else(|| Failure::first(message, now));
+    Failure {
+        due: message.due,
+        crashes,
+        running_on: 0,
+        error: if crashes > 0 {
+            CRASHED.into()
+        } else {
+            earlier.error.clone()
+        },
+        ..earlier
+    }
+}
+
+/// An attempt of a suspect, until it is dropped.
+pub(super) struct Trial {
+    crashes: u32,
+    begun: i64,
+}
+
+/// The trials of all enums of a store.
+#[derive(Default)]
+pub(crate) struct Trials(Mutex<Running>);
+
+#[derive(Default)]
+struct Running {
+    trials: Vec<Weak<Trial>>,
+    /// A last trial waits for the others to end, so until then no other begins.
+    reserved_until: i64,
+}
+
+impl Trials {
+    /// Returns how many suspects with so many crashes may begin their trials. One that must wait asks
+    /// again after `PAUSE`.
+    pub(super) fn capacity(&self, crashes: u32, now: i64) -> usize {
+        lock(&self.0).capacity(crashes, now)
+    }
+
+    pub(super) fn begin(&self, crashes: u32, now: i64) -> Option<Arc<Trial>> {
+        let running = &mut *lock(&self.0);
+        (running.capacity(crashes, now) > 0).then(|| {
+            let trial = Arc::new(Trial {
+                crashes,
+                begun: now,
+            });
+            running.trials.push(Arc::downgrade(&trial));
+            trial
+        })
+    }
+}
+
+impl Running {
+    fn capacity(&mut self, crashes: u32, now: i64) -> usize {
+        self.trials.retain(|trial| trial.strong_count() > 0);
+        let (most, within): (usize, _) = match crashes {
+            ..=1 => (16, 100),
+            2 => (1, 1_000),
+            _ => {
+                self.reserved_until = now + 5 * PAUSE;
+                return usize::from(self.trials.is_empty());
+            }
+        };
+        let trials = Vec::from_iter(self.trials.iter().filter_map(Weak::upgrade));
+        if now < self.reserved_until || trials.iter().any(|trial| trial.crashes > 2) {
+            return 0;
+        }
+        let is_rival = |trial: &&Arc<Trial>| trial.crashes == crashes && now - trial.begun < within;
+        most.saturating_sub(trials.iter().filter(is_rival).count())
+    }
+}
+
+/// A suspect that waits for its trial.
+pub(super) struct Suspect {
+    pub(super) lane: Lane,
+    pub(super) id: i64,
+    pub(super) due: i64,
+    pub(super) crashes: u32,
+    /// The engine's uptime at which its probation ends.
+    pub(super) from: i64,
+}
+
+/// The suspects of one enum that wait.
+#[derive(Default)]
+pub(super) struct Parked {
+    /// By their crashes, and then by the end of the probation and by ID.
+    queues: [BTreeMap<(i64, i64), Suspect>; FATAL as usize],
+    paused_until: i64,
+}
+
+impl Parked {
+    pub(super) fn add(&mut self, suspect: Suspect) {
+        self.queues[suspect.crashes as usize].insert((suspect.from, suspect.id), suspect);
+    }
+
+    /// Ends the pause, because a trial has ended.
+    pub(super) fn wake(&mut self) {
+        self.paused_until = 0;
+    }
+
+    /// Takes the suspects whose trials may begin.
+    pub(super) fn release(&mut self, trials: &Trials, now: i64) -> Vec<Suspect> {
+        let mut released = Vec::new();
+        if self.next_release().is_none_or(|time| time > now) {
+            return released;
+        }
+        self.paused_until = now + PAUSE;
+        for (crashes, queue) in self.queues.iter_mut().enumerate().rev() {
+            let mut capacity = None;
+            while let Some(first) = queue.first_entry().filter(|first| first.get().from <= now) {
+                match capacity.get_or_insert_with(|| trials.capacity(crashes as u32, now)) {
+                    0 => break,
+                    capacity => *capacity -= 1,
+                }
+                released.push(first.remove());
+            }
+        }
+        released
+    }
+
+    pub(super) fn next_release(&self) -> Option<i64> {
+        let firsts = self.queues.iter().filter_map(|queue| queue.values().next());
+        Some(firsts.map(|first| first.from).min()?.max(self.paused_until))
+    }
+}

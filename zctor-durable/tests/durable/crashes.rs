@@ -1,0 +1,139 @@
+//! Stored messages whose handlers end the process, and processes that are killed from outside.
+
+use std::time::Duration;
+
+use zctor_durable::prelude::*;
+
+use crate::health::sample;
+use crate::notebook::Step::*;
+use crate::notebook::{Notebook, lines, run, slow, tell, timer};
+use crate::rig::{Rig, in_memory, on_both};
+use crate::{MINUTE, MS, SECOND};
+
+impl Rig {
+    /// Starts a process that `Crash` can end.
+    async fn start_mortal(&self) -> (Store, Durable<Notebook>) {
+        let node = self.node.clone();
+        self.world
+            .kill
+            .get_or_init(|| Box::new(move |_| node.kill()));
+        self.start_with(|builder| builder).await
+    }
+
+    /// Restarts the process whenever it ends, until one has lived for a minute. Returns the ends.
+    async fn supervise(&self) -> u32 {
+        let (mut ends, mut lived) = (0, Duration::ZERO);
+        while lived < MINUTE {
+            if !self.node.is_alive() {
+                (ends, lived) = (ends + 1, Duration::ZERO);
+                assert!(ends < 30, "the crash loop has no end");
+                self.node.restart();
+                self.start_mortal().await;
+            }
+            self.sleep(100 * MS).await;
+            lived += 100 * MS;
+        }
+        self.stop().await;
+        ends
+    }
+}
+
+#[test]
+fn fatal_tell_is_a_dead_letter_after_five_ends_and_its_neighbours_are_handled() {
+    on_both(async |rig| {
+        let notebooks = rig.start_mortal().await.1;
+        let mut steps = Vec::from_iter((0..20).map(|line| tell("to", &[Write(line)])));
+        steps.insert(7, tell("to", &[Crash]));
+        steps.extend((0..40).map(|key| slow(key, 10 * SECOND, &[Write(key)])));
+        drop((notebooks.get("a").run(steps).send().await, notebooks));
+        assert_eq!(rig.supervise().await, 5);
+        let (store, notebooks) = rig.start_mortal().await;
+        let [letter] = &store.dead_letters(None, 9).await.unwrap()[..] else {
+            panic!("not one dead letter");
+        };
+        assert_eq!((&*letter.key, letter.attempts), ("to", 4));
+        assert!(letter.error.contains("the process has ended"), "{letter:?}");
+        assert_eq!(lines(&notebooks, "to").await, Vec::from_iter(0..20));
+        for key in 0..40 {
+            assert_eq!(lines(&notebooks, &key.to_string()).await, [key]);
+        }
+    });
+}
+
+#[test]
+fn each_of_several_fatal_messages_is_found() {
+    on_both(async |rig| {
+        let notebooks = rig.start_mortal().await.1;
+        let steps = vec![
+            timer("fatal", SECOND, &[Crash]),
+            timer("healthy", SECOND + MS, &[Write(1)]),
+            tell("b", &[Crash]),
+            tell("c", &[Crash]),
+        ];
+        drop((notebooks.get("a").run(steps).send().await, notebooks));
+        let ends = rig.supervise().await;
+        assert!(ends <= 15, "{ends}");
+        let (store, notebooks) = rig.start_mortal().await;
+        let letters = store.dead_letters(None, 9).await.unwrap();
+        assert_eq!(
+            Vec::from_iter(letters.iter().map(|letter| &*letter.key)),
+            ["a", "b", "c"]
+        );
+        assert_eq!(lines(&notebooks, "a").await, [1]);
+    });
+}
+
+#[test]
+fn message_that_a_hundred_kills_interrupt_is_no_dead_letter() {
+    in_memory(async |rig| {
+        // Lives of one length, or of random ones, and each too short for the handler.
+        let lives = [
+            (500, 1),
+            (4_000, 1),
+            (12_000, 1),
+            (100, 3_000),
+            (5_000, 9_000),
+        ];
+        let (least, spread) = lives[rig.sim.random() as usize % lives.len()];
+        run(
+            &rig.start().await,
+            "a",
+            &[slow("to", 15 * SECOND, &[Write(1)])],
+        )
+        .await;
+        for _ in 0..100 {
+            rig.sleep(Duration::from_millis(least + rig.sim.random() % spread))
+                .await;
+            rig.node.kill();
+            rig.node.restart();
+            rig.start().await;
+        }
+        assert_eq!(rig.supervise().await, 0);
+        let (store, notebooks) = rig.start_mortal().await;
+        assert_eq!(store.dead_letters(None, 9).await.unwrap(), []);
+        assert_eq!(lines(&notebooks, "to").await, [1]);
+    });
+}
+
+#[test]
+fn only_messages_from_before_an_unclean_end_cost_a_further_commit() {
+    on_both(async |rig| {
+        let commits = async || sample(&rig.report().await, "zctor_durable_commits_total");
+        let pay = [Pay("bob".to_owned(), 1)];
+        for (is_killed, expected) in [(false, 1.0), (true, 2.0)] {
+            run(&rig.start().await, "a", &pay).await;
+            if is_killed {
+                rig.node.kill();
+                rig.node.restart();
+            } else {
+                rig.stop().await;
+            }
+            let (store, notebooks) = rig.start_mortal().await;
+            crate::rig::wallets(&store).await;
+            assert_eq!(commits().await, expected);
+            run(&notebooks, "a", &pay).await;
+            assert_eq!(commits().await, expected + 2.0);
+            rig.stop().await;
+        }
+    });
+}

@@ -1,0 +1,146 @@
+//! Stored messages on a real server: refused commits, and large transactions.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor_durable::prelude::*;
+
+use crate::notebook::Step::{self, *};
+use crate::notebook::{Notebook, NotebookState, World, tell, timer};
+use crate::postgres::Server;
+use crate::postgres::proxy::Proxy;
+use crate::rig::{Node, has};
+use crate::support::{HANG, eventually, within};
+
+struct Host {
+    node: Node,
+    world: Arc<World>,
+    notebooks: Durable<Notebook>,
+}
+
+impl Host {
+    fn start(url: &str) -> Host {
+        let (node, world) = (Node::start(url), Arc::<World>::default());
+        let builder = Notebook::durable_builder()
+            .max_attempts(2)
+            .resource(Arc::clone(&world));
+        let notebooks = builder.build(&node.store, |_| NotebookState::default());
+        Host {
+            notebooks: notebooks.wait().unwrap(),
+            node,
+            world,
+        }
+    }
+
+    fn run(&self, key: &str, steps: &[Step]) -> Vec<u32> {
+        let call = self.notebooks.get(key).run(steps.to_vec());
+        call.timeout(HANG).wait().unwrap()
+    }
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn refusal_of_its_own_rows_is_an_attempt_and_a_fault_of_the_store_is_none() {
+    within(10, || {
+        let server = Server::start();
+        let host = Host::start(&server.url());
+        server.sql(
+            "CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$
+             BEGIN RAISE 'not %', new.key USING ERRCODE = split_part(new.key, '/', 1); END $$;
+             CREATE TRIGGER fail BEFORE INSERT ON zctor.zctor_states
+             FOR EACH ROW WHEN (new.key LIKE '%/') EXECUTE FUNCTION fail()",
+        );
+        let large = Broadcast {
+            keys: 1,
+            bytes: 1 << 20,
+        };
+        let letters = || host.node.store.dead_letters(None, 9).wait().unwrap();
+        for (code, step) in [
+            ("check_violation/", NoteId),
+            ("raise_exception/", NoteId),
+            ("query_canceled/", large),
+        ] {
+            host.run("a", &[tell(code, &[step])]);
+            eventually("it is a dead letter", || {
+                letters().last().is_some_and(|last| last.key == code)
+            });
+            has(&letters().pop().unwrap().error, &["not", code]);
+        }
+        assert_eq!(host.world.take().len(), 4);
+        for code in [
+            "disk_full",
+            "lock_not_available",
+            "insufficient_privilege",
+            "query_canceled",
+        ] {
+            let (key, mut runs) = (format!("{code}/small/"), 0);
+            host.run("a", &[tell(&key, &[NoteId])]);
+            eventually("it is tried more often than `max_attempts`", || {
+                runs += host.world.take().len();
+                runs > 2
+            });
+            server.sql("ALTER TABLE zctor.zctor_states DISABLE TRIGGER fail");
+            eventually("it is handled", || {
+                server.sql("SELECT count(*) FROM zctor.zctor_messages") == "0"
+            });
+            server.sql("ALTER TABLE zctor.zctor_states ENABLE TRIGGER fail");
+            host.world.take();
+        }
+        assert_eq!(letters().len(), 3);
+        host.node.stop();
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn heartbeats_continue_while_a_large_transaction_is_uploaded() {
+    within(10, || {
+        let server = Server::start();
+        let proxy = Proxy::to(server.port());
+        let url = server.url().replace(
+            &format!(":{}", server.port()),
+            &format!(":{}", proxy.port()),
+        );
+        let host = Host::start(&format!("{url}?sslmode=disable"));
+        host.run("a", &[]);
+        // The upload would take 1,000 s, so each change of the number is a heartbeat beside it.
+        proxy.limit_uploads(20_000);
+        host.run(
+            "a",
+            &[timer(
+                "t",
+                Duration::ZERO,
+                &[
+                    NoteId,
+                    Broadcast {
+                        keys: 200,
+                        bytes: 100_000,
+                    },
+                ],
+            )],
+        );
+        eventually("the handler has run", || !host.world.take().is_empty());
+        let number = || -> i64 {
+            server
+                .sql("SELECT commit_number FROM zctor.zctor_nodes")
+                .parse()
+                .unwrap()
+        };
+        let before = number();
+        eventually("the fence moves", || number() >= before + 10);
+        assert_eq!(server.sql("SELECT count(*) FROM zctor.zctor_states"), "1");
+        let sessions = "SELECT count(*) <= 3 FROM pg_stat_activity
+            WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()";
+        assert_eq!(server.sql(sessions), "t");
+        proxy.heal();
+        eventually("all tells arrive", || {
+            server.sql("SELECT count(*) FROM zctor.zctor_states") == "201"
+        });
+        assert_eq!(
+            server.sql("SELECT count(*) FROM zctor.zctor_nodes"),
+            "1",
+            "it has not joined again"
+        );
+        host.node.stop();
+    });
+}
