@@ -2,7 +2,10 @@
 
 use std::fmt::{self, Display};
 
+use serde::de::{Expected, Unexpected};
 use zctor::extend::guard::plain;
+
+use crate::stream;
 
 /// The reason for which a value cannot be encoded or decoded.
 ///
@@ -51,5 +54,11 @@ impl std::error::Error for CodecError {}
 impl serde::de::Error for CodecError {
     fn custom<T: Display>(text: T) -> Self {
         Self::new(text)
+    }
+
+    #[cold]
+    fn invalid_type(found: Unexpected<'_>, expected: &dyn Expected) -> Self {
+        stream::note_invalid_type(found, expected);
+        Self::new(format_args!("invalid type: {found}, expected {expected}"))
     }
 }

@@ -40,6 +40,7 @@
 // Begin with `remote.rs`: the trait that `#[actor(remote)]` implements. Generated code lists the
 // variants and their fields, and `message.rs` lays them out. Each value is in one of the two
 // formats of `format.rs`; it is encoded through `lossless.rs` and decoded through `bounded.rs`.
+// `stream.rs` does the same for a large state, without holding its bytes in memory.
 // Nodes compare their enums by `schema.rs`, and replicas theirs by `vocabulary.rs` and
 // `conformance.rs`. The tests are in `zctor-cluster/tests/cluster/codec/`, because
 // `#[actor(remote)]` needs that crate.
@@ -63,6 +64,7 @@ mod message;
 mod probe;
 mod remote;
 mod schema;
+mod stream;
 mod type_names;
 mod values;
 mod variant;
@@ -76,6 +78,8 @@ pub use format::{decode_stored, decode_value, encode_value};
 pub use held_reply::HeldReply;
 pub use remote::{PortSink, PortSource, Remote, tags};
 pub use schema::Schema;
+#[doc(hidden)]
+pub use stream::{read_stored, write_stored};
 #[doc(hidden)]
 pub use type_names::{TypeNames, record_type_names};
 pub use values::ReplyCodec;
