@@ -1,6 +1,6 @@
 //! The user's protocol and state without their types. No function here panics.
 
-use std::io::{self, Read, Write};
+use std::io::{self, Read, Seek, Write};
 use std::time::SystemTime;
 
 use zctor_codec::Vocabulary;
@@ -17,11 +17,16 @@ pub(crate) struct Stamp {
     pub(crate) seed: u64,
 }
 
+/// The data of a snapshot.
+pub(crate) trait Input: Read + Seek {}
+
+impl<T: Read + Seek> Input for T {}
+
 /// A function that writes a state as it was at an earlier time.
 pub(crate) type Saver = Box<dyn FnOnce(&mut dyn Write) -> io::Result<()> + Send>;
 
 /// A function that reads a saved state, and makes a `T` of it.
-pub(crate) type Loader<T> = Box<dyn FnOnce(&mut dyn Read) -> io::Result<T> + Send>;
+pub(crate) type Loader<T> = Box<dyn FnOnce(&mut dyn Input) -> io::Result<T> + Send>;
 
 /// A state with its handlers.
 pub(crate) trait Application: Send {
@@ -32,8 +37,13 @@ pub(crate) trait Application: Send {
 
     fn save(&self) -> io::Result<Saver>;
 
+    /// Like `save`, but needs no copy of the state, because no command can follow.
+    fn into_saver(self: Box<Self>) -> io::Result<Saver> {
+        self.save()
+    }
+
     /// Replaces the state. After an error it is unchanged.
-    fn load(&mut self, input: &mut dyn Read) -> io::Result<()>;
+    fn load(&mut self, input: &mut dyn Input) -> io::Result<()>;
 
     /// Returns the loader of a second application, which shares no state with this one.
     fn loader(&self) -> Loader<Box<dyn Application>>;
@@ -48,5 +58,5 @@ pub(crate) struct Decoders {
     /// Decodes a message, and drops it.
     pub(crate) message: fn(&[u8]) -> Result<(), String>,
     /// Decodes a state, and drops it.
-    pub(crate) state: fn(&mut dyn Read) -> io::Result<()>,
+    pub(crate) state: fn(&mut dyn Input) -> io::Result<()>,
 }

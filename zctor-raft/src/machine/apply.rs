@@ -1,9 +1,9 @@
 //! [`Machine`]: applies entries, and answers queries.
 
-use std::io::{self, Read};
+use std::io;
 use std::time::SystemTime;
 
-use super::application::{Application, Decoders, Loader, Stamp};
+use super::application::{Application, Decoders, Input, Loader, Stamp};
 use super::changes::{Changes, Publisher};
 use super::format::{
     Commands, Entry, Message, Operation, Outcome, Response, SessionId, decode, encode, from_nanos,
@@ -151,13 +151,26 @@ impl Machine {
         self.check_running().map_err(io::Error::other)?;
         Ok(Capture {
             state: self.application.save()?,
-            header: Header {
-                protocol: self.gate.0.protocol.clone(),
-                nanos: self.nanos,
-                changed: self.changes.index(),
-                sessions: self.sessions.to_list(),
-            },
+            header: self.header(),
         })
+    }
+
+    /// Like [`capture`](Machine::capture), but moves the state instead of copying it.
+    pub(crate) fn into_capture(self) -> io::Result<Capture> {
+        self.check_running().map_err(io::Error::other)?;
+        Ok(Capture {
+            header: self.header(),
+            state: self.application.into_saver()?,
+        })
+    }
+
+    fn header(&self) -> Header {
+        Header {
+            protocol: self.gate.0.protocol.clone(),
+            nanos: self.nanos,
+            changed: self.changes.index(),
+            sessions: self.sessions.to_list(),
+        }
     }
 
     /// Returns the loader of a second machine, whose changes no subscriber sees.
@@ -174,7 +187,7 @@ impl Machine {
     }
 
     /// Replaces the state and the sessions. After an error both are unchanged.
-    pub(crate) fn restore(&mut self, snapshot: &mut dyn Read) -> io::Result<()> {
+    pub(crate) fn restore(&mut self, snapshot: &mut dyn Input) -> io::Result<()> {
         let header = image::read_header(snapshot, &self.gate.0.protocol)?;
         self.application.load(snapshot)?;
         self.nanos = header.nanos;

@@ -1,13 +1,13 @@
 //! Checks of requests and snapshots, before they become durable.
 
-use std::io::{self, Read};
+use std::io;
 use std::time::SystemTime;
 
 use serde::de::DeserializeOwned;
 use zctor::extend::guard::plain;
 use zctor_codec::Vocabulary;
 
-use super::application::Decoders;
+use super::application::{Decoders, Input};
 use super::format::{
     Entry, Message, Operation, Request, Response, UNDECODABLE, decode, encode, to_nanos,
 };
@@ -52,7 +52,7 @@ impl Gate {
     }
 
     /// Checks that a snapshot can be read back.
-    pub(crate) fn verify(&self, snapshot: &mut dyn Read) -> io::Result<()> {
+    pub(crate) fn verify(&self, snapshot: &mut dyn Input) -> io::Result<()> {
         image::read_header(snapshot, &self.0.protocol)?;
         (self.0.state)(snapshot)
     }

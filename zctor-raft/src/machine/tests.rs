@@ -1,13 +1,13 @@
 //! Tests of the machine, with an application that lists its commands.
 
-use std::io::{self, Read, Write};
+use std::io::{self, Cursor, Write};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use futures_util::FutureExt;
 
-use super::application::{Application, Decoders, Saver, Stamp};
+use super::application::{Application, Decoders, Input, Saver, Stamp};
 use super::format::{
     Commands, Message, Operation, Outcome, Request, Response, SessionId, decode, encode,
 };
@@ -52,7 +52,7 @@ impl Application for Echo {
         Ok(Box::new(|out: &mut dyn Write| out.write_all(b"echo")))
     }
 
-    fn load(&mut self, input: &mut dyn Read) -> io::Result<()> {
+    fn load(&mut self, input: &mut dyn Input) -> io::Result<()> {
         input.read_exact(&mut [0; 4])
     }
 }
@@ -253,9 +253,15 @@ fn entries_and_snapshot_of_format_1_stay_readable() {
         ..Group::new()
     };
     for cut in 0..stored.len() {
-        assert!(other.machine.gate().verify(&mut &stored[..cut]).is_err());
+        assert!(
+            other
+                .machine
+                .gate()
+                .verify(&mut Cursor::new(&stored[..cut]))
+                .is_err()
+        );
     }
-    other.machine.restore(&mut &stored[..]).unwrap();
+    other.machine.restore(&mut Cursor::new(stored)).unwrap();
     assert_eq!(
         other.run(commands(SessionId(1, 7), 0, 0, &["a", "b"])),
         replies(&["a", "b"])

@@ -294,7 +294,7 @@ impl<P: Replicated> Replica<P> {
     /// [`Status::last_term`], and among equals the highest [`Status::last_index`].
     ///
     /// The commands are applied to a copy of the state, so the replica itself does not change. The
-    /// call needs space for a snapshot in the replica's directory, and memory for two more states.
+    /// call needs space for a snapshot in the replica's directory, and memory for one more state.
     /// If an entry cannot be read or applied, the backup ends before that entry, and a warning goes
     /// to stderr.
     ///

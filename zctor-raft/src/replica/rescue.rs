@@ -28,10 +28,13 @@ impl Member {
         // A snapshot would cut the entries that the copy needs.
         let alone = self.snapshotting.lock().await;
         let mut end = u64::MAX;
-        let copy = loop {
+        let (copy, copying) = loop {
+            let copying = self.state.copying.lock().await;
             match self.replay(end).await {
-                Ok(Some(copy)) => break copy,
+                Ok(Some(copy)) => break (copy, copying),
                 Ok(None) if self.system().now() - begun < limit => {
+                    // The leader's snapshot may be waiting to be installed.
+                    drop(copying);
                     sleep(self.config.heartbeat).await;
                 }
                 Ok(None) => {
@@ -49,8 +52,9 @@ impl Member {
         };
         drop(alone);
         let meta = copy.meta.clone();
-        let data = self.save(Box::new(copy)).await?;
+        let data = self.save(|| copy.into_capture()).await?;
         self.verify(data.clone()).await?;
+        drop(copying);
         Ok(self.store.backup_of(meta, data, path).await?)
     }
 
@@ -98,7 +102,7 @@ impl Member {
         let applied = Arc::clone(&self.state.applied).lock_owned().await;
         let machine = applied.machine.as_ref().ok_or(ReplicaError::Stopped)?;
         let (load, meta) = (machine.loader(), applied.meta.clone());
-        let data = self.save(applied).await?;
+        let data = self.save(move || applied.capture()).await?;
         let loaded = Runtime::spawn_blocking(move || load(&mut data.reader()));
         let loaded = loaded.await.flatten();
         let machine = Some(loaded.map_err(|it| snapshot_error("read back", it))?);

@@ -1,6 +1,6 @@
 //! Snapshots: written, checked, and received in parts.
 
-use std::ops::Deref;
+use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -9,8 +9,9 @@ use openraft::AsyncRuntime;
 
 use super::ReplicaError;
 use super::member::{Incoming, Member, Topic};
-use super::state::{Applied, snapshot_error};
+use super::state::snapshot_error;
 use super::status::index_of;
+use crate::machine::Capture;
 use crate::network::wire::{Request, Response};
 use crate::runtime::{Runtime, sleep};
 use crate::storage::StoredSnapshot;
@@ -88,6 +89,7 @@ impl Member {
     }
 
     pub(super) async fn write_snapshot(&self) -> Result<(), ReplicaError> {
+        let _copying = self.state.copying.lock().await;
         let applied = Arc::clone(&self.state.applied).lock_owned().await;
         let meta = applied.meta.clone();
         let intact = self
@@ -97,23 +99,23 @@ impl Member {
         if meta.last_log_id <= intact.and_then(|(it, _)| it.last_log_id) {
             return Ok(());
         }
-        let data = self.save(applied).await?;
+        let data = self.save(move || applied.capture()).await?;
         self.verify(data.clone()).await?;
         Ok(self.store.set_snapshot(&meta, &data).await?)
     }
 
     /// Writes a snapshot without making it the current one. Until it becomes the current one, its
     /// file is deleted when the result is dropped.
+    ///
+    /// `capture` is dropped before the writing begins, so a lock that it owns does not make commands
+    /// wait for the disk.
     pub(super) async fn save(
         &self,
-        applied: impl Deref<Target = Applied> + Send + 'static,
+        capture: impl FnOnce() -> io::Result<Capture> + Send + 'static,
     ) -> Result<StoredSnapshot, ReplicaError> {
         let mut writer = self.store.snapshot_writer();
-        let written = Runtime::spawn_blocking(move || {
-            let capture = applied.capture()?;
-            drop(applied);
-            capture.write(&mut writer).map(|()| writer)
-        });
+        let written =
+            Runtime::spawn_blocking(move || capture()?.write(&mut writer).map(|()| writer));
         let written = written.await.flatten();
         let writer = written.map_err(|it| snapshot_error("written", it))?;
         Ok(writer.finish().await?)

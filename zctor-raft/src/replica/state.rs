@@ -33,6 +33,9 @@ pub(super) struct Applied {
 pub(super) struct State {
     /// Entries, queries and snapshots take turns by this mutex, which blocks no thread.
     pub(super) applied: Arc<Mutex<Applied>>,
+    /// Held while a further copy of the state exists, saved or loaded, so that there is never more
+    /// than one. Lock it after `Member::snapshotting`, and before `applied`.
+    pub(super) copying: Arc<Mutex<()>>,
     store: Store,
     stopper: Stopper,
 }
@@ -45,6 +48,7 @@ impl State {
         };
         State {
             applied: Arc::new(Mutex::new(applied)),
+            copying: Arc::default(),
             store,
             stopper,
         }
@@ -56,6 +60,7 @@ impl State {
         meta: SnapshotMeta,
         data: &StoredSnapshot,
     ) -> Result<(), ReplicaError> {
+        let _copying = self.copying.lock().await;
         let mut applied = self.applied.lock().await;
         let mut machine = applied.machine.take().ok_or(ReplicaError::Stopped)?;
         let data = data.clone();
@@ -87,6 +92,11 @@ impl Applied {
     pub(super) fn capture(&self) -> io::Result<Capture> {
         let stopped = || io::Error::other(ReplicaError::Stopped);
         self.machine.as_ref().ok_or_else(stopped)?.capture()
+    }
+
+    pub(super) fn into_capture(self) -> io::Result<Capture> {
+        let stopped = || io::Error::other(ReplicaError::Stopped);
+        self.machine.ok_or_else(stopped)?.into_capture()
     }
 
     pub(super) fn apply(&mut self, entry: Entry) -> Result<Bytes, ReplicaError> {

@@ -250,7 +250,7 @@ impl StoredSnapshot {
     }
 
     /// Returns a buffered reader of all data, which blocks.
-    pub(crate) fn reader(&self) -> impl io::Read + Send + use<> {
+    pub(crate) fn reader(&self) -> impl io::Read + io::Seek + Send + use<> {
         self.reader_at(0)
     }
 
@@ -317,6 +317,18 @@ struct Reader {
     snapshot: StoredSnapshot,
     offset: u64,
     block: Option<(u64, Vec<u8>)>,
+}
+
+impl io::Seek for Reader {
+    fn seek(&mut self, position: io::SeekFrom) -> io::Result<u64> {
+        let offset = match position {
+            io::SeekFrom::Start(offset) => Some(offset),
+            io::SeekFrom::Current(distance) => self.offset.checked_add_signed(distance),
+            io::SeekFrom::End(distance) => self.snapshot.len.checked_add_signed(distance),
+        };
+        self.offset = offset.ok_or(io::ErrorKind::InvalidInput)?;
+        Ok(self.offset)
+    }
 }
 
 impl io::Read for Reader {

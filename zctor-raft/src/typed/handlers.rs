@@ -1,6 +1,6 @@
 //! Decodes messages, calls their handlers, and encodes the replies.
 
-use std::io::{self, Read, Write};
+use std::io::{self, Cursor, Write};
 use std::task::Poll;
 
 use zctor::extend::Applier;
@@ -11,7 +11,8 @@ use zctor_cluster::Remote;
 use zctor_codec::HeldReply;
 
 use super::snapshot::Snapshot;
-use crate::machine::application::{Application, Decoders, Loader, Saver, Stamp};
+use super::spool::Spool;
+use crate::machine::application::{Application, Decoders, Input, Loader, Saver, Stamp};
 use crate::machine::format::{MAX_REPLY, Outcome};
 use crate::machine::{HaltKind, Machine};
 
@@ -62,7 +63,7 @@ impl<P: Remote + HandledBy<S>, S: Snapshot> Handlers<P, S> {
     /// Copies the state through a snapshot, as another replica would get it. A clone would keep
     /// the order of a `HashMap`, and fields that are not saved.
     fn copy(&self, equal: Equal<S>) -> Result<S, Failed> {
-        let problem = match to_bytes(&self.state).and_then(|bytes| load(&mut &bytes[..])) {
+        let problem = match to_bytes(&self.state).and_then(|bytes| load(&mut Cursor::new(bytes))) {
             Ok(copy) if catch(|| equal(&self.state, &copy)) == Ok(true) => return Ok(copy),
             Ok(_) => "the state differs after it is saved and loaded".to_owned(),
             Err(error) => format!("the state cannot be saved and loaded: {}", plain(&error)),
@@ -124,16 +125,24 @@ impl<P: Remote + HandledBy<S>, S: Snapshot> Application for Handlers<P, S> {
     }
 
     fn save(&self) -> io::Result<Saver> {
-        if let Some(fork) = guarded("forking", || Ok(self.state.fork()))? {
-            return Ok(Box::new(|out: &mut dyn Write| {
-                guarded("saving", move || fork.save(out))
-            }));
+        if let Some(fork) = fork(&self.state)? {
+            return Ok(saver(fork));
         }
-        let bytes = to_bytes(&self.state)?;
-        Ok(Box::new(move |out: &mut dyn Write| out.write_all(&bytes)))
+        let mut spool = Spool::default();
+        guarded("saving", || self.state.save(&mut spool))?;
+        Ok(Box::new(|out: &mut dyn Write| spool.drain_to(out)))
     }
 
-    fn load(&mut self, input: &mut dyn Read) -> io::Result<()> {
+    fn into_saver(self: Box<Self>) -> io::Result<Saver> {
+        // A state that has forks is saved only through them, as in `save`.
+        let Some(fork) = fork(&self.state)? else {
+            return Ok(saver(self.state));
+        };
+        dispose(self.state);
+        Ok(saver(fork))
+    }
+
+    fn load(&mut self, input: &mut dyn Input) -> io::Result<()> {
         dispose(std::mem::replace(&mut self.state, load(input)?));
         Ok(())
     }
@@ -154,14 +163,22 @@ fn guarded<T>(action: &str, call: impl FnOnce() -> io::Result<T>) -> io::Result<
     catch(call).map_err(|panic| io::Error::other(format!("{action} the state {panic}")))?
 }
 
+fn fork<S: Snapshot>(state: &S) -> io::Result<Option<S>> {
+    guarded("forking", || Ok(state.fork()))
+}
+
+fn saver(state: impl Snapshot) -> Saver {
+    Box::new(|out: &mut dyn Write| guarded("saving", move || state.save(out)))
+}
+
 fn to_bytes(state: &impl Snapshot) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     guarded("saving", || state.save(&mut bytes))?;
     Ok(bytes)
 }
 
-fn load<S: Snapshot>(input: &mut dyn Read) -> io::Result<S> {
-    guarded("loading", || S::load(input))
+fn load<S: Snapshot>(mut input: &mut dyn Input) -> io::Result<S> {
+    guarded("loading", || S::load_seekable(&mut input))
 }
 
 struct Decoded<P: Remote> {

@@ -5,6 +5,7 @@
 
 mod handlers;
 mod snapshot;
+mod spool;
 mod start;
 
 pub use snapshot::Snapshot;

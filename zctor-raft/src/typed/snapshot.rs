@@ -1,10 +1,10 @@
 //! [`Snapshot`]: a state as bytes.
 
-use std::io::{self, Read, Write};
+use std::io::{self, Read, Seek, Write};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use zctor_codec::{decode_stored, encode_value};
+use zctor_codec::{decode_stored, read_stored, write_stored};
 
 /// The state of a replicated actor, which can be saved as a Raft snapshot and loaded again. Every
 /// type that is `Serialize + DeserializeOwned` implements this trait.
@@ -67,10 +67,19 @@ pub trait Snapshot: Sized + Send + 'static {
     /// Reads a saved state. This function must have no side effects, because the replica also calls
     /// it to check each new snapshot.
     ///
+    /// If you call this function for a serde type, it reads all of `input` into memory first.
+    ///
     /// # Errors
     ///
     /// An error or a panic discards a new snapshot, and stops a replica that needs the state.
     fn load(input: &mut dyn Read) -> io::Result<Self>;
+
+    /// Like [`load`](Snapshot::load). The replica calls this function, because a serde state can be
+    /// decoded from a stream only if the stream can be read a second time.
+    #[doc(hidden)]
+    fn load_seekable(input: &mut (impl Read + Seek)) -> io::Result<Self> {
+        Self::load(input)
+    }
 
     /// Returns a copy that later commands do not change, so that another thread can save the copy.
     /// The default returns `None`, and the state is then saved to memory first.
@@ -82,14 +91,16 @@ pub trait Snapshot: Sized + Send + 'static {
 #[diagnostic::do_not_recommend]
 impl<S: Serialize + DeserializeOwned + Send + 'static> Snapshot for S {
     fn save(&self, out: &mut dyn Write) -> io::Result<()> {
-        let mut bytes = Vec::new();
-        encode_value(self, &mut bytes).map_err(io::Error::other)?;
-        out.write_all(&bytes)
+        write_stored(self, out)
     }
 
     fn load(input: &mut dyn Read) -> io::Result<S> {
         let mut bytes = Vec::new();
         input.read_to_end(&mut bytes)?;
         decode_stored(&bytes).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
+    }
+
+    fn load_seekable(input: &mut (impl Read + Seek)) -> io::Result<S> {
+        read_stored(input)
     }
 }

@@ -90,6 +90,44 @@ fn unreadable_snapshot_does_not_cut_the_log() {
     assert_eq!((replica.status().snapshot, replica.status().purged), (0, 0));
 }
 
+/// A number that is saved as a string, and parsed without a copy of that string.
+#[derive(Clone, Serialize)]
+#[serde(into = "String")]
+struct Borrowing(u8);
+
+impl From<Borrowing> for String {
+    fn from(number: Borrowing) -> String {
+        number.0.to_string()
+    }
+}
+
+impl<'de> Deserialize<'de> for Borrowing {
+    fn deserialize<D: serde::Deserializer<'de>>(input: D) -> Result<Borrowing, D::Error> {
+        let number = <&str>::deserialize(input)?.parse();
+        number.map(Borrowing).map_err(serde::de::Error::custom)
+    }
+}
+
+#[handlers]
+impl StepperActor for Borrowing {
+    fn step(&mut self) -> u8 {
+        self.0 += 1;
+        self.0
+    }
+}
+
+#[test]
+fn state_that_borrows_from_its_snapshot_is_loaded_after_a_restart() {
+    let world = World::new();
+    let start = |steps| world.start(ALONE, Stepper::replicate, Borrowing(steps));
+    let replica = start(0).unwrap();
+    world.run(replica.handle().step()).unwrap();
+    world.run(replica.snapshot()).unwrap();
+    world.run(replica.stop()).unwrap();
+    let replica = start(100).unwrap();
+    assert_eq!(world.run(replica.handle().step()).unwrap(), 2);
+}
+
 /// A state without serde. Only its forks can be saved.
 struct Forked {
     steps: u8,

@@ -9,6 +9,8 @@ mod health;
 mod latency;
 mod load;
 mod membership;
+#[cfg(target_os = "linux")]
+mod memory;
 mod rescue;
 mod shutdown;
 mod snapshots;

@@ -28,7 +28,7 @@ impl Drop for Folder {
     }
 }
 
-fn join(system: &System) -> Vec<Cluster> {
+pub fn join(system: &System) -> Vec<Cluster> {
     let mut clusters = Vec::new();
     for node in ABC {
         let config = zctor_cluster::Config::new(node, Direct::new("127.0.0.1:0"));
