@@ -3,7 +3,8 @@
 use std::fmt;
 
 use zctor::extend::guard::catch;
-use zctor::extend::{Envelope, TypedPort, Unanswered, is_awaited, settle};
+use zctor::extend::remote::Actor;
+use zctor::extend::{Envelope, TypedPort, Unanswered, is_awaited, settle, waits_for};
 
 use crate::error::CodecError;
 use crate::remote::{PortSink, Remote};
@@ -31,6 +32,12 @@ impl WaitingCaller {
         self.0.is_withdrawn()
     }
 
+    /// Tells the deadlock detector which actor of this process, if any, holds the ask up.
+    #[doc(hidden)]
+    pub fn waits_for(&self, actor: Option<&Actor>) {
+        self.0.waits_for(actor);
+    }
+
     /// Decodes the reply or the declared error, and keeps it for [`settle`](WaitingCaller::settle).
     /// This calls `Deserialize` of the user's types, which may panic.
     ///
@@ -56,6 +63,7 @@ impl fmt::Debug for WaitingCaller {
 
 trait AnyCaller: Send {
     fn is_withdrawn(&self) -> bool;
+    fn waits_for(&self, actor: Option<&Actor>);
     fn decode(&mut self, bytes: &[u8]) -> Result<(), CodecError>;
     fn settle(self: Box<Self>, result: Result<(), Unanswered>);
 }
@@ -69,6 +77,10 @@ struct TypedCaller<T: TypedPort> {
 impl<T: TypedPort> AnyCaller for TypedCaller<T> {
     fn is_withdrawn(&self) -> bool {
         is_awaited(&self.port) == Some(false)
+    }
+
+    fn waits_for(&self, actor: Option<&Actor>) {
+        waits_for(&self.port, actor);
     }
 
     fn decode(&mut self, bytes: &[u8]) -> Result<(), CodecError> {

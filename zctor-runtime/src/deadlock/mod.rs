@@ -21,6 +21,10 @@
 //! that is not polled then is not awaited. Waits of futures that another task polls are not
 //! recorded.
 //!
+//! **Asks that are passed on.** The code that holds the port of an ask can name the actor that is
+//! to answer in place of the asked one, such as the actor behind a proxy. The name is kept in the
+//! reply channel, and the ask records its wait for that actor, with a new number after each change.
+//!
 //! **Waits by state.** Some wait without a handler ([`Waiter::by_state`]): a child that has not
 //! begun, or pauses between two incarnations, for the plan of its supervisor; a plan for the child
 //! that it starts or stops, or else for the supervisor, which carries its plan out between two

@@ -44,6 +44,19 @@ pub fn settle<T: TypedPort>(port: T, outcome: Outcome<T::Reply, T::Error>) {
     }
 }
 
+/// Tells the deadlock detector that the caller now waits for `actor`, instead of the actor or proxy
+/// that it has asked. `None` means that no actor of this process holds the ask up.
+///
+/// Name an actor only while the ask cannot be answered before that actor has finished its current
+/// message. The ask must have a timeout, as that of a durable actor always has, because the first poll
+/// of an ask without one does not look for the name.
+#[doc(hidden)]
+pub fn waits_for<T: TypedPort>(port: &T, actor: Option<&Actor>) {
+    if let Some(sender) = port.port().sender() {
+        sender.pass_to(actor.map(|actor| Arc::downgrade(&actor.0) as _));
+    }
+}
+
 /// The receiving end of a reply channel, which holds a handler's reply back from the caller.
 ///
 /// Give the handler the port from [`open`](PendingReply::open) instead of the caller's. Then

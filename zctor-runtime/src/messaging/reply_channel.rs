@@ -75,6 +75,11 @@ impl<T, E> Port<T, E> {
         self.0.as_ref().is_some_and(Sender::is_closed)
     }
 
+    #[cfg(feature = "extend")]
+    pub(crate) fn sender(&self) -> Option<&Sender<Outcome<T, E>>> {
+        self.0.as_ref()
+    }
+
     /// Sends the outcome, or gives it back if the caller has stopped waiting.
     ///
     /// Sending wakes the caller, whose waker may belong to any executor: a panic in it has no

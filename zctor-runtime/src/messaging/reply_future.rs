@@ -16,7 +16,7 @@ use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::ask_error_count::count_dropped;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Outcome};
-use crate::messaging::reply_slot::Receiver;
+use crate::messaging::reply_slot::{PassedOn, Receiver};
 use crate::messaging::send::AnyDelivery;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
@@ -252,6 +252,10 @@ impl<T, E> Answer<T, E> {
                 if polled.is_ready() {
                     return polled;
                 }
+                if let Some(passed_on) = self.reply.passed_on() {
+                    note_passed_on(&mut self.note, passed_on, self.message, hold, cx);
+                    return Poll::Pending;
+                }
             }
         }
         let target = || hold() as Arc<dyn Waiter>;
@@ -400,6 +404,27 @@ impl<T, E> Answer<T, E> {
         self.deadline.clear();
         self.note.clear();
     }
+}
+
+/// Records the wait of an ask that another actor than the `asked` one is to answer.
+#[cold]
+fn note_passed_on(
+    note: &mut Note,
+    PassedOn { to, is_new }: PassedOn,
+    message: &'static str,
+    asked: &dyn Fn() -> Arc<dyn AnyActor>,
+    cx: &Context<'_>,
+) {
+    if is_new {
+        // The wait gets a new number, so a cycle through the former actor is not confirmed.
+        note.clear();
+    }
+    let to = to.and_then(|to| to.upgrade());
+    // As with a deferred reply, the answer may come at any time if no local actor is to give it.
+    let open = to.is_none().then(HandedOver::default);
+    open.iter().for_each(HandedOver::set);
+    let target = || to.clone().unwrap_or_else(|| asked());
+    note.pending(cx, &target, message, Awaited::Answer, open.as_ref());
 }
 
 /// Drops a message that was not queued, and counts it as returned. Returns true if it was queued.

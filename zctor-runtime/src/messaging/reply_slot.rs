@@ -7,9 +7,10 @@ use std::any::{Any, TypeId};
 use std::cell::RefCell;
 use std::sync::atomic::AtomicU8;
 use std::sync::atomic::Ordering::{Acquire, Release};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::task::{Context, Poll, Waker};
 
+use crate::deadlock::Waiter;
 use crate::messaging::callers::{Callers, Listing};
 use crate::util::catch_panic;
 use crate::util::lock::{SpinMutex, spin_lock};
@@ -33,6 +34,8 @@ const OPEN: u8 = 0;
 const SENT: u8 = 1;
 /// The receiver has gone.
 const CLOSED: u8 = 2;
+/// Like `OPEN`, but the sender has [named the actor](Sender::pass_to) that is to answer.
+const PASSED_ON: u8 = 3;
 
 struct Slot<V> {
     /// Changed under the lock while there is a sender.
@@ -47,6 +50,17 @@ struct Slot<V> {
 struct Content<V> {
     waker: Option<Waker>,
     value: Option<V>,
+    /// Valid only in the state `PASSED_ON`, so that recycling need not clear it.
+    passed_on: PassedOn,
+}
+
+/// The actor that is to answer an ask in place of the one that was asked.
+#[derive(Default)]
+pub(crate) struct PassedOn {
+    /// None if it is not an actor of this process.
+    pub(crate) to: Option<Weak<dyn Waiter>>,
+    /// True if `to` has changed since the receiver last looked.
+    pub(crate) is_new: bool,
 }
 
 /// The sending end. Its owner must call [`send`](Sender::send), or the receiver waits for ever.
@@ -71,6 +85,7 @@ fn allocate<V: 'static>() -> Arc<Slot<V>> {
         content: SpinMutex::new(Content {
             waker: None,
             value: None,
+            passed_on: PassedOn::default(),
         }),
         listing: OnceLock::new(),
         cache,
@@ -147,6 +162,28 @@ impl<V> Sender<V> {
         }
         None
     }
+
+    /// Names the actor that is to answer. A receiver that waits is woken, so that it records its
+    /// wait for that actor, which may close a cycle.
+    #[cfg(feature = "extend")]
+    pub(crate) fn pass_to(&self, to: Option<Weak<dyn Waiter>>) {
+        let address = |to: &Option<Weak<dyn Waiter>>| to.as_ref().map(|to| to.as_ptr().addr());
+        let mut content = spin_lock(&self.0.content);
+        match self.0.state.load(Acquire) {
+            OPEN => {}
+            PASSED_ON if address(&content.passed_on.to) != address(&to) => {}
+            _ => return,
+        }
+        // A wait that has become wrong needs no wake, because a cycle is confirmed by another poll.
+        let wakers = to
+            .is_some()
+            .then(|| [content.waker.take(), self.0.take_listed()]);
+        content.passed_on = PassedOn { to, is_new: true };
+        self.0.state.store(PASSED_ON, Release);
+        drop(content);
+        let wakers = wakers.into_iter().flatten().flatten();
+        wakers.for_each(catch_panic::wake);
+    }
 }
 
 impl<V> Receiver<V> {
@@ -162,6 +199,13 @@ impl<V> Receiver<V> {
     #[inline]
     pub(crate) fn is_sent(&self) -> bool {
         self.0.as_ref().is_some_and(|slot| slot.is_sent())
+    }
+
+    /// Returns the actor that the sender has [named](Sender::pass_to), if it has done so.
+    #[inline]
+    pub(crate) fn passed_on(&self) -> Option<PassedOn> {
+        let slot = self.0.as_ref()?;
+        (slot.state.load(Acquire) == PASSED_ON).then(|| slot.read_passed_on())
     }
 
     /// Takes the value if it has come and is `wanted`. The test runs under the lock.
@@ -243,6 +287,13 @@ impl<V> Slot<V> {
         // Either the sender finds the listing, or the receiver finds that the sender has finished.
         drop(spin_lock(&self.content));
         listing
+    }
+
+    #[cold]
+    fn read_passed_on(&self) -> PassedOn {
+        let PassedOn { to, is_new } = &mut spin_lock(&self.content).passed_on;
+        let (to, is_new) = (to.clone(), std::mem::take(is_new));
+        PassedOn { to, is_new }
     }
 
     #[inline]
