@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use zctor::Variant;
 use zctor::extend::guard::catch;
+use zctor::extend::remote::Actor;
 use zctor::extend::{RouteError, Unanswered};
 use zctor_codec::WaitingCaller;
 
@@ -126,6 +127,10 @@ impl From<Miss> for RouteError {
 /// The one who waits for the outcome of an attempt.
 pub(crate) trait Replier: Send {
     fn is_withdrawn(&self) -> bool;
+
+    /// Shows the deadlock detector the actor to which the attempt goes. The default is for a caller
+    /// on another node, or one that has asked the actor itself.
+    fn waits_for(&self, _actor: &Actor) {}
 
     /// Keeps the encoded reply until [`settle`](Replier::settle).
     ///

@@ -15,6 +15,7 @@ use super::ports;
 use crate::engine::call::{Attempt, Inbox, Miss};
 use crate::engine::dispatch::turn::{Fate, Ticket};
 use crate::engine::shared::Engine;
+use crate::engine::tenure::MOVING;
 use crate::json;
 
 pub(super) struct KeyedInbox<P: DurableActor> {
@@ -82,10 +83,21 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
             None => ports::decode::<P>,
         };
         let decoded = self.find(key).and_then(|actor| {
-            let (envelope, take_reply) = decode(&attempt.body, Some(Actor::of(&actor)))?;
+            let target = Actor::of(&actor);
+            if let Some(caller) = &attempt.caller {
+                caller.waits_for(&target);
+            }
+            let (envelope, take_reply) = decode(&attempt.body, Some(target))?;
             Ok((actor, envelope, take_reply))
         });
         match decoded {
+            // The actor would refuse it too, but only after an activation or a handler that runs.
+            Ok((_, envelope, _)) if attempt.tenure.is_closed() => {
+                extend::guard::dispose(envelope);
+                if let Some(caller) = attempt.caller {
+                    caller.settle(Err(Miss::Retryable(MOVING.to_owned())));
+                }
+            }
             Ok((actor, mut envelope, take_reply)) => {
                 Input::Routed(attempt, take_reply).attach::<P>(&mut envelope);
                 // If the message is refused, the drop of the attempt tells its caller.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use zctor::extend::remote::Actor;
 use zctor::extend::{LogEntry, RouteError, Unanswered};
 
 use super::node::Node;
@@ -67,6 +68,13 @@ impl OpenCall {
 
     pub(super) fn is_withdrawn(&self) -> bool {
         self.call.caller.as_ref().is_some_and(Replier::is_withdrawn)
+    }
+
+    /// Shows the deadlock detector the actor of this node that holds the call up, if there is one.
+    pub(super) fn waits_for(&self, actor: Option<&Actor>) {
+        if let Some(caller) = &self.call.caller {
+            caller.waits_for(actor);
+        }
     }
 
     /// Returns the age of the first attempt of unknown outcome.

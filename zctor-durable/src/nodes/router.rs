@@ -3,6 +3,11 @@
 //! A call to a key of this node goes into the mailbox on its caller's thread. All other calls, and
 //! all repetitions, are futures of one task, which begins them in the order in which they came. A later
 //! call can overtake one that is repeated.
+//!
+//! The deadlock detector sees a call as a wait for the key's actor from an attempt on this node until
+//! one that goes elsewhere. That includes the pause after a refusal, for example by a full mailbox,
+//! because a shard does not leave while one of its handlers runs. It also includes the wait for a
+//! commit, because an async handler does not begin before the earlier replies of its key are released.
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
@@ -19,6 +24,7 @@ use futures_util::stream::FuturesUnordered;
 use zctor::AskError;
 use zctor::extend::RouteError;
 use zctor::extend::guard::lock;
+use zctor::extend::remote::Actor;
 
 use super::node::Node;
 use super::retries::OpenCall;
@@ -27,7 +33,7 @@ use crate::backend::roster::Member;
 use crate::engine::call::{Attempt, Call, CallId, CallRouter, Doubt, Inbox, Miss, Replier};
 use crate::engine::clock::millis;
 use crate::engine::queue::Queue;
-use crate::engine::tenure::MOVING;
+use crate::engine::tenure::{MOVING, Tenure};
 
 pub(super) struct Router {
     node: Arc<Node>,
@@ -86,8 +92,12 @@ impl Router {
         let (engine, to) = (&self.node.engine, open.call.to.clone());
         let owned = engine.owned.of(&to.kind);
         let tenure = owned.tenure(open.shard);
-        let tenure = tenure.filter(|tenure| !tenure.is_closed() && tenure.term.end.get().is_none());
+        // A closed shard stays until its last handler has finished, so the call may wait for the key's
+        // actor. The inbox shows that to the deadlock detector, and refuses the attempt.
+        let stays = |tenure: &&Arc<Tenure>| !tenure.is_closed() || tenure.is_busy();
+        let tenure = tenure.filter(|tenure| stays(tenure) && tenure.term.end.get().is_none());
         let (Some(tenure), Some(inbox)) = (tenure, self.node.inbox(&to.kind)) else {
+            open.waits_for(None);
             return Some(open);
         };
         open.begin_attempt();
@@ -279,6 +289,12 @@ impl Here {
 impl Replier for Here {
     fn is_withdrawn(&self) -> bool {
         self.1.as_ref().is_none_or(OpenCall::is_withdrawn)
+    }
+
+    fn waits_for(&self, actor: &Actor) {
+        if let Some(open) = &self.1 {
+            open.waits_for(Some(actor));
+        }
     }
 
     fn hold(&mut self, reply: &[u8]) -> Result<(), String> {

@@ -5,6 +5,7 @@ mod bank;
 mod callers;
 mod calls;
 mod copies;
+mod deadlocks;
 mod failover;
 mod faults;
 pub mod fleet;
