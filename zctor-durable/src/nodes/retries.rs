@@ -1,12 +1,21 @@
 //! [`OpenCall`]: one call with all of its attempts, and the decision whether to make another.
+//!
+//! A handler that overflows its stack or runs out of memory ends its process, and so would each
+//! repetition. So a call fails once two owners have got it, and were lost without an answer.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use futures_util::FutureExt;
+use zctor::AskError;
+use zctor::extend::guard::plain;
 use zctor::extend::remote::Actor;
 use zctor::extend::{LogEntry, RouteError, Unanswered};
 
+use super::directory::Directory;
 use super::node::Node;
+use super::wire::GatewayHandle;
+use crate::backend::roster::Member;
 use crate::engine::call::{Call, CallId, Miss, Replier};
 use crate::json::shard_of;
 
@@ -19,6 +28,40 @@ const MARGIN: Duration = Duration::from_millis(250);
 
 const MIN_PAUSE: Duration = Duration::from_millis(5);
 const MAX_PAUSE: Duration = Duration::from_secs(1);
+
+/// A call is repeated after one lost owner, because nodes also die of other causes.
+const MAX_LOST_OWNERS: usize = 2;
+
+/// An owner that may have got an attempt, and has not answered it.
+struct SilentOwner {
+    member: Member,
+    /// The node's table drops the gateway of a process that leaves the roster.
+    gateway: GatewayHandle,
+}
+
+impl SilentOwner {
+    fn is_in(&self, directory: &Directory) -> bool {
+        let is_same = |member: &Member| member.contact.process == self.member.contact.process;
+        directory.members.iter().any(is_same)
+    }
+
+    /// Returns true if its process has shut down in order, or still runs, as one does that was taken
+    /// over because it had no database. The cluster ends the wait if the process is dead.
+    async fn has_survived(&self, asker: i64, limit: Duration) -> bool {
+        match self.gateway.standing(asker).timeout(limit).await {
+            // An earlier release answers that it does not know the variant.
+            Ok(_) | Err(AskError::Encoding { .. }) => true,
+            Err(AskError::Stopped {
+                reason: Some(reason),
+                ..
+            }) => reason.is_orderly(),
+            Err(_) => {
+                let exit = self.gateway.stopped().now_or_never();
+                exit.is_some_and(|reason| reason.is_orderly())
+            }
+        }
+    }
+}
 
 pub(super) struct OpenCall {
     node: Arc<Node>,
@@ -34,6 +77,8 @@ pub(super) struct OpenCall {
     pause: Duration,
     /// The time that another node took for its last answer.
     round_trip: Duration,
+    /// One for each process, until it is known to have outlived its attempt.
+    silent: Vec<SilentOwner>,
 }
 
 impl OpenCall {
@@ -50,6 +95,7 @@ impl OpenCall {
             doubt: None,
             pause: MIN_PAUSE,
             round_trip: Duration::ZERO,
+            silent: Vec::new(),
         }
     }
 
@@ -101,8 +147,67 @@ impl OpenCall {
         self.sent = self.node.engine.system.now();
     }
 
-    pub(super) fn note_answer(&mut self) {
+    pub(super) fn note_answer(&mut self, owner: &Member) {
         self.round_trip = self.since(self.sent);
+        self.forget(owner);
+    }
+
+    /// Notes that an attempt has ended with its link, or with the fence of its owner.
+    pub(super) fn note_silence(&mut self, owner: &Member, gateway: GatewayHandle) {
+        self.forget(owner);
+        let member = owner.clone();
+        self.silent.push(SilentOwner { member, gateway });
+    }
+
+    fn forget(&mut self, owner: &Member) {
+        let process = owner.contact.process;
+        self.silent
+            .retain(|silent| silent.member.contact.process != process);
+    }
+
+    /// Returns the names of the lost owners, if they are too many for another attempt.
+    pub(super) async fn lost_owners(&mut self, directory: &Directory) -> Option<Vec<String>> {
+        let kind = &self.call.to.kind;
+        let owner = directory.owner(kind, self.shard);
+        let owner = owner.filter(|(owner, _)| owner.kinds.contains(kind));
+        let owner = owner.map(|(owner, _)| owner.node);
+        // A process that has released the shard, joined again or begun to shut down has outlived its
+        // attempt, or is leaving for another reason.
+        self.silent
+            .retain(|silent| !silent.is_in(directory) || owner == Some(silent.member.node));
+        let is_gone = |silent: &SilentOwner| !silent.is_in(directory);
+        if self.silent.iter().filter(|silent| is_gone(silent)).count() < MAX_LOST_OWNERS {
+            return None;
+        }
+        let mut names = Vec::new();
+        for silent in std::mem::take(&mut self.silent) {
+            if is_gone(&silent) {
+                let (asker, limit) = (self.node.term().node, self.patience());
+                if silent.has_survived(asker, limit).await {
+                    continue;
+                }
+                names.push(plain(&silent.member.contact.name));
+            }
+            self.silent.push(silent);
+        }
+        (names.len() >= MAX_LOST_OWNERS).then_some(names)
+    }
+
+    /// Fails and logs a call whose `owners` were lost.
+    pub(super) fn give_up(mut self, owners: &[String]) {
+        let reason = format!(
+            "the nodes `{}` were lost one after the other without answering it, so it is not \
+             repeated; this call may be what ends them, for example by a stack overflow or by \
+             running out of memory in its handler",
+            owners.join("` and `")
+        );
+        let (to, name) = (&self.call.to, self.call.variant.name());
+        let text = format_args!("the call `{name}` to {to} has an unknown outcome: {reason}");
+        let system = &self.node.engine.system;
+        system.report(LogEntry::error("durable"), text);
+        if let Some(caller) = self.call.caller.take() {
+            caller.settle(Err(Unanswered::Route(RouteError::OutcomeUnknown(reason))));
+        }
     }
 
     /// Takes the result of an attempt. Returns the call and the cause if it needs another.

@@ -26,6 +26,7 @@ use zctor::extend::RouteError;
 use zctor::extend::guard::lock;
 use zctor::extend::remote::Actor;
 
+use super::directory::Directory;
 use super::node::Node;
 use super::retries::OpenCall;
 use super::wire::{GatewayHandle, Request};
@@ -146,10 +147,15 @@ impl Router {
             }
             // Before the look at the shards, so that no later change is missed.
             changed.set(node.changed.notified());
+            // One directory for both, or the call could go to the successor of an uncounted owner.
+            let directory = node.directory();
+            if let Some(owners) = open.lost_owners(&directory).await {
+                return open.give_up(&owners);
+            }
             let Some(mut away) = self.try_here(open) else {
                 return;
             };
-            let result = self.forward(&mut away).await;
+            let result = self.forward(&mut away, &directory).await;
             let Some((again, why)) = away.conclude(result, true) else {
                 return;
             };
@@ -168,12 +174,16 @@ impl Router {
                 .any(is_other)
     }
 
-    /// Returns the gateway of a key's owner, and the request for it.
-    fn address(&self, open: &OpenCall) -> Result<(GatewayHandle, Request), String> {
+    /// Returns the owner of a key, its gateway, and the request for it.
+    fn address<'a>(
+        &self,
+        open: &OpenCall,
+        directory: &'a Directory,
+    ) -> Result<(&'a Member, GatewayHandle, Request), String> {
         if let Some(refusal) = lock(&self.node.status).refusal() {
             return Err(refusal);
         }
-        let (directory, to) = (self.node.directory(), &open.call.to);
+        let to = &open.call.to;
         let owner = directory.owner(&to.kind, open.shard);
         let Some((owner, epoch)) = owner.filter(|(owner, _)| !self.node.is(owner)) else {
             return Err(match self.node.engine.meters.error() {
@@ -200,12 +210,12 @@ impl Router {
             doubt: open.doubt().map(|age| millis(age).unsigned_abs()),
             body: Bytes::from_owner(Arc::clone(&open.call.body)),
         };
-        Ok((gateway, request))
+        Ok((owner, gateway, request))
     }
 
     /// Makes one attempt on another node.
-    async fn forward(&self, open: &mut OpenCall) -> Result<(), Miss> {
-        let (gateway, request) = self.address(open).map_err(Miss::Retryable)?;
+    async fn forward(&self, open: &mut OpenCall, directory: &Directory) -> Result<(), Miss> {
+        let (owner, gateway, request) = self.address(open, directory).map_err(Miss::Retryable)?;
         let replaced = pin!(self.replaced(request.node));
         self.node.counts.forwarded.fetch_add(1, Relaxed);
         open.begin_attempt();
@@ -220,7 +230,7 @@ impl Router {
                 ));
             }
             Either::Left((Ok(Ok(answer)), _)) => {
-                open.note_answer();
+                open.note_answer(owner);
                 answer.into_result()?
             }
             Either::Left((Ok(Err(error)), _)) => {
@@ -231,13 +241,17 @@ impl Router {
                     (AskError::Encoding { .. }, false) => {
                         Miss::Final(RouteError::MessageEncoding(error.to_string()))
                     }
-                    (_, true) => Miss::Unknown("the node of its key has not answered".to_owned()),
+                    (_, true) => {
+                        open.note_silence(owner, gateway);
+                        Miss::Unknown("the node of its key has not answered".to_owned())
+                    }
                     (_, false) => {
                         Miss::Retryable("the node of its key cannot be reached".to_owned())
                     }
                 });
             }
             Either::Right(_) => {
+                open.note_silence(owner, gateway);
                 return Err(Miss::Unknown(
                     "the node of its key was taken over".to_owned(),
                 ));

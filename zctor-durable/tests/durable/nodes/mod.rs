@@ -12,6 +12,7 @@ pub mod fleet;
 mod health;
 mod joining;
 mod load;
+mod lost_owners;
 mod outages;
 mod progress;
 mod readiness;
