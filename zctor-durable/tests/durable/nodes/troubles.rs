@@ -169,7 +169,9 @@ impl Bank {
 
     async fn replace(&self, ended: &Process) {
         self.pause(self.pick(&[MS, 2 * SECOND])).await;
-        let name = match self.pick(&[true, false]) {
+        // The simulated database has no clock, so a process would keep the time at which it has joined.
+        let is_clock_stepped = ended.node.time() > self.fleet.sim.time() + 24 * HOUR;
+        let name = match self.pick(&[true, false]) && !is_clock_stepped {
             true => ended.node.name().to_owned(),
             false => self.new_machine(),
         };
