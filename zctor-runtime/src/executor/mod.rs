@@ -18,6 +18,7 @@
 
 pub(crate) mod background;
 pub(crate) mod block_on;
+pub(crate) mod budget;
 pub(crate) mod coarse_clock;
 pub(crate) mod deadline;
 pub(crate) mod load;

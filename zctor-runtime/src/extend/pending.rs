@@ -6,6 +6,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use crate::executor::block_on::{WaitInHandler, wait};
+use crate::executor::budget;
 use crate::system::System;
 
 /// The future of a call on a service, such as a cluster or a replica. It does nothing until you
@@ -21,6 +22,7 @@ pub struct Pending<T, E> {
     system: System,
     /// The description of the call, for errors.
     call: String,
+    has_begun: bool,
 }
 
 /// The error type of a [`Pending`], which has the errors of [`timeout`](Pending::timeout) and
@@ -52,6 +54,7 @@ impl<T: 'static, E: CallError> Pending<T, E> {
             // Services answer in real time, even if a test has paused tokio's clock.
             system: system.for_services(),
             call,
+            has_begun: false,
         }
     }
 
@@ -62,6 +65,7 @@ impl<T: 'static, E: CallError> Pending<T, E> {
             future,
             system,
             call,
+            ..
         } = self;
         Pending::named(&system.clone(), call.clone(), async move {
             let result = system.timeout(limit, future).await;
@@ -84,6 +88,11 @@ impl<T, E> Future for Pending<T, E> {
     type Output = Result<T, E>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        // The call may be refused immediately. It yields before, because holding the error back
+        // would make this future `Send` only if `E` is.
+        if !std::mem::replace(&mut self.has_begun, true) && budget::must_yield(cx) {
+            return Poll::Pending;
+        }
         self.future.as_mut().poll(cx)
     }
 }

@@ -12,6 +12,7 @@ use std::time::Duration;
 use crate::deadlock::tracker;
 use crate::executor::background::spawn_detached;
 use crate::executor::block_on::wait;
+use crate::executor::budget::HeldError;
 use crate::mailbox::refused::Refused;
 use crate::messaging::admission::{Guard, Throttle};
 use crate::messaging::ask_error::AskError;
@@ -68,6 +69,7 @@ pub struct Ask<P: Protocol, T, E = Infallible> {
     answer: ManuallyDrop<Answer<T, E>>,
     /// Its circuit breaker and its rate limit.
     guard: ColdOption<Box<Guard<E>>>,
+    held: HeldError<AskError<E>>,
 }
 
 // Nothing in it is pinned.
@@ -85,6 +87,7 @@ pub fn ask<P: Protocol, T, E>(
         delivery: Delivery::new(handle, envelope),
         answer: ManuallyDrop::new(answer),
         guard: ColdOption::NONE,
+        held: HeldError::NONE,
     }
 }
 
@@ -248,13 +251,15 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// ```
     pub fn send(mut self) -> Sent<T, E> {
         let guard = self.guard.as_deref_mut();
-        let refused = queue_now(guard, &mut self.delivery, &mut self.answer).err();
+        let queue = || queue_now(guard, &mut self.delivery, &mut self.answer).err();
+        let refused = self.held.take().or_else(queue);
         let actor = Arc::clone(self.delivery.handle().cell()) as Arc<dyn AnyActor>;
         Sent {
             answer: ManuallyDrop::new(self.answer.take()),
             guard: ColdOption::new(self.guard.take()),
             actor,
             refused,
+            held: HeldError::NONE,
         }
     }
 
@@ -287,6 +292,18 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         }
     }
 
+    #[inline(never)]
+    fn poll_slowly(&mut self, cx: &mut Context<'_>) -> Poll<Result<T, AskError<E>>> {
+        if let Some(error) = self.held.take() {
+            return Poll::Ready(Err(error));
+        }
+        let polled = match self.guard.is_some() {
+            true => self.poll_guarded(cx),
+            false => self.poll_answer(cx),
+        };
+        self.held.pass(polled, cx)
+    }
+
     #[cold]
     #[inline(never)]
     fn poll_guarded(&mut self, cx: &mut Context<'_>) -> Poll<Result<T, AskError<E>>> {
@@ -300,7 +317,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         Poll::Ready(result)
     }
 
-    #[inline(never)]
+    #[inline]
     fn poll_answer(&mut self, cx: &mut Context<'_>) -> Poll<Result<T, AskError<E>>> {
         // Most asks have no time limit, and their actors no bounded mailbox.
         if self.delivery.is_pending()
@@ -357,13 +374,12 @@ impl<P: Protocol, T, E> Future for Ask<P, T, E> {
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.get_mut();
         // Most asks have none, and pay only for this check.
-        if this.guard.is_some() {
-            return this.poll_guarded(cx);
+        if this.guard.is_none()
+            && let Some(value) = this.answer.take_value()
+        {
+            return Poll::Ready(Ok(value));
         }
-        match this.answer.take_value() {
-            Some(value) => Poll::Ready(Ok(value)),
-            None => this.poll_answer(cx),
-        }
+        this.poll_slowly(cx)
     }
 }
 
@@ -408,6 +424,7 @@ pub struct Sent<T, E = Infallible> {
     guard: ColdOption<Box<Guard<E>>>,
     actor: Arc<dyn AnyActor>,
     refused: Option<AskError<E>>,
+    held: HeldError<AskError<E>>,
 }
 
 impl<T, E> Unpin for Sent<T, E> {}
@@ -435,8 +452,11 @@ impl<T, E> Future for Sent<T, E> {
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.get_mut();
-        if let Some(error) = this.refused.take() {
+        if let Some(error) = this.held.take() {
             return Poll::Ready(Err(error));
+        }
+        if let Some(error) = this.refused.take() {
+            return this.held.pass(Poll::Ready(Err(error)), cx);
         }
         let actor = &this.actor;
         let polled = match this.answer.take_value() {
@@ -446,7 +466,7 @@ impl<T, E> Future for Sent<T, E> {
         if let (Poll::Ready(result), Some(guard)) = (&polled, &mut *this.guard) {
             guard.report(result);
         }
-        polled
+        this.held.pass(polled, cx)
     }
 }
 

@@ -10,6 +10,7 @@ use crate::cell::Cell;
 use crate::deadlock::cycle::{Awaited, WaitCycle};
 use crate::deadlock::tracker::Note;
 use crate::executor::block_on::{WaitInHandler, wait};
+use crate::executor::budget::HeldError;
 use crate::exit::{Crash, ExitReason};
 use crate::id::ActorLabel;
 use crate::protocol::Protocol;
@@ -93,11 +94,11 @@ impl<P: Protocol> Drop for Watch<P> {
 /// # system.shutdown().wait() }
 /// ```
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
-pub struct Started<P: Protocol>(Watch<P>);
+pub struct Started<P: Protocol>(Watch<P>, HeldError<StartError>);
 
 impl<P: Protocol> Started<P> {
     pub(crate) fn new(cell: Arc<Cell<P>>) -> Started<P> {
-        Started(Watch::new(cell))
+        Started(Watch::new(cell), HeldError::NONE)
     }
 
     /// Blocks this thread until the actor has started.
@@ -114,6 +115,7 @@ impl<P: Protocol> Future for Started<P> {
     type Output = Result<(), StartError>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        self.1.take().map_or(Ok(()), Err)?;
         let cycle = self.0.note.verdict();
         let started = self.0.poll_started(cx);
         let Watch { cell, note, .. } = &mut self.0;
@@ -129,14 +131,15 @@ impl<P: Protocol> Future for Started<P> {
             return Poll::Pending;
         };
         note.clear();
-        Poll::Ready(match started {
+        let started = match started {
             Ok(()) => Ok(()),
             Err(ExitReason::Crashed(crash)) => Err(StartError::Crashed(crash)),
             Err(reason) => Err(StartError::Ended {
                 actor: cell.label(),
                 reason,
             }),
-        })
+        };
+        self.1.pass(Poll::Ready(started), cx)
     }
 }
 

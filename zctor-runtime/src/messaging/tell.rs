@@ -7,6 +7,7 @@ use std::task::{Context, Poll, ready};
 
 use crate::cell::route::Caller;
 use crate::executor::block_on::wait;
+use crate::executor::budget::HeldError;
 use crate::mailbox::refused::Refused;
 use crate::messaging::admission::Throttle;
 use crate::messaging::handle::{Handle, tell, tell_refused};
@@ -52,6 +53,7 @@ pub struct Tell<P: Protocol> {
     delivery: Delivery<P>,
     /// Its rate limit, which it passes first.
     throttle: ColdOption<Box<Throttle>>,
+    held: HeldError<TellError<P>>,
 }
 
 // Nothing in it is pinned.
@@ -78,6 +80,7 @@ pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell
     Tell {
         delivery: Delivery::new(handle, envelope),
         throttle: ColdOption::NONE,
+        held: HeldError::NONE,
     }
 }
 
@@ -119,6 +122,7 @@ impl<P: Protocol> Tell<P> {
     /// If the actor has exited or is stopping, or this is called in a handler on a shared worker
     /// thread. The error contains the message.
     pub fn wait(mut self) -> Result<(), TellError<P>> {
+        self.held.take().map_or(Ok(()), Err)?;
         match wait(&mut self) {
             Ok(told) => told,
             Err(refused) => self.refused(Refused::WaitInHandler(refused)),
@@ -131,6 +135,7 @@ impl<P: Protocol> Tell<P> {
     /// If the mailbox is full, a rate limit has no permit, or the actor has exited or is stopping.
     /// The error contains the message.
     pub fn try_now(mut self) -> Result<(), TellError<P>> {
+        self.held.take().map_or(Ok(()), Err)?;
         let permitted = match &mut *self.throttle {
             Some(throttle) => throttle.try_now().map_err(Refused::Limited),
             None => Ok(()),
@@ -144,6 +149,7 @@ impl<P: Protocol> Future for Tell<P> {
     type Output = Result<(), TellError<P>>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        self.held.take().map_or(Ok(()), Err)?;
         let permitted = match &mut *self.throttle {
             Some(throttle) => ready!(throttle.poll(cx)).map_err(Refused::Limited),
             None => Ok(()),
@@ -154,7 +160,10 @@ impl<P: Protocol> Future for Tell<P> {
         };
         match told {
             Ok(()) => Poll::Ready(Ok(())),
-            Err(refused) => self.poll_refused(refused, cx),
+            Err(refused) => {
+                let polled = self.poll_refused(refused, cx);
+                self.held.pass(polled, cx)
+            }
         }
     }
 }

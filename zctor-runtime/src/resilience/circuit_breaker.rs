@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
+use crate::executor::budget;
 use crate::executor::Executor;
 use crate::resilience::breaker_machine::{Admitted, BreakerMachine, Outcome};
 use crate::resilience::breaker_settings::{BreakerSettings, InvalidBreaker};
@@ -162,8 +163,13 @@ impl CircuitBreaker {
         &self,
         call: impl Future<Output = Result<T, E>>,
     ) -> Result<T, GuardedError<E>> {
-        let guarded = self.begin().map_err(GuardedError::Open)?;
-        guarded.end_with(call.await)
+        match self.begin() {
+            Ok(guarded) => guarded.end_with(call.await),
+            Err(open) => {
+                budget::spend().await;
+                Err(GuardedError::Open(open))
+            }
+        }
     }
 
     /// Returns the state. A breaker whose recovery time has passed still reports that it is open

@@ -17,6 +17,7 @@ use crate::children::wait_node::PlanNode;
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::Note;
 use crate::executor::block_on::wait;
+use crate::executor::budget::HeldError;
 use crate::id::ActorLabel;
 use crate::messaging::handle::Handle;
 use crate::metrics::failures::FailureKind;
@@ -39,6 +40,7 @@ pub(crate) struct Call {
     supervisor: ActorLabel,
     begin: Option<Begin>,
     answer: Option<oneshot::AsyncReceiver<Answer>>,
+    held: HeldError<ChildError>,
 }
 
 impl<P: Protocol> Handle<P> {
@@ -53,6 +55,7 @@ impl<P: Protocol> Handle<P> {
             supervisor: self.label(),
             begin: Some(Box::new(begin)),
             answer: None,
+            held: HeldError::NONE,
         }
     }
 }
@@ -94,6 +97,12 @@ impl Call {
     }
 
     pub(crate) fn poll(&mut self, cx: &mut task::Context<'_>) -> Poll<Answer> {
+        self.held.take().map_or(Ok(()), Err)?;
+        let polled = self.poll_answer(cx);
+        self.held.pass(polled, cx)
+    }
+
+    fn poll_answer(&mut self, cx: &mut task::Context<'_>) -> Poll<Answer> {
         if let Some(begin) = self.begin.take() {
             let child_table = self.child_table.clone();
             self.send(begin)

@@ -21,7 +21,7 @@ use crate::actor::batching::{Batched, Collecting, Collects, Origin, Work};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::cell::{Cell, Core};
-use crate::executor::message_hooks;
+use crate::executor::{budget, message_hooks};
 use crate::mailbox::receiver::Inbox;
 use crate::mailbox::selective_receive::Refusals;
 use crate::metrics::actor::ActorMeter;
@@ -113,7 +113,10 @@ impl<'a, P: Protocol> Turn<'a, P> {
             self.rested = false;
         }
         let cell = ctx.cell();
-        if self.left == 0 || !cell.system.ticker.poll_is_in_time() && is_overdue(cell, self.left) {
+        if self.left == 0
+            || !cell.system.ticker.poll_is_in_time() && is_overdue(cell, self.left)
+            || budget::is_used_up()
+        {
             return self.yield_now(ctx);
         }
         if const { collects::<P, S>() }

@@ -23,6 +23,10 @@ use crate::util::catch_panic;
 /// The most idle runners that a thread keeps. Others end, and are spawned again for the next burst.
 const IDLE_RUNNERS: usize = 64;
 
+/// The most tasks that a runner polls before it yields. They are not counted by tokio's budget,
+/// because the handlers need that.
+const CHAIN: usize = 128;
+
 /// The tokio runtime of a system, with the runners that the system has on it.
 pub(super) struct Host {
     pub(super) seats: Arc<Seats>,
@@ -137,14 +141,9 @@ impl Host {
     /// Polls a task, and then the tasks that it schedules one after another. Returns the next task
     /// if the runner has to yield to tokio before it.
     #[inline]
-    fn run(
-        self: &Arc<Host>,
-        local: &Local,
-        mut task: Runnable,
-        cx: &mut Context<'_>,
-    ) -> Option<Runnable> {
+    fn run(self: &Arc<Host>, local: &Local, mut task: Runnable) -> Option<Runnable> {
         let began = self.ticker.count();
-        loop {
+        for _ in 0..CHAIN {
             self.poll_task(local, task);
             let next = match local.has_filled_slot.take() {
                 true => local.seat.slot.take(),
@@ -158,12 +157,10 @@ impl Host {
             }
             task = next?;
             if self.ticker.count() != began || !coop::has_budget_remaining() {
-                return Some(task);
-            }
-            if let Poll::Ready(budget) = coop::poll_proceed(cx) {
-                budget.made_progress();
+                break;
             }
         }
+        Some(task)
     }
 
     #[inline]
@@ -227,7 +224,7 @@ impl RunnerTask {
         let local = host.seats.sit();
         let outer = worker_index();
         set_worker_index(local.seat.row);
-        let next = as_worker(|| host.run(&local, task, cx));
+        let next = as_worker(|| host.run(&local, task));
         set_worker_index(outer);
         if let Some(next) = next {
             host.put(runner, next);

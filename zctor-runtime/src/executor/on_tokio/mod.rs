@@ -22,4 +22,4 @@ mod runners;
 mod seat;
 
 pub(crate) use self::executor::start;
-pub(crate) use self::seat::would_stall_a_host;
+pub(crate) use self::seat::{is_in_runner, would_stall_a_host};

@@ -220,6 +220,16 @@ fn forget_closed() {
     drop(closed);
 }
 
+/// Returns true if a runner polls a task on this thread. Its next poll has a new budget of tokio.
+#[cold]
+pub(crate) fn is_in_runner() -> bool {
+    let runs = |locals: &RefCell<Vec<Rc<Local>>>| {
+        let locals = locals.borrow();
+        locals.iter().any(|local| local.is_running.get())
+    };
+    LOCALS.try_with(runs).unwrap_or(false)
+}
+
 /// Returns true if this thread has left the `block_on` of a current-thread runtime that hosts a
 /// system, and no other thread drives that runtime. A wait for one of its actors would never end.
 pub(crate) fn would_stall_a_host() -> bool {
