@@ -95,7 +95,8 @@ impl Store {
     }
 
     /// Returns an empty store in memory, for tests. It behaves like a file, but is lost with the
-    /// process. To test restarts and failing commits, use a [`Database`](crate::sim::Database).
+    /// process. It follows tokio's paused clock in a system on tokio. To test restarts and failing
+    /// commits, use a [`Database`](crate::sim::Database).
     #[must_use]
     pub fn memory(system: &System) -> Store {
         Store::on_tables(system, Arc::default())
@@ -103,7 +104,13 @@ impl Store {
 
     pub(crate) fn on_tables(system: &System, tables: Arc<Mutex<Tables>>) -> Store {
         let session = lock(&tables).join(wall_time(system));
-        Store::on(system, Memory::new(system.for_services(), tables), &session)
+        // A paused clock of tokio would not wait for a store on another thread.
+        let services = system.for_test_services();
+        let memory = Memory::new(services.clone(), tables);
+        Store {
+            system: system.unowned(),
+            ..Store::on(&services, memory, &session)
+        }
     }
 
     /// Starts the one process of a store.

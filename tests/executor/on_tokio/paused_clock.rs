@@ -1,7 +1,7 @@
 //! Under tokio's paused clock, the timers and timeouts of actors follow that clock.
 
 use std::sync::atomic::Ordering::SeqCst;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use tokio::time::{Instant, advance, sleep, timeout};
 use zctor::ShutdownError;
@@ -99,4 +99,23 @@ async fn shutdown_waits_in_real_time_for_a_dedicated_thread() -> zctor::Result<(
     system.shutdown().await?;
     assert_eq!(state.stops.load(SeqCst), 1);
     Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn time_of_day_follows_the_clock() -> zctor::Result<()> {
+    let system = System::on_tokio()?;
+    let began = system.time();
+    sleep(HOUR).await;
+    assert_eq!(system.time(), began + HOUR);
+    system.shutdown().await
+}
+
+#[tokio::test]
+async fn time_of_day_is_real_without_a_pause() -> zctor::Result<()> {
+    let system = System::on_tokio()?;
+    for _ in 0..1000 {
+        let (before, time, after) = (SystemTime::now(), system.time(), SystemTime::now());
+        assert!((before..=after).contains(&time));
+    }
+    system.shutdown().await
 }

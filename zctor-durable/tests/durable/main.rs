@@ -18,6 +18,7 @@ mod history;
 mod nodes;
 mod notebook;
 mod outages;
+mod paused_clock;
 mod plans;
 mod receipts;
 mod rig;

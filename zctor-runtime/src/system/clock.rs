@@ -54,7 +54,7 @@ impl System {
 
     /// Returns the wall-clock time. Unlike [`now`](System::now) it can be stored and sent to other
     /// nodes, but it can jump. In a simulation and on a test clock it starts on 1 January 2000,
-    /// 00:00 UTC.
+    /// 00:00 UTC. In a system on tokio it follows tokio's clock, once a test has paused that.
     #[must_use]
     pub fn time(&self) -> SystemTime {
         self.executor().time()

@@ -113,8 +113,17 @@ pub(crate) const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 pub struct System {
     inner: Arc<SystemInner>,
     owner: Option<Arc<Owner>>,
-    /// Its tasks, timers and blocking work are those of services: see `services.rs`.
-    serves: bool,
+    role: Role,
+}
+
+/// Selects the executor for the tasks, timers and blocking work of a [`System`]: see `services.rs`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+#[cfg_attr(not(feature = "extend"), allow(dead_code))]
+enum Role {
+    Actors,
+    Service,
+    /// A service that runs with the actors, because only they follow a paused clock of tokio.
+    ServiceOnTokio,
 }
 
 /// Shuts the system down when the last owned [`System`] is dropped.
@@ -126,7 +135,7 @@ impl System {
         System {
             owner: Some(Arc::new(Owner(Arc::clone(&inner)))),
             inner,
-            serves: false,
+            role: Role::Actors,
         }
     }
 
@@ -135,7 +144,7 @@ impl System {
         System {
             inner: Arc::clone(inner),
             owner: None,
-            serves: false,
+            role: Role::Actors,
         }
     }
 
@@ -144,9 +153,9 @@ impl System {
     }
 
     fn executor(&self) -> &Arc<dyn Executor> {
-        match self.serves {
-            true => &self.inner.services,
-            false => &self.inner.executor,
+        match self.role {
+            Role::Service => &self.inner.services,
+            Role::Actors | Role::ServiceOnTokio => &self.inner.executor,
         }
     }
 
@@ -227,7 +236,7 @@ impl System {
     #[must_use]
     pub fn unowned(&self) -> System {
         System {
-            serves: self.serves,
+            role: self.role,
             ..System::of(&self.inner)
         }
     }

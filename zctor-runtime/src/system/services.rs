@@ -3,10 +3,10 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::system::System;
 use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
 use crate::system::phases::{ShutdownHook, ShutdownPhase};
+use crate::system::{Role, System};
 use crate::util::lock::lock;
 
 impl System {
@@ -18,8 +18,32 @@ impl System {
     /// delay all services.
     #[must_use]
     pub fn for_services(&self) -> System {
+        let role = match self.role {
+            Role::Actors => Role::Service,
+            service => service,
+        };
         System {
-            serves: true,
+            role,
+            ..System::of(&self.inner)
+        }
+    }
+
+    /// Like [`for_services`](System::for_services), for a service that only tests use and that
+    /// waits for nothing outside the system. On a tokio runtime whose clock can be paused, it runs
+    /// on that runtime and by that clock. `for_services` on the result changes nothing.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_test_services(&self) -> System {
+        // Services share every other clock of a test with the actors.
+        let SystemInner {
+            executor, services, ..
+        } = &*self.inner;
+        let role = match executor.real_time().is_some() && services.real_time().is_none() {
+            true => Role::ServiceOnTokio,
+            false => Role::Service,
+        };
+        System {
+            role,
             ..System::of(&self.inner)
         }
     }

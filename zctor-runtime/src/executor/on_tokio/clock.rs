@@ -5,9 +5,11 @@
 
 use std::future::poll_fn;
 use std::pin::Pin;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::task::{Context, Poll, Waker, ready};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use tokio::runtime::Handle;
 use tokio::time::{Sleep, sleep_until};
@@ -28,6 +30,10 @@ pub(super) struct TokioClock {
     own: ThreadExecutor,
     /// The time by this clock and the real time at which the system has left the runtime.
     left_at: OnceLock<(Instant, Instant)>,
+    /// The time by this clock and the wall-clock time at which the system has started.
+    origin: (Instant, SystemTime),
+    /// This clock was seen to differ from real time, so a test has paused it.
+    was_paused: AtomicBool,
     state: Mutex<State>,
 }
 
@@ -43,6 +49,8 @@ struct State {
 impl TokioClock {
     pub(super) fn start(runtime: Handle, own: ThreadExecutor) -> Arc<TokioClock> {
         let clock = Arc::new(TokioClock {
+            origin: (now_in(&runtime), own.time()),
+            was_paused: AtomicBool::new(false),
             runtime,
             own,
             left_at: OnceLock::new(),
@@ -57,9 +65,32 @@ impl TokioClock {
     pub(super) fn now(&self) -> Instant {
         match self.left_at.get() {
             Some((then, real)) => *then + real.elapsed(),
-            None => within(&self.runtime, || tokio::time::Instant::now().into_std())
-                .unwrap_or_else(Instant::now),
+            None => now_in(&self.runtime),
         }
+    }
+
+    /// Returns the time of day: the real one, unless a test has paused this clock.
+    pub(super) fn time(&self) -> SystemTime {
+        if !self.was_paused() {
+            return self.own.time();
+        }
+        let (began, time) = self.origin;
+        let elapsed = self.now().saturating_duration_since(began);
+        time.checked_add(elapsed).unwrap_or(time)
+    }
+
+    /// Returns true if the clock is paused, or was. Until its first pause it reads the monotonic
+    /// clock, so its time is between the real times before and after the reading.
+    fn was_paused(&self) -> bool {
+        if self.left_at.get().is_none() {
+            let (before, now, after) = (Instant::now(), now_in(&self.runtime), Instant::now());
+            let skew = now.duration_since(after).max(before.duration_since(now));
+            // A small step of a faulty monotonic clock must not be taken for a pause.
+            if skew > Duration::from_secs(1) || !skew.is_zero() && self.is_paused() {
+                self.was_paused.store(true, Relaxed);
+            }
+        }
+        self.was_paused.load(Relaxed)
     }
 
     /// Returns true if the clock stands still, and so jumps when the runtime has nothing to do.
@@ -84,6 +115,8 @@ impl TokioClock {
 
     /// Lets the clock go on in real time, since the runtime will not advance it any more.
     pub(super) fn leave(self: &Arc<Self>) {
+        // Afterwards the runtime cannot tell any more.
+        self.was_paused();
         let _ = self.left_at.set((self.now(), Instant::now()));
         let task = lock(&self.state).task.take();
         task.into_iter().for_each(Waker::wake);
@@ -160,6 +193,10 @@ impl TokioClock {
             *sleep = None;
         }
     }
+}
+
+fn now_in(runtime: &Handle) -> Instant {
+    within(runtime, || tokio::time::Instant::now().into_std()).unwrap_or_else(Instant::now)
 }
 
 /// A timer of our monitor thread.

@@ -88,7 +88,10 @@ impl Executor for TokioExecutor {
     }
 
     fn time(&self) -> SystemTime {
-        self.own().time()
+        match &self.clock {
+            Some(clock) => clock.time(),
+            None => self.own().time(),
+        }
     }
 
     fn random(&self) -> u64 {
