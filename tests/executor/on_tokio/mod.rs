@@ -1,6 +1,7 @@
 //! `System::on_tokio`: actors on the workers of the program's own runtime.
 
 mod blocking;
+mod budget;
 mod fairness;
 mod mistakes;
 mod paused_clock;
