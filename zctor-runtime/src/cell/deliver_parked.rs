@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, HashMap};
 use std::convert::Infallible;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::MutexGuard;
+use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::Cell;
 use crate::cell::deliver::{Counting, Retries, lane_of};
 use crate::cell::deliver_latest::observed;
 use crate::cell::demand::{Demand, Entry, Parked, State};
 use crate::cell::flags::SHUTDOWN;
-use crate::executor::message_hooks;
+use crate::executor::{ask_depth, message_hooks};
 use crate::exit::ExitReason;
 use crate::mailbox::Lane;
 use crate::mailbox::conflate::Put;
@@ -110,6 +111,10 @@ impl<P: Protocol> Cell<P> {
             let Some(envelope) = slot.take() else {
                 return Ok(());
             };
+            if P::VARIANTS[P::kind(&envelope).index()].is_ask() {
+                // The activation may begin before the caller waits for the reply.
+                demand.depth.fetch_max(ask_depth::current(), Relaxed);
+            }
             let refusal = match entry {
                 Entry::Open(begun) => {
                     let pushed = self.push(envelope, Counting::ByMeter);

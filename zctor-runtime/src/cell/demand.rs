@@ -21,14 +21,15 @@
 
 use std::any::Any;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed, Release};
-use std::sync::atomic::{AtomicU32, AtomicU64};
+use std::sync::atomic::{AtomicU8, AtomicU32, AtomicU64};
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::task::{Context, Poll};
 
 use crate::cell::Core;
 use crate::cell::flags::{END_RECORDED, FAILED, FINAL, KILLED, KILLED_BELOW, SHUTDOWN};
 use crate::cell::watchers::Scope;
-use crate::exit::{Exit, ExitReason, ShutdownReason};
+use crate::executor::ask_depth;
+use crate::exit::{Exit, ExitReason, Place, ShutdownReason};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::MessageLoop;
@@ -66,6 +67,8 @@ pub(crate) struct Demand {
     activations: AtomicU64,
     /// The deferred replies whose callers still wait: see `messaging/open_replies.rs`.
     pub(crate) open_replies: AtomicU32,
+    /// The greatest [depth](ask_depth) of the asks that have waited for the actor since it was idle.
+    pub(crate) depth: AtomicU8,
 }
 
 // The values of `Core::rest`.
@@ -85,9 +88,13 @@ pub(crate) struct State {
     must_yield: bool,
     /// `Handle::started` waits for the activation after the one that is ending.
     is_wanted: bool,
+    /// `Handle::started` has waited for the current activation, which so needs no message.
+    is_awaited: bool,
     is_released: bool,
     /// The number of the last activation whose `on_start` has returned.
     started: u64,
+    /// The number of the last activation that has ended without a state because it was not needed.
+    given_up: u64,
     /// The number of messages that the earlier activations have handled.
     handled: u64,
     last_reason: Option<ExitReason>,
@@ -153,6 +160,7 @@ impl Demand {
             state: Mutex::default(),
             activations: AtomicU64::new(0),
             open_replies: AtomicU32::new(0),
+            depth: AtomicU8::new(0),
         }
     }
 
@@ -214,7 +222,8 @@ impl Demand {
         }
         state.handled = actor.handled.load(Relaxed);
         self.activations.store(self.activations() + 1, Release);
-        (state.phase, state.is_due, state.is_wanted) = (Phase::Active, true, false);
+        (state.phase, state.is_due) = (Phase::Active, true);
+        state.is_awaited = std::mem::take(&mut state.is_wanted);
         // During a shutdown the activation handles the mail that was accepted, and stops.
         if !actor.has_signal(SHUTDOWN) {
             actor.mailbox_state().reopen();
@@ -245,6 +254,35 @@ impl Demand {
         self.state().started = self.activations();
     }
 
+    /// Called by a future that waits for this actor's reply or start.
+    #[inline(never)]
+    pub(crate) fn note_waiting_caller(&self, core: &Core) {
+        let depth = ask_depth::current();
+        if depth > self.depth.load(Relaxed) {
+            self.depth.fetch_max(depth, Relaxed);
+            if matches!(core.place(), Place::State) {
+                // The activator may start it sooner now.
+                core.wake();
+            }
+        }
+    }
+
+    /// Notes a message that counts as handled, although it does not show that the activation works.
+    pub(super) fn discount_message(&self) {
+        self.state().handled += 1;
+    }
+
+    /// Closes the mailbox of an activation without a state, unless a message or a caller needs it.
+    pub(crate) fn close_if_unneeded(&self, actor: &dyn AnyActor) -> bool {
+        let mut state = self.state();
+        let is_unneeded = !state.is_awaited && actor.queued() == 0;
+        let closes = is_unneeded && actor.mailbox_state().close_if_drained();
+        if closes {
+            state.given_up = self.activations();
+        }
+        closes
+    }
+
     /// Ends an activation whose state and children are gone. Called by the task.
     pub(crate) fn deactivate(&self, core: &Core, reason: &ExitReason) {
         core.rest.store(AWAKE, Release);
@@ -267,7 +305,12 @@ impl Demand {
         actor: &dyn AnyActor,
         reason: &ExitReason,
     ) {
-        let earlier = state.last_reason.replace(reason.clone());
+        // `on_restart` of the next state is about the last state, so a start that was given up must
+        // not hide a crash.
+        let earlier = match state.given_up == self.activations() {
+            true => None,
+            false => state.last_reason.replace(reason.clone()),
+        };
         // The count may include a sender that is about to be refused by the closed mailbox. That
         // sender comes here next, so the activation is needed anyway.
         let is_needed = actor.queued() > 0 || state.is_wanted;
@@ -276,6 +319,7 @@ impl Demand {
             state.must_yield = true;
         } else {
             state.phase = Phase::Inactive;
+            self.depth.store(0, Relaxed);
             actor.measure(ActorMeter::ended);
             actor.system.registry.remove(actor.id, None);
         }
@@ -339,7 +383,19 @@ impl Demand {
     /// Returns the number of the activation that would handle a message now, and begins it.
     pub(crate) fn want(&self, actor: &dyn AnyActor) -> Result<u64, ExitReason> {
         match self.enter(actor) {
-            Ok(Entry::Open(_begun)) => Ok(self.activations()),
+            Ok(Entry::Open(begun)) => {
+                let mut state = self.state();
+                // `close_if_unneeded` may have come between the two locks.
+                let is_too_late = begun.is_none() && state.given_up == self.activations();
+                state.is_awaited = true;
+                let number = self.activations();
+                drop(state);
+                if is_too_late {
+                    self.want(actor)
+                } else {
+                    Ok(number)
+                }
+            }
             Ok(Entry::Park(mut state)) => {
                 state.is_wanted = true;
                 Ok(self.activations() + 1)
@@ -387,7 +443,11 @@ impl Demand {
     /// Returns the reason of the last end, if the activation with this number is over.
     fn end_of(&self, state: &State, number: u64) -> Option<ExitReason> {
         let is_over = state.phase != Phase::Active || self.activations() > number;
-        is_over.then(|| state.last_reason.clone().unwrap_or(ExitReason::Normal))
+        let reason = state
+            .last_reason
+            .as_ref()
+            .filter(|_| state.given_up != number);
+        is_over.then(|| reason.cloned().unwrap_or(ExitReason::Normal))
     }
 }
 

@@ -39,6 +39,8 @@ pub(crate) mod sim_hooks;
 pub(crate) mod terminate;
 #[cfg(feature = "tracing")]
 pub(crate) mod traces;
+#[cfg(feature = "extend")]
+mod unstarted;
 pub(crate) mod watchers;
 
 use std::any::TypeId;

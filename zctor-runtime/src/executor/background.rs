@@ -34,6 +34,8 @@ fn spawn_boxed(
     tag: TaskTag,
     future: Pin<Box<dyn Future<Output = ()> + Send>>,
 ) -> BackgroundTask {
+    #[cfg(feature = "extend")]
+    let future = crate::executor::ask_depth::inherit(future);
     let schedule = move |task| executor.schedule(task, false);
     // async-task drops the future, and aborts the process if that panics.
     let future = Contained::new(future);

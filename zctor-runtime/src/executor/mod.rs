@@ -16,6 +16,8 @@
 //! Begin with the trait, then read `threads/run_queue.rs` and `threads/worker.rs`. The folder uses
 //! `util`, `id` and `deadlock`.
 
+#[cfg(feature = "extend")]
+pub(crate) mod ask_depth;
 pub(crate) mod background;
 pub(crate) mod block_on;
 pub(crate) mod budget;

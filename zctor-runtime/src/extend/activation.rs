@@ -4,7 +4,7 @@ use std::any::Any;
 use std::fmt;
 use std::future::poll_fn;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::{AcqRel, Acquire, Release, SeqCst};
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed, Release, SeqCst};
 use std::task::Poll;
 
 use crate::actor::batching::Batched;
@@ -16,6 +16,7 @@ use crate::actor::state_source::is_cancelled;
 use crate::actor::task;
 use crate::cell::demand::{ASKED, AWAKE, AnyActivator, IDLE, Parked};
 use crate::cell::{Cell, Core};
+use crate::executor::ask_depth;
 use crate::exit::{Exit, ExitReason, Place};
 use crate::extend::handler::{Custom, Handler};
 use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
@@ -100,6 +101,7 @@ impl<A: Activator> AnyActivator for A {
 /// Awaits the state, and then runs its message loop.
 async fn activation<A: Activator>(actor: OnDemand<A>) -> End {
     let cell = &actor.cell;
+    let own_depth = || actor.depth().saturating_add(1);
     let mut messages = {
         // In a box of its own, whose memory is free when there is a state.
         let mut making = Box::pin(A::activate(actor.clone()));
@@ -107,7 +109,7 @@ async fn activation<A: Activator>(actor: OnDemand<A>) -> End {
             if is_cancelled(cell) {
                 return Poll::Ready(None);
             }
-            making.as_mut().poll(cx).map(Some)
+            ask_depth::with(own_depth(), || making.as_mut().poll(cx)).map(Some)
         });
         match made.await {
             Some(Ok(Activation(messages))) => messages,
@@ -117,11 +119,12 @@ async fn activation<A: Activator>(actor: OnDemand<A>) -> End {
     };
     cell.at_start();
     poll_fn(|cx| {
+        let mut poll = || ask_depth::with(own_depth(), || messages.as_mut().poll(cx));
         if const { !used_options(A::Protocol::VARIANTS).deferred } {
-            return messages.as_mut().poll(cx);
+            return poll();
         }
         let actor = Arc::<Cell<A::Protocol>>::downgrade(cell);
-        open_replies::count_for(actor, || messages.as_mut().poll(cx))
+        open_replies::count_for(actor, poll)
     })
     .await
 }
@@ -154,6 +157,9 @@ impl<A: Activator, S> Activated<A, S> {
         if !is_busy && !is_asked {
             // Before the call, in which the activator may look for an actor to stop.
             cell.rest.store(IDLE, SeqCst);
+            if demand.depth.load(Relaxed) > 0 {
+                demand.depth.store(0, Relaxed);
+            }
         }
         let mut stops = false;
         let close = &mut || {

@@ -5,7 +5,7 @@ use std::any::Any;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::task::Waker;
 
 use crate::cell::demand::{ASKED, Demand, IDLE};
@@ -13,7 +13,7 @@ use crate::cell::{Cell, Core};
 use crate::exit::ExitReason;
 use crate::failure::Failure;
 use crate::id::{ActorId, ActorLabel};
-use crate::lifecycle::state::MessageLoop;
+use crate::lifecycle::state::{End, MessageLoop};
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::system::System;
@@ -216,6 +216,32 @@ impl<A: Activator> OnDemand<A> {
         let is_asked = self.cell.mailbox.load() == 0
             && rest.compare_exchange(IDLE, ASKED, SeqCst, SeqCst).is_ok();
         is_asked.then(|| self.cell.task_context().waker().clone())
+    }
+
+    /// Returns the length of the longest known chain of actors that has waited for this actor since
+    /// it was last idle. When it grows, the future of [`Activator::activate`] is polled again.
+    #[doc(hidden)]
+    #[must_use]
+    #[inline]
+    pub fn depth(&self) -> u8 {
+        self.demand().depth.load(Relaxed)
+    }
+
+    /// Skips the queued asks whose callers have left. With a `refusal`, the other callers get
+    /// `AskError::Unavailable`, and their number is returned. It stops at the first message that
+    /// stays, and a tell always stays. Call it only in [`Activator::activate`].
+    #[doc(hidden)]
+    pub fn shed_asks(&self, refusal: Option<&str>) -> u64 {
+        self.cell.shed_asks(self.demand(), refusal)
+    }
+
+    /// Returns an activation that ends without a state, unless a message is queued or
+    /// [`Handle::started`] has waited for this one. [`Activator::activate`] must return the result.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn end_if_unneeded(&self) -> Option<Activation> {
+        let ends = self.demand().close_if_unneeded(&*self.cell);
+        ends.then(|| Activation(Box::pin(async { End::Orderly })))
     }
 }
 

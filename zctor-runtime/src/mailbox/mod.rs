@@ -129,6 +129,25 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         Some(oldest)
     }
 
+    /// Hands the queued messages of a lane to `shed`, until that returns one, which keeps its
+    /// position. The mailbox must have no [`Inbox`](receiver::Inbox).
+    #[cfg(feature = "extend")]
+    pub(crate) fn shed_front(&self, lane: Lane, shed: &mut dyn FnMut(T) -> Option<T>) {
+        let pop = || match lane {
+            Lane::High => self.pop_high(),
+            Lane::Ordinary => self.pop(),
+        };
+        // Senders may add messages as fast as they are shed.
+        for item in std::iter::from_fn(pop).take(self.counted()) {
+            match (shed(item), lane) {
+                (Some(kept), Lane::High) => return self.high().push_front(kept),
+                (Some(kept), Lane::Ordinary) => return self.rare().returned.push_front(kept),
+                (None, _) => self.count_out(lane),
+            }
+            self.offer_room();
+        }
+    }
+
     /// Takes the oldest message that is still counted in, and true if it was held:
     /// then it was received before all that are queued.
     fn take_oldest(&self) -> Option<(T, bool)> {

@@ -169,6 +169,13 @@ impl<T> RareQueue<T> {
         self.len.store(queue.len(), Release);
     }
 
+    #[cfg(feature = "extend")]
+    pub(crate) fn push_front(&self, item: T) {
+        let mut queue = lock(&self.queue);
+        queue.push_front(item);
+        self.len.store(queue.len(), Release);
+    }
+
     pub(crate) fn pop(&self) -> Option<T> {
         if self.len() == 0 {
             return None;

@@ -181,6 +181,13 @@ impl MailboxState {
         self.0.compare_exchange(0, CLOSED, SeqCst, Relaxed).is_ok()
     }
 
+    /// Like [`close_if_empty`](MailboxState::close_if_empty), for an actor that is not idle.
+    #[cfg(feature = "extend")]
+    pub(crate) fn close_if_drained(&self) -> bool {
+        let close = |word| (word & !(BUSY | CLOSED) == 0).then_some(word | CLOSED);
+        self.0.fetch_update(SeqCst, SeqCst, close).is_ok()
+    }
+
     /// Counts an ordinary message out of a bounded mailbox. Returns how many there were.
     pub(crate) fn take(&self) -> usize {
         number(self.0.fetch_sub(1, SeqCst) & ORDINARY)

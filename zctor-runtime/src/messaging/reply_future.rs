@@ -258,6 +258,10 @@ impl<T, E> Answer<T, E> {
                 }
             }
         }
+        #[cfg(feature = "extend")]
+        if let Some(demand) = actor.demand() {
+            demand.note_waiting_caller(actor);
+        }
         let target = || hold() as Arc<dyn Waiter>;
         let handed_over = self.handed_over.as_ref();
         self.note

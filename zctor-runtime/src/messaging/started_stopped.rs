@@ -44,6 +44,7 @@ impl<P: Protocol> Watch<P> {
                 Some(number) => number,
                 None => *self.activation.insert(demand.want(&*self.cell)?),
             };
+            demand.note_waiting_caller(&self.cell);
             return demand.poll_started(&self.cell, number, &mut self.ticket, cx);
         }
         self.cell.stage.poll_started(&mut self.ticket, cx)

@@ -4,8 +4,8 @@ use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
-use crate::executor::budget;
 use crate::executor::Executor;
+use crate::executor::budget;
 use crate::resilience::breaker_machine::{Admitted, BreakerMachine, Outcome};
 use crate::resilience::breaker_settings::{BreakerSettings, InvalidBreaker};
 use crate::resilience::breaker_state::{
