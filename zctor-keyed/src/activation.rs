@@ -2,6 +2,7 @@
 //! stops when it is idle.
 
 use std::future::poll_fn;
+use std::ops::ControlFlow;
 use std::pin::Pin;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
@@ -18,6 +19,7 @@ use crate::backoff::Backoff;
 use crate::busiest::{Busiest, Tally};
 use crate::directory::Directory;
 use crate::key::{self, KeyedActor, Spelling};
+use crate::line::LEVELS;
 use crate::residents::{Resident, Residents, Sweep, Usage};
 
 /// At least this many keys may wait for a seat, however low `max_active` is.
@@ -25,6 +27,9 @@ const MIN_LINE: usize = 10_000;
 
 /// A key that waits for a seat has another actor evicted after this time, and then ever more seldom.
 const PATIENCE: Duration = Duration::from_millis(50);
+
+/// After a shorter wait for a seat, as for most evictions, a key starts without a look at its callers.
+const MOMENT: Duration = Duration::from_millis(1);
 
 /// The most keys whose backoff is remembered although they have no message and no handle.
 const MAX_REMEMBERED: usize = 10_000;
@@ -91,7 +96,7 @@ impl<P: KeyedActor> Kind<P> {
             settings,
             directory: Directory::new(),
             spelling,
-            residents: Residents::new(settings.max_active),
+            residents: Residents::new(settings.max_active, nanos(settings.start_timeout)),
             busiest: Busiest::default(),
             counts: Counts::default(),
             health: OnceLock::new(),
@@ -103,8 +108,14 @@ impl<P: KeyedActor> Kind<P> {
     /// Returns the nanoseconds since this was made.
     #[inline]
     pub(crate) fn now(&self) -> u64 {
-        let elapsed = self.system.now().saturating_duration_since(self.epoch);
-        u64::try_from(elapsed.as_nanos()).unwrap_or(u64::MAX)
+        nanos(self.system.now().saturating_duration_since(self.epoch))
+    }
+
+    fn count_refusals(&self, count: u64) {
+        if count > 0 {
+            self.counts.refusals.fetch_add(count, Relaxed);
+            self.counts.refused_at.store(self.now(), Relaxed);
+        }
     }
 
     /// Returns true if actors stop by themselves, so that their last use matters.
@@ -178,20 +189,26 @@ impl<P: KeyedActor> Slot<P> {
         has_seat
     }
 
-    /// Waits for a seat and for the factory, within the start timeout.
-    async fn start_slowly(actor: &Actor<P>, mut has_seat: bool) -> Result<Activation, Failure> {
+    /// Waits for a seat. Breaks with the result of the activation if it is to have no state.
+    async fn await_seat(actor: &Actor<P>) -> ControlFlow<Result<Activation, Failure>> {
         let kind = &actor.activator().kind;
-        let limit = kind.settings.start_timeout;
-        let (mut left, mut patience) = (limit, PATIENCE);
-        while !has_seat {
+        let (residents, limit) = (&kind.residents, kind.settings.start_timeout);
+        let (since, mut patience) = (kind.now(), PATIENCE);
+        let waited = || Duration::from_nanos(kind.now().saturating_sub(since));
+        let give_up = |result| {
+            residents.give_up(actor, since, kind.now());
+            ControlFlow::Break(result)
+        };
+        loop {
+            let left = limit.saturating_sub(waited());
             if left.is_zero() || kind.system.has_ended() {
                 let max = kind.settings.max_active.unwrap_or_default();
-                return Err(Failure::msg(format!(
+                return give_up(Err(Failure::msg(format!(
                     "the factory was not called, because all of the {max} keys that `max_active` \
                      allows stayed busy for the `start_timeout` of {limit:?}"
-                )));
+                ))));
             }
-            let (begun, progress) = (kind.system.now(), kind.residents.progress());
+            let progress = residents.progress();
             let seat = poll_fn(|cx| {
                 if Slot::take_seat(actor, cx.waker()) {
                     Poll::Ready(())
@@ -199,21 +216,66 @@ impl<P: KeyedActor> Slot<P> {
                     Poll::Pending
                 }
             });
-            has_seat = kind.system.timeout(patience.min(left), seat).await.is_ok();
+            let has_seat = kind.system.timeout(patience.min(left), seat).await.is_ok();
             if !has_seat {
-                wake(kind.residents.insist(progress));
+                wake(residents.insist(progress, kind.now()));
             }
-            left = left.saturating_sub(kind.system.now().saturating_duration_since(begun));
+            if waited() >= MOMENT
+                && let Some(end) = Slot::shed(actor, !has_seat && residents.must_shed(actor))
+            {
+                return give_up(Ok(end));
+            }
+            if has_seat {
+                return ControlFlow::Continue(());
+            }
             patience = patience.saturating_mul(2);
         }
+    }
+
+    /// Drops the asks whose callers have left, or with `refuses` all asks. If no message remains,
+    /// returns an activation that ends without a state.
+    fn shed(actor: &Actor<P>, refuses: bool) -> Option<Activation> {
+        let kind = &actor.activator().kind;
+        let refusal = refuses.then(|| {
+            let max = kind.settings.max_active.unwrap_or_default();
+            format!(
+                "all of the {max} keys that `max_active` allows are busy, and may be waiting for \
+                 keys that cannot start; try again later"
+            )
+        });
+        kind.count_refusals(actor.shed_asks(refusal.as_deref()));
+        actor.end_if_unneeded()
+    }
+
+    /// Waits for a seat and for the factory, within the start timeout.
+    async fn start_slowly(actor: &Actor<P>, has_seat: bool) -> Result<Activation, Failure> {
+        let kind = &actor.activator().kind;
+        let limit = kind.settings.start_timeout;
+        let mut left = limit;
+        if !has_seat {
+            let begun = kind.system.now();
+            if let ControlFlow::Break(result) = Slot::await_seat(actor).await {
+                return result;
+            }
+            left = left.saturating_sub(kind.system.now().saturating_duration_since(begun));
+        }
         let state = match &kind.factory {
-            Factory::Now(make) => return Ok(make(actor)),
+            Factory::Now(make) => return Ok(Slot::started(actor, make(actor))),
             Factory::Later(make) => make(actor.clone()),
         };
-        kind.system.timeout(left, state).await.unwrap_or_else(|_| {
+        let made = kind.system.timeout(left, state).await.unwrap_or_else(|_| {
             let text = format!("it has not started within the `start_timeout` of {limit:?}");
             Err(Failure::msg(text))
-        })
+        });
+        Ok(Slot::started(actor, made?))
+    }
+
+    fn started(actor: &Actor<P>, activation: Activation) -> Activation {
+        let slot = actor.activator();
+        slot.kind.counts.starts.fetch_add(1, Relaxed);
+        // So the first idle call records a use, also if no message has started the actor.
+        slot.is_engaged.store(true, Relaxed);
+        activation
     }
 
     /// Lists an idle actor, or stops it if its time ran out while it was busy.
@@ -226,7 +288,7 @@ impl<P: KeyedActor> Slot<P> {
             }
             return;
         }
-        let (needs_sweeper, wakers) = kind.residents.list(actor);
+        let (needs_sweeper, wakers) = kind.residents.list(actor, kind.now());
         wake(wakers);
         if let (true, Some(idle)) = (needs_sweeper, kind.settings.idle) {
             kind.system.spawn(Arc::clone(kind).sweep(idle));
@@ -289,8 +351,7 @@ impl<P: KeyedActor> Activator for Slot<P> {
             && let line = max.max(MIN_LINE)
             && counts.admitted.load(Relaxed) >= max.saturating_add(line)
         {
-            counts.refusals.fetch_add(1, Relaxed);
-            counts.refused_at.store(self.kind.now(), Relaxed);
+            self.kind.count_refusals(1);
             return Err(format!(
                 "{max} keys are active, which is `max_active`, and {line} more wait to start; \
                  try again later"
@@ -311,16 +372,15 @@ impl<P: KeyedActor> Activator for Slot<P> {
         }
         if let Some(delay) = slot.backoff.left(|| kind.now()) {
             kind.system.sleep(delay).await;
+            if let Some(end) = Slot::shed(&actor, false) {
+                return Ok(end);
+            }
         }
         let has_seat = poll_fn(|cx| Poll::Ready(Slot::take_seat(&actor, cx.waker()))).await;
-        let activation = match &kind.factory {
-            Factory::Now(make) if has_seat => make(&actor),
-            _ => Box::pin(Slot::start_slowly(&actor, has_seat)).await?,
-        };
-        kind.counts.starts.fetch_add(1, Relaxed);
-        // So the first idle call records a use, also if no message has started the actor.
-        slot.is_engaged.store(true, Relaxed);
-        Ok(activation)
+        match &kind.factory {
+            Factory::Now(make) if has_seat => Ok(Slot::started(&actor, make(&actor))),
+            _ => Box::pin(Slot::start_slowly(&actor, has_seat)).await,
+        }
     }
 
     #[inline]
@@ -358,13 +418,15 @@ impl<P: KeyedActor> Activator for Slot<P> {
             counts.admitted.fetch_sub(1, Relaxed);
         }
         if slot.kind.has_limits() {
-            wake(slot.kind.residents.leave(actor));
+            wake(slot.kind.residents.leave(actor, slot.kind.now()));
         }
         let ExitReason::Crashed(crash) = reason else {
             return;
         };
         let now = slot.kind.now();
-        let (random, handled) = (slot.kind.system.random(), actor.handle().stats().handled());
+        let (random, stats) = (slot.kind.system.random(), actor.handle().stats());
+        // An ask may be skipped without a state, which does not show that the key works.
+        let handled = stats.handled().saturating_sub(stats.skipped());
         let in_handler = matches!(crash.place(), Place::Message(_));
         slot.backoff.crashed(now, random, handled, in_handler);
         Slot::remember(actor);
@@ -398,6 +460,14 @@ impl<P: KeyedActor> Resident for Actor<P> {
     fn ask_to_stop(&self) -> Option<Waker> {
         OnDemand::ask_to_stop(self)
     }
+
+    fn level(&self) -> usize {
+        usize::from(self.depth()).min(LEVELS - 1)
+    }
+}
+
+fn nanos(duration: Duration) -> u64 {
+    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
 fn wake(wakers: Vec<Waker>) {

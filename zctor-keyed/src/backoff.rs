@@ -25,7 +25,8 @@ impl Backoff {
     /// Records a crash. `handled` counts all messages of the key so far, and `in_handler` tells if
     /// the last of them has crashed.
     pub(crate) fn crashed(&self, now: u64, random: u64, handled: u64, in_handler: bool) {
-        let has_worked = handled - self.handled.swap(handled, Relaxed) > u64::from(in_handler);
+        let since = handled.saturating_sub(self.handled.swap(handled, Relaxed));
+        let has_worked = since > u64::from(in_handler);
         if has_worked || self.remembered_for(now).is_none() {
             self.crashes.store(0, Relaxed);
         }

@@ -168,6 +168,10 @@ impl<P: KeyedActor> KeyedBuilder<P> {
     /// many keys as `limit` may wait, or 10,000 if that is more. Beyond that, a message to an
     /// inactive key is refused: an ask fails with `AskError::Unavailable`, and a tell returns its
     /// message in an error.
+    ///
+    /// Keys that actors ask start first, and a few slots are reserved for them, so that a burst does
+    /// not fill the limit with keys that wait for them. A waiting key whose callers have all left
+    /// does not start.
     #[doc(alias = "capacity")]
     #[doc(alias = "lru")]
     pub fn max_active(mut self, limit: usize) -> Self {

@@ -57,7 +57,7 @@ const STOPPED: Series = Series::counter(
 );
 const REFUSED: Series = Series::counter(
     "zctor_keyed_refused_total",
-    "Messages that were refused because too many keys were waiting.",
+    "Messages that were refused because too many keys were waiting, or in a gridlock.",
 );
 
 pub(crate) fn register<P: KeyedActor>(kind: &Arc<Kind<P>>) -> Registration {

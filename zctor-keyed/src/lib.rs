@@ -64,6 +64,7 @@ pub mod guide;
 mod health;
 mod key;
 mod keyed;
+mod line;
 mod residents;
 
 pub use builder::{KeyedBuilder, SpawnKeyed};

@@ -8,7 +8,7 @@
 //! An actor is only *asked* to stop, since a message may be on its way. It answers before it handles
 //! that message, so a start never waits for an actor that is in a long handler.
 //!
-//! The functions return wakers instead of waking them under the lock.
+//! `line.rs` decides which waiting actor gets the next seat. The functions return wakers instead of waking them under the lock.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -17,6 +17,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::task::Waker;
 
 use zctor::extend::guard::lock;
+
+use crate::line::{Line, Ticket};
 
 /// The most entries that one search for expired actors looks at.
 const PIECE: usize = 256;
@@ -28,6 +30,8 @@ const AHEAD: u64 = 10_000_000;
 pub(crate) trait Resident: Clone {
     fn usage(&self) -> &Usage;
     fn ask_to_stop(&self) -> Option<Waker>;
+    /// Returns its level in the [`Line`].
+    fn level(&self) -> usize;
 }
 
 /// The time of a use in nanoseconds, and its number, which orders uses while a clock stands still.
@@ -45,17 +49,19 @@ pub(crate) struct Usage {
 
 #[derive(Default)]
 struct Place {
-    /// The key of its entry in the list or in the line, with `serial`.
+    /// The key of its entry in the list, with `serial`.
     stamp: Stamp,
     serial: u64,
     seat: Seat,
+    /// The level at which the line counts it as busy.
+    busy_at: Option<u8>,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Seat {
     #[default]
     None,
-    Awaited,
+    Awaited(Ticket),
     Taken,
     /// The actor was asked to stop in this round, so that a waiting one gets the seat.
     Wanted(u32),
@@ -88,10 +94,10 @@ pub(crate) struct Residents<R> {
 struct Table<R> {
     /// The actors that may be idle, the least recently used one first.
     list: BTreeMap<(Stamp, u64), R>,
-    /// The actors that wait for a seat, in the order of arrival, with the times of arrival.
-    line: BTreeMap<u64, (R, Waker, u64)>,
+    line: Line<(R, Waker)>,
     serial: u64,
-    taken: usize,
+    /// The number of seats that no actor has.
+    free: usize,
     /// The seats that were asked for in the current round, and are not free yet.
     wanted: usize,
     /// A new round begins when those seats are overdue, since an `on_stop` may take any time.
@@ -112,15 +118,15 @@ pub(crate) enum Sweep {
 }
 
 impl<R: Resident> Residents<R> {
-    pub(crate) fn new(max_active: Option<usize>) -> Residents<R> {
+    pub(crate) fn new(max_active: Option<usize>, start_timeout: u64) -> Residents<R> {
         Residents {
             max_active,
             uses: AtomicU64::new(0),
             table: Mutex::new(Table {
                 list: BTreeMap::new(),
-                line: BTreeMap::new(),
+                line: Line::new(max_active.unwrap_or(usize::MAX), start_timeout),
                 serial: 0,
-                taken: 0,
+                free: max_active.unwrap_or(usize::MAX),
                 wanted: 0,
                 round: 0,
                 progress: 0,
@@ -147,39 +153,34 @@ impl<R: Resident> Residents<R> {
     }
 
     /// Returns true if the actor has a seat. Otherwise it waits in the line, and `waker` is woken
-    /// when it has one.
+    /// when it has one. It needs a `max_active`.
     pub(crate) fn take_seat(&self, actor: &R, waker: &Waker, now: u64) -> (bool, Vec<Waker>) {
-        let Some(max_active) = self.max_active else {
-            return (true, Vec::new());
-        };
-        let mut table = lock(&self.table);
+        let (mut table, level) = (lock(&self.table), actor.level());
         let mut place = lock(&actor.usage().place);
-        match place.seat {
+        let ticket = match place.seat {
             Seat::Taken | Seat::Wanted(_) => return (true, Vec::new()),
             // The waker is that of the actor's task, which does not change.
-            Seat::Awaited => return (false, Vec::new()),
-            // A free seat is always handed to the line first, so this overtakes no other actor.
-            Seat::None if table.taken < max_active => {
-                table.taken += 1;
-                place.seat = Seat::Taken;
+            Seat::Awaited(ticket) if ticket.level() >= level => return (false, Vec::new()),
+            Seat::Awaited(ticket) => table.line.promote(ticket, level),
+            Seat::None if table.free > 0 && table.line.pass(level, now) => {
+                table.free -= 1;
+                (place.seat, place.busy_at) = (Seat::Taken, Some(level as u8));
                 return (true, Vec::new());
             }
-            Seat::None => {}
-        }
-        table.serial += 1;
-        (place.seat, place.serial) = (Seat::Awaited, table.serial);
-        let waiting = (actor.clone(), waker.clone(), now);
-        table.line.insert(place.serial, waiting);
+            Seat::None => table.line.push(level, (actor.clone(), waker.clone()), now),
+        };
+        place.seat = Seat::Awaited(ticket);
         drop(place);
-        (false, table.make_room())
+        (false, table.advance(now))
     }
 
     /// Lists an idle actor. Returns true if the caller has to start a sweeper.
-    pub(crate) fn list(&self, actor: &R) -> (bool, Vec<Waker>) {
+    pub(crate) fn list(&self, actor: &R, now: u64) -> (bool, Vec<Waker>) {
         let mut table = lock(&self.table);
+        table.count_idle(&mut lock(&actor.usage().place));
         table.insert(actor.clone());
         let needs_sweeper = !std::mem::replace(&mut table.has_sweeper, true);
-        (needs_sweeper, table.make_room())
+        (needs_sweeper, table.advance(now))
     }
 
     /// Returns true if an actor that was asked to stop is to give its seat to another one.
@@ -199,24 +200,26 @@ impl<R: Resident> Residents<R> {
             place.seat = Seat::Taken;
             table.wanted -= usize::from(round == table.round);
         }
+        table.count_busy(&mut place, actor.level());
         drop(place);
         table.make_room()
     }
 
     /// Removes an actor whose activation has ended, and passes its seat on.
-    pub(crate) fn leave(&self, actor: &R) -> Vec<Waker> {
+    pub(crate) fn leave(&self, actor: &R, now: u64) -> Vec<Waker> {
         let mut table = lock(&self.table);
         let usage = actor.usage();
         let mut place = lock(&usage.place);
         if usage.is_listed.swap(false, SeqCst) {
             table.list.remove(&(place.stamp, place.serial));
         }
-        let (seat, serial) = (std::mem::take(&mut place.seat), place.serial);
+        table.count_idle(&mut place);
+        let seat = std::mem::take(&mut place.seat);
         drop(place);
         match seat {
             Seat::None => return Vec::new(),
-            Seat::Awaited => {
-                let waiting = table.line.remove(&serial);
+            Seat::Awaited(ticket) => {
+                let waiting = table.line.remove(ticket);
                 drop(table);
                 drop(waiting);
                 return Vec::new();
@@ -224,13 +227,8 @@ impl<R: Resident> Residents<R> {
             Seat::Wanted(round) => table.wanted -= usize::from(round == table.round),
             Seat::Taken => {}
         }
-        let Some((_, (next, waker, _))) = table.line.pop_first() else {
-            table.taken -= 1;
-            return Vec::new();
-        };
-        lock(&next.usage().place).seat = Seat::Taken;
-        table.progress += 1;
-        vec![waker]
+        table.free += 1;
+        table.advance(now)
     }
 
     pub(crate) fn progress(&self) -> u64 {
@@ -238,13 +236,31 @@ impl<R: Resident> Residents<R> {
     }
 
     /// Asks other actors to stop, if the line has not moved since it was at `progress`.
-    pub(crate) fn insist(&self, progress: u64) -> Vec<Waker> {
+    pub(crate) fn insist(&self, progress: u64, now: u64) -> Vec<Waker> {
         let mut table = lock(&self.table);
         if table.progress == progress {
             (table.round, table.wanted) = (table.round.wrapping_add(1), 0);
             table.progress += 1;
         }
-        table.make_room()
+        let has_spare = table.free > 0 || !table.list.is_empty();
+        table.line.check(now, has_spare);
+        table.advance(now)
+    }
+
+    /// Records that an actor has waited in vain from `since` until `now`.
+    pub(crate) fn give_up(&self, actor: &R, since: u64, now: u64) {
+        let mut table = lock(&self.table);
+        let has_seat = lock(&actor.usage().place).seat == Seat::Taken;
+        if actor.level() > 0 {
+            table.line.count_loss(since, now, has_seat);
+        }
+    }
+
+    /// Returns true if the asks that wait for this actor are to be refused.
+    pub(crate) fn must_shed(&self, actor: &R) -> bool {
+        let table = lock(&self.table);
+        let seat = lock(&actor.usage().place).seat;
+        table.line.is_gridlocked() && matches!(seat, Seat::Awaited(ticket) if ticket.level() > 0)
     }
 
     /// Asks some of the actors to stop that were last used at `limit` or earlier.
@@ -267,12 +283,24 @@ impl<R: Resident> Residents<R> {
     /// Returns the number of actors that wait for a seat, and the time since which the first waits.
     pub(crate) fn line(&self) -> (usize, Option<u64>) {
         let table = lock(&self.table);
-        let first = table.line.first_key_value();
-        (table.line.len(), first.map(|(_, (_, _, since))| *since))
+        (table.line.len(), table.line.oldest())
     }
 }
 
 impl<R: Resident> Table<R> {
+    fn count_busy(&mut self, place: &mut Place, level: usize) {
+        if place.busy_at.is_none() {
+            place.busy_at = Some(level as u8);
+            self.line.add_busy(level);
+        }
+    }
+
+    fn count_idle(&mut self, place: &mut Place) {
+        if let Some(level) = place.busy_at.take() {
+            self.line.remove_busy(level.into());
+        }
+    }
+
     fn insert(&mut self, actor: R) {
         let usage = actor.usage();
         self.serial += 1;
@@ -296,20 +324,39 @@ impl<R: Resident> Table<R> {
         Some(actor)
     }
 
-    /// Asks one idle actor to stop for each actor in the line.
+    /// Hands the free seats to waiting actors, and makes room for further ones.
+    fn advance(&mut self, now: u64) -> Vec<Waker> {
+        let mut seated = Vec::new();
+        while self.free > 0
+            && let Some((level, (next, waker))) = self.line.pop(now)
+        {
+            let mut place = lock(&next.usage().place);
+            (place.seat, place.busy_at) = (Seat::Taken, Some(level as u8));
+            self.free -= 1;
+            self.progress += 1;
+            seated.push(waker);
+        }
+        seated.append(&mut self.make_room());
+        seated
+    }
+
+    /// Asks one idle actor to stop for each actor in the line that may start.
     fn make_room(&mut self) -> Vec<Waker> {
         let mut wakers = Vec::new();
         // Actors may be used as fast as their entries move, and this must end all the same.
         let mut moves = self.list.len();
-        while self.wanted < self.line.len() && !self.list.is_empty() {
+        while !self.list.is_empty() && self.wanted < self.line.startable() {
             let Some(actor) = self.pop_oldest(moves > 0) else {
                 moves -= 1;
                 continue;
             };
-            if let Some(waker) = actor.ask_to_stop() {
-                lock(&actor.usage().place).seat = Seat::Wanted(self.round);
+            let (waker, mut place) = (actor.ask_to_stop(), lock(&actor.usage().place));
+            if let Some(waker) = waker {
+                place.seat = Seat::Wanted(self.round);
                 self.wanted += 1;
                 wakers.push(waker);
+            } else {
+                self.count_busy(&mut place, actor.level());
             }
         }
         wakers

@@ -7,6 +7,7 @@ mod bad_input;
 mod executors;
 mod failures;
 mod features;
+mod gridlock;
 mod handles;
 mod health;
 mod idle;
