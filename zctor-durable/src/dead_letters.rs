@@ -12,7 +12,8 @@ use crate::error::{Pending, StoreError};
 use crate::store::Store;
 
 /// A stored tell or timer that is not tried any more, because its handler has failed
-/// [`max_attempts`](crate::DurableBuilder::max_attempts) times. See [`Store::dead_letters`].
+/// [`max_attempts`](crate::DurableBuilder::max_attempts) times, or keeps ending the process. See
+/// [`Store::dead_letters`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct DeadLetter {

@@ -15,6 +15,7 @@ mod growth;
 mod http;
 mod load;
 mod nodes;
+mod old_store;
 mod options;
 mod postgres;
 mod process;
@@ -40,6 +41,8 @@ fn main() {
             threads().block_on(scale::start(keys.parse().unwrap(), file.as_ref()));
         }
         ["scale"] => scale::curve(Folder::new().path()),
+        ["old"] => threads().block_on(old_store::on_sqlite(Folder::new().path(), &options)),
+        ["old", "postgres"] => threads().block_on(old_store::on_postgres(&options)),
         ["nodes"] => client().block_on(nodes::curve(&options)),
         ["growth"] => client().block_on(growth::watch(&options)),
         ["postgres", ref wanted @ ..] => {

@@ -6,6 +6,7 @@ const USAGE: &str = "usage: zctor-durable-benches [SERVER…] [--quick] [--round
        zctor-durable-benches postgres [SERVER…] [--quick] [--rounds N] [--pool CONNECTIONS]
        zctor-durable-benches nodes [--quick] [--rounds N]
        zctor-durable-benches growth [--minutes N] [--rate PER_SECOND] [--keep-receipts SECONDS]
+       zctor-durable-benches old [postgres] [--quick]
        zctor-durable-benches scale";
 
 #[derive(Default)]

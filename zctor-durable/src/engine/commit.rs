@@ -34,8 +34,8 @@ const MAX_BATCH: usize = 8 << 20;
 const LARGE_BATCH: usize = 256 << 10;
 
 const BEAT: Duration = Duration::from_millis(300);
-/// Enough heartbeats for five hours.
-const SLACK: i64 = 1 << 16;
+/// More heartbeats than any attempt has. The bits below it still count the node's commits.
+const SLACK: i64 = 1 << 24;
 
 /// A large batch whose attempt got no answer in this time would not get one the next time either.
 const OVERLONG: Duration = Duration::from_secs(10);

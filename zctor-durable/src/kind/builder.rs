@@ -180,6 +180,9 @@ impl<P: DurableActor> DurableBuilder<P> {
     /// Sets how often the handler of a stored tell or timer may fail before the message becomes a
     /// [dead letter](Store::dead_letters). The delay between attempts doubles from 200 ms to 5
     /// minutes, so the default of 12 attempts takes about 7 minutes. 0 counts as 1.
+    ///
+    /// A commit whose own rows the database refuses is a failed attempt too. A message that ends its
+    /// process is a dead letter after five such ends, whatever this setting is.
     pub fn max_attempts(mut self, attempts: u32) -> Self {
         self.settings.max_attempts = attempts;
         self

@@ -39,9 +39,10 @@ impl Tables {
         assert_eq!(stored, money, "the stored balances are wrong");
     }
 
-    /// Returns the commits of all nodes so far, including heartbeats.
+    /// Returns the commits of all nodes so far, including heartbeats. A large commit also raises
+    /// its node's number by 2^24, which leaves room for heartbeats.
     pub async fn commits(&self) -> u64 {
-        let sum = "SELECT sum(commit_number)::bigint FROM zctor.zctor_nodes";
+        let sum = "SELECT sum(commit_number % (1 << 24))::bigint FROM zctor.zctor_nodes";
         self.number(sum).await
     }
 
