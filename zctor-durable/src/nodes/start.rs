@@ -129,20 +129,25 @@ async fn check_links(
     registry: &dyn Registry,
     failure_timeout: Duration,
 ) -> Result<(), StoreError> {
-    // By then, an owner that has died is taken over, and the cluster has reported its problem.
+    // By then, the cluster has reported its problem.
     let (system, limit) = (
         &node.engine.system,
         failure_timeout.max(Duration::from_secs(3)),
     );
-    let (begun, mut numbers) = (system.now(), BTreeMap::new());
+    let since = |time| system.now().saturating_duration_since(time);
+    let (begun, mut numbers, mut dialed) = (system.now(), BTreeMap::new(), None);
     loop {
         let owners = owners(registry).await?;
-        let mut is_alive = false;
+        // A slow database delays both the dial, which follows the roster, and the takeover of a dead
+        // owner. So the verdict needs an owner that was dialed long ago, and has just committed.
+        let (directory, mut is_alive) = (node.directory(), false);
         for owner in &owners {
-            is_alive |= *numbers.entry(owner.node).or_insert(owner.number) < owner.number;
+            let before = numbers.insert(owner.node, owner.number);
+            is_alive |= before.is_some_and(|before| before < owner.number);
+            if directory.member(owner.node).is_some() {
+                dialed.get_or_insert(system.now());
+            }
         }
-        // Owners that do not commit are taken over, which only takes longer while the database is slow.
-        let limit = if is_alive { limit } else { 6 * limit };
         let changed = node.changed.notified();
         let Some(first) = owners
             .first()
@@ -150,7 +155,8 @@ async fn check_links(
         else {
             return Ok(());
         };
-        if system.now().saturating_duration_since(begun) >= limit {
+        if is_alive && dialed.is_some_and(|time| since(time) >= limit) || since(begun) >= 6 * limit
+        {
             return Err(StoreError::new(format_args!(
                 "this node reaches none of the nodes that run the store's actors, such as {}; check \
                  its certificate and its cluster name, that its own name is unique, and that the \
