@@ -264,7 +264,7 @@ async fn compare(title: &str, stores: [(&Database, &Node); 2], rounds: u32) {
 
 /// Compares one store at each size with a new one.
 async fn curve(create: impl Fn(&str) -> Database, options: &Options) {
-    let (sizes, rounds) = if options.is_quick { (2, 1) } else { (4, 4) };
+    let (sizes, rounds) = if options.is_quick { (2, 1) } else { (4, 3) };
     println!("\nmessages/s (divided by a new store's); reads for each message (a new store's)\n");
     println!("| states | calls with IDs | tells | timers |");
     let (aged, mut before) = (create("old"), 0);
@@ -272,37 +272,42 @@ async fn curve(create: impl Fn(&str) -> Database, options: &Options) {
         let fresh = create(&format!("new {size}"));
         aged.grow(before, size).await;
         before = size;
-        let begun = Instant::now();
-        let nodes = [
-            Node::start(&fresh, 1).await,
-            Node::start(&aged, size / ACTIVE).await,
-        ];
-        // This loads the active keys, and outlasts the sweep and the survey of a start. An idle
-        // connection reports its counts after 10 s.
-        while begun.elapsed() < Duration::from_secs(2 + size / 600_000)
-            || matches!(aged, Database::Server(_)) && begun.elapsed() < Duration::from_secs(12)
-        {
-            for node in &nodes {
-                node.run(Load::Tells, Duration::from_secs(1)).await;
+        // Keys that lie next to one another share their pages, as all keys of a new store do.
+        let is_last = size == ACTIVE * 10_u64.pow(sizes - 1);
+        let layouts = [(size / ACTIVE, ""), (1, ", adjacent keys")];
+        for (stride, layout) in &layouts[..=usize::from(is_last)] {
+            let nodes = [
+                Node::start(&fresh, 1).await,
+                Node::start(&aged, *stride).await,
+            ];
+            warm_up(&nodes, &aged, size).await;
+            let stores = [(&fresh, &nodes[0]), (&aged, &nodes[1])];
+            compare(&format!("{size}{layout}"), stores, rounds).await;
+            if let (Database::Server(url), ACTIVE) = (&aged, size) {
+                let report = connect(url).await;
+                let begin = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM zctor.zctor_store";
+                report.batch_execute(begin).await.unwrap();
+                compare(&format!("{size}, an open snapshot"), stores, rounds).await;
+            }
+            for node in nodes {
+                node.system.shutdown().await.unwrap();
             }
         }
-        compare(
-            &size.to_string(),
-            [(&fresh, &nodes[0]), (&aged, &nodes[1])],
-            rounds,
-        )
-        .await;
-        if let Database::Server(url) = &aged
-            && size == ACTIVE
-        {
-            let report = connect(url).await;
-            let begin = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM zctor.zctor_store";
-            report.batch_execute(begin).await.unwrap();
-            let title = format!("{size}, beside an open snapshot");
-            compare(&title, [(&fresh, &nodes[0]), (&aged, &nodes[1])], rounds).await;
-        }
+    }
+}
+
+/// Loads the active keys, and outlasts the sweep and the survey of a start. An idle connection to
+/// PostgreSQL reports their counts up to 10 s later.
+async fn warm_up(nodes: &[Node], database: &Database, size: u64) {
+    let late = if let Database::Server(_) = database {
+        10
+    } else {
+        0
+    };
+    let end = Instant::now() + Duration::from_secs(2 + late + size / 1_000_000);
+    while Instant::now() < end {
         for node in nodes {
-            node.system.shutdown().await.unwrap();
+            node.run(Load::Tells, Duration::from_secs(1)).await;
         }
     }
 }

@@ -77,9 +77,10 @@ pub(crate) struct Failure {
     pub(crate) first_attempt: i64,
     /// The attempts in a row during which the process has ended: see `engine/dispatch/suspects.rs`.
     pub(crate) crashes: u32,
-    /// The node that has recorded an attempt in advance, or 0.
+    /// The node that has recorded an attempt in advance, or 0. It is negated while the message waits
+    /// there for its trial.
     pub(crate) running_on: i64,
-    /// The milliseconds for which that node had owned the key, when it last wrote this row.
+    /// The most milliseconds for which a node had owned the key during a recorded attempt.
     pub(crate) uptime: i64,
     /// The error of the last attempt that has failed, if there is one.
     pub(crate) error: Arc<str>,

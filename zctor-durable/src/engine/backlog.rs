@@ -17,20 +17,22 @@ use crate::json::shard_of;
 /// An actor to count, and a caller who waits for the number.
 pub(crate) type Request = (Address, Option<oneshot::Sender<u64>>);
 
-/// For each shard, the tells that were stored since its last sample.
-pub(super) struct Sampler([u64; SHARDS]);
+/// For each kind and shard, the tells that were stored since its last sample.
+#[derive(Default)]
+pub(super) struct Sampler(BTreeMap<Arc<str>, [u64; SHARDS]>);
 
 impl Sampler {
-    pub(super) fn new() -> Sampler {
-        Sampler([0; SHARDS])
-    }
-
     /// Takes about 15 samples while an actor's backlog grows to its limit.
     pub(super) fn stored(&mut self, engine: &Engine, batch: &Batch) {
-        let mut interval = None;
+        let mut limits = BTreeMap::new();
         for tell in batch.new_messages().filter(|message| message.due == 0) {
-            let interval = *interval.get_or_insert_with(|| engine.lowest_backlog() / 10);
-            let count = &mut self.0[usize::from(shard_of(&tell.lane.to.key))];
+            let Address { kind, key } = &tell.lane.to;
+            let interval = *limits
+                .entry(kind)
+                .or_insert_with(|| engine.max_backlog(kind))
+                / 10;
+            let counts = self.0.entry(Arc::clone(kind)).or_insert([0; SHARDS]);
+            let count = &mut counts[usize::from(shard_of(key))];
             *count += 1;
             if *count >= interval {
                 // With a fixed interval, one of two receivers that alternate could get all samples.

@@ -302,7 +302,7 @@ impl Committer {
     }
 
     /// Ends the term, because the states in memory may be out of date. A node of a shared store then
-    /// joins again. The only process of a store stops for good.
+    /// joins again. The only process of a store stops permanently.
     fn give_up(&self, fence: Fence) -> StoreError {
         let is_sole = self.engine.owned.sole.is_some();
         let mut error = StoreError::new(match (is_sole, fence.is_revoked) {

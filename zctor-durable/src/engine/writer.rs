@@ -17,7 +17,7 @@ pub(super) async fn run(engine: Arc<Engine>, term: Arc<Term>, mut shutdown: Shut
     // Also if the task is dropped with its system. The queue would else keep its callers waiting.
     let _closes = Closes(Arc::clone(&engine));
     let mut committer = Committer::new(Arc::clone(&engine), term);
-    let mut sampler = Sampler::new();
+    let mut sampler = Sampler::default();
     'work: while let Some(work) = next_work(&engine, &mut shutdown).await {
         let mut transactions = Vec::with_capacity(work.len());
         for work in work {

@@ -1,4 +1,4 @@
-//! The handling of a stored tell or timer: its place in its key's turn, and the count of its attempts.
+//! The handling of a stored tell or timer: its position in its key's turn, and the count of its attempts.
 
 use std::sync::Arc;
 

@@ -10,6 +10,7 @@
 
 mod balance;
 mod copies;
+mod coverage;
 mod decisions;
 mod directory;
 mod gateway;

@@ -8,10 +8,10 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use zctor::extend::guard::{lock, plain};
 
+use super::coverage::Coverage;
 use super::directory::Directory;
 use super::load::Load;
 use super::moves::Moves;
-use super::notices::Coverage;
 use super::status::{Comparison, Status};
 use super::wire::GatewayHandle;
 use crate::backend::roster::{Contact, Member};

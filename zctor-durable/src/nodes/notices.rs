@@ -1,30 +1,20 @@
-//! Tells other nodes which of their lanes have new tells, and finds out when such a notice is missing.
+//! Tells other nodes which of their lanes have new tells.
 //!
-//! A notice only saves a sweep, so none is repeated. Each has a serial number and the sender's clock,
-//! which rises with each commit that stores a tell. The receiver sweeps if a number is missing, if the
-//! sender has gone by other owners, or if the roster shows a clock that no notice has reached.
+//! A notice only saves its receiver a sweep, so none is repeated. Each has a serial number and the
+//! sender's clock, by which `coverage.rs` finds out that one is missing.
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use super::directory::Directory;
 use super::node::Node;
 use super::wire::Notice;
-use crate::backend::roster::Member;
 use crate::engine::shared::Posted;
 use crate::json::shard_of;
 
 /// The nodes that got no tell learn of a new clock after this time.
 const FLUSH: Duration = Duration::from_millis(100);
-
-/// The time for which a notice may be behind the roster.
-const PATIENCE: Duration = Duration::from_millis(250);
-
-/// While other nodes store tells, notices replace a sweep for at most this time. A node that comes and
-/// goes between two reads of the roster can leave no trace in it.
-const TRUST: Duration = Duration::from_secs(300);
 
 /// A notice has at most so many lanes, so that it stays below a cluster's limit on messages.
 const MAX_LANES: usize = 512;
@@ -132,70 +122,5 @@ impl Sender {
             }
         }
         has_laggards
-    }
-}
-
-/// What is known of one other member's tells.
-#[derive(Default)]
-struct Peer {
-    /// The number of its last notice, unless it has sent none.
-    serial: Option<u64>,
-    /// All of its tells up to this clock were announced or swept.
-    covered: i64,
-    /// A higher clock that the roster has shown, and the time of that.
-    awaited: Option<(i64, Instant)>,
-}
-
-/// The receiving side. Its methods return true if the node must sweep.
-#[derive(Default)]
-pub(super) struct Coverage {
-    peers: BTreeMap<i64, Peer>,
-    /// The highest clock in the last roster, including the revoked nodes.
-    highest: i64,
-    trusted_since: Option<Instant>,
-}
-
-impl Coverage {
-    pub(super) fn receive(&mut self, notice: &Notice, directory: &Directory) -> bool {
-        let peer = self.peers.entry(notice.node).or_default();
-        let expected = peer.serial.replace(notice.serial).unwrap_or(0) + 1;
-        peer.covered = peer.covered.max(notice.clock);
-        notice.serial != expected || notice.claims != directory.claims
-    }
-
-    /// Compares the notices with the `others` in the roster.
-    pub(super) fn observe(
-        &mut self,
-        others: &[&Member],
-        own: i64,
-        highest: i64,
-        now: Instant,
-    ) -> bool {
-        let before = self.peers.len();
-        self.peers
-            .retain(|node, _| others.iter().any(|member| member.node == *node));
-        let mut must_sweep = self.peers.len() < before;
-        let has_risen = std::mem::replace(&mut self.highest, highest) != highest;
-        let is_explained = own == highest || others.iter().any(|member| member.clock == highest);
-        let is_older = |time, limit| now.saturating_duration_since(time) >= limit;
-        must_sweep |= has_risen && !is_explained;
-        must_sweep |= has_risen && is_older(*self.trusted_since.get_or_insert(now), TRUST);
-        for member in others {
-            let peer = self.peers.entry(member.node).or_default();
-            peer.awaited = peer.awaited.filter(|(clock, _)| *clock > peer.covered);
-            if member.clock > peer.covered {
-                let (_, since) = *peer.awaited.get_or_insert((member.clock, now));
-                // A node of an earlier release, or one without a link, sends no notice.
-                must_sweep |= peer.serial.is_none() || is_older(since, PATIENCE);
-            }
-        }
-        if must_sweep {
-            self.trusted_since = Some(now);
-            for member in others {
-                let peer = self.peers.entry(member.node).or_default();
-                peer.covered = peer.covered.max(member.clock);
-            }
-        }
-        must_sweep
     }
 }

@@ -7,7 +7,7 @@ use zctor_durable::prelude::*;
 use crate::health::sample;
 use crate::notebook::Step::*;
 use crate::notebook::{Notebook, lines, run, slow, tell, timer};
-use crate::rig::{Rig, in_memory, on_both};
+use crate::rig::{Rig, in_memory, on_both, on_file};
 use crate::{MINUTE, MS, SECOND};
 
 impl Rig {
@@ -92,7 +92,7 @@ fn message_that_a_hundred_kills_interrupt_is_no_dead_letter() {
             (4_000, 1),
             (12_000, 1),
             (100, 3_000),
-            (5_000, 9_000),
+            (1_000, 14_000),
         ];
         let (least, spread) = lives[rig.sim.random() as usize % lives.len()];
         run(
@@ -112,6 +112,49 @@ fn message_that_a_hundred_kills_interrupt_is_no_dead_letter() {
         let (store, notebooks) = rig.start_mortal().await;
         assert_eq!(store.dead_letters(None, 9).await.unwrap(), []);
         assert_eq!(lines(&notebooks, "to").await, [1]);
+    });
+}
+
+#[test]
+fn message_whose_handler_never_begins_is_no_dead_letter_after_rare_kills() {
+    on_file(async |rig| {
+        run(&rig.start().await, "to", &[Write(0)]).await;
+        let sql = rig.sql();
+        sql.execute_batch("UPDATE zctor_states SET version = 2")
+            .unwrap();
+        run(&rig.restart().await, "a", &[tell("to", &[Write(1)])]).await;
+        for _ in 0..8 {
+            rig.sleep(6 * MINUTE).await;
+            rig.node.kill();
+            rig.node.restart();
+            rig.start().await;
+        }
+        sql.execute_batch("UPDATE zctor_states SET version = 1")
+            .unwrap();
+        rig.sleep(MINUTE).await;
+        assert_eq!(lines(&rig.restart().await, "to").await, [0, 1]);
+    });
+}
+
+#[test]
+fn handler_that_ends_the_process_after_seconds_is_a_dead_letter_too() {
+    in_memory(async |rig| {
+        let notebooks = rig.start_mortal().await.1;
+        run(&notebooks, "a", &[slow("to", MINUTE, &[NoteId])]).await;
+        let mut ends = 0;
+        while rig.database.waiting_tells() > 0 {
+            rig.sleep(100 * MS).await;
+            if !rig.world.take().is_empty() {
+                rig.sleep(SECOND).await;
+                rig.node.kill();
+                rig.node.restart();
+                rig.start().await;
+                ends += 1;
+            }
+        }
+        assert!(ends <= 7 && rig.sim.elapsed() < MINUTE, "{ends} ends");
+        let store = rig.start_mortal().await.0;
+        assert_eq!(store.dead_letters(None, 9).await.unwrap().len(), 1);
     });
 }
 

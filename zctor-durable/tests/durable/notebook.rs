@@ -64,6 +64,8 @@ pub enum Step {
     Grow(usize),
     /// Tells a key to run the steps, and then to sleep.
     Slow(String, Duration, Vec<Step>),
+    /// Sets a timer with this delay, which runs the steps and then sleeps.
+    SlowTimer(Duration, Duration, Vec<Step>),
     /// Tells the keys `0`, `1` and so on to write a line, with so many bytes in each message.
     Broadcast {
         keys: u32,
@@ -155,6 +157,9 @@ impl NotebookState {
                     let ballast = Step::Ballast("x".repeat(bytes));
                     ctx.tell(key.to_string(), run(vec![Step::Write(key), ballast]));
                 }
+            }
+            Step::SlowTimer(delay, time, steps) => {
+                _ = ctx.send_after(delay, Notebook::Linger { steps, time })
             }
             Step::Ballast(_) => {}
             Step::Crash => world.kill.get().expect("the test has set it")(&ctx.system()),

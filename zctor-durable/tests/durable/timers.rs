@@ -181,3 +181,30 @@ fn first_attempts_of_a_key_follow_their_times() {
         assert_eq!(lines(&notebooks, "a").await, Vec::from_iter(0..200));
     });
 }
+
+#[test]
+fn timers_that_are_set_again_in_their_turn_wait_for_an_earlier_one() {
+    on_both(async |rig| {
+        let notebooks = rig.start().await;
+        let set = |name, delay: u32, line| timer(name, delay * MS, &[Write(line)]);
+        let again = vec![set("a", 10, 2), set("b", 11, 3)];
+        let first = SlowTimer(SECOND, 100 * MS, again);
+        run(
+            &notebooks,
+            "k",
+            &[
+                first,
+                set("a", 1_001, 9),
+                set("b", 1_002, 9),
+                set("c", 1_003, 1),
+            ],
+        )
+        .await;
+        // All four are due when the next process starts, so they share a turn.
+        rig.stop().await;
+        rig.sleep(MINUTE).await;
+        let notebooks = rig.start().await;
+        rig.sleep(SECOND).await;
+        assert_eq!(lines(&notebooks, "k").await, [1, 2, 3]);
+    });
+}

@@ -70,6 +70,29 @@ impl Fault {
         self.rollback_code() == Some(LOCKED)
     }
 
+    pub(super) fn is_statement_timeout(&self) -> bool {
+        self.rollback_code() == Some("57014")
+    }
+
+    /// Returns true if the statement was waiting for another transaction's row. The error's context may
+    /// be translated, so this looks for the row's position, such as `(0,1)`.
+    pub(super) fn has_waited_for_a_row(&self) -> bool {
+        let Fault::Driver(error) = self else {
+            return false;
+        };
+        let context = error.as_db_error().and_then(DbError::where_);
+        let first = context.and_then(|context| context.lines().next());
+        let is_position = |rest: &str| {
+            let inside = rest
+                .split_once(')')
+                .and_then(|(inside, _)| inside.split_once(','));
+            inside.is_some_and(|(page, row)| {
+                page.parse::<u32>().is_ok() && row.parse::<u16>().is_ok()
+            })
+        };
+        first.is_some_and(|line| line.split('(').any(is_position))
+    }
+
     pub(super) fn is_missing_right(&self) -> bool {
         self.rollback_code() == Some(NO_RIGHT)
     }

@@ -75,6 +75,15 @@ pub(super) async fn commit(
             end_stalled_attempt(connection, schema, step.node).await?;
             return Err(fault);
         }
+        // A `statement_timeout` that is shorter than the timeout for locks hides a lock.
+        Err(fault)
+            if fault.is_statement_timeout()
+                && (fault.has_waited_for_a_row() || has_locked_table(connection, schema).await) =>
+        {
+            let cause =
+                "another session holds a lock on the store's tables; see `pg_stat_activity`";
+            return Err(Fault::Unfit(cause.to_owned()));
+        }
         row => row?,
     };
     let commit = match (row.try_get(0)?, row.try_get(1)?, row.try_get(2)?) {
@@ -84,6 +93,25 @@ pub(super) async fn commit(
     };
     let from = row.try_get::<_, Option<i64>>(3)?.unwrap_or(purge.from);
     Ok((commit, Purge { from, ..purge }))
+}
+
+/// Returns true if another session has a lock that keeps writes out of one of the store's tables.
+async fn has_locked_table(connection: &Connection, schema: &str) -> bool {
+    let select = Statement::new(format!(
+        "SELECT EXISTS (
+            SELECT FROM pg_locks l JOIN pg_class c ON c.oid = l.relation
+            JOIN pg_database d ON d.oid = l.database AND d.datname = current_database()
+            WHERE l.mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')
+                AND l.locktype = 'relation' AND starts_with(c.relname, 'zctor_')
+                AND c.relnamespace = (
+                    SELECT relnamespace FROM pg_class
+                    WHERE oid = (SELECT tableoid FROM {schema}.zctor_store LIMIT 1)
+                )
+        )"
+    ));
+    // If even this times out, the transaction was not at fault either.
+    let row = connection.query_one(&select).await;
+    !row.is_ok_and(|row| row.try_get(0).is_ok_and(|is_locked: bool| !is_locked))
 }
 
 /// An earlier attempt, whose connection was lost before its last byte, may hold the fence. The server

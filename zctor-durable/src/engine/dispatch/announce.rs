@@ -24,7 +24,15 @@ pub(crate) fn announce(engine: &Engine, batch: &Batch) {
                 add_tell(&mut stored.tells, lane, *id);
             }
             (false, 0) => add_tell(&mut elsewhere, lane, *id),
-            (false, due) => lower(&mut stored.next_retry, due),
+            (false, _) => {}
+        }
+    }
+    // A timer's row is among them, so that it is deleted if the timer is cancelled.
+    for failure in batch.failures.values().flatten() {
+        if let Some((_, stored)) = kinds.get_mut(&failure.lane.to.kind)
+            && failure.running_on == 0
+        {
+            lower(&mut stored.next_retry, failure.due);
         }
     }
     for (kind, (_, stored)) in kinds {

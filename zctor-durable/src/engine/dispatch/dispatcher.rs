@@ -1,41 +1,33 @@
-//! The task that reads the stored messages of one enum, and gives its keys their turns.
+//! The task that reads the stored messages of one enum, for the keys whose turn it is.
+
+mod turns;
 
 use std::collections::{HashMap, VecDeque};
 use std::future::poll_fn;
 use std::pin::Pin;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
+use self::turns::{MIN_REST, Running};
 use super::event::Event;
 use super::finder::Finder;
 use super::floors::Floors;
 use super::keys::{Class, Keys, Listed};
-use super::load::{Load, Weight};
-use super::plan::{Part, Plan};
-use super::suspects::{Parked, REFRESH, Suspect, Trial};
-use super::turn::{Ended, Fate, Ticket, Turn};
+use super::load::Load;
+use super::suspects::{Parked, Suspect};
 use crate::backend::Answer;
-use crate::backend::delivery::{Index, LanePage, LaneRange, LaneRead, Rest};
-use crate::backend::rows::{Address, Failure, Lane, Write};
+use crate::backend::delivery::{Index, LanePage, LaneRange, LaneRead};
+use crate::backend::rows::{Address, Lane};
 use crate::engine::call::Inbox;
 use crate::engine::queue::Queue;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
-use crate::engine::transaction::{Chain, Transaction};
 use crate::error::StoreError;
 use crate::json::shard_of;
 
 /// The most keys of one read. Loads of states wait for it.
 const KEYS_OF_A_READ: usize = 256;
-
-/// The milliseconds for which a key rests after a turn that has failed. The rest grows with the time
-/// for which the key has been stuck.
-const MIN_REST: i64 = 250;
-const MAX_REST: i64 = 5_000;
-
-/// The least rest of a key whose next timer is still on its way to the dispatcher.
-const SHORT_REST: i64 = 4;
 
 /// The limits of one enum.
 pub(crate) struct Limits {
@@ -48,18 +40,6 @@ struct Requested {
     key: Arc<str>,
     tenure: Arc<Tenure>,
     lanes: Vec<(Listed, i64)>,
-}
-
-/// A turn that is with its actor.
-struct Running {
-    turn: Weak<Turn>,
-    tenure: Arc<Tenure>,
-    parts: Vec<Part>,
-    weight: Weight,
-    is_brisk: bool,
-    trial: Option<(Arc<Trial>, i64, Failure)>,
-    /// The time of its next review.
-    review_at: i64,
 }
 
 /// Times are the engine's uptime.
@@ -108,6 +88,9 @@ impl Dispatcher {
         while !self.engine.system.is_shutting_down() && self.engine.ended.get().is_none() {
             let now = self.engine.uptime();
             self.keys.end_rests(now);
+            if let Some(due) = self.keys.take_skipped_timers() {
+                self.finder.expect(Index::Timers, due);
+            }
             let times = [self.review_turns(now), self.release_suspects(now)];
             if self.reading.is_none() {
                 self.begin_read();
@@ -235,186 +218,6 @@ impl Dispatcher {
                 continue;
             };
             self.begin_turn(request, pages, is_restricted);
-        }
-    }
-
-    fn begin_turn(
-        &mut self,
-        Requested { key, tenure, lanes }: Requested,
-        pages: &mut impl Iterator<Item = LanePage>,
-        is_restricted: bool,
-    ) {
-        let engine = Arc::clone(&self.engine);
-        let mut plan = Plan::new(&engine, &tenure, self.started.max(tenure.since));
-        for (lane, page) in lanes.into_iter().zip(pages) {
-            if let Rest::Later { due, is_indexed } = page.rest {
-                let index = match (lane.0.is_timer, is_indexed) {
-                    (true, _) => Index::Timers,
-                    (false, true) => Index::Retries,
-                    (false, false) => Index::Tells,
-                };
-                self.finder.expect(index, due);
-            }
-            plan.add(lane, page, |id| self.refusals.get(&id).cloned());
-        }
-        plan.sort_timers();
-        plan.parked
-            .into_iter()
-            .for_each(|suspect| self.parked.add(suspect));
-
-        let messages = plan.lanes.iter().map(|(part, _)| part.ids.len()).sum();
-        let mut weight = Weight { messages, bytes: 0 };
-        let events = Arc::clone(&self.events);
-        let at_end = move |ended| drop(events.push(Event::Ended(ended), 0));
-        let turn = Turn::new(&key, &tenure, messages, at_end);
-        let (mut tickets, mut parts) = (Vec::with_capacity(messages), Vec::new());
-        for (part, deliveries) in plan.lanes {
-            let lane_end = tickets.len() + deliveries.len();
-            for (waiting, verdict) in deliveries {
-                weight.bytes += waiting.message.body.len();
-                tickets.push(Ticket {
-                    message: waiting.message,
-                    failure: waiting.failure.map(Box::new),
-                    verdict,
-                    turn: Arc::clone(&turn),
-                    position: tickets.len(),
-                    lane_end,
-                });
-            }
-            parts.push(part);
-        }
-        // The next read would leave the same large message out again.
-        if is_restricted && messages == 0 && parts.iter().any(|part| part.has_more) {
-            let lanes = parts.drain(..).filter(|part| part.has_more);
-            self.keys
-                .put_back(&key, Vec::new(), lanes.map(|part| part.listed).collect());
-            self.rest(&key, MIN_REST);
-            return;
-        }
-
-        let review_at = engine.uptime() + REFRESH;
-        let running = Running {
-            turn: Arc::downgrade(&turn),
-            tenure: Arc::clone(&tenure),
-            parts,
-            weight,
-            is_brisk: true,
-            trial: plan.trial,
-            review_at,
-        };
-        self.load.begin(weight);
-        self.running.insert(Arc::clone(&key), running);
-        self.reviews.push_back((review_at, key));
-        if plan.records.is_empty() {
-            return Arc::clone(&self.inbox).deliver(tickets);
-        }
-        let events = Arc::clone(&self.events);
-        self.record(&tenure, plan.records, move || {
-            drop(events.push(Event::Recorded(tickets), 0));
-        });
-    }
-
-    /// Commits rows of failures, and then calls `then`. After a failure, `then` is dropped.
-    fn record(&self, tenure: &Tenure, rows: Vec<Write>, then: impl FnOnce() + Send + 'static) {
-        // They must precede the release of the shard, or they could overwrite the next owner's rows.
-        if let Ok(_stay) = tenure.enter() {
-            let then = |stored: Result<(), _>| drop(stored.map(|()| then()));
-            let chain = Chain::of(&tenure.term);
-            self.engine
-                .submit(Transaction::new(Some(&chain), rows, then));
-        }
-    }
-
-    fn end_turn(&mut self, Ended { key, fates }: Ended) {
-        let Some(running) = self.running.remove(&key) else {
-            return;
-        };
-        if running.is_brisk {
-            self.load.end_brisk(running.weight);
-        }
-        self.load.end(running.weight);
-        if running.trial.is_some() {
-            self.parked.wake();
-        }
-        let (mut unserved, mut served, mut rest) = (Vec::new(), Vec::new(), &fates[..]);
-        for mut part in running.parts {
-            let own;
-            (own, rest) = rest.split_at(part.ids.len());
-            for (id, fate) in part.ids.iter().zip(own) {
-                match fate {
-                    Fate::Refused(error) => drop(self.refusals.insert(*id, Arc::clone(error))),
-                    Fate::Gone | Fate::Waits => drop(self.refusals.remove(id)),
-                    _ => {}
-                }
-            }
-            let (gone, has_more) = part.outcome(own);
-            let floor = gone.unwrap_or(part.after);
-            if !part.listed.is_timer && floor > i64::MIN && self.engine.owned.sole.is_none() {
-                let lane = self.lane(&key, &part.listed);
-                self.floors.set(lane, &running.tenure, floor);
-                part.listed.first = i64::MAX;
-            }
-            match (has_more, gone) {
-                (false, _) => {}
-                (true, None) => unserved.push(part.listed),
-                (true, Some(_)) => served.push(part.listed),
-            }
-        }
-        self.keys.put_back(&key, unserved, served);
-
-        let has = |wanted: Fate| fates.contains(&wanted);
-        let is_decided =
-            |fate: &&Fate| ![Fate::Untouched, Fate::Deferred, Fate::Lost].contains(fate);
-        let handled = fates.iter().filter(is_decided).count();
-        let is_refused = fates.iter().any(|fate| matches!(fate, Fate::Refused(_)));
-        if has(Fate::Lost) && !is_refused || handled == 0 && has(Fate::Untouched) {
-            self.rest(&key, MIN_REST);
-        } else if handled == 0 && has(Fate::Deferred) {
-            self.rest(&key, SHORT_REST);
-        } else {
-            self.keys.end_turn(&key, handled, has(Fate::Untouched));
-        }
-    }
-
-    /// Lets a key rest. The time is random, so that keys whose common commit has failed because of one
-    /// of them do not meet again.
-    fn rest(&mut self, key: &Arc<str>, least: i64) {
-        let random = self.engine.system.random();
-        self.keys.rest(key, self.engine.uptime(), |stuck| {
-            let pause = (stuck / 2).clamp(least, MAX_REST);
-            pause - (random % (pause / 2).unsigned_abs()).cast_signed()
-        });
-    }
-
-    /// Finds the turns that have become slow, and refreshes the records of trials. Returns the time of
-    /// the next review.
-    fn review_turns(&mut self, now: i64) -> Option<i64> {
-        loop {
-            let (at, key) = self.reviews.front()?.clone();
-            let running = self.running.get_mut(&key);
-            let running = running.filter(|running| running.review_at == at);
-            if running.is_some() && at > now {
-                return Some(at);
-            }
-            self.reviews.pop_front();
-            let Some((turn, running)) = running.and_then(|run| Some((run.turn.upgrade()?, run)))
-            else {
-                continue;
-            };
-            if running.is_brisk && !turn.waits_for_store() {
-                running.is_brisk = false;
-                self.load.end_brisk(running.weight);
-            }
-            if running.is_brisk || running.trial.is_some() {
-                running.review_at = now + REFRESH;
-                self.reviews.push_back((running.review_at, key));
-            }
-            if let Some((_, id, row)) = &running.trial {
-                let (tenure, id, mut row) = (Arc::clone(&running.tenure), *id, row.clone());
-                row.uptime = now - self.started.max(tenure.since);
-                let rows = vec![Write::Failure(id, Some(row))];
-                turn.before_first_fate(|| self.record(&tenure, rows, || {}));
-            }
         }
     }
 

@@ -29,7 +29,7 @@ pub(crate) struct Stored {
     pub(crate) due_timers: Vec<(Lane, i64)>,
     /// The earliest time of the other timers.
     pub(crate) next_timer: Option<i64>,
-    /// The earliest time at which a tell is tried again.
+    /// The earliest time at which a message is tried again.
     pub(crate) next_retry: Option<i64>,
 }
 

@@ -134,8 +134,7 @@ impl Finder {
         }
         for (lane, due) in std::mem::take(&mut self.unplaced) {
             if self.timers.has_passed(due) && keys.wants_timers() && self.timer_quota() > 0 {
-                self.fired.1 += 1;
-                keys.list_timer(&lane, due);
+                self.fired.1 += usize::from(keys.list_timer(&lane, due));
             } else {
                 self.timers.note(due);
             }
@@ -256,8 +255,7 @@ impl Finder {
                 }
                 (_, Index::Timers) => {
                     self.timer_quota();
-                    self.fired.1 += 1;
-                    keys.list_timer(&lane, due);
+                    self.fired.1 += usize::from(keys.list_timer(&lane, due));
                 }
                 // A timer's next attempt is in the index of timers too.
                 _ if lane.is_timer => {}

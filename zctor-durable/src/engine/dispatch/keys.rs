@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use crate::backend::rows::Lane;
 
-/// From this number of listed lanes of tells on, only keys with few lanes get more, and none from a
-/// fan-out. A later sweep finds the others.
+/// From this number of listed senders or timers on, only keys with few get more, and none from a
+/// fan-out. A later scan finds the others.
 const MANY_LANES: usize = 1 << 17;
 const FEW_LANES: usize = 1_024;
 
@@ -46,6 +46,8 @@ pub(super) struct Listed {
 struct Key {
     /// By time. A timer that was set again can be here twice.
     timers: BTreeSet<(i64, Arc<str>)>,
+    /// The time of its first timer that was not listed. No later one is listed either.
+    skipped_from: Option<i64>,
     senders: VecDeque<Arc<str>>,
     lowest_ids: HashMap<Arc<str>, i64>,
     /// The classes of the lanes that were listed since its last turn began.
@@ -68,6 +70,8 @@ pub(super) struct Keys {
     resting: BTreeSet<(i64, Arc<str>)>,
     senders: usize,
     timers: usize,
+    /// The earliest skipped timer of the keys that have worked their listed ones off.
+    skipped_from: Option<i64>,
 }
 
 impl Keys {
@@ -90,15 +94,31 @@ impl Keys {
         true
     }
 
-    pub(super) fn list_timer(&mut self, lane: &Lane, due: i64) {
+    /// Lists a timer. Returns false if its key has too many, which must not keep other keys' out.
+    pub(super) fn list_timer(&mut self, lane: &Lane, due: i64) -> bool {
+        if let Some(key) = self.keys.get_mut(&lane.to.key) {
+            let is_full = self.timers >= MANY_LANES && key.timers.len() >= FEW_LANES;
+            let is_last = key.timers.last().is_some_and(|(last, _)| *last <= due);
+            if is_full && is_last || key.skipped_from.is_some_and(|from| from <= due) {
+                key.skipped_from = Some(key.skipped_from.unwrap_or(due).min(due));
+                return false;
+            }
+        }
         let key = self.wake(&lane.to.key, Class::Timer);
         let is_new = key.timers.insert((due, Arc::clone(&lane.name)));
         self.timers += usize::from(is_new);
+        true
+    }
+
+    /// Returns the time from which the index of timers must be read again.
+    pub(super) fn take_skipped_timers(&mut self) -> Option<i64> {
+        self.skipped_from.take()
     }
 
     fn wake(&mut self, name: &Arc<str>, class: Class) -> &mut Key {
         let key = self.keys.entry(Arc::clone(name)).or_insert_with(|| Key {
             timers: BTreeSet::new(),
+            skipped_from: None,
             senders: VecDeque::new(),
             lowest_ids: HashMap::new(),
             classes: [false; 3],
@@ -184,7 +204,7 @@ impl Keys {
         None
     }
 
-    /// Lists the lanes of a turn again. Those that were not `served` keep their place in the queue.
+    /// Lists the lanes of a turn again. Those that were not `served` stay first in the queue.
     pub(super) fn put_back(&mut self, name: &Arc<str>, unserved: Vec<Listed>, served: Vec<Listed>) {
         let Some(key) = self.keys.get_mut(name) else {
             return;
@@ -258,6 +278,9 @@ impl Keys {
         let Some(key) = self.keys.get_mut(name) else {
             return;
         };
+        if let Some(from) = key.skipped_from.take_if(|_| key.timers.is_empty()) {
+            self.skipped_from = Some(self.skipped_from.unwrap_or(from).min(from));
+        }
         if key.senders.is_empty() && key.timers.is_empty() {
             self.keys.remove(name);
             return;
@@ -270,5 +293,47 @@ impl Keys {
         {
             self.ready[class as usize].push_back(Arc::clone(name));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::backend::rows::Address;
+
+    fn lane(key: &str, is_timer: bool, name: usize) -> Lane {
+        let (kind, key, name) = ("K".into(), key.into(), name.to_string().into());
+        Lane {
+            to: Address { kind, key },
+            is_timer,
+            name,
+        }
+    }
+
+    #[test]
+    fn key_with_too_many_senders_keeps_no_other_key_out() {
+        let mut keys = Keys::default();
+        let mut list = |key, sender| keys.list_tell(&lane(key, false, sender), 1, Class::Tell);
+        assert!((0..MANY_LANES).all(|sender| list("slow", sender)));
+        assert!(!list("slow", MANY_LANES) && list("slow", 0) && list("healthy", 0));
+        assert!(keys.wants_tells());
+    }
+
+    #[test]
+    fn key_with_too_many_timers_keeps_no_other_key_out_and_gets_the_rest_later() {
+        let mut keys = Keys::default();
+        let mut list = |key, due: usize| keys.list_timer(&lane(key, true, due), due as i64);
+        assert!((1..=MANY_LANES).all(|due| list("slow", due)));
+        assert!(
+            !list("slow", MANY_LANES + 1) && list("slow", 0) && list("healthy", MANY_LANES + 2)
+        );
+        let mut handled = 0;
+        while let Some((key, lanes, _)) = keys.begin_turn(usize::MAX) {
+            assert_eq!(keys.take_skipped_timers(), None);
+            handled += lanes.len();
+            keys.end_turn(&key, lanes.len(), false);
+        }
+        assert_eq!(handled, MANY_LANES + 2);
+        assert_eq!(keys.take_skipped_timers(), Some(MANY_LANES as i64 + 1));
     }
 }

@@ -45,7 +45,7 @@ pub(super) struct Plan<'a> {
     pub(super) lanes: Vec<(Part, Vec<Delivery>)>,
     /// The rows to commit before any handler runs.
     pub(super) records: Vec<Write>,
-    /// The trial of the turn's first message, and that message's ID and row.
+    /// The trial of the turn's first message, and that message's ID and its row in waiting.
     pub(super) trial: Option<(Arc<Trial>, i64, Failure)>,
     pub(super) parked: Vec<Suspect>,
 }
@@ -66,13 +66,17 @@ impl<'a> Plan<'a> {
     /// Adds the messages of a lane. `refusal` returns the error of a commit that is not counted yet.
     pub(super) fn add(
         &mut self,
-        (listed, after): (Listed, i64),
+        (mut listed, after): (Listed, i64),
         page: LanePage,
         refusal: impl Fn(i64) -> Option<Arc<str>>,
     ) {
         let (mut has_more, mut deliveries) = (page.rest == Rest::Unread, Vec::new());
         let read = page.messages.len();
         for mut waiting in page.messages {
+            if listed.is_timer {
+                // If it was set again, its old time would keep it before the timers that it waits for.
+                listed.first = waiting.message.due;
+            }
             let crashes = suspects::crashes(&waiting, self.tenure);
             let verdict = match refusal(waiting.message.id) {
                 Some(error) => Some(Verdict::Refused(error)),
@@ -92,7 +96,8 @@ impl<'a> Plan<'a> {
                 break;
             }
             if verdict.is_none() && suspects::is_inherited(&waiting, self.tenure) {
-                self.record_attempt(&mut waiting, 0);
+                let row = suspects::record(&waiting, 0, self.tenure, self.engine.now());
+                self.record_attempt(&mut waiting, &row);
             }
             deliveries.push((waiting, verdict));
         }
@@ -122,25 +127,27 @@ impl<'a> Plan<'a> {
         }
     }
 
-    fn record_attempt(&mut self, waiting: &mut Waiting, crashes: u32) -> Failure {
-        let row = Failure {
-            running_on: self.tenure.term.node,
-            uptime: self.engine.uptime() - self.since,
-            ..suspects::record(waiting, crashes, self.engine.now())
-        };
-        waiting.failure = Some(row.clone());
-        let write = Write::Failure(waiting.message.id, Some(row.clone()));
-        self.records.push(write);
-        row
+    fn record_attempt(&mut self, waiting: &mut Waiting, row: &Failure) {
+        let row = suspects::begun(row, self.engine.uptime() - self.since);
+        let earlier = waiting.failure.replace(row.clone());
+        // An earlier turn has recorded it, and has ended before its handler.
+        if earlier.is_none_or(|earlier| earlier.running_on != row.running_on) {
+            self.records
+                .push(Write::Failure(waiting.message.id, Some(row)));
+        }
     }
 
     /// Returns false if the suspect must wait.
     fn begin_trial(&mut self, waiting: &mut Waiting, crashes: u32) -> bool {
         let (now, id) = (self.engine.uptime(), waiting.message.id);
-        let row = suspects::record(waiting, crashes, self.engine.now());
+        let mut row = suspects::record(waiting, crashes, self.tenure, self.engine.now());
         let earlier = waiting.failure.as_ref();
         if crashes > 1 && earlier.is_some_and(|earlier| earlier.crashes < crashes) {
             self.engine.report_suspect(&waiting.message, crashes);
+        }
+        // The time before its first trial says nothing about a message, because it was one of many.
+        if crashes == 1 {
+            row.uptime = 0;
         }
         // This node has passed the probation if it has begun a trial before.
         let is_own = earlier.is_some_and(|earlier| earlier.running_on == self.tenure.term.node);
@@ -153,10 +160,11 @@ impl<'a> Plan<'a> {
         if from <= now
             && let Some(trial) = self.engine.trials.begin(crashes, now)
         {
-            self.trial = Some((trial, id, self.record_attempt(waiting, crashes)));
+            self.record_attempt(waiting, &row);
+            self.trial = Some((trial, id, row));
             return true;
         }
-        // If the shard moves meanwhile, its next owner could not tell the crash from a clean end.
+        // If the shard moves meanwhile, its next owner could not tell the crash from a clean exit.
         if !is_own && earlier != Some(&row) {
             self.records.push(Write::Failure(id, Some(row)));
         }

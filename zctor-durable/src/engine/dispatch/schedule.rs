@@ -1,7 +1,7 @@
-//! [`Schedule`]: the place in an index by time, and the time of its next scan.
+//! [`Schedule`]: the position in an index by time, and the time of its next scan.
 //!
 //! Only a key's owner writes its timers and failures, so this node knows each row that appears behind
-//! the place. It therefore passes each row once, including the deleted rows that a snapshot keeps.
+//! that position. It therefore passes each row once, including the deleted rows that a snapshot keeps.
 
 use crate::backend::delivery::{Page, Position, Scan};
 

@@ -13,7 +13,12 @@
 //! | 4 | never: it is a dead letter | |
 //!
 //! The *probation* tells a fatal message from a process that is killed again and again. The node must
-//! first live twice as long without the message as the last node lived with it.
+//! first live twice as long without the message as the last node lived with it. Random kills can fit
+//! that pattern by chance, so two rules ask for more:
+//!
+//! - If a node dies during a probation, the message was not the cause. Its probations then last 8 s.
+//! - A fatal handler mostly ends its process immediately. If the last trial has run for a while, its
+//!   crash counts only once the probations have grown to 15 s.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
@@ -24,7 +29,7 @@ use crate::backend::delivery::Waiting;
 use crate::backend::rows::{Failure, Lane};
 use crate::engine::tenure::Tenure;
 
-/// The crashes that make a dead letter. The first end of a process is not recorded.
+/// The crashes that make a dead letter. The first exit of a process is not recorded.
 pub(super) const FATAL: u32 = 4;
 
 /// The milliseconds after which a trial's record gets the node's present uptime.
@@ -32,6 +37,12 @@ pub(super) const REFRESH: i64 = 250;
 
 /// The milliseconds between two looks at suspects that wait for the trials of others.
 const PAUSE: i64 = 20;
+
+/// The uptime that a suspect is given if its node has died during its probation.
+const ALIBI: i64 = 3_750;
+
+/// The uptime from which a last trial counts, however long it has run.
+const PROVEN: i64 = 15_000;
 
 const MAX_PROBATION: i64 = 5 * 60 * 1_000;
 
@@ -42,7 +53,7 @@ const CRASHED: &str = "its process has ended during the attempt";
 pub(super) fn crashes(waiting: &Waiting, tenure: &Tenure) -> u32 {
     waiting.failure.as_ref().map_or(0, |failure| {
         // After a clean handover, a record is from an attempt that has not begun or was cancelled.
-        let is_foreign = ![0, tenure.term.node].contains(&failure.running_on);
+        let is_foreign = failure.running_on > 0 && failure.running_on != tenure.term.node;
         let has_crashed = is_foreign && tenure.inheritance.is_some();
         failure.crashes.saturating_add(has_crashed.into())
     })
@@ -66,22 +77,42 @@ pub(super) fn probation(crashes: u32, last_uptime: i64) -> i64 {
     lived.saturating_mul(2).clamp(least, MAX_PROBATION)
 }
 
-/// Returns the row that stores a message's crashes.
-pub(super) fn record(waiting: &Waiting, crashes: u32, now: i64) -> Failure {
+/// Returns the row of a message that waits on this node, after so many crashes.
+pub(super) fn record(waiting: &Waiting, crashes: u32, tenure: &Tenure, now: i64) -> Failure {
     let Waiting { message, failure } = waiting;
-    let earlier = failure
+    let mut row = failure
         .clone()
         .unwrap_or_else(|| Failure::first(message, now));
+    let parked_here = -tenure.term.node;
+    if row.running_on < 0 && row.running_on != parked_here && tenure.inheritance.is_some() {
+        row.uptime = row.uptime.max(ALIBI);
+    }
+    if crashes > 0 {
+        row.error = CRASHED.into();
+    }
     Failure {
         due: message.due,
         crashes,
-        running_on: 0,
-        error: if crashes > 0 {
-            CRASHED.into()
-        } else {
-            earlier.error.clone()
-        },
-        ..earlier
+        running_on: parked_here,
+        ..row
+    }
+}
+
+/// Returns the row of an attempt that begins, from its row in waiting.
+pub(super) fn begun(row: &Failure, uptime: i64) -> Failure {
+    Failure {
+        running_on: -row.running_on,
+        uptime: uptime.max(row.uptime),
+        ..row.clone()
+    }
+}
+
+/// Like [`begun`], for a trial that has been running for a while.
+pub(super) fn refreshed(row: &Failure, uptime: i64) -> Failure {
+    let is_inconclusive = row.crashes + 1 == FATAL && uptime < PROVEN;
+    Failure {
+        crashes: row.crashes - u32::from(is_inconclusive),
+        ..begun(row, uptime)
     }
 }
 

@@ -6,7 +6,7 @@
 use crate::backend::delivery::{Page, Position};
 
 /// A sweep may take so many milliseconds and be repeated immediately. For the time beyond that, it
-/// pauses nine times as long.
+/// pauses four times as long.
 const FREE_TIME: i64 = 20;
 
 pub(super) struct Sweep {
@@ -58,7 +58,7 @@ impl Sweep {
         }
         match self.next {
             Some(_) => 0,
-            None => (9 * (self.spent - FREE_TIME)).clamp(0, 30_000),
+            None => (4 * (self.spent - FREE_TIME)).clamp(0, 10_000),
         }
     }
 }

@@ -4,7 +4,7 @@ use std::thread;
 
 use super::rig::{Frozen, SERVER, assert_says, eventually, join, new_store};
 use crate::backend::roster::Change;
-use crate::backend::tests::rig::{block_on, claim, receipt};
+use crate::backend::tests::rig::{block_on, claim, receipt, state};
 use crate::backend::{Commit, Failed};
 
 fn lock_fence(schema: &str, node: i64) -> Frozen {
@@ -133,4 +133,24 @@ fn nodes_that_replace_what_others_purge_all_commit() {
     });
     let latest = format!("SELECT count(*) FROM {schema}.zctor_receipts WHERE expires = 40");
     assert_eq!(SERVER.sql(&latest), "150");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn lock_behind_a_short_statement_timeout_is_no_fault_of_the_batch() {
+    let (schema, url) = new_store();
+    join(&url, 1).write(&[state("K", "a", "1")]);
+    let node = join(&format!("{url}&options=-cstatement_timeout%3D2000"), 2);
+    let states = format!("{schema}.zctor_states");
+    for lock in [
+        format!("LOCK {states} IN SHARE MODE"),
+        format!("SELECT FROM {states} FOR UPDATE"),
+    ] {
+        let _holder = Frozen::after(&SERVER, &lock);
+        let failed = block_on(node.send(0, 0, &[state("K", "a", "2")]));
+        let Err(Failed::Unavailable(error)) = failed else {
+            panic!("{lock}: {failed:?}");
+        };
+        assert_says(&error, &["holds a lock"]);
+    }
 }

@@ -1,0 +1,226 @@
+//! The dispatcher's side of a turn: its start, its review while it is slow, and what follows its end.
+
+use std::sync::{Arc, Weak};
+
+use super::{Dispatcher, Requested};
+use crate::backend::delivery::{Index, LanePage, Rest};
+use crate::backend::rows::{Failure, Write};
+use crate::engine::dispatch::event::Event;
+use crate::engine::dispatch::load::Weight;
+use crate::engine::dispatch::plan::{Part, Plan};
+use crate::engine::dispatch::suspects::{self, REFRESH, Trial};
+use crate::engine::dispatch::turn::{Ended, Fate, Ticket, Turn};
+use crate::engine::tenure::Tenure;
+use crate::engine::transaction::{Chain, Transaction};
+
+/// The milliseconds for which a key rests after a turn that has failed. The rest grows with the time
+/// for which the key has been stuck.
+pub(super) const MIN_REST: i64 = 250;
+const MAX_REST: i64 = 5_000;
+
+/// The least rest of a key whose next timer is still on its way to the dispatcher.
+const SHORT_REST: i64 = 4;
+
+/// A refusal stays behind if its key moves away. Forgetting one only repeats an attempt.
+const MAX_REFUSALS: usize = 100_000;
+
+/// A turn that is with its actor.
+pub(super) struct Running {
+    turn: Weak<Turn>,
+    tenure: Arc<Tenure>,
+    parts: Vec<Part>,
+    weight: Weight,
+    is_brisk: bool,
+    trial: Option<(Arc<Trial>, i64, Failure)>,
+    /// The time of its next review.
+    review_at: i64,
+}
+
+impl Dispatcher {
+    pub(super) fn begin_turn(
+        &mut self,
+        Requested { key, tenure, lanes }: Requested,
+        pages: &mut impl Iterator<Item = LanePage>,
+        is_restricted: bool,
+    ) {
+        let engine = Arc::clone(&self.engine);
+        let mut plan = Plan::new(&engine, &tenure, self.started.max(tenure.since));
+        for (lane, page) in lanes.into_iter().zip(pages) {
+            if let Rest::Later { due, is_indexed } = page.rest {
+                let index = match (lane.0.is_timer, is_indexed) {
+                    (true, _) => Index::Timers,
+                    (false, true) => Index::Retries,
+                    (false, false) => Index::Tells,
+                };
+                self.finder.expect(index, due);
+            }
+            plan.add(lane, page, |id| self.refusals.get(&id).cloned());
+        }
+        plan.sort_timers();
+        plan.parked
+            .into_iter()
+            .for_each(|suspect| self.parked.add(suspect));
+
+        let messages = plan.lanes.iter().map(|(part, _)| part.ids.len()).sum();
+        let mut weight = Weight { messages, bytes: 0 };
+        let events = Arc::clone(&self.events);
+        let at_end = move |ended| drop(events.push(Event::Ended(ended), 0));
+        let turn = Turn::new(&key, &tenure, messages, at_end);
+        let (mut tickets, mut parts) = (Vec::with_capacity(messages), Vec::new());
+        for (part, deliveries) in plan.lanes {
+            let lane_end = tickets.len() + deliveries.len();
+            for (waiting, verdict) in deliveries {
+                weight.bytes += waiting.message.body.len();
+                tickets.push(Ticket {
+                    message: waiting.message,
+                    failure: waiting.failure.map(Box::new),
+                    verdict,
+                    turn: Arc::clone(&turn),
+                    position: tickets.len(),
+                    lane_end,
+                });
+            }
+            parts.push(part);
+        }
+        // The next read would leave the same large message out again.
+        if is_restricted && messages == 0 && parts.iter().any(|part| part.has_more) {
+            let lanes = parts.drain(..).filter(|part| part.has_more);
+            self.keys
+                .put_back(&key, Vec::new(), lanes.map(|part| part.listed).collect());
+            self.rest(&key, MIN_REST);
+            return;
+        }
+
+        let review_at = engine.uptime() + REFRESH;
+        let running = Running {
+            turn: Arc::downgrade(&turn),
+            tenure: Arc::clone(&tenure),
+            parts,
+            weight,
+            is_brisk: true,
+            trial: plan.trial,
+            review_at,
+        };
+        self.load.begin(weight);
+        self.running.insert(Arc::clone(&key), running);
+        self.reviews.push_back((review_at, key));
+        if plan.records.is_empty() {
+            return Arc::clone(&self.inbox).deliver(tickets);
+        }
+        let events = Arc::clone(&self.events);
+        self.record(&tenure, plan.records, move || {
+            drop(events.push(Event::Recorded(tickets), 0));
+        });
+    }
+
+    /// Commits rows of failures, and then calls `then`. After a failure, `then` is dropped.
+    fn record(&self, tenure: &Tenure, rows: Vec<Write>, then: impl FnOnce() + Send + 'static) {
+        // They must precede the release of the shard, or they could overwrite the next owner's rows.
+        if let Ok(_stay) = tenure.enter() {
+            let then = |stored: Result<(), _>| drop(stored.map(|()| then()));
+            let chain = Chain::of(&tenure.term);
+            self.engine
+                .submit(Transaction::new(Some(&chain), rows, then));
+        }
+    }
+
+    pub(super) fn end_turn(&mut self, Ended { key, fates }: Ended) {
+        let Some(running) = self.running.remove(&key) else {
+            return;
+        };
+        if running.is_brisk {
+            self.load.end_brisk(running.weight);
+        }
+        self.load.end(running.weight);
+        if let Some((_, id, row)) = running.trial {
+            self.parked.wake();
+            // The process has survived. A record that stayed would count its next exit, even weeks later.
+            if !matches!(fates.first(), Some(Fate::Gone | Fate::Waits)) {
+                self.record(&running.tenure, vec![Write::Failure(id, Some(row))], || {});
+            }
+        }
+        if self.refusals.len() >= MAX_REFUSALS {
+            self.refusals.clear();
+        }
+        let (mut unserved, mut served, mut rest) = (Vec::new(), Vec::new(), &fates[..]);
+        for mut part in running.parts {
+            let own;
+            (own, rest) = rest.split_at(part.ids.len());
+            for (id, fate) in part.ids.iter().zip(own) {
+                match fate {
+                    Fate::Refused(error) => drop(self.refusals.insert(*id, Arc::clone(error))),
+                    Fate::Gone | Fate::Waits => drop(self.refusals.remove(id)),
+                    _ => {}
+                }
+            }
+            let (gone, has_more) = part.outcome(own);
+            let floor = gone.unwrap_or(part.after);
+            if !part.listed.is_timer && floor > i64::MIN && self.engine.owned.sole.is_none() {
+                let lane = self.lane(&key, &part.listed);
+                self.floors.set(lane, &running.tenure, floor);
+                part.listed.first = i64::MAX;
+            }
+            match (has_more, gone) {
+                (false, _) => {}
+                (true, None) => unserved.push(part.listed),
+                (true, Some(_)) => served.push(part.listed),
+            }
+        }
+        self.keys.put_back(&key, unserved, served);
+
+        let has = |wanted: Fate| fates.contains(&wanted);
+        let is_decided =
+            |fate: &&Fate| ![Fate::Untouched, Fate::Deferred, Fate::Lost].contains(fate);
+        let handled = fates.iter().filter(is_decided).count();
+        let is_refused = fates.iter().any(|fate| matches!(fate, Fate::Refused(_)));
+        if has(Fate::Lost) && !is_refused || handled == 0 && has(Fate::Untouched) {
+            self.rest(&key, MIN_REST);
+        } else if handled == 0 && has(Fate::Deferred) {
+            self.rest(&key, SHORT_REST);
+        } else {
+            self.keys.end_turn(&key, handled, has(Fate::Untouched));
+        }
+    }
+
+    /// Lets a key rest. The time is random, so that keys whose common commit has failed because of one
+    /// of them do not meet again.
+    pub(super) fn rest(&mut self, key: &Arc<str>, least: i64) {
+        let random = self.engine.system.random();
+        self.keys.rest(key, self.engine.uptime(), |stuck| {
+            let pause = (stuck / 2).clamp(least, MAX_REST);
+            pause - (random % (pause / 2).unsigned_abs()).cast_signed()
+        });
+    }
+
+    /// Finds the turns that have become slow, and refreshes the records of trials. Returns the time of
+    /// the next review.
+    pub(super) fn review_turns(&mut self, now: i64) -> Option<i64> {
+        loop {
+            let (at, key) = self.reviews.front()?.clone();
+            let running = self.running.get_mut(&key);
+            let running = running.filter(|running| running.review_at == at);
+            if running.is_some() && at > now {
+                return Some(at);
+            }
+            self.reviews.pop_front();
+            let Some((turn, running)) = running.and_then(|run| Some((run.turn.upgrade()?, run)))
+            else {
+                continue;
+            };
+            if running.is_brisk && !turn.waits_for_store() {
+                running.is_brisk = false;
+                self.load.end_brisk(running.weight);
+            }
+            if running.is_brisk || running.trial.is_some() {
+                running.review_at = now + REFRESH;
+                self.reviews.push_back((running.review_at, key));
+            }
+            if let Some((_, id, row)) = &running.trial {
+                let tenure = Arc::clone(&running.tenure);
+                let row = suspects::refreshed(row, now - self.started.max(tenure.since));
+                let rows = vec![Write::Failure(*id, Some(row))];
+                turn.before_first_fate(|| self.record(&tenure, rows, || {}));
+            }
+        }
+    }
+}
