@@ -73,9 +73,10 @@ impl<'a> Plan<'a> {
         let (mut has_more, mut deliveries) = (page.rest == Rest::Unread, Vec::new());
         let read = page.messages.len();
         for mut waiting in page.messages {
-            if listed.is_timer {
-                // If it was set again, its old time would keep it before the timers that it waits for.
-                listed.first = waiting.message.due;
+            if listed.is_timer && listed.first != waiting.message.due {
+                // It was set again, so other timers of the key may have to go first.
+                (listed.first, has_more) = (waiting.message.due, true);
+                break;
             }
             let crashes = suspects::crashes(&waiting, self.tenure);
             let verdict = match refusal(waiting.message.id) {
@@ -111,7 +112,7 @@ impl<'a> Plan<'a> {
         self.lanes.push((part, deliveries));
     }
 
-    /// Puts the timers into the order of their times, which may have changed since they were listed.
+    /// Puts timers with the same time into the order in which they were set.
     pub(super) fn sort_timers(&mut self) {
         let first = self
             .lanes
