@@ -51,7 +51,7 @@ impl Term {
 /// The bit of a tenure that admits no more handlers.
 const CLOSED: usize = 1 << (usize::BITS - 1);
 
-/// What a node that has ended uncleanly may have been handling.
+/// The messages that a node may have been handling at its unclean exit.
 #[derive(Clone, Copy)]
 pub(crate) struct Inheritance {
     /// No message with a higher ID was stored by then.

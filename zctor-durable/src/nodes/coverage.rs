@@ -17,7 +17,7 @@ const PATIENCE: Duration = Duration::from_millis(250);
 /// goes between two reads of the roster can leave no trace in it.
 const TRUST: Duration = Duration::from_secs(300);
 
-/// What is known of one other member's tells.
+/// The progress of one other member's notices.
 #[derive(Default)]
 struct Peer {
     /// The number of its last notice, unless it has sent none.

@@ -19,7 +19,7 @@ const FLUSH: Duration = Duration::from_millis(100);
 /// A notice has at most so many lanes, so that it stays below a cluster's limit on messages.
 const MAX_LANES: usize = 512;
 
-/// What one process was last told.
+/// The last notice to one member.
 #[derive(Default)]
 struct Sent {
     serial: u64,

@@ -1,7 +1,7 @@
 //! [`Load`]: the limits on the stored messages that are with the actors of one enum.
 //!
 //! The tight limit is on *brisk* turns, which are new or wait for the store, because a call waits for
-//! their loads and commits. A turn that waits for a slow handler burdens nobody, so it counts only
+//! their loads and commits. A turn that waits for a slow handler delays no call, so it counts only
 //! against the limits on memory. Even beyond those, each key can have one small message.
 
 /// No turn begins while brisk turns have so many messages.

@@ -14,7 +14,7 @@ use crate::engine::transaction::Lost;
 /// No further handler of a turn begins after this time, so that the calls behind it get theirs.
 const SLICE: Duration = Duration::from_millis(50);
 
-/// What has become of a message in its turn.
+/// The result of a message's turn.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Fate {
     Untouched,
