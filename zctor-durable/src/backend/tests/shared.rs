@@ -233,6 +233,15 @@ fn scan_passes_over_other_shards(join: JoinAs) {
         node.write(&[tell("K", key, "s", id), timer("K", key, "t", 10 + id, id)].map(put));
         node.write(&[failed(&timer("K", key, "t", 10 + id, id))]);
     }
+    let first = node.scan(Scan {
+        shards: Shards::from_iter(["b", "d"].map(shard_of)),
+        limit: 1,
+        ..scan(Index::Tells, 0)
+    });
+    assert_eq!(
+        (ids(&first), first.next.is_some(), first.next_due),
+        (vec![2], true, None)
+    );
     let scan = |keys: &[&str], index, now| {
         let shards = Shards::from_iter(keys.iter().map(|key| shard_of(key)));
         let page = node.scan(Scan {

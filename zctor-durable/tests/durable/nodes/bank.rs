@@ -39,8 +39,6 @@ pub struct Bank {
     pub whereabouts: Whereabouts,
     processes: Mutex<Vec<Process>>,
     names: AtomicU32,
-    pub partitions_begun: AtomicU32,
-    pub partitions_healed: AtomicU32,
     /// The numbers of states in memory, and their idle time.
     limits: (usize, Duration),
     has_bad_clocks: bool,
@@ -57,8 +55,6 @@ impl Bank {
             whereabouts: Whereabouts::default(),
             processes: Mutex::default(),
             names: AtomicU32::new(0),
-            partitions_begun: AtomicU32::new(0),
-            partitions_healed: AtomicU32::new(0),
             limits: pick(sim, &[(100, HOUR), (100, HOUR), (100, 20 * MS), (1, HOUR)]),
             has_bad_clocks: pick(sim, &[false, true]),
         }
@@ -87,13 +83,8 @@ impl Bank {
     pub async fn start(&self, name: &str, role: Role) -> Process {
         let cluster = self.fleet.cluster(name).await;
         let store = loop {
-            let healed = self.partitions_healed.load(SeqCst);
             match self.fleet.database.join(&cluster).await {
                 Ok(store) => break store,
-                // A start must fail while all owners are cut off, and is then repeated.
-                Err(error)
-                    if self.partitions_begun.load(SeqCst) > healed
-                        && error.to_string().contains("reaches none of the nodes") => {}
                 Err(error) => assert!(error.to_string().contains("simulated"), "{error}"),
             }
             self.pause(300 * MS).await;

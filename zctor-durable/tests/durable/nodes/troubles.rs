@@ -39,9 +39,6 @@ impl Bank {
         let (fleet, other) = (&self.fleet, self.any_process().await);
         let victim = self.victim(key).await;
         let (node, name) = (&victim.node, victim.node.name());
-        let partitions =
-            matches!(trouble, Trouble::Isolate | Trouble::Exile | Trouble::Unplug).into();
-        self.partitions_begun.fetch_add(partitions, SeqCst);
         match trouble {
             Trouble::Kill => {
                 let was_ending = victim.is_ending.swap(true, SeqCst);
@@ -118,7 +115,6 @@ impl Bank {
                 false => victim.accounts.get(key).stop(),
             },
         }
-        self.partitions_healed.fetch_add(partitions, SeqCst);
         Vec::new()
     }
 
