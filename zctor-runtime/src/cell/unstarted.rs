@@ -7,7 +7,7 @@ use crate::cell::demand::Demand;
 use crate::executor::message_hooks;
 use crate::mailbox::Lane;
 use crate::mailbox::route_error::RouteError;
-use crate::protocol::any_reply::{AnyPort, PortSlot, PortTaker};
+use crate::protocol::any_reply::{AnyPort, PortSlot, PortTaker, caller_waits};
 use crate::protocol::exit_report::Unanswered;
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::trace::Trace;
@@ -87,10 +87,7 @@ fn is_awaited<P: Protocol>(mut envelope: P::Envelope) -> (P::Envelope, Option<bo
     let attachment = P::attachment(&mut envelope).map(Option::take);
     let mut slot = PortSlot::default();
     let message = P::open_with(envelope, &mut slot);
-    let awaited = slot.0.as_ref().and_then(|port| match port.is_awaited() {
-        true => Some(true),
-        false => port.is_withdrawn().then_some(false),
-    });
+    let awaited = slot.0.as_deref().and_then(caller_waits);
     let mut envelope = message.seal_with(&mut slot);
     restore(P::trace(&mut envelope), trace);
     restore(P::deadline(&mut envelope), deadline);

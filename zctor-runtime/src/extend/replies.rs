@@ -14,7 +14,7 @@ use crate::mailbox::refused::Refused;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
 use crate::messaging::reply_future::CRASH_REASON_LIMIT;
 use crate::protocol::Fault;
-use crate::protocol::any_reply::{AnyPort, WithoutCaller};
+use crate::protocol::any_reply::{AnyPort, WithoutCaller, caller_waits};
 use crate::protocol::exit_report::{ExitReport, Unanswered};
 
 /// The result of an ask: the reply or the declared error, or the reason why there is neither.
@@ -29,10 +29,7 @@ pub fn no_caller<T: TypedPort>() -> T {
 /// Returns `Some(true)` if the caller waits, `Some(false)` if the caller has stopped waiting, and
 /// `None` if the message never had a caller.
 pub fn is_awaited<T: TypedPort>(port: &T) -> Option<bool> {
-    match AnyPort::is_awaited(port) {
-        true => Some(true),
-        false => AnyPort::is_withdrawn(port).then_some(false),
-    }
+    caller_waits(port)
 }
 
 /// Answers an ask in place of its handler, and wakes the caller. The outcome is dropped if no
@@ -48,8 +45,8 @@ pub fn settle<T: TypedPort>(port: T, outcome: Outcome<T::Reply, T::Error>) {
 /// that it has asked. `None` means that no actor of this process holds the ask up.
 ///
 /// Name an actor only while the ask cannot be answered before that actor has finished its current
-/// message. The ask must have a timeout, as that of a durable actor always has, because the first poll
-/// of an ask without one does not look for the name.
+/// message. The ask must have a timeout, because the first poll of an ask without one does not look
+/// for the name. Each ask to a durable actor has a timeout.
 #[doc(hidden)]
 pub fn waits_for<T: TypedPort>(port: &T, actor: Option<&Actor>) {
     if let Some(sender) = port.port().sender() {
