@@ -273,7 +273,7 @@ impl<P: KeyedActor> Slot<P> {
     fn started(actor: &Actor<P>, activation: Activation) -> Activation {
         let slot = actor.activator();
         slot.kind.counts.starts.fetch_add(1, Relaxed);
-        // So the first idle call records a use, also if no message has started the actor.
+        // So the first idle call records a use, even if no message has started the actor.
         slot.is_engaged.store(true, Relaxed);
         activation
     }

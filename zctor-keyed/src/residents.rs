@@ -8,7 +8,8 @@
 //! An actor is only *asked* to stop, since a message may be on its way. It answers before it handles
 //! that message, so a start never waits for an actor that is in a long handler.
 //!
-//! `line.rs` decides which waiting actor gets the next seat. The functions return wakers instead of waking them under the lock.
+//! `line.rs` decides which waiting actor gets the next seat. The functions return wakers instead of
+//! waking them under the lock.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::roster::Change;
-use super::rows::{Address, Dead, Failure, Message, Receipt, Slot, StateRow, Write};
+use super::rows::{Address, Dead, Failure, KEYS_OF_A_ROW, Message, Receipt, Slot, StateRow, Write};
 
 /// Each row occurs once, with its last value, so a hot key costs one write. The rows are sorted,
 /// which a B-tree writes fastest.
@@ -55,7 +55,6 @@ impl Batch {
 
     /// Returns roughly the size of its statement.
     pub(crate) fn bytes(&self) -> usize {
-        const KEYS_OF_A_ROW: usize = 256;
         let states = self.states.values().flatten().map(|row| row.json.len());
         let messages = self.new_messages().map(|message| message.body.len());
         let replies = self.receipts.values().map(|receipt| receipt.reply.len());

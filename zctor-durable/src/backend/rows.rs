@@ -61,8 +61,12 @@ pub(crate) struct Message {
 
 impl Message {
     pub(crate) fn slot(&self) -> Slot {
-        let position = if self.lane.is_timer { 0 } else { self.id };
-        (self.lane.clone(), position)
+        (self.lane.clone(), self.position())
+    }
+
+    /// Returns its position in its lane.
+    pub(super) fn position(&self) -> i64 {
+        if self.lane.is_timer { 0 } else { self.id }
     }
 }
 
@@ -136,16 +140,20 @@ pub(crate) enum Write {
     Change(Change),
 }
 
+/// The bytes that each row is assumed to have beside its value.
+pub(super) const KEYS_OF_A_ROW: usize = 256;
+
 impl Write {
     /// Returns roughly how much memory it takes, and how large it is in a statement.
     pub(crate) fn bytes(&self) -> usize {
-        256 + match self {
+        let value = match self {
             Write::State(_, Some(state)) => state.json.len(),
             Write::Message(_, Some(message)) | Write::Revive(message) => message.body.len(),
             Write::Receipt(_, _, receipt) => receipt.reply.len(),
             Write::Dead(_, Some(dead)) => dead.message.body.len() + dead.error.len(),
             Write::Failure(_, Some(failure)) => failure.error.len(),
             _ => 0,
-        }
+        };
+        KEYS_OF_A_ROW + value
     }
 }

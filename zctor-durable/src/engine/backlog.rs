@@ -1,7 +1,8 @@
 //! Finds the actors that have reached their `max_backlog`, without counting the tells of all others.
 //!
 //! The writer samples the tells that it stores, and has the receiver of each sample counted. So the
-//! actors that get many tells are counted often. A refusal is always confirmed by another count.
+//! actors that get many tells are counted often. A refusal is confirmed by a recent count,
+//! unless the store cannot count.
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::future::poll_fn;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use zctor::extend::guard::lock;
 
@@ -36,13 +36,13 @@ pub(super) async fn survey_after_grace(engine: Arc<Engine>) {
     engine.request_survey();
 }
 
-pub(super) async fn survey(engine: Arc<Engine>, opened: Instant) {
+pub(super) async fn survey(engine: Arc<Engine>) {
     let mut reported = BTreeSet::new();
     while !poll_fn(|cx| engine.surveys.poll_all(cx)).await.is_empty() {
         let begun = engine.system.now();
         let survey = engine.backend.survey(engine.now(), engine.lowest_backlog());
         if let Ok(survey) = survey.await {
-            if begun.saturating_duration_since(opened) >= GRACE {
+            if begun.saturating_duration_since(engine.opened) >= GRACE {
                 report_unclaimed(&engine, &survey, &mut reported);
             }
             engine.findings.update(survey);

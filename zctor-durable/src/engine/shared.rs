@@ -38,7 +38,7 @@ pub(crate) enum Work {
 pub(crate) struct Posted {
     /// Each lane, with the ID of its first new tell.
     pub(crate) tells: Vec<(Lane, i64)>,
-    /// At least the commit's clock, and below that of any later commit with a tell.
+    /// At least this commit's clock. Each later commit with a tell has a higher clock.
     pub(crate) clock: i64,
 }
 
@@ -52,12 +52,12 @@ pub(crate) struct Engine {
     pub(crate) store_id: String,
     pub(crate) owned: OwnedShards,
     pub(crate) clock: Clock,
-    opened: Instant,
+    pub(super) opened: Instant,
     pub(crate) dispatchers: Dispatchers,
     pub(crate) trials: Trials,
     pub(crate) posted: Queue<Posted>,
     pub(crate) ids: Ids,
-    pub(crate) work: Arc<Queue<Work>>,
+    pub(crate) work: Queue<Work>,
     pub(crate) reads: Queue<Request>,
     pub(crate) surveys: Queue<()>,
     pub(crate) counts: Queue<backlog::Request>,
@@ -91,7 +91,7 @@ impl Engine {
             posted: Queue::default(),
             counts: Queue::default(),
             ids,
-            work: Arc::default(),
+            work: Queue::default(),
             reads: Queue::default(),
             surveys: Queue::default(),
             kinds: Mutex::default(),

@@ -30,7 +30,6 @@ pub(crate) fn start(
     ));
     let work = "the commits of a durable store".to_owned();
     let shutdown = system.shutdown_hook(ShutdownPhase::Replicas, work);
-    let opened = engine.system.now();
     let reported = Arc::clone(&engine);
     let health = zctor_health::register(system, move |report| {
         let engine = &reported;
@@ -45,7 +44,7 @@ pub(crate) fn start(
             hosted: &engine.findings.hosted(),
             // The start of each enum of a shared store can take a second.
             is_starting: engine.owned.sole.is_none()
-                && engine.system.now().saturating_duration_since(opened) < reader::GRACE,
+                && engine.system.now().saturating_duration_since(engine.opened) < reader::GRACE,
             unreadable: engine.findings.unreadable(),
             ended: engine.ended.get(),
         };
@@ -58,9 +57,7 @@ pub(crate) fn start(
     });
     engine.system.spawn(backlog::count(Arc::clone(&engine)));
     engine.system.spawn(reader::read(Arc::clone(&engine)));
-    engine
-        .system
-        .spawn(reader::survey(Arc::clone(&engine), opened));
+    engine.system.spawn(reader::survey(Arc::clone(&engine)));
     engine
         .system
         .spawn(reader::survey_after_grace(Arc::clone(&engine)));

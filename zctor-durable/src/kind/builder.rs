@@ -182,7 +182,7 @@ impl<P: DurableActor> DurableBuilder<P> {
     /// minutes, so the default of 12 attempts takes about 7 minutes. 0 counts as 1.
     ///
     /// A commit whose own rows the database refuses is a failed attempt too. A message that ends its
-    /// process is a dead letter after five such ends, whatever this setting is.
+    /// process is a dead letter after five to seven exits, whatever this setting is.
     pub fn max_attempts(mut self, attempts: u32) -> Self {
         self.settings.max_attempts = attempts;
         self

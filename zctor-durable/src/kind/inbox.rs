@@ -1,6 +1,5 @@
 //! Puts stored messages and the attempts of calls into the mailboxes of their actors.
 
-use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Waker};
 
@@ -66,7 +65,7 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
         };
         let mut capacity = Box::pin(Inlet::of(&actor).credit());
         let cx = &mut Context::from_waker(Waker::noop());
-        if Pin::as_mut(&mut capacity).poll(cx).is_ready() {
+        if capacity.as_mut().poll(cx).is_ready() {
             return self.queue(&actor, tickets);
         }
         // The turn waits in line with the callers, or they could keep the mailbox full for ever.

@@ -87,9 +87,9 @@ impl Sender {
             let kinds = lanes.remove(&member.node).unwrap_or_default();
             if node.is(member) {
                 // The shard has arrived since the commit.
-                kinds
-                    .keys()
-                    .for_each(|_| node.engine.dispatchers.sweep_all());
+                if !kinds.is_empty() {
+                    node.engine.dispatchers.sweep_all();
+                }
                 continue;
             }
             let sent = self.peers.entry(member.node).or_default();

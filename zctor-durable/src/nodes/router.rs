@@ -223,12 +223,9 @@ impl Router {
         // If that clock is slow or was paused, the owner would drop each call as expired.
         let (left, system) = (open.time_left(), &self.node.engine.system);
         let ask = system.timeout(left.unwrap_or(Duration::MAX), gateway.call(request));
+        let unanswered = || Miss::Unknown("the node of its key has not answered".to_owned());
         let reply = match select(pin!(ask), replaced).await {
-            Either::Left((Err(_), _)) => {
-                return Err(Miss::Unknown(
-                    "the node of its key has not answered".to_owned(),
-                ));
-            }
+            Either::Left((Err(_), _)) => return Err(unanswered()),
             Either::Left((Ok(Ok(answer)), _)) => {
                 open.note_answer(owner);
                 answer.into_result()?
@@ -243,7 +240,7 @@ impl Router {
                     }
                     (_, true) => {
                         open.note_silence(owner, gateway);
-                        Miss::Unknown("the node of its key has not answered".to_owned())
+                        unanswered()
                     }
                     (_, false) => {
                         Miss::Retryable("the node of its key cannot be reached".to_owned())

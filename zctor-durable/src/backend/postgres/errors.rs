@@ -17,6 +17,9 @@ pub(super) const ISOLATION_REMEDY: &str = "a store needs read committed, so run 
 pub(super) const POLICY_REMEDY: &str = "disable it for the store's tables, or give the store's role a \
      policy with `USING (true)` on each";
 
+pub(super) const LOCK_REMEDY: &str =
+    "another session holds a lock on the store's tables; see `pg_stat_activity`";
+
 /// The codes that the store's own functions raise.
 const WRONG_ISOLATION: &str = "ZC001";
 const BEHIND: &str = "ZC002";
@@ -26,7 +29,9 @@ const OTHER_DATABASE: &str = "ZC005";
 
 const READ_ONLY: &str = "25006";
 const NO_RIGHT: &str = "42501";
+const OUT_OF_MEMORY: &str = "53200";
 const LOCKED: &str = "55P03";
+const CANCELLED: &str = "57014";
 
 pub(super) enum Fault {
     /// There is no connection, so nothing was sent.
@@ -71,7 +76,7 @@ impl Fault {
     }
 
     pub(super) fn is_statement_timeout(&self) -> bool {
-        self.rollback_code() == Some("57014")
+        self.rollback_code() == Some(CANCELLED)
     }
 
     /// Returns true if the statement was waiting for another transaction's row. The error's context may
@@ -175,13 +180,13 @@ fn is_about_a_row(code: &str) -> bool {
 
 /// A statement timeout or a lack of memory. A smaller batch may pass.
 fn is_about_size(code: &str) -> bool {
-    matches!(code, "57014" | "53200")
+    matches!(code, CANCELLED | OUT_OF_MEMORY)
 }
 
 fn remedy(code: &str) -> Option<&'static str> {
     Some(match code {
         "53100" => "the server's disk is full, so free some space or enlarge it",
-        "53200" => "the server is out of memory",
+        OUT_OF_MEMORY => "the server is out of memory",
         "53300" => "the server is out of connections, so raise `max_connections` or use PgBouncer",
         READ_ONLY => {
             "the server is read-only, so name the primary in the URL, and check \
@@ -195,8 +200,8 @@ fn remedy(code: &str) -> Option<&'static str> {
             "the store's tables or functions are missing or changed; if a backup of an earlier \
              release was restored, restart this node, and otherwise restore them"
         }
-        LOCKED => "another session holds a lock on the store's tables; see `pg_stat_activity`",
-        "57014" => "if the cause is `statement_timeout`, raise it for the store's role",
+        LOCKED => LOCK_REMEDY,
+        CANCELLED => "if the cause is `statement_timeout`, raise it for the store's role",
         "XX001" | "XX002" => "the database is damaged, so restore a backup",
         WRONG_ISOLATION => ISOLATION_REMEDY,
         BEHIND => {

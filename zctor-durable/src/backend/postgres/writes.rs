@@ -1,9 +1,10 @@
 //! A commit: its batch as the parameters of one call, in the order of `sql/commit.sql`.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::connection::Connection;
-use super::errors::Fault;
+use super::errors::{Fault, LOCK_REMEDY};
 use super::statement::{Scope, Statement, bigint, escape};
 use crate::backend::batch::Batch;
 use crate::backend::roster::Change;
@@ -80,9 +81,7 @@ pub(super) async fn commit(
             if fault.is_statement_timeout()
                 && (fault.has_waited_for_a_row() || has_locked_table(connection, schema).await) =>
         {
-            let cause =
-                "another session holds a lock on the store's tables; see `pg_stat_activity`";
-            return Err(Fault::Unfit(cause.to_owned()));
+            return Err(Fault::Unfit(LOCK_REMEDY.to_owned()));
         }
         row => row?,
     };
@@ -127,14 +126,20 @@ async fn end_stalled_attempt(
     connection.query(end.bind(node)).await.map(drop)
 }
 
-fn states<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
+/// Returns the rows to write, and the keys of the rows to delete.
+fn split<K, V>(rows: &BTreeMap<K, Option<V>>) -> (Vec<(&K, &V)>, Vec<&K>) {
     let (mut put, mut deleted) = (Vec::new(), Vec::new());
-    for (address, state) in &batch.states {
-        match state {
-            Some(state) => put.push((address, state)),
-            None => deleted.push(address),
+    for (key, row) in rows {
+        match row {
+            Some(row) => put.push((key, row)),
+            None => deleted.push(key),
         }
     }
+    (put, deleted)
+}
+
+fn states<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
+    let (put, deleted) = split(&batch.states);
     call.column(&put, |(address, _)| &*address.kind)
         .column(&put, |(address, _)| &*address.key)
         .column(&put, |(_, state)| i64::from(state.version))
@@ -153,7 +158,7 @@ fn messages<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
         .column(&put, |message| message.lane.is_timer)
         .column(&put, |message| &*message.lane.to.key)
         .column(&put, |message| escape(&message.lane.name))
-        .column(&put, |message| message.slot().1)
+        .column(&put, |message| message.position())
         .column(&put, |message| i16::from(shard_of(&message.lane.to.key)))
         .column(&put, |message| message.id)
         .column(&put, |message| message.due)
@@ -181,14 +186,8 @@ fn receipts<'a>(call: &mut Statement<'a>, batch: &'a Batch, purge: Purge) {
 }
 
 fn failures<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
-    let (mut put, mut deleted) = (Vec::new(), Vec::new());
-    for (id, failure) in &batch.failures {
-        match failure {
-            Some(failure) => put.push((*id, failure)),
-            None => deleted.push(*id),
-        }
-    }
-    call.column(&put, |(id, _)| *id)
+    let (put, deleted) = split(&batch.failures);
+    call.column(&put, |(id, _)| **id)
         .column(&put, |(_, failure)| &*failure.lane.to.kind)
         .column(&put, |(_, failure)| failure.lane.is_timer)
         .column(&put, |(_, failure)| &*failure.lane.to.key)
@@ -203,18 +202,12 @@ fn failures<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
         .column(&put, |(_, failure)| failure.running_on)
         .column(&put, |(_, failure)| failure.uptime)
         .column(&put, |(_, failure)| escape(&failure.error))
-        .column(&deleted, |id| *id);
+        .column(&deleted, |id| **id);
 }
 
 fn dead_letters<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
-    let (mut put, mut discarded) = (Vec::new(), Vec::new());
-    for (id, dead) in &batch.dead {
-        match dead {
-            Some(dead) => put.push((*id, dead)),
-            None => discarded.push(*id),
-        }
-    }
-    call.column(&put, |(id, _)| *id)
+    let (put, discarded) = split(&batch.dead);
+    call.column(&put, |(id, _)| **id)
         .column(&put, |(_, dead)| &*dead.message.lane.to.kind)
         .column(&put, |(_, dead)| dead.message.lane.is_timer)
         .column(&put, |(_, dead)| &*dead.message.lane.to.key)
@@ -223,7 +216,7 @@ fn dead_letters<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
         .column(&put, |(_, dead)| dead.at)
         .column(&put, |(_, dead)| escape(&dead.error))
         .column(&put, |(_, dead)| &*dead.message.body)
-        .column(&discarded, |id| *id);
+        .column(&discarded, |id| **id);
 }
 
 fn changes<'a>(call: &mut Statement<'a>, changes: &'a [Change]) {

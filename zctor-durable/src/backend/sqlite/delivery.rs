@@ -43,7 +43,7 @@ fn waiting(lane: &Lane, row: &Row<'_>) -> Result<Waiting> {
     };
     // After an edit by hand, the message's slot may differ from its row's primary key. No commit
     // would delete the row, so it would be handled forever. Without a body, it waits as unreadable.
-    if row.get::<_, i64>(5)? != if lane.is_timer { 0 } else { message.id } {
+    if row.get::<_, i64>(5)? != message.position() {
         message.body = Arc::default();
     }
     let failure = match row.get(6)? {

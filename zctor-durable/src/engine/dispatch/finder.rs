@@ -141,12 +141,17 @@ impl Finder {
         }
     }
 
-    /// Returns how many more timers may fire in this period.
-    fn timer_quota(&mut self) -> usize {
+    /// Resets the count of fired timers if a new period has begun.
+    fn roll_period(&mut self) {
         let period = self.engine.uptime() / PERIOD;
         if self.fired.0 != period {
             self.fired = (period, 0);
         }
+    }
+
+    /// Returns how many more timers may fire in this period.
+    fn timer_quota(&mut self) -> usize {
+        self.roll_period();
         self.timers_per_period.saturating_sub(self.fired.1)
     }
 
@@ -239,6 +244,7 @@ impl Finder {
             pause = pause.min(RETRY);
         }
         self.paused_until[scan.index as usize] = uptime + pause;
+        self.roll_period();
         let mut orphans = Vec::new();
         for Entry {
             lane,
@@ -253,10 +259,7 @@ impl Finder {
                     self.engine
                         .report_unreadable(&lane, "its key or lane is not UTF-8");
                 }
-                (_, Index::Timers) => {
-                    self.timer_quota();
-                    self.fired.1 += usize::from(keys.list_timer(&lane, due));
-                }
+                (_, Index::Timers) => self.fired.1 += usize::from(keys.list_timer(&lane, due)),
                 // A timer's next attempt is in the index of timers too.
                 _ if lane.is_timer => {}
                 _ => self.list_tell(keys, &lane, id, Class::Backlog),

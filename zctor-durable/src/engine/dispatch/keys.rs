@@ -167,7 +167,9 @@ impl Keys {
             && let Some((first, name)) = key.timers.pop_first()
         {
             self.timers -= 1;
-            if key.timers.is_empty() && timers.is_empty() || names.insert(Arc::clone(&name)) {
+            // A name can be listed under two times. A key's only timer needs no set to find that out.
+            let is_only = key.timers.is_empty() && timers.is_empty();
+            if is_only || names.insert(Arc::clone(&name)) {
                 let is_timer = true;
                 timers.push(Listed {
                     is_timer,

@@ -5,7 +5,7 @@
 //! first messages of some of its lanes, which it reads just then (`turn.rs`). A lane is read again only
 //! after the turn's commits have their outcomes, so no message is delivered while it may be handled.
 //!
-//! The names come from three sources, none of which reads a waiting message twice:
+//! The names come from three sources. Only the last one, which is rare, reads all waiting tells:
 //!
 //! - Each commit announces the lanes that it has written, on other nodes too (`announce.rs`).
 //! - Timers and retries come from two indexes by time, each read from where it was left (`schedule.rs`).

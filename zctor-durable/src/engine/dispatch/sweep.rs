@@ -1,7 +1,8 @@
 //! [`Sweep`]: a pass over all tells of a kind, a page at a time.
 //!
-//! A healthy store sweeps only at the start and when shards move. Beside nodes of an earlier release,
-//! which announce no lanes, it sweeps for each of their tells.
+//! A healthy store sweeps at the start, when shards move, and every five minutes while other nodes
+//! store tells. Beside nodes of an earlier release, which announce no lanes, it sweeps for each of
+//! their tells.
 
 use crate::backend::delivery::{Page, Position};
 

@@ -67,7 +67,7 @@ pub(super) const TABLES: &[Table] = &[
 ];
 
 /// It only adds details to the messages, and a file of an earlier release lacks it.
-#[rustfmt::skip]
+#[rustfmt::skip] // Formatting would put each column on a line of its own.
 pub(super) const FAILURES: Table = Table {
     name: "zctor_failures",
     columns: &[
