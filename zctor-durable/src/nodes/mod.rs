@@ -26,6 +26,7 @@ mod notices;
 mod outage;
 mod pace;
 mod partitions;
+mod quarantine;
 mod retries;
 mod router;
 mod shard_manager;

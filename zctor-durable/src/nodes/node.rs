@@ -12,6 +12,7 @@ use super::coverage::Coverage;
 use super::directory::Directory;
 use super::load::Load;
 use super::moves::Moves;
+use super::quarantine::Quarantine;
 use super::status::{Comparison, Status};
 use super::wire::GatewayHandle;
 use crate::backend::roster::{Contact, Member};
@@ -46,6 +47,7 @@ pub(super) struct Node {
     pub(super) problems: Mutex<VecDeque<String>>,
     pub(super) moves: Mutex<Moves>,
     pub(super) coverage: Mutex<Coverage>,
+    pub(super) quarantine: Quarantine,
     pub(super) counts: Counts,
 }
 
@@ -84,6 +86,7 @@ impl Node {
             problems: Mutex::default(),
             moves: Mutex::default(),
             coverage: Mutex::default(),
+            quarantine: Quarantine::default(),
             counts: Counts::default(),
         }
     }

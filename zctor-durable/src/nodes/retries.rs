@@ -193,6 +193,11 @@ impl OpenCall {
         (names.len() >= MAX_LOST_OWNERS).then_some(names)
     }
 
+    /// Returns the reason why this call gets no attempt at all.
+    pub(super) fn refusal(&self) -> Option<String> {
+        self.node.quarantine.refusal(&self.call, self.begun)
+    }
+
     /// Fails and logs a call whose `owners` were lost.
     pub(super) fn give_up(mut self, owners: &[String]) {
         let reason = format!(
@@ -205,6 +210,7 @@ impl OpenCall {
         let text = format_args!("the call `{name}` to {to} has an unknown outcome: {reason}");
         let system = &self.node.engine.system;
         system.report(LogEntry::error("durable"), text);
+        (self.node.quarantine).failed(&self.call, self.begun, system.now());
         if let Some(caller) = self.call.caller.take() {
             caller.settle(Err(Unanswered::Route(RouteError::OutcomeUnknown(reason))));
         }
@@ -262,6 +268,9 @@ impl OpenCall {
     }
 
     pub(super) fn finish(mut self, result: Result<(), RouteError>) {
+        if matches!(result, Ok(()) | Err(RouteError::Rejected(_))) {
+            self.node.quarantine.passed(&self.call);
+        }
         let result = result.map_err(|error| match error {
             RouteError::Unavailable(cause) | RouteError::MessageEncoding(cause)
                 if self.doubt.is_some() =>

@@ -65,6 +65,9 @@ impl CallRouter for Router {
     fn send(self: Arc<Self>, call: Call) {
         let number = self.numbers.fetch_add(1, Relaxed);
         let open = OpenCall::new(Arc::clone(&self.node), call, number);
+        if let Some(reason) = open.refusal() {
+            return open.finish(Err(RouteError::Unavailable(reason)));
+        }
         if let Some(open) = self.try_here(open) {
             self.enqueue(open, None);
         }

@@ -11,7 +11,7 @@ use super::fleet::{FAILURE_TIMEOUT, Fleet, on_fleet};
 use crate::rig::fails_with;
 use crate::{MINUTE, MS, SECOND};
 
-const HOSTS: [&str; 4] = ["a", "b", "c", "d"];
+const HOSTS: [&str; 5] = ["a", "b", "c", "d", "e"];
 
 /// The time of a handler, in which the test does something to its node.
 const WORK: Duration = Duration::from_millis(400);
@@ -69,7 +69,7 @@ impl JobActor for JobState {
     }
 }
 
-/// Four hosts, and the node `web`, which only calls.
+/// Five hosts, and the node `web`, which only calls.
 struct Service {
     fleet: Fleet,
     job: JobHandle,
@@ -134,6 +134,25 @@ fn ask_that_loses_two_owners_fails_and_reaches_no_third() {
             assert_eq!(service.run().await.unwrap(), 1);
         });
     }
+}
+
+#[test]
+fn repetition_that_loses_two_more_owners_is_refused_for_a_minute() {
+    on_fleet(async |fleet| {
+        let service = Service::start(fleet).await;
+        for id in ["first", "second"] {
+            let call = service.job.run().id(id).timeout(MINUTE).send();
+            service.kill_owner().await;
+            service.kill_owner().await;
+            fails_with(call.await, &["lost one after the other"]);
+        }
+        let error = fails_with(service.run().await, &["refuses it for another 6"]);
+        assert!(matches!(error, AskError::Unavailable { .. }), "{error}");
+        service.assert_no_further_attempt().await;
+        assert_eq!(service.job.check().await.unwrap(), 0);
+        service.fleet.sleep(MINUTE).await;
+        assert_eq!(service.run().await.unwrap(), 1);
+    });
 }
 
 #[test]
