@@ -23,7 +23,7 @@ const WRITES: Check = Check::new(
 const BACKLOG: Check = Check::new(
     "store_backlog",
     "Waiting tells",
-    "an actor has reached its `max_backlog`",
+    "an actor has reached its `max_backlog`, or messages wait because the process has ended during them",
 );
 const TIMERS: Check = Check::new(
     "store_timers",
@@ -153,6 +153,8 @@ pub(super) struct Status<'a> {
     pub(super) hosted: &'a BTreeSet<Arc<str>>,
     /// True while the program may still start enums.
     pub(super) is_starting: bool,
+    /// The kinds with messages that several exits have interrupted, and the number of those.
+    pub(super) suspects: Vec<(Arc<str>, usize)>,
     pub(super) unreadable: Vec<String>,
     pub(super) ended: Option<&'a StoreError>,
 }
@@ -261,6 +263,12 @@ fn describe_kinds(status: &Status<'_>, report: &mut Report) {
             severity,
             [name, kind.tells.to_string(), kind.late_timers.to_string()],
         );
+    }
+    for (kind, count) in &status.suspects {
+        let name = plain(kind);
+        let text = format!("the process has ended repeatedly during stored messages of {name}");
+        let detail = format!("{count} wait to be tried apart from one another; the log names them");
+        report.problem(BACKLOG, Problem::warning(text).detail(detail));
     }
     for (actor, tells) in &status.survey.crowded {
         if status

@@ -45,6 +45,7 @@ pub(crate) fn start(
             // The start of each enum of a shared store can take a second.
             is_starting: engine.owned.sole.is_none()
                 && engine.system.now().saturating_duration_since(engine.opened) < reader::GRACE,
+            suspects: engine.trials.parked(),
             unreadable: engine.findings.unreadable(),
             ended: engine.ended.get(),
         };

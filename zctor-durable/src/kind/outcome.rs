@@ -2,6 +2,7 @@
 
 use super::staged::Staged;
 use crate::backend::rows::{Dead, Failure, Message, Write};
+use crate::engine::dispatch::suspects;
 use crate::engine::dispatch::turn::{Fate, Ticket};
 
 /// The delays before a message whose handler has failed is tried again, in milliseconds.
@@ -10,6 +11,10 @@ const MAX_DELAY: i64 = 5 * 60 * 1_000;
 
 /// The delay of a message whose receiver has too many tells.
 const BACKLOG_DELAY: i64 = 1_000;
+
+/// The limits of a periodic timer's pause after a tick that has kept ending the process.
+const MIN_PAUSE: i64 = 60 * 1_000;
+const MAX_PAUSE: i64 = 24 * 60 * 60 * 1_000;
 
 /// A waiting message keeps so many bytes of its error, which may quote a whole response.
 const MAX_ERROR: usize = 2_000;
@@ -50,20 +55,26 @@ impl Outcome<'_> {
     /// Deletes the message, or sets a periodic timer to its next tick. Called before the handler, which
     /// may then replace or cancel that timer.
     pub(super) fn consume(&self, staged: &mut Staged) {
+        let next = self.next_tick(staged, 0);
+        self.put(staged, next);
+        self.forget(staged);
+    }
+
+    /// Returns the first tick of a periodic timer that is more than `pause` away.
+    fn next_tick(&self, staged: &Staged, pause: i64) -> Option<Message> {
         let (engine, message) = (&staged.kind.engine, self.message);
-        let next = message.period.map(|period| {
+        message.period.map(|period| {
             // A retry has moved `due`. Ticks that were missed are skipped.
             let scheduled = self.earlier.map_or(message.due, |row| row.scheduled);
-            let (period, late) = (period.max(1), engine.now().saturating_sub(scheduled).max(0));
+            let late = (engine.now() + pause).saturating_sub(scheduled).max(0);
+            let period = period.max(1);
             Message {
                 id: engine.ids.next(),
                 due: scheduled.saturating_add((late / period + 1).saturating_mul(period)),
                 attempts: 0,
                 ..message.clone()
             }
-        });
-        self.put(staged, next);
-        self.forget(staged);
+        })
     }
 
     /// Lets the message wait, without counting an attempt.
@@ -75,6 +86,7 @@ impl Outcome<'_> {
     pub(super) fn fail(&self, staged: &mut Staged, error: &str) -> Fate {
         let before = self.message.attempts;
         if before.saturating_add(1) >= staged.kind.settings.max_attempts {
+            self.consume(staged);
             self.bury(staged, 1, error);
             return Fate::Gone;
         }
@@ -103,9 +115,23 @@ impl Outcome<'_> {
         staged.write(Write::Failure(message.id, Some(failure)));
     }
 
-    /// Makes the message a dead letter, after so many further `attempts`.
-    pub(super) fn bury(&self, staged: &mut Staged, attempts: u32, error: &str) {
-        self.consume(staged);
+    /// Makes a dead letter of a message that has ended its process so many times. The next tick of a
+    /// periodic timer would do the same, so it comes after a pause, which grows with each such tick.
+    pub(super) fn condemn(&self, staged: &mut Staged, crashes: u32, error: &str) {
+        let first = self.earlier.map_or(self.begun, |row| row.first_attempt);
+        let pause = self.begun.saturating_sub(first).saturating_mul(3);
+        let next = self.next_tick(staged, pause.clamp(MIN_PAUSE, MAX_PAUSE));
+        if let (Some(next), Some(fatal)) = (&next, self.earlier) {
+            let row = suspects::next_tick(fatal, next.due);
+            staged.write(Write::Failure(next.id, Some(row)));
+        }
+        self.put(staged, next);
+        self.forget(staged);
+        self.bury(staged, crashes, error);
+    }
+
+    /// Stores the dead letter, after so many further `attempts`.
+    fn bury(&self, staged: &mut Staged, attempts: u32, error: &str) {
         let mut message = self.message.clone();
         message.attempts = message.attempts.saturating_add(attempts);
         let (error, at) = (error.to_owned(), staged.kind.engine.now());

@@ -22,8 +22,12 @@ impl Rig {
 
     /// Restarts the process whenever it ends, until one has lived for a minute. Returns the ends.
     async fn supervise(&self) -> u32 {
+        self.supervise_for(MINUTE).await
+    }
+
+    async fn supervise_for(&self, life: Duration) -> u32 {
         let (mut ends, mut lived) = (0, Duration::ZERO);
-        while lived < MINUTE {
+        while lived < life {
             if !self.node.is_alive() {
                 (ends, lived) = (ends + 1, Duration::ZERO);
                 assert!(ends < 30, "the crash loop has no end");
@@ -80,6 +84,109 @@ fn each_of_several_fatal_messages_is_found() {
             ["a", "b", "c"]
         );
         assert_eq!(lines(&notebooks, "a").await, [1]);
+    });
+}
+
+#[test]
+fn fatal_periodic_timer_pauses_for_ever_longer_and_keeps_its_schedule() {
+    on_both(async |rig| {
+        let notebooks = rig.start_mortal().await.1;
+        let set = rig.sim.elapsed();
+        let every = Every("tick".to_owned(), 3 * SECOND, vec![NoteId, Crash]);
+        drop((notebooks.get("a").run(vec![every]).send().await, notebooks));
+        let mut ends = Vec::new();
+        while rig.sim.elapsed() < 30 * MINUTE {
+            rig.sleep(100 * MS).await;
+            if !rig.node.is_alive() {
+                ends.push(rig.sim.elapsed() - set);
+                rig.node.restart();
+                rig.start_mortal().await;
+            }
+        }
+        assert_eq!(ends.len(), 5 + 3, "{ends:?}");
+        for pair in ends[4..].windows(2) {
+            assert!(pair[1] > 3 * pair[0], "{ends:?}");
+            assert!(pair[1].as_millis() % 3_000 <= 200, "{ends:?}");
+        }
+        rig.stop().await;
+        let store = rig.start_mortal().await.0;
+        assert_eq!(store.dead_letters(None, 9).await.unwrap().len(), 1 + 3);
+    });
+}
+
+#[test]
+fn periodic_timer_resumes_after_its_pause_if_its_handler_is_corrected() {
+    on_both(async |rig| {
+        let notebooks = rig.start_mortal().await.1;
+        let every = Every("tick".to_owned(), SECOND, vec![CrashIfBroken, Write(1)]);
+        rig.world.set_broken(true);
+        drop((notebooks.get("a").run(vec![every]).send().await, notebooks));
+        assert_eq!(rig.supervise_for(30 * SECOND).await, 5);
+        rig.world.set_broken(false);
+        let notebooks = rig.start().await;
+        rig.sleep(40 * SECOND).await;
+        let ticks = lines(&notebooks, "a").await.len();
+        rig.sleep(10 * SECOND).await;
+        assert!(ticks > 0 && lines(&notebooks, "a").await.len() == ticks + 10);
+    });
+}
+
+#[test]
+fn hundreds_of_slow_neighbours_delay_a_dead_letter_by_less_than_two_minutes() {
+    in_memory(async |rig| {
+        let notebooks = rig.start_mortal().await.1;
+        let mut steps = Vec::from_iter((0..200).map(|key| slow(key, 2 * SECOND, &[Write(key)])));
+        steps.insert(rig.sim.random() as usize % 200, tell("to", &[Crash]));
+        drop((notebooks.get("a").run(steps).send().await, notebooks));
+        assert_eq!(rig.supervise().await, 5);
+        let lived = MINUTE;
+        assert!(rig.sim.elapsed() < 2 * MINUTE + lived);
+        assert_eq!(rig.database.waiting_tells(), 0);
+        let store = rig.start_mortal().await.0;
+        assert_eq!(store.dead_letters(None, 9).await.unwrap().len(), 1);
+    });
+}
+
+#[test]
+fn slow_messages_that_three_kills_interrupt_are_reported_and_handled_within_a_minute() {
+    in_memory(async |rig| {
+        let steps = Vec::from_iter((0..100).map(|key| slow(key, 3 * SECOND, &[Write(key)])));
+        run(&rig.start().await, "a", &steps).await;
+        for _ in 0..3 {
+            rig.sleep(2 * SECOND).await;
+            rig.node.kill();
+            rig.node.restart();
+            rig.start().await;
+        }
+        let problem = "the process has ended repeatedly during stored messages of Notebook";
+        assert_eq!(rig.problems().await, [problem]);
+        rig.sleep(40 * SECOND).await;
+        assert_eq!(rig.database.waiting_tells(), 0);
+        assert!(rig.problems().await.is_empty());
+    });
+}
+
+#[test]
+fn crowd_of_messages_that_a_hundred_kills_interrupt_has_no_dead_letter() {
+    in_memory(async |rig| {
+        let lives = [(100, 1_000), (1_000, 3_000), (100, 6_000), (1_000, 14_000)];
+        let (least, spread) = lives[rig.sim.random() as usize % lives.len()];
+        let time = [300 * MS, 3 * SECOND][rig.sim.random() as usize % 2];
+        let mut notebooks = rig.start().await;
+        for round in 0..100 {
+            let steps = Vec::from_iter((0..10).map(|key| slow(10 * round + key, time, &[])));
+            run(&notebooks, "a", &steps).await;
+            rig.sleep(Duration::from_millis(least + rig.sim.random() % spread))
+                .await;
+            rig.node.kill();
+            rig.node.restart();
+            notebooks = rig.start().await;
+        }
+        rig.sleep(30 * MINUTE).await;
+        assert_eq!(rig.database.waiting_tells(), 0);
+        rig.stop().await;
+        let store = rig.start_mortal().await.0;
+        assert_eq!(store.dead_letters(None, 9).await.unwrap(), []);
     });
 }
 

@@ -74,6 +74,7 @@ pub enum Step {
     Ballast(String),
     /// Ends the process, as a stack overflow would.
     Crash,
+    CrashIfBroken,
 }
 
 pub fn tell(key: &str, steps: &[Step]) -> Step {
@@ -162,7 +163,10 @@ impl NotebookState {
                 _ = ctx.send_after(delay, Notebook::Linger { steps, time })
             }
             Step::Ballast(_) => {}
-            Step::Crash => world.kill.get().expect("the test has set it")(&ctx.system()),
+            Step::CrashIfBroken if !world.is_broken.load(SeqCst) => {}
+            Step::Crash | Step::CrashIfBroken => {
+                world.kill.get().expect("the test has set it")(&ctx.system())
+            }
         }
         Ok(())
     }

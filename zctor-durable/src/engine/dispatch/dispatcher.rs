@@ -2,7 +2,7 @@
 
 mod turns;
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeSet, HashMap};
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -40,6 +40,7 @@ struct Requested {
     key: Arc<str>,
     tenure: Arc<Tenure>,
     lanes: Vec<(Listed, i64)>,
+    is_backlog: bool,
 }
 
 /// Times are the engine's uptime.
@@ -55,8 +56,8 @@ struct Dispatcher {
     load: Load,
     reading: Option<(Vec<Requested>, bool, Answer<Vec<LanePage>>)>,
     running: HashMap<Arc<str>, Running>,
-    /// The keys whose turns are looked at if they still run then, in the order of the times.
-    reviews: VecDeque<(i64, Arc<str>)>,
+    /// The keys whose turns are looked at if they still run then.
+    reviews: BTreeSet<(i64, Arc<str>)>,
     /// The errors of refused commits, by the IDs of their messages, until the attempt is counted.
     refusals: HashMap<i64, Arc<str>>,
     parked: Parked,
@@ -76,9 +77,9 @@ pub(crate) fn spawn(engine: &Arc<Engine>, kind: &Arc<str>, inbox: Arc<dyn Inbox>
         load: Load::new(limits.max_active),
         reading: None,
         running: HashMap::new(),
-        reviews: VecDeque::new(),
+        reviews: BTreeSet::new(),
         refusals: HashMap::new(),
-        parked: Parked::default(),
+        parked: Parked::new(kind),
     };
     engine.system.spawn(dispatcher.run());
 }
@@ -168,7 +169,8 @@ impl Dispatcher {
 
     /// Reads the lanes of the keys that are next.
     fn begin_read(&mut self) {
-        let turns = self.keys.ready().min(self.load.free_turns());
+        let mut free_backlog = self.load.free_backlog_turns();
+        let turns = self.keys.ready(free_backlog).min(self.load.free_turns());
         let turns = turns.min(KEYS_OF_A_READ);
         if turns == 0 {
             return;
@@ -176,8 +178,10 @@ impl Dispatcher {
         let (owned, share) = (self.engine.owned.of(&self.kind), self.load.share(turns));
         let (mut requested, mut ranges) = (Vec::new(), Vec::new());
         while requested.len() < turns
-            && let Some((key, lanes, limit)) = self.keys.begin_turn(share)
+            && let Some((key, is_backlog)) = self.keys.next_ready(free_backlog > 0)
         {
+            free_backlog -= usize::from(is_backlog);
+            let (lanes, limit) = self.keys.begin_turn(&key, share);
             let tenure = owned.tenure(shard_of(&key));
             let Some(tenure) = tenure.filter(|tenure| tenure.enter().is_ok()).cloned() else {
                 self.keys.forget(&key);
@@ -189,7 +193,12 @@ impl Dispatcher {
                 ranges.push(LaneRange { lane, after, limit });
                 (listed, after)
             }));
-            requested.push(Requested { key, tenure, lanes });
+            requested.push(Requested {
+                key,
+                tenure,
+                lanes,
+                is_backlog,
+            });
         }
         if !requested.is_empty() {
             let max_body = self.load.max_body();

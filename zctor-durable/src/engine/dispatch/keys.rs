@@ -147,16 +147,33 @@ impl Keys {
         self.ready[Class::Timer as usize].len() < LONG_QUEUE && self.timers < MAX_LANES
     }
 
-    /// Returns an upper bound of the keys that wait for a turn.
-    pub(super) fn ready(&self) -> usize {
-        self.ready.iter().map(VecDeque::len).sum()
+    /// Returns an upper bound of the keys that wait for a turn, with at most `backlog` of that class.
+    pub(super) fn ready(&self, backlog: usize) -> usize {
+        let [tells, timers, waiting] = self.ready.each_ref().map(VecDeque::len);
+        tells + timers + waiting.min(backlog)
     }
 
-    /// Begins the turn of the next key. Returns the key, its lanes, and the most messages of each lane.
-    /// `share` limits the messages of the turn.
-    pub(super) fn begin_turn(&mut self, share: usize) -> Option<(Arc<str>, Vec<Listed>, usize)> {
-        let name = self.next_ready()?;
-        let key = self.keys.get_mut(&name)?;
+    /// Takes the key whose turn must begin now. Also returns whether it has waited in the backlog.
+    pub(super) fn next_ready(&mut self, with_backlog: bool) -> Option<(Arc<str>, bool)> {
+        for _ in CLASSES {
+            self.last_class = (self.last_class + 1) % CLASSES.len();
+            let is_backlog = CLASSES[self.last_class] == Class::Backlog;
+            while (with_backlog || !is_backlog)
+                && let Some(name) = self.ready[self.last_class].pop_front()
+            {
+                if self.keys.get(&name).is_some_and(|key| key.is_ready) {
+                    return Some((name, is_backlog));
+                }
+            }
+        }
+        None
+    }
+
+    /// Returns the lanes of a key's turn, and the most messages of each. `share` limits their sum.
+    pub(super) fn begin_turn(&mut self, name: &str, share: usize) -> (Vec<Listed>, usize) {
+        let Some(key) = self.keys.get_mut(name) else {
+            return (Vec::new(), 0);
+        };
         (key.is_ready, key.classes) = (false, [false; 3]);
         let window = key.window.min(share).max(1);
         // Each side gets half, and what the other does not need. They alternate in getting the odd one.
@@ -191,19 +208,7 @@ impl Keys {
         };
         key.timers_first = !key.timers_first;
         let limit = window / lanes.len().max(1);
-        Some((name, lanes, limit))
-    }
-
-    fn next_ready(&mut self) -> Option<Arc<str>> {
-        for _ in CLASSES {
-            self.last_class = (self.last_class + 1) % CLASSES.len();
-            while let Some(name) = self.ready[self.last_class].pop_front() {
-                if self.keys.get(&name).is_some_and(|key| key.is_ready) {
-                    return Some(name);
-                }
-            }
-        }
-        None
+        (lanes, limit)
     }
 
     /// Lists the lanes of a turn again. Those that were not `served` stay first in the queue.
@@ -330,7 +335,8 @@ mod tests {
             !list("slow", MANY_LANES + 1) && list("slow", 0) && list("healthy", MANY_LANES + 2)
         );
         let mut handled = 0;
-        while let Some((key, lanes, _)) = keys.begin_turn(usize::MAX) {
+        while let Some((key, _)) = keys.next_ready(true) {
+            let (lanes, _) = keys.begin_turn(&key, usize::MAX);
             assert_eq!(keys.take_skipped_timers(), None);
             handled += lanes.len();
             keys.end_turn(&key, lanes.len(), false);

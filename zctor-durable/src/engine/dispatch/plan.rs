@@ -98,7 +98,7 @@ impl<'a> Plan<'a> {
             }
             if verdict.is_none() && suspects::is_inherited(&waiting, self.tenure) {
                 let row = suspects::record(&waiting, 0, self.tenure, self.engine.now());
-                self.record_attempt(&mut waiting, &row);
+                self.record_attempt(&mut waiting, &row, 0);
             }
             deliveries.push((waiting, verdict));
         }
@@ -128,8 +128,8 @@ impl<'a> Plan<'a> {
         }
     }
 
-    fn record_attempt(&mut self, waiting: &mut Waiting, row: &Failure) {
-        let row = suspects::begun(row, self.engine.uptime() - self.since);
+    fn record_attempt(&mut self, waiting: &mut Waiting, row: &Failure, uptime: i64) {
+        let row = suspects::begun(row, uptime);
         let earlier = waiting.failure.replace(row.clone());
         // An earlier turn has recorded it, and has ended before its handler.
         if earlier.is_none_or(|earlier| earlier.running_on != row.running_on) {
@@ -152,16 +152,13 @@ impl<'a> Plan<'a> {
         }
         // This node has passed the probation if it has begun a trial before.
         let is_own = earlier.is_some_and(|earlier| earlier.running_on == self.tenure.term.node);
-        let from = self.since
-            + if is_own {
-                0
-            } else {
-                suspects::probation(crashes, row.uptime)
-            };
+        let probation = suspects::probation(crashes, row.uptime);
+        let from = self.since + if is_own { 0 } else { probation };
+        let waited = (now - self.since - probation).max(0);
         if from <= now
-            && let Some(trial) = self.engine.trials.begin(crashes, now)
+            && let Some(trial) = self.engine.trials.begin(crashes, (probation, waited), now)
         {
-            self.record_attempt(waiting, &row);
+            self.record_attempt(waiting, &row, trial.uptime(now));
             self.trial = Some((trial, id, row));
             return true;
         }

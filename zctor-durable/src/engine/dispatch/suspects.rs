@@ -7,10 +7,12 @@
 //!
 //! | crashes | its trial begins | beside it |
 //! |---|---|---|
-//! | 1 | immediately | at most 15 such trials that began in the last 100 ms |
+//! | 1 | immediately | few such trials that began in the last second: the root of the number that wait |
 //! | 2 | after a probation of at least 1 s | no such trial that began in the last second |
 //! | 3 | after a probation of at least 3 s | no other trial at all |
 //! | 4 | never: it is a dead letter | |
+//!
+//! So of n slow suspects, a further exit interrupts about √n, and both steps take about √n seconds.
 //!
 //! The *probation* tells a fatal message from a process that is killed again and again. The node must
 //! first live twice as long without the message as the last node lived with it. Random kills can fit
@@ -43,6 +45,13 @@ const ALIBI: i64 = 3_750;
 
 /// The uptime from which a last trial counts, however long it has run.
 const PROVEN: i64 = 15_000;
+
+/// So much of the wait for other trials counts as uptime. All of it would make the next probation
+/// grow with the number of innocent suspects.
+const COUNTED_WAIT: i64 = 5_000;
+
+/// The first trials that may begin in one second, however few suspects wait.
+const MIN_FIRST_TRIALS: usize = 8;
 
 const MAX_PROBATION: i64 = 5 * 60 * 1_000;
 
@@ -116,10 +125,33 @@ pub(super) fn refreshed(row: &Failure, uptime: i64) -> Failure {
     }
 }
 
+/// Returns the row of a periodic timer's next tick, after `fatal` has become a dead letter. The tick
+/// runs the same handler with the same message, so one more crash is proof enough.
+pub(crate) fn next_tick(fatal: &Failure, due: i64) -> Failure {
+    Failure {
+        due,
+        scheduled: due,
+        crashes: FATAL - 1,
+        running_on: 0,
+        uptime: PROVEN / 2,
+        error: "the timer pauses, because its last tick has ended the process".into(),
+        ..fatal.clone()
+    }
+}
+
 /// An attempt of a suspect, until it is dropped.
 pub(super) struct Trial {
     crashes: u32,
     begun: i64,
+    /// The time for which the node counts as having lived without the message.
+    lived: i64,
+}
+
+impl Trial {
+    /// Returns the `uptime` for its row.
+    pub(super) fn uptime(&self, now: i64) -> i64 {
+        self.lived + now - self.begun
+    }
 }
 
 /// The trials of all enums of a store.
@@ -131,6 +163,8 @@ struct Running {
     trials: Vec<Weak<Trial>>,
     /// A last trial waits for the others to end, so until then no other begins.
     reserved_until: i64,
+    /// The numbers of the suspects that wait, by enum and by their crashes.
+    parked: BTreeMap<Arc<str>, [usize; FATAL as usize]>,
 }
 
 impl Trials {
@@ -140,25 +174,43 @@ impl Trials {
         lock(&self.0).capacity(crashes, now)
     }
 
-    pub(super) fn begin(&self, crashes: u32, now: i64) -> Option<Arc<Trial>> {
+    /// Begins a trial, if it may. Its suspect has waited for `probation`, and then for `waited`.
+    pub(super) fn begin(
+        &self,
+        crashes: u32,
+        (probation, waited): (i64, i64),
+        now: i64,
+    ) -> Option<Arc<Trial>> {
         let running = &mut *lock(&self.0);
         (running.capacity(crashes, now) > 0).then(|| {
             let trial = Arc::new(Trial {
                 crashes,
                 begun: now,
+                lived: probation + waited.min(COUNTED_WAIT),
             });
             running.trials.push(Arc::downgrade(&trial));
             trial
         })
+    }
+
+    /// Returns the enums that have waiting suspects with several crashes, and the number of those.
+    pub(crate) fn parked(&self) -> Vec<(Arc<str>, usize)> {
+        let running = lock(&self.0);
+        let counts = running.parked.iter();
+        let counts = counts.map(|(kind, counts)| (Arc::clone(kind), counts[2..].iter().sum()));
+        counts.filter(|(_, count)| *count > 0).collect()
     }
 }
 
 impl Running {
     fn capacity(&mut self, crashes: u32, now: i64) -> usize {
         self.trials.retain(|trial| trial.strong_count() > 0);
-        let (most, within): (usize, _) = match crashes {
-            ..=1 => (16, 100),
-            2 => (1, 1_000),
+        let most = match crashes {
+            ..=1 => {
+                let parked = self.parked.values().map(|counts| counts[1]);
+                parked.sum::<usize>().isqrt().max(MIN_FIRST_TRIALS)
+            }
+            2 => 1,
             _ => {
                 self.reserved_until = now + 5 * PAUSE;
                 return usize::from(self.trials.is_empty());
@@ -168,7 +220,7 @@ impl Running {
         if now < self.reserved_until || trials.iter().any(|trial| trial.crashes > 2) {
             return 0;
         }
-        let is_rival = |trial: &&Arc<Trial>| trial.crashes == crashes && now - trial.begun < within;
+        let is_rival = |trial: &&Arc<Trial>| trial.crashes == crashes && now - trial.begun < 1_000;
         most.saturating_sub(trials.iter().filter(is_rival).count())
     }
 }
@@ -186,14 +238,29 @@ pub(super) struct Suspect {
 /// The suspects of one enum that wait.
 #[derive(Default)]
 pub(super) struct Parked {
+    kind: Arc<str>,
     /// By their crashes, and then by the end of the probation and by ID.
     queues: [BTreeMap<(i64, i64), Suspect>; FATAL as usize],
     paused_until: i64,
 }
 
 impl Parked {
-    pub(super) fn add(&mut self, suspect: Suspect) {
+    pub(super) fn new(kind: &Arc<str>) -> Parked {
+        Parked {
+            kind: Arc::clone(kind),
+            ..Parked::default()
+        }
+    }
+
+    pub(super) fn add(&mut self, suspect: Suspect, trials: &Trials) {
         self.queues[suspect.crashes as usize].insert((suspect.from, suspect.id), suspect);
+        self.publish(trials);
+    }
+
+    fn publish(&self, trials: &Trials) {
+        let counts = self.queues.each_ref().map(BTreeMap::len);
+        let kind = Arc::clone(&self.kind);
+        lock(&trials.0).parked.insert(kind, counts);
     }
 
     /// Ends the pause, because a trial has ended.
@@ -218,6 +285,7 @@ impl Parked {
                 released.push(first.remove());
             }
         }
+        self.publish(trials);
         released
     }
 

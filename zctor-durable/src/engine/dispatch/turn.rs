@@ -96,6 +96,12 @@ impl Turn {
         progress.is_loading || progress.next().is_none() && !progress.is_over
     }
 
+    /// Returns true if its first handler has begun at least `time` ago.
+    pub(super) fn has_run_for(&self, time: Duration, now: Instant) -> bool {
+        let began = lock(&self.progress).began;
+        began.is_some_and(|began| now.saturating_duration_since(began) >= time)
+    }
+
     /// Calls `write` unless the first message has its fate, so the write precedes that message's own.
     pub(super) fn before_first_fate(&self, write: impl FnOnce()) {
         let progress = lock(&self.progress);

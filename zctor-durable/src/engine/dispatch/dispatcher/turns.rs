@@ -1,6 +1,7 @@
 //! The dispatcher's side of a turn: its start, its review while it is slow, and what follows its end.
 
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use super::{Dispatcher, Requested};
 use crate::backend::delivery::{Index, LanePage, Rest};
@@ -21,6 +22,12 @@ const MAX_REST: i64 = 5_000;
 /// The least rest of a key whose next timer is still on its way to the dispatcher.
 const SHORT_REST: i64 = 4;
 
+/// A turn is slow once its handlers have run for `SLOW_HANDLER`, or once it has waited for its actor for
+/// `SLOW_ACTOR` milliseconds. A brisk one is looked at after each `REVIEW` milliseconds.
+const SLOW_HANDLER: Duration = Duration::from_millis(20);
+const SLOW_ACTOR: i64 = 250;
+const REVIEW: i64 = 25;
+
 /// A refusal stays behind if its key moves away. Forgetting one only repeats an attempt.
 const MAX_REFUSALS: usize = 100_000;
 
@@ -32,17 +39,25 @@ pub(super) struct Running {
     weight: Weight,
     is_brisk: bool,
     trial: Option<(Arc<Trial>, i64, Failure)>,
-    /// The time of its next review.
+    begun: i64,
+    /// The times of its next review, and of the next refresh of its trial's record.
     review_at: i64,
+    refresh_at: i64,
 }
 
 impl Dispatcher {
     pub(super) fn begin_turn(
         &mut self,
-        Requested { key, tenure, lanes }: Requested,
+        request: Requested,
         pages: &mut impl Iterator<Item = LanePage>,
         is_restricted: bool,
     ) {
+        let Requested {
+            key,
+            tenure,
+            lanes,
+            is_backlog,
+        } = request;
         let engine = Arc::clone(&self.engine);
         let mut plan = Plan::new(&engine, &tenure, self.started.max(tenure.since));
         for (lane, page) in lanes.into_iter().zip(pages) {
@@ -59,10 +74,14 @@ impl Dispatcher {
         plan.sort_timers();
         plan.parked
             .into_iter()
-            .for_each(|suspect| self.parked.add(suspect));
+            .for_each(|suspect| self.parked.add(suspect, &engine.trials));
 
         let messages = plan.lanes.iter().map(|(part, _)| part.ids.len()).sum();
-        let mut weight = Weight { messages, bytes: 0 };
+        let mut weight = Weight {
+            messages,
+            bytes: 0,
+            is_backlog,
+        };
         let events = Arc::clone(&self.events);
         let at_end = move |ended| drop(events.push(Event::Ended(ended), 0));
         let turn = Turn::new(&key, &tenure, messages, at_end);
@@ -91,7 +110,8 @@ impl Dispatcher {
             return;
         }
 
-        let review_at = engine.uptime() + REFRESH;
+        let begun = engine.uptime();
+        let review_at = begun + REVIEW;
         let running = Running {
             turn: Arc::downgrade(&turn),
             tenure: Arc::clone(&tenure),
@@ -99,11 +119,13 @@ impl Dispatcher {
             weight,
             is_brisk: true,
             trial: plan.trial,
+            begun,
             review_at,
+            refresh_at: begun + REFRESH,
         };
         self.load.begin(weight);
         self.running.insert(Arc::clone(&key), running);
-        self.reviews.push_back((review_at, key));
+        self.reviews.insert((review_at, key));
         if plan.records.is_empty() {
             return Arc::clone(&self.inbox).deliver(tickets);
         }
@@ -128,6 +150,7 @@ impl Dispatcher {
         let Some(running) = self.running.remove(&key) else {
             return;
         };
+        self.reviews.remove(&(running.review_at, Arc::clone(&key)));
         if running.is_brisk {
             self.load.end_brisk(running.weight);
         }
@@ -195,32 +218,43 @@ impl Dispatcher {
     /// Finds the turns that have become slow, and refreshes the records of trials. Returns the time of
     /// the next review.
     pub(super) fn review_turns(&mut self, now: i64) -> Option<i64> {
-        loop {
-            let (at, key) = self.reviews.front()?.clone();
-            let running = self.running.get_mut(&key);
-            let running = running.filter(|running| running.review_at == at);
-            if running.is_some() && at > now {
-                return Some(at);
-            }
-            self.reviews.pop_front();
-            let Some((turn, running)) = running.and_then(|run| Some((run.turn.upgrade()?, run)))
-            else {
-                continue;
+        while self.reviews.first()?.0 <= now {
+            let (_, key) = self.reviews.pop_first()?;
+            self.review_turn(key, now);
+        }
+        self.reviews.first().map(|(at, _)| *at)
+    }
+
+    fn review_turn(&mut self, key: Arc<str>, now: i64) {
+        let running = self.running.get_mut(&key);
+        let Some((turn, running)) = running.and_then(|run| Some((run.turn.upgrade()?, run))) else {
+            return;
+        };
+        let is_slow = now - running.begun >= SLOW_ACTOR
+            || turn.has_run_for(SLOW_HANDLER, self.engine.system.now());
+        if running.is_brisk && is_slow && !turn.waits_for_store() {
+            running.is_brisk = false;
+            self.load.end_brisk(running.weight);
+        }
+        let is_stale = running.refresh_at <= now;
+        if is_stale {
+            running.refresh_at = now + REFRESH;
+        }
+        // A store that is away would else keep the dispatcher busy with reviews.
+        let is_young = running.is_brisk && now - running.begun < SLOW_ACTOR;
+        if running.is_brisk || running.trial.is_some() {
+            running.review_at = if is_young {
+                now + REVIEW
+            } else {
+                running.refresh_at
             };
-            if running.is_brisk && !turn.waits_for_store() {
-                running.is_brisk = false;
-                self.load.end_brisk(running.weight);
-            }
-            if running.is_brisk || running.trial.is_some() {
-                running.review_at = now + REFRESH;
-                self.reviews.push_back((running.review_at, key));
-            }
-            if let Some((_, id, row)) = &running.trial {
-                let tenure = Arc::clone(&running.tenure);
-                let row = suspects::refreshed(row, now - self.started.max(tenure.since));
-                let rows = vec![Write::Failure(*id, Some(row))];
-                turn.before_first_fate(|| self.record(&tenure, rows, || {}));
-            }
+            self.reviews.insert((running.review_at, key));
+        }
+        if is_stale && let Some((trial, id, row)) = &running.trial {
+            let tenure = Arc::clone(&running.tenure);
+            let row = suspects::refreshed(row, trial.uptime(now));
+            let rows = vec![Write::Failure(*id, Some(row))];
+            turn.before_first_fate(|| self.record(&tenure, rows, || {}));
         }
     }
 }
