@@ -7,7 +7,7 @@ use zctor_durable::prelude::*;
 use crate::health::sample;
 use crate::notebook::Step::*;
 use crate::notebook::{Notebook, lines, run, slow, tell, timer};
-use crate::rig::{Rig, in_memory, on_both, on_file};
+use crate::rig::{Rig, in_memory, in_memory_with, on_both, on_file};
 use crate::{MINUTE, MS, SECOND};
 
 impl Rig {
@@ -133,7 +133,7 @@ fn periodic_timer_resumes_after_its_pause_if_its_handler_is_corrected() {
 
 #[test]
 fn hundreds_of_slow_neighbours_delay_a_dead_letter_by_less_than_two_minutes() {
-    in_memory(async |rig| {
+    in_memory_with(10, async |rig| {
         let notebooks = rig.start_mortal().await.1;
         let mut steps = Vec::from_iter((0..200).map(|key| slow(key, 2 * SECOND, &[Write(key)])));
         steps.insert(rig.sim.random() as usize % 200, tell("to", &[Crash]));
@@ -168,7 +168,7 @@ fn slow_messages_that_three_kills_interrupt_are_reported_and_handled_within_a_mi
 
 #[test]
 fn crowd_of_messages_that_a_hundred_kills_interrupt_has_no_dead_letter() {
-    in_memory(async |rig| {
+    in_memory_with(8, async |rig| {
         let lives = [(100, 1_000), (1_000, 3_000), (100, 6_000), (1_000, 14_000)];
         let (least, spread) = lives[rig.sim.random() as usize % lives.len()];
         let time = [300 * MS, 3 * SECOND][rig.sim.random() as usize % 2];

@@ -158,7 +158,12 @@ fn run(seed: u64, folder: Option<Folder>, test: Test<'_>) {
 }
 
 pub fn in_memory(test: impl AsyncFn(Rig)) {
-    for seed in 0..rounds(30) {
+    in_memory_with(30, test);
+}
+
+/// Like [`in_memory`], with so many seeds in a long run.
+pub fn in_memory_with(seeds: u64, test: impl AsyncFn(Rig)) {
+    for seed in 0..rounds(seeds) {
         run(seed, None, &|rig| Box::pin(test(rig)));
     }
 }
