@@ -117,17 +117,29 @@ impl Outcome<'_> {
 
     /// Makes a dead letter of a message that has ended its process so many times. The next tick of a
     /// periodic timer would do the same, so it comes after a pause, which grows with each such tick.
-    pub(super) fn condemn(&self, staged: &mut Staged, crashes: u32, error: &str) {
+    /// Returns the dead letter's error.
+    pub(super) fn condemn(&self, staged: &mut Staged, crashes: u32) -> String {
+        let (attempts, during) = if self.earlier.is_some_and(suspects::follows_fatal_tick) {
+            (1, "this tick, as during the one before".to_owned())
+        } else {
+            (crashes, format!("each of its last {crashes} attempts"))
+        };
+        let mut error = format!(
+            "the process has ended during {during}, for example by a stack overflow or for lack of memory"
+        );
         let first = self.earlier.map_or(self.begun, |row| row.first_attempt);
         let pause = self.begun.saturating_sub(first).saturating_mul(3);
         let next = self.next_tick(staged, pause.clamp(MIN_PAUSE, MAX_PAUSE));
         if let (Some(next), Some(fatal)) = (&next, self.earlier) {
             let row = suspects::next_tick(fatal, next.due);
             staged.write(Write::Failure(next.id, Some(row)));
+            let seconds = next.due.saturating_sub(self.begun) / 1_000;
+            error += &format!("; the timer's next tick comes in {seconds} s");
         }
         self.put(staged, next);
         self.forget(staged);
-        self.bury(staged, crashes, error);
+        self.bury(staged, attempts, &error);
+        error
     }
 
     /// Stores the dead letter, after so many further `attempts`.

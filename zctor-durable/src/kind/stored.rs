@@ -49,14 +49,7 @@ where
                 Fate::Gone
             }
             Some(Verdict::Fatal(crashes)) => {
-                let error = format!(
-                    "the process has ended during each of its last {crashes} attempts, for example \
-                     by a stack overflow or for lack of memory{}",
-                    timer
-                        .period
-                        .map_or("", |_| "; the timer pauses before its next tick")
-                );
-                outcome.condemn(staged(ctx), *crashes, &error);
+                let error = outcome.condemn(staged(ctx), *crashes);
                 self.report_failure(variant, &Fate::Gone, &error, ctx);
                 Fate::Gone
             }

@@ -5,9 +5,9 @@
 //! die of other causes, so only a call that fails in this way a second time is refused.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use zctor::extend::guard::lock;
@@ -15,10 +15,10 @@ use zctor::extend::guard::lock;
 use crate::backend::rows::Address;
 use crate::engine::call::Call;
 
-const FIRST_PAUSE: Duration = Duration::from_secs(60);
+const FIRST_PAUSE: Duration = Duration::from_secs(10);
 const LATER_PAUSE: Duration = Duration::from_secs(10 * 60);
 
-/// A failure is forgotten after this time.
+/// All failures are forgotten after this time without another.
 const MEMORY: Duration = Duration::from_secs(60 * 60);
 
 const CAPACITY: usize = 4_096;
@@ -30,42 +30,53 @@ struct Failures {
 
 #[derive(Default)]
 pub(super) struct Quarantine {
-    /// By key, and by the digest of the message. A client may repeat a request with a new ID.
-    calls: Mutex<BTreeMap<(Address, u64), Failures>>,
-    /// Spares each call the lock and the digest.
+    calls: Mutex<Calls>,
+    /// Spares each call the lock.
     has_calls: AtomicBool,
 }
 
-fn identity(call: &Call) -> (Address, u64) {
-    (call.to.clone(), zctor_codec::digest(&call.body))
+#[derive(Default)]
+struct Calls {
+    by_key: BTreeMap<Address, BTreeMap<Identity, Failures>>,
+    count: usize,
+    last_failure: Option<Instant>,
+}
+
+/// The ID that the caller has given, and the digest of the message.
+type Identity = (Option<Arc<str>>, u64);
+
+fn identity(call: &Call) -> Identity {
+    (call.id.clone(), zctor_codec::digest(&call.body))
 }
 
 impl Quarantine {
     /// Notes that a call, which has begun at this time, has lost two owners.
     pub(super) fn failed(&self, call: &Call, begun: Instant, now: Instant) {
         let calls = &mut *lock(&self.calls);
-        calls.retain(|_, failures| now - failures.last < MEMORY);
-        let has_capacity = calls.len() < CAPACITY;
-        match calls.get_mut(&identity(call)) {
+        if calls.count >= CAPACITY {
+            *calls = Calls::default();
+        }
+        let of_key = calls.by_key.entry(call.to.clone()).or_default();
+        match of_key.get_mut(&identity(call)) {
             // Equal calls that were open together have lost the same owners.
             Some(failures) if begun < failures.last => {}
             Some(failures) => (failures.count, failures.last) = (failures.count + 1, now),
-            None if has_capacity => {
+            None => {
                 let (count, last) = (1, now);
-                calls.insert(identity(call), Failures { count, last });
+                of_key.insert(identity(call), Failures { count, last });
+                calls.count += 1;
             }
-            None => {}
         }
+        calls.last_failure = Some(now);
         self.has_calls.store(true, Relaxed);
     }
 
     /// Notes that a call was answered.
     pub(super) fn passed(&self, call: &Call) {
-        if self.has_calls.load(Relaxed) {
-            let identity = identity(call);
-            let calls = &mut *lock(&self.calls);
-            calls.remove(&identity);
-            self.has_calls.store(!calls.is_empty(), Relaxed);
+        if self.has_calls.load(Relaxed)
+            && let Some(of_key) = lock(&self.calls).by_key.get_mut(&call.to)
+        {
+            of_key.remove(&identity(call));
         }
     }
 
@@ -74,19 +85,24 @@ impl Quarantine {
         if !self.has_calls.load(Relaxed) {
             return None;
         }
-        let identity = identity(call);
-        let calls = lock(&self.calls);
-        let Failures { count, last } = calls.get(&identity)?;
+        let (calls, age) = (&mut *lock(&self.calls), |time| {
+            now.saturating_duration_since(time)
+        });
+        if calls.last_failure.is_none_or(|last| age(last) >= MEMORY) {
+            *calls = Calls::default();
+            self.has_calls.store(false, Relaxed);
+        }
+        let Failures { count, last } = calls.by_key.get(&call.to)?.get(&identity(call))?;
         let pause = match count {
             ..=1 => return None,
             2 => FIRST_PAUSE,
             _ => LATER_PAUSE,
         };
-        let left = pause.checked_sub(now.saturating_duration_since(*last))?;
+        let left = pause.checked_sub(age(*last))?;
         Some(format!(
             "the same message to this key has lost two nodes {count} times in a row, so this node \
              refuses it for another {} s; its handler may be what ends them",
-            left.as_secs() + 1
+            left.as_millis().div_ceil(1_000)
         ))
     }
 }

@@ -110,7 +110,8 @@ fn fatal_periodic_timer_pauses_for_ever_longer_and_keeps_its_schedule() {
         }
         rig.stop().await;
         let store = rig.start_mortal().await.0;
-        assert_eq!(store.dead_letters(None, 9).await.unwrap().len(), 1 + 3);
+        let letters = store.dead_letters(None, 9).await.unwrap();
+        assert!(letters.iter().map(|it| it.attempts).eq([4, 1, 1, 1]));
     });
 }
 
@@ -132,15 +133,15 @@ fn periodic_timer_resumes_after_its_pause_if_its_handler_is_corrected() {
 }
 
 #[test]
-fn hundreds_of_slow_neighbours_delay_a_dead_letter_by_less_than_two_minutes() {
+fn hundreds_of_slow_neighbours_delay_a_dead_letter_by_less_than_three_minutes() {
     in_memory_with(10, async |rig| {
         let notebooks = rig.start_mortal().await.1;
         let mut steps = Vec::from_iter((0..200).map(|key| slow(key, 2 * SECOND, &[Write(key)])));
         steps.insert(rig.sim.random() as usize % 200, tell("to", &[Crash]));
         drop((notebooks.get("a").run(steps).send().await, notebooks));
-        assert_eq!(rig.supervise().await, 5);
-        let lived = MINUTE;
-        assert!(rig.sim.elapsed() < 2 * MINUTE + lived);
+        let life = 2 * MINUTE;
+        assert_eq!(rig.supervise_for(life).await, 5);
+        assert!(rig.sim.elapsed() < 3 * MINUTE + life);
         assert_eq!(rig.database.waiting_tells(), 0);
         let store = rig.start_mortal().await.0;
         assert_eq!(store.dead_letters(None, 9).await.unwrap().len(), 1);
@@ -181,6 +182,26 @@ fn crowd_of_messages_that_a_hundred_kills_interrupt_has_no_dead_letter() {
             rig.node.kill();
             rig.node.restart();
             notebooks = rig.start().await;
+        }
+        rig.sleep(30 * MINUTE).await;
+        assert_eq!(rig.database.waiting_tells(), 0);
+        rig.stop().await;
+        let store = rig.start_mortal().await.0;
+        assert_eq!(store.dead_letters(None, 9).await.unwrap(), []);
+    });
+}
+
+#[test]
+fn kills_at_a_fixed_interval_make_no_dead_letter_of_suspects_that_wait_for_one_another() {
+    in_memory_with(3, async |rig| {
+        let steps = Vec::from_iter((0..1_000).map(|key| slow(key, 10 * SECOND, &[])));
+        run(&rig.start().await, "a", &steps).await;
+        let interval = 30 * SECOND + rig.sim.random() as u32 % 30 * SECOND;
+        for life in [SECOND; 2].into_iter().chain([interval; 20]) {
+            rig.sleep(life).await;
+            rig.node.kill();
+            rig.node.restart();
+            rig.start().await;
         }
         rig.sleep(30 * MINUTE).await;
         assert_eq!(rig.database.waiting_tells(), 0);

@@ -81,6 +81,7 @@ pub(super) async fn commit(
             if fault.is_statement_timeout()
                 && (fault.has_waited_for_a_row() || has_locked_table(connection, schema).await) =>
         {
+            end_stalled_attempt(connection, schema, step.node).await?;
             return Err(Fault::Unfit(LOCK_REMEDY.to_owned()));
         }
         row => row?,

@@ -226,7 +226,11 @@ impl Keys {
         let unserved = unserved.into_iter().rev().map(|lane| (lane, false));
         for (lane, is_served) in unserved.chain(served.into_iter().map(|lane| (lane, true))) {
             if lane.is_timer {
-                self.timers += usize::from(key.timers.insert((lane.first, lane.name)));
+                // One that was set again may now be behind skipped ones. Their scan finds it.
+                if key.skipped_from.is_none_or(|from| lane.first < from) {
+                    key.classes[Class::Timer as usize] = true;
+                    self.timers += usize::from(key.timers.insert((lane.first, lane.name)));
+                }
                 continue;
             }
             let listed = key.lowest_ids.get(&lane.name).copied();
@@ -324,6 +328,19 @@ mod tests {
         assert!((0..MANY_LANES).all(|sender| list("slow", sender)));
         assert!(!list("slow", MANY_LANES) && list("slow", 0) && list("healthy", 0));
         assert!(keys.wants_tells());
+    }
+
+    #[test]
+    fn timer_that_is_moved_behind_skipped_ones_does_not_hold_up_their_scan() {
+        let mut keys = Keys::default();
+        keys.list_timer(&lane("a", true, 1), 1);
+        keys.keys.get_mut("a").unwrap().skipped_from = Some(5);
+        let (key, _) = keys.next_ready(true).unwrap();
+        let (mut lanes, _) = keys.begin_turn(&key, 1);
+        lanes[0].first = 9;
+        keys.put_back(&key, lanes, Vec::new());
+        keys.end_turn(&key, 0, false);
+        assert_eq!(keys.take_skipped_timers(), Some(5));
     }
 
     #[test]

@@ -131,8 +131,9 @@ impl<'a> Plan<'a> {
     fn record_attempt(&mut self, waiting: &mut Waiting, row: &Failure, uptime: i64) {
         let row = suspects::begun(row, uptime);
         let earlier = waiting.failure.replace(row.clone());
-        // An earlier turn has recorded it, and has ended before its handler.
-        if earlier.is_none_or(|earlier| earlier.running_on != row.running_on) {
+        // An earlier turn may have recorded it, and have ended before its handler. The record of a trial
+        // is taken back then, by a write that this read may have missed.
+        if row.crashes > 0 || earlier.is_none_or(|earlier| earlier.running_on != row.running_on) {
             self.records
                 .push(Write::Failure(waiting.message.id, Some(row)));
         }

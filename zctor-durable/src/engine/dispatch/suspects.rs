@@ -12,7 +12,7 @@
 //! | 3 | after a probation of at least 3 s | no other trial at all |
 //! | 4 | never: it is a dead letter | |
 //!
-//! So of n slow suspects, a further exit interrupts about √n, and both steps take about √n seconds.
+//! So of n slow suspects, the first trials take about √n seconds, and about √n suspects get a second one.
 //!
 //! The *probation* tells a fatal message from a process that is killed again and again. The node must
 //! first live twice as long without the message as the last node lived with it. Random kills can fit
@@ -46,8 +46,9 @@ const ALIBI: i64 = 3_750;
 /// The uptime from which a last trial counts, however long it has run.
 const PROVEN: i64 = 15_000;
 
-/// So much of the wait for other trials counts as uptime. All of it would make the next probation
-/// grow with the number of innocent suspects.
+/// The uptime of a first trial includes at most this much of its wait for others. The next probation
+/// would else grow with the number of innocent suspects. Later trials include all of it, so that kills
+/// at a fixed interval cannot outlast a probation.
 const COUNTED_WAIT: i64 = 5_000;
 
 /// The first trials that may begin in one second, however few suspects wait.
@@ -139,11 +140,16 @@ pub(crate) fn next_tick(fatal: &Failure, due: i64) -> Failure {
     }
 }
 
+/// Returns true if [`next_tick`] has made this row.
+pub(crate) fn follows_fatal_tick(row: &Failure) -> bool {
+    row.first_attempt < row.scheduled
+}
+
 /// An attempt of a suspect, until it is dropped.
 pub(super) struct Trial {
     crashes: u32,
     begun: i64,
-    /// The time for which the node counts as having lived without the message.
+    /// The time for which the node has lived without the message.
     lived: i64,
 }
 
@@ -186,7 +192,10 @@ impl Trials {
             let trial = Arc::new(Trial {
                 crashes,
                 begun: now,
-                lived: probation + waited.min(COUNTED_WAIT),
+                lived: match crashes {
+                    ..=1 => waited.min(COUNTED_WAIT),
+                    _ => probation + waited,
+                },
             });
             running.trials.push(Arc::downgrade(&trial));
             trial

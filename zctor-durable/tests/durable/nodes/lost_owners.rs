@@ -137,21 +137,21 @@ fn ask_that_loses_two_owners_fails_and_reaches_no_third() {
 }
 
 #[test]
-fn repetition_that_loses_two_more_owners_is_refused_for_a_minute() {
+fn repetition_that_loses_two_more_owners_is_refused_for_a_while() {
     on_fleet(async |fleet| {
         let service = Service::start(fleet).await;
-        for id in ["first", "second"] {
-            let call = service.job.run().id(id).timeout(MINUTE).send();
+        let repeat = || service.job.run().id("request").timeout(MINUTE).send();
+        for _ in 0..2 {
+            let call = repeat();
             service.kill_owner().await;
             service.kill_owner().await;
             fails_with(call.await, &["lost one after the other"]);
         }
-        let error = fails_with(service.run().await, &["refuses it for another 6"]);
+        let error = fails_with(repeat().await, &["refuses it for another 10 s"]);
         assert!(matches!(error, AskError::Unavailable { .. }), "{error}");
-        service.assert_no_further_attempt().await;
-        assert_eq!(service.job.check().await.unwrap(), 0);
-        service.fleet.sleep(MINUTE).await;
-        assert_eq!(service.run().await.unwrap(), 1);
+        assert_eq!(service.job.run().id("another").await.unwrap(), 1);
+        service.fleet.sleep(10 * SECOND).await;
+        assert_eq!(repeat().await.unwrap(), 2);
     });
 }
 
