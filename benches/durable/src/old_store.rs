@@ -296,15 +296,16 @@ async fn curve(create: impl Fn(&str) -> Database, options: &Options) {
     }
 }
 
-/// Loads the active keys, and outlasts the sweep and the survey of a start. An idle connection to
-/// PostgreSQL reports their counts up to 10 s later.
+/// Loads the active keys, and outlasts the sweep and the surveys of a start. The last survey comes after
+/// 30 s, and an idle connection to PostgreSQL reports its counts up to 10 s later.
 async fn warm_up(nodes: &[Node], database: &Database, size: u64) {
     let late = if let Database::Server(_) = database {
-        10
+        38
     } else {
         0
     };
-    let end = Instant::now() + Duration::from_secs(2 + late + size / 1_000_000);
+    sleep(Duration::from_secs(late)).await;
+    let end = Instant::now() + Duration::from_secs(4 + size / 1_000_000);
     while Instant::now() < end {
         for node in nodes {
             node.run(Load::Tells, Duration::from_secs(1)).await;
