@@ -135,17 +135,18 @@ async fn check_links(
         failure_timeout.max(Duration::from_secs(3)),
     );
     let since = |time| system.now().saturating_duration_since(time);
-    let (begun, mut numbers, mut dialed) = (system.now(), BTreeMap::new(), None);
+    let (begun, mut numbers, mut dialed) = (system.now(), BTreeMap::new(), BTreeMap::new());
     loop {
         let owners = owners(registry).await?;
         // A slow database delays both the dial, which follows the roster, and the takeover of a dead
         // owner. So the verdict needs an owner that was dialed long ago, and has just committed.
-        let (directory, mut is_alive) = (node.directory(), false);
+        let (directory, mut is_certain) = (node.directory(), false);
         for owner in &owners {
             let before = numbers.insert(owner.node, owner.number);
-            is_alive |= before.is_some_and(|before| before < owner.number);
             if directory.member(owner.node).is_some() {
-                dialed.get_or_insert(system.now());
+                let dialed_at = *dialed.entry(owner.node).or_insert(system.now());
+                is_certain |=
+                    since(dialed_at) >= limit && before.is_some_and(|it| it < owner.number);
             }
         }
         let changed = node.changed.notified();
@@ -155,8 +156,7 @@ async fn check_links(
         else {
             return Ok(());
         };
-        if is_alive && dialed.is_some_and(|time| since(time) >= limit) || since(begun) >= 6 * limit
-        {
+        if is_certain || since(begun) >= 6 * limit {
             return Err(StoreError::new(format_args!(
                 "this node reaches none of the nodes that run the store's actors, such as {}; check \
                  its certificate and its cluster name, that its own name is unique, and that the \
