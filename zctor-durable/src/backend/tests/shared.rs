@@ -6,7 +6,7 @@ use super::rig::{
     JoinAs, applicant, claim, contact, failed, ids, new_node, put, scan, state, tell, timer,
 };
 use crate::backend::batch::Batch;
-use crate::backend::delivery::{Index, Scan};
+use crate::backend::delivery::{Index, Position, Scan};
 use crate::backend::roster::{Applicant, Change, Member, SHARDS, ShardRow, Shards, Timeline};
 use crate::backend::rows::Write;
 use crate::backend::seen::Mark;
@@ -233,15 +233,20 @@ fn scan_passes_over_other_shards(join: JoinAs) {
         node.write(&[tell("K", key, "s", id), timer("K", key, "t", 10 + id, id)].map(put));
         node.write(&[failed(&timer("K", key, "t", 10 + id, id))]);
     }
-    let first = node.scan(Scan {
-        shards: Shards::from_iter(["b", "d"].map(shard_of)),
-        limit: 1,
-        ..scan(Index::Tells, 0)
-    });
-    assert_eq!(
-        (ids(&first), first.next.is_some(), first.next_due),
-        (vec![2], true, None)
-    );
+    // A page may be empty, because PostgreSQL counts the tells of other shards against its limit.
+    let (mut from, mut found) = (Some(Position::start()), Vec::new());
+    while let Some(next) = from {
+        let page = node.scan(Scan {
+            shards: Shards::from_iter(["b", "d"].map(shard_of)),
+            from: next,
+            limit: 1,
+            ..scan(Index::Tells, 0)
+        });
+        assert!(page.entries.len() <= 1);
+        found.extend(ids(&page));
+        from = page.next;
+    }
+    assert_eq!(found, [2, 4]);
     let scan = |keys: &[&str], index, now| {
         let shards = Shards::from_iter(keys.iter().map(|key| shard_of(key)));
         let page = node.scan(Scan {
