@@ -15,7 +15,6 @@ struct Contender {
     name: &'static str,
     bank: Bank,
     server: Server,
-    has_ids: bool,
     /// Only for zctor on PostgreSQL.
     tables: Option<Tables>,
     /// The longest time from the last answer of a round until its last credit.
@@ -23,12 +22,11 @@ struct Contender {
 }
 
 impl Contender {
-    async fn new(name: &'static str, server: Server, has_ids: bool) -> Contender {
+    async fn new(name: &'static str, server: Server) -> Contender {
         Contender {
             name,
             bank: Bank::fill(server.address.clone()).await,
             server,
-            has_ids,
             tables: None,
             backlog: Duration::ZERO,
         }
@@ -57,12 +55,12 @@ impl Contender {
 }
 
 pub async fn on_sqlite(wanted: &[&str], folder: &Path, options: &Options) {
-    let (rows, rounds) = (rows(&[false], options), options.rounds_or(5));
+    let (rows, rounds) = (rows(options), options.rounds_or(5));
     let mut contenders = Vec::new();
     for name in select(&["zctor", "transaction", "group commit"], wanted) {
         let (mut server, file) = (Server::default(), folder.join(format!("{name}.db")));
         server.grow(1, file.to_str().unwrap(), &[name]);
-        contenders.push(Contender::new(name, server, name == "zctor").await);
+        contenders.push(Contender::new(name, server).await);
     }
     let mut columns = take_turns(contenders, &rows, rounds).await;
     columns.extend(take_turns(restate(wanted, folder).await, &rows, rounds).await);
@@ -70,7 +68,7 @@ pub async fn on_sqlite(wanted: &[&str], folder: &Path, options: &Options) {
 }
 
 pub async fn on_postgres(wanted: &[&str], folder: &Path, options: &Options) {
-    let (rows, rounds) = (rows(&[false, true], options), options.rounds_or(3));
+    let (rows, rounds) = (rows(options), options.rounds_or(3));
     let (begun, pool) = (Instant::now(), options.pool.map(|size| size.to_string()));
     let names = [
         "zctor",
@@ -95,7 +93,7 @@ pub async fn on_postgres(wanted: &[&str], folder: &Path, options: &Options) {
             arguments.extend(pool.iter().flat_map(|size| ["--pool", size]));
             server.grow(1, &url, &arguments);
         }
-        let contender = Contender::new(name, server, name != "statement").await;
+        let contender = Contender::new(name, server).await;
         contenders.push(Contender {
             tables,
             ..contender
@@ -129,11 +127,10 @@ async fn restate(wanted: &[&str], folder: &Path) -> Vec<Contender> {
     let mut server = Server::default();
     server.grow(1, "", &["restate"]);
     server.start_restate(&program, folder).await;
-    vec![Contender::new("restate", server, true).await]
+    vec![Contender::new("restate", server).await]
 }
 
-/// `with_ids` has the values of `is_transfer` that get a row with IDs.
-fn rows(with_ids: &[bool], options: &Options) -> Vec<Row> {
+fn rows(options: &Options) -> Vec<Row> {
     let mut rows = Vec::new();
     for is_transfer in [false, true] {
         for keys in [KEYS, 1] {
@@ -143,9 +140,9 @@ fn rows(with_ids: &[bool], options: &Options) -> Vec<Row> {
                 clients,
                 has_id,
             };
-            rows.extend([1, 16, 256].map(|clients| row(clients, false)));
-            if keys == KEYS && with_ids.contains(&is_transfer) {
-                rows.push(row(256, true));
+            rows.extend([1, 16, 256].map(|clients| row(clients, true)));
+            if keys == KEYS {
+                rows.push(row(256, false));
             }
         }
     }
@@ -163,9 +160,7 @@ async fn take_turns(mut contenders: Vec<Contender>, rows: &[Row], rounds: usize)
         let mut results = Vec::from_iter(contenders.iter().map(|_| Vec::new()));
         for round in 0..rounds {
             for (contender, results) in contenders.iter_mut().zip(&mut results) {
-                if !row.has_id || contender.has_ids {
-                    results.push(contender.measure(*row, round).await);
-                }
+                results.push(contender.measure(*row, round).await);
             }
         }
         for (column, mut results) in columns.iter_mut().zip(results) {

@@ -33,10 +33,10 @@ impl Row {
 
     pub fn name(self) -> &'static str {
         match (self.is_transfer, self.has_id) {
-            (false, false) => "deposit",
-            (false, true) => "deposit with an ID",
-            (true, false) => "transfer",
-            (true, true) => "transfer with an ID",
+            (false, true) => "deposit",
+            (false, false) => "deposit without an ID",
+            (true, true) => "transfer",
+            (true, false) => "transfer without an ID",
         }
     }
 }

@@ -14,6 +14,7 @@ mod growth;
 #[path = "../../../zctor-durable/examples/bank/http.rs"]
 mod http;
 mod load;
+mod network;
 mod nodes;
 mod old_store;
 mod options;
@@ -43,6 +44,7 @@ fn main() {
         ["scale"] => scale::curve(Folder::new().path()),
         ["old"] => threads().block_on(old_store::on_sqlite(Folder::new().path(), &options)),
         ["old", "postgres"] => threads().block_on(old_store::on_postgres(&options)),
+        ["network"] => client().block_on(network::compare(&options)),
         ["nodes"] => client().block_on(nodes::curve(&options)),
         ["growth"] => client().block_on(growth::watch(&options)),
         ["postgres", ref wanted @ ..] => {

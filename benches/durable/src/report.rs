@@ -4,7 +4,7 @@ use crate::load::{Figures, Row};
 
 /// With 256 clients on PostgreSQL, zctor's rate divided by each baseline's rate must reach this.
 const TARGETS: [(&str, f64); 3] = [
-    ("restate", 5.0),
+    ("restate", 8.0),
     ("transaction", 3.0),
     ("group commit", 0.5),
 ];

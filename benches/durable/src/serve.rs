@@ -8,6 +8,7 @@ use zctor_durable::prelude::*;
 
 use crate::baselines::{grouped, pooled, restate, sqlite};
 use crate::http;
+use crate::network::{actors, statements};
 use crate::options::Options;
 use crate::wallet::{Wallet, WalletState};
 
@@ -31,6 +32,8 @@ pub async fn serve(name: &str, options: &Options) {
             let wallets = builder.build(&store, |_| WalletState::default());
             http::router(wallets.await.unwrap())
         }
+        ("actors", _) => actors::router(&system, location).await,
+        ("statements", _) => statements::router(location, pool).await,
         ("restate", _) => {
             report();
             return restate::serve(listener).await;

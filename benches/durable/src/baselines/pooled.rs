@@ -22,6 +22,20 @@ const TRANSFER: &str = "WITH debit AS (
         ON CONFLICT (key) DO UPDATE SET cents = accounts.cents + excluded.cents
     ) SELECT cents FROM debit";
 
+/// Like `ADD` and `TRANSFER`, with an ID. A repetition changes nothing, but does not get the first reply.
+const ADD_ONCE: &str =
+    "WITH new AS (INSERT INTO receipts VALUES ($3) ON CONFLICT DO NOTHING RETURNING id)
+    INSERT INTO accounts SELECT $1, $2 FROM new
+    ON CONFLICT (key) DO UPDATE SET cents = accounts.cents + excluded.cents RETURNING cents";
+const TRANSFER_ONCE: &str = "WITH new AS (
+        INSERT INTO receipts VALUES ($4) ON CONFLICT DO NOTHING RETURNING id
+    ), debit AS (
+        UPDATE accounts SET cents = cents - $3 FROM new WHERE key = $1 AND cents >= $3 RETURNING cents
+    ), credit AS (
+        INSERT INTO accounts SELECT $2, $3 FROM debit
+        ON CONFLICT (key) DO UPDATE SET cents = accounts.cents + excluded.cents
+    ) SELECT cents FROM debit";
+
 pub async fn router(url: &str, size: usize, is_one_statement: bool) -> Router {
     connect(url).await.batch_execute(TABLES).await.unwrap();
     let mut idle = Vec::new();
@@ -82,6 +96,8 @@ struct Connection {
     put: Statement,
     add: Statement,
     transfer: Statement,
+    add_once: Statement,
+    transfer_once: Statement,
     recall: Statement,
     remember: Statement,
 }
@@ -96,6 +112,8 @@ impl Connection {
             put: prepare(PUT).await?,
             add: prepare(ADD).await?,
             transfer: prepare(TRANSFER).await?,
+            add_once: prepare(ADD_ONCE).await?,
+            transfer_once: prepare(TRANSFER_ONCE).await?,
             recall: prepare("SELECT reply FROM receipts WHERE id = $1").await?,
             remember: prepare("INSERT INTO receipts VALUES ($1, $2)").await?,
             client,
@@ -127,12 +145,18 @@ impl Connection {
         Ok(balance)
     }
 
-    /// Needs one round trip, and ignores the ID.
+    /// Needs one round trip.
     async fn statement(&self, order: &Order) -> Result<Balance, Error> {
-        let (Order { key, cents, .. }, client) = (order, &self.client);
-        let row = match &order.to {
-            Some(to) => client.query_opt(&self.transfer, &[key, to, cents]).await?,
-            None => client.query_opt(&self.add, &[key, cents]).await?,
+        let (Order { key, to, cents, id }, client) = (order, &self.client);
+        let row = match (to, id) {
+            (Some(to), Some(id)) => {
+                client
+                    .query_opt(&self.transfer_once, &[key, to, cents, id])
+                    .await?
+            }
+            (Some(to), None) => client.query_opt(&self.transfer, &[key, to, cents]).await?,
+            (None, Some(id)) => client.query_opt(&self.add_once, &[key, cents, id]).await?,
+            (None, None) => client.query_opt(&self.add, &[key, cents]).await?,
         };
         Ok(row.map(|row| row.get(0)))
     }

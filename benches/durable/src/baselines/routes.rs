@@ -1,4 +1,4 @@
-//! The routes and the tables that the banks on PostgreSQL share.
+//! The routes that the hand-written banks share, and their tables on PostgreSQL.
 
 use axum::Router;
 use axum::extract::{Path, State};

@@ -5,20 +5,15 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, mpsc};
 
 use axum::Router;
-use axum::extract::{Path as Route, State};
-use axum::http::StatusCode;
-use axum::routing::{get, post};
 use rusqlite::{Connection, OptionalExtension, TransactionBehavior};
 use tokio::sync::oneshot;
 
-enum Request {
-    Deposit(String, i64),
-    Transfer(String, String, i64),
-    Balance(String),
-}
+use super::routes::{self, Balance, Ledger, Order};
 
-/// The new balance, or None if the account is overdrawn.
-type Balance = Option<i64>;
+enum Request {
+    Apply(Order),
+    Read(String),
+}
 
 #[derive(Clone)]
 enum Bank {
@@ -31,7 +26,9 @@ pub fn router(file: &Path, is_grouped: bool) -> Router {
     // The settings of zctor's store.
     let setup = "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON;
         PRAGMA cache_size = -16384; PRAGMA wal_autocheckpoint = 4000;
-        CREATE TABLE accounts (key TEXT PRIMARY KEY, cents INTEGER NOT NULL) WITHOUT ROWID";
+        CREATE TABLE accounts (key TEXT PRIMARY KEY, cents INTEGER NOT NULL) WITHOUT ROWID;
+        CREATE TABLE receipts (id TEXT PRIMARY KEY, reply INTEGER, expires INTEGER NOT NULL) WITHOUT ROWID;
+        CREATE INDEX expiries ON receipts (expires)";
     connection.execute_batch(setup).unwrap();
     let bank = if is_grouped {
         let (sender, queue) = mpsc::channel::<(Request, oneshot::Sender<Balance>)>();
@@ -49,20 +46,21 @@ pub fn router(file: &Path, is_grouped: bool) -> Router {
     } else {
         Bank::Each(Arc::new(Mutex::new(connection)))
     };
-    let deposit = |bank, Route((key, cents))| answer(bank, Request::Deposit(key, cents));
-    let transfer = |bank, Route((key, to, cents))| answer(bank, Request::Transfer(key, to, cents));
-    Router::new()
-        .route(
-            "/accounts/{key}",
-            get(|bank, Route(key)| answer(bank, Request::Balance(key))),
-        )
-        .route("/accounts/{key}/deposit/{cents}", post(deposit))
-        .route("/accounts/{key}/transfer/{to}/{cents}", post(transfer))
-        .with_state(bank)
+    routes::router(bank)
 }
 
-async fn answer(State(bank): State<Bank>, request: Request) -> Result<String, StatusCode> {
-    let balance = match bank {
+impl Ledger for Bank {
+    async fn apply(&self, order: Order) -> Balance {
+        answer(self.clone(), Request::Apply(order)).await
+    }
+
+    async fn read(&self, key: String) -> i64 {
+        answer(self.clone(), Request::Read(key)).await.unwrap()
+    }
+}
+
+async fn answer(bank: Bank, request: Request) -> Balance {
+    match bank {
         Bank::Each(connection) => {
             let work = move || commit(&mut connection.lock().unwrap(), &[request])[0];
             tokio::task::spawn_blocking(work).await.unwrap()
@@ -72,10 +70,7 @@ async fn answer(State(bank): State<Bank>, request: Request) -> Result<String, St
             queue.send((request, reply)).unwrap();
             balance.await.unwrap()
         }
-    };
-    balance
-        .map(|cents| cents.to_string())
-        .ok_or(StatusCode::CONFLICT)
+    }
 }
 
 fn commit(connection: &mut Connection, requests: &[Request]) -> Vec<Balance> {
@@ -112,9 +107,25 @@ fn apply(connection: &Connection, request: &Request) -> Balance {
             .unwrap();
         Some(balance)
     };
-    match request {
-        Request::Deposit(key, cents) => add(key, *cents),
-        Request::Transfer(key, to, cents) => add(key, -cents).inspect(|_| _ = add(to, *cents)),
-        Request::Balance(key) => Some(read(key)),
+    let Order { key, to, cents, id } = match request {
+        Request::Read(key) => return Some(read(key)),
+        Request::Apply(order) => order,
+    };
+    if let Some(id) = id {
+        let recall = connection.prepare_cached("SELECT reply FROM receipts WHERE id = ?");
+        let found = recall.unwrap().query_row([id], |row| row.get(0)).optional();
+        if let Some(reply) = found.unwrap() {
+            return reply;
+        }
     }
+    let reply = match to {
+        Some(to) => add(key, -cents).inspect(|_| _ = add(to, *cents)),
+        None => add(key, *cents),
+    };
+    if let Some(id) = id {
+        let remember = "INSERT INTO receipts VALUES (?, ?, unixepoch() + 86400)";
+        let remember = connection.prepare_cached(remember);
+        remember.unwrap().execute((id, reply)).unwrap();
+    }
+    reply
 }

@@ -28,6 +28,10 @@ impl Postgres {
         format!("{server}/{name}")
     }
 
+    pub fn port(&self) -> u16 {
+        self.0.port()
+    }
+
     pub fn cpu_time(&self) -> Duration {
         cpu_time_with_children(self.0.pid().unwrap())
     }

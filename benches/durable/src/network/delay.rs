@@ -1,0 +1,85 @@
+//! [`Delay`]: a proxy that makes a server on loopback seem far away, and counts the round trips to it.
+
+use std::io::{Read, Write};
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::{Arc, mpsc};
+use std::thread;
+use std::time::{Duration, Instant};
+
+/// A sleep of a thread lasts about so much longer than it should.
+const OVERSLEEP: Duration = Duration::from_micros(50);
+
+#[derive(Default)]
+pub struct Delay {
+    port: u16,
+    one_way_micros: AtomicU64,
+    round_trips: AtomicU64,
+}
+
+impl Delay {
+    /// Its threads run until the process ends.
+    pub fn to(target: u16) -> Arc<Delay> {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let delay = Arc::new(Delay {
+            port: listener.local_addr().unwrap().port(),
+            ..Delay::default()
+        });
+        let shared = Arc::clone(&delay);
+        thread::spawn(move || {
+            for client in listener.incoming().flatten() {
+                let server = TcpStream::connect(("127.0.0.1", target)).unwrap();
+                let is_asking = Arc::new(AtomicBool::new(false));
+                shared.relay(&client, &server, &is_asking, true);
+                shared.relay(&server, &client, &is_asking, false);
+            }
+        });
+        delay
+    }
+
+    pub fn port(&self) -> u16 {
+        self.port
+    }
+
+    pub fn set(&self, round_trip: Duration) {
+        let one_way = (round_trip / 2).saturating_sub(OVERSLEEP);
+        self.one_way_micros
+            .store(one_way.as_micros() as u64, Relaxed);
+    }
+
+    /// Returns how often a client has sent something after an answer. That is once for each statement.
+    pub fn round_trips(&self) -> u64 {
+        self.round_trips.load(Relaxed)
+    }
+
+    fn relay(
+        self: &Arc<Self>,
+        from: &TcpStream,
+        to: &TcpStream,
+        is_asking: &Arc<AtomicBool>,
+        is_request: bool,
+    ) {
+        let (mut from, mut to) = (from.try_clone().unwrap(), to.try_clone().unwrap());
+        to.set_nodelay(true).unwrap();
+        let (delay, is_asking) = (Arc::clone(self), Arc::clone(is_asking));
+        let (sender, chunks) = mpsc::channel();
+        thread::spawn(move || {
+            let mut buffer = vec![0; 1 << 16];
+            while let Ok(length @ 1..) = from.read(&mut buffer) {
+                if !is_asking.swap(is_request, Relaxed) && is_request {
+                    delay.round_trips.fetch_add(1, Relaxed);
+                }
+                let one_way = Duration::from_micros(delay.one_way_micros.load(Relaxed));
+                let _ = sender.send((Instant::now() + one_way, buffer[..length].to_vec()));
+            }
+        });
+        thread::spawn(move || {
+            for (due, bytes) in chunks {
+                thread::sleep(due.saturating_duration_since(Instant::now()));
+                let _ = to.write_all(&bytes);
+            }
+            let _ = to.shutdown(Shutdown::Both);
+        });
+    }
+}

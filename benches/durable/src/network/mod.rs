@@ -1,0 +1,252 @@
+//! Calls with IDs through HTTP, to a PostgreSQL that is 0, 1 and 5 ms away, beside one hand-written
+//! statement for each request.
+
+pub mod actors;
+mod delay;
+pub mod statements;
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::{Duration, Instant};
+
+use axum::http::HeaderMap;
+use tokio::net::UdpSocket;
+use tokio::task::JoinSet;
+
+use self::delay::Delay;
+use crate::load::KEYS;
+use crate::options::Options;
+use crate::postgres::{Postgres, Tables, connect};
+use crate::servers::Server;
+
+const TIME: Duration = Duration::from_millis(700);
+
+/// The steps of one workflow.
+const STEPS: u64 = 50;
+
+/// The bytes of a large state, and the number of keys that have one.
+const LARGE: usize = 10_000;
+const LARGE_KEYS: u64 = 1_000;
+
+#[derive(Clone, Copy)]
+enum Work {
+    /// To one of so many active keys.
+    Deposit(u64),
+    LargeDeposit,
+    NewKey,
+    Query,
+    Steps,
+}
+
+/// Each has its name, its work, its clients, and the share of the statement's rate that is wanted at 1 ms.
+const ROWS: [(&str, Work, usize, Option<f64>); 10] = [
+    ("deposit", Work::Deposit(KEYS), 1, Some(0.75)),
+    ("deposit", Work::Deposit(KEYS), 16, Some(0.75)),
+    ("deposit", Work::Deposit(KEYS), 256, Some(2.0)),
+    ("deposit to one key", Work::Deposit(1), 64, Some(4.0)),
+    ("deposit to a new key", Work::NewKey, 256, Some(1.0)),
+    ("deposit, state of 10 KB", Work::LargeDeposit, 1, None),
+    ("deposit, state of 10 KB", Work::LargeDeposit, 256, None),
+    ("query", Work::Query, 1, Some(0.75)),
+    ("query", Work::Query, 256, Some(2.0)),
+    ("step of a workflow", Work::Steps, 1, Some(0.75)),
+];
+
+fn request_id(headers: &HeaderMap) -> &str {
+    headers["idempotency-key"].to_str().unwrap()
+}
+
+/// Returns a text that the server cannot compress away.
+fn text(bytes: usize) -> String {
+    let letter = |number| char::from(b'a' + (mix(mix(number) >> 20) >> 60) as u8);
+    (0..bytes as u64).map(letter).collect()
+}
+
+fn mix(number: u64) -> u64 {
+    number.wrapping_mul(0x9e37_79b9_7f4a_7c15)
+}
+
+struct Contender {
+    server: Server,
+    delay: Arc<Delay>,
+    /// The URL without the delay.
+    url: String,
+    /// Only for zctor.
+    tables: Option<Tables>,
+    requests: Arc<AtomicU64>,
+    cents: u64,
+}
+
+/// The figures of one round. The counts are for each call.
+struct Round {
+    per_second: f64,
+    statements: f64,
+    commits: f64,
+}
+
+impl Contender {
+    /// Without nodes, it starts the hand-written service.
+    async fn start(postgres: &Postgres, nodes: usize) -> Contender {
+        let (url, delay) = (
+            postgres.create_database(&format!("nodes {nodes}")),
+            Delay::to(postgres.port()),
+        );
+        let far = url.replace(
+            &format!(":{}/", postgres.port()),
+            &format!(":{}/", delay.port()),
+        );
+        let (mut server, mut tables) = (Server::default(), None);
+        if nodes == 0 {
+            server.grow(1, &far, &["statements"]);
+        } else {
+            server.grow(nodes, &far, &["actors"]);
+            tables
+                .insert(Tables::open(&url).await)
+                .until_balanced(nodes)
+                .await;
+        }
+        let (requests, cents) = (Arc::default(), 0);
+        Contender {
+            server,
+            delay,
+            url,
+            tables,
+            requests,
+            cents,
+        }
+    }
+
+    async fn commits(&self) -> u64 {
+        match &self.tables {
+            Some(tables) => tables.commits().await,
+            None => 0,
+        }
+    }
+
+    async fn measure(&mut self, work: Work, clients: usize, time: Duration, round: usize) -> Round {
+        let mut connections = Vec::new();
+        for client in 0..clients {
+            connections.push(self.server.address.connect(round + client).await);
+        }
+        let (commits, statements) = (self.commits().await, self.delay.round_trips());
+        let (begun, mut tasks) = (Instant::now(), JoinSet::new());
+        for mut client in connections {
+            let requests = Arc::clone(&self.requests);
+            tasks.spawn(async move {
+                let arrivals = UdpSocket::bind("127.0.0.1:0").await.unwrap();
+                let (port, mut calls) = (arrivals.local_addr().unwrap().port(), 0);
+                while begun.elapsed() < time {
+                    let number = requests.fetch_add(1, Relaxed);
+                    let line = work.line(number, port);
+                    client.request(&line, "", Some(mix(number))).await.unwrap();
+                    calls += 1;
+                    if let Work::Steps = work {
+                        arrivals.recv(&mut []).await.unwrap();
+                        calls += STEPS - 1;
+                    }
+                }
+                calls
+            });
+        }
+        let calls = tasks.join_all().await.into_iter().sum::<u64>();
+        let (took, statements) = (begun.elapsed(), self.delay.round_trips() - statements);
+        if !matches!(work, Work::Query) {
+            self.cents += calls;
+        }
+        Round {
+            per_second: calls as f64 / took.as_secs_f64(),
+            statements: statements as f64 / calls as f64,
+            commits: (self.commits().await - commits) as f64 / calls as f64,
+        }
+    }
+
+    /// Activates the keys, which stop after a while without a call.
+    async fn warm_up(&mut self) {
+        self.delay.set(Duration::ZERO);
+        for (work, keys) in [
+            (Work::Deposit(KEYS), KEYS),
+            (Work::LargeDeposit, LARGE_KEYS),
+        ] {
+            let end = self.requests.load(Relaxed) + keys;
+            while self.requests.load(Relaxed) < end {
+                self.measure(work, 64, TIME / 4, 0).await;
+            }
+        }
+    }
+
+    async fn audit(self) {
+        if let Some(tables) = &self.tables {
+            return tables.audit(self.cents).await;
+        }
+        let sum = "SELECT sum(cents)::bigint FROM accounts";
+        let sum = connect(&self.url).await.query_one(sum, &[]).await.unwrap();
+        assert_eq!(sum.get::<_, i64>(0).cast_unsigned(), self.cents);
+    }
+}
+
+impl Work {
+    fn line(self, number: u64, port: u16) -> String {
+        // The factor is a prime, so each key comes once in a round of all keys.
+        let key = |keys| number * 7_919 % keys;
+        match self {
+            Work::Deposit(keys) => format!("POST /{}/deposit/0", key(keys)),
+            Work::LargeDeposit => format!("POST /{}/deposit/{LARGE}", KEYS + key(LARGE_KEYS)),
+            Work::NewKey => format!("POST /{}/deposit/0", 2 * KEYS + number),
+            Work::Query => format!("GET /{}", key(KEYS)),
+            Work::Steps => format!("POST /{}/steps/{port}", key(KEYS - STEPS)),
+        }
+    }
+}
+
+pub async fn compare(options: &Options) {
+    let (postgres, rounds) = (Postgres::start(), options.rounds_or(3));
+    let mut contenders = Vec::new();
+    for nodes in [0, 1, 3] {
+        contenders.push(Contender::start(&postgres, nodes).await);
+    }
+    let millis: &[u64] = if options.is_quick { &[1] } else { &[1, 0, 5] };
+    for millis in millis {
+        println!(
+            "\n{millis} ms away: calls/s (divided by the statement's); statements and commits for each call\n"
+        );
+        println!("| request | clients | statement | zctor | zctor on 3 nodes | wanted |");
+        for contender in &mut contenders {
+            contender.warm_up().await;
+            contender.delay.set(Duration::from_millis(*millis));
+        }
+        for (name, work, clients, wanted) in ROWS {
+            let mut results = [const { Vec::new() }; 3];
+            for round in 0..rounds {
+                for (contender, results) in contenders.iter_mut().zip(&mut results) {
+                    results.push(contender.measure(work, clients, TIME, round).await);
+                }
+            }
+            let [plain, nodes @ ..] = results.map(|mut results| {
+                results.sort_by(|a, b| a.per_second.total_cmp(&b.per_second));
+                results.swap_remove(rounds / 2)
+            });
+            print!("| {name} | {clients} | {:.0} |", plain.per_second);
+            let mut lowest = f64::MAX;
+            for Round {
+                per_second,
+                statements,
+                commits,
+            } in nodes
+            {
+                let ratio = per_second / plain.per_second;
+                lowest = lowest.min(ratio);
+                print!(" {per_second:.0} ({ratio:.2}); {statements:.2}, {commits:.2} |");
+            }
+            match wanted.filter(|_| *millis == 1) {
+                Some(wanted) if lowest < wanted => println!(" {wanted} MISSED |"),
+                Some(wanted) => println!(" {wanted} |"),
+                None => println!(" |"),
+            }
+        }
+    }
+    for contender in contenders {
+        contender.audit().await;
+    }
+    println!("\nAll balances are right.");
+}
