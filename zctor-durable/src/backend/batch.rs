@@ -6,6 +6,9 @@ use std::sync::Arc;
 use super::roster::Change;
 use super::rows::{Address, Dead, Failure, KEYS_OF_A_ROW, Message, Receipt, Slot, StateRow, Write};
 
+/// A batch with more new lanes than this is a fan-out, whose tells would wait in memory for their turns.
+const MAX_FIRST_TELLS: usize = 1_024;
+
 /// Each row occurs once, with its last value, so a hot key costs one write. The rows are sorted,
 /// which a B-tree writes fastest.
 #[derive(Debug, Default)]
@@ -73,6 +76,20 @@ impl Batch {
     pub(crate) fn new_messages(&self) -> impl Iterator<Item = &Message> {
         let messages = self.messages.values().flatten();
         messages.chain(self.revived.values())
+    }
+
+    /// Returns the first new tell of each lane, unless there are very many.
+    pub(crate) fn first_tells(&self) -> Vec<&Message> {
+        let mut firsts = Vec::<&Message>::new();
+        let is_new_tell = |message: &&Message| !message.lane.is_timer && message.due == 0;
+        for tell in self.messages.values().flatten().filter(is_new_tell) {
+            if firsts.len() > MAX_FIRST_TELLS {
+                return Vec::new();
+            } else if firsts.last().is_none_or(|last| last.lane != tell.lane) {
+                firsts.push(tell);
+            }
+        }
+        firsts
     }
 
     /// Returns how many expired receipts the commit deletes at most, before it adds its own. It is

@@ -21,7 +21,7 @@ use super::delivery::{LanePage, LaneRead, Page, Scan};
 use super::roster::{Applicant, Joined, Registry, Roster, Unreached};
 use super::rows::{Address, Dead};
 use super::seen::Seen;
-use super::{Answer, Backend, Commit, Failed, Fence, Found, Read, Session, Step, Survey};
+use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
 use crate::error::StoreError;
 
 /// The rows and the faults, which outlive the processes of a simulation.
@@ -205,13 +205,14 @@ fn on_purpose() -> StoreError {
 }
 
 impl Backend for Memory {
-    fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed> {
+    fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<(Commit, Heads), Failed> {
         let audit = self.audit.clone();
         let seen = Arc::clone(&self.seen);
         let answer = self.call(move |tables, fault| match fault {
             Fault::None => {
                 audit.inspect(|audit| audit.commit(&tables.rows, step, &batch));
-                tables.rows.commit(step, &batch)
+                let commit = tables.rows.commit(step, &batch)?;
+                Ok((commit, tables.rows.heads(&batch)))
             }
             Fault::Fails => Err(Failed::Unavailable(on_purpose())),
             Fault::Refuses => Err(Failed::Refused(on_purpose())),
@@ -224,7 +225,11 @@ impl Backend for Memory {
                 Err(Failed::Unknown(on_purpose()))
             }
         });
-        Box::pin(async move { answer.await.inspect(|commit| seen.answered(step, *commit)) })
+        Box::pin(async move {
+            answer
+                .await
+                .inspect(|(commit, _)| seen.answered(step, *commit))
+        })
     }
 
     fn beat(&self, step: Step) -> Answer<bool> {

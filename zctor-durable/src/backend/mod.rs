@@ -12,6 +12,7 @@ pub(crate) mod location;
 pub(crate) mod memory;
 #[cfg(feature = "postgres")]
 pub(crate) mod postgres;
+pub(crate) mod recent;
 pub(crate) mod roster;
 pub(crate) mod rows;
 pub(crate) mod seen;
@@ -41,7 +42,7 @@ pub(crate) trait Backend: Send + Sync + 'static {
     /// Applies the batch and moves the fence in one transaction, if the fence is where `step` begins.
     /// Refuses the batch if one of its `handled` tells has no row.
     /// The answer `Fenced` is as durable as a commit, so a fail-over cannot take back what it shows.
-    fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed>;
+    fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<(Commit, Heads), Failed>;
     /// Raises a fence by one within the slack of a commit that is under way, without waiting for that
     /// commit. Returns false if the fence has not moved. Only a shared store needs this.
     fn beat(&self, _: Step) -> Answer<bool> {
@@ -132,6 +133,11 @@ pub(crate) enum Commit {
     Fenced(Fence),
 }
 
+/// The IDs of those of a batch's [`first_tells`](Batch::first_tells) that no other tell precedes in their
+/// lanes after its commit, in the batch's order. A database may leave any out, and may overlook a
+/// dead letter that was retried.
+pub(crate) type Heads = Vec<i64>;
+
 #[derive(Clone, Debug)]
 pub(crate) enum Failed {
     /// This attempt was not applied, and no batch would be now. The disk is full, for example.
@@ -158,6 +164,12 @@ impl Failed {
 pub(crate) enum Read {
     Actor(Address),
     Receipt(Address, Arc<str>),
+    /// The IDs of an actor's receipts in the order of their bytes, including those that have expired.
+    ReceiptIds {
+        of: Address,
+        after: Arc<str>,
+        limit: usize,
+    },
 }
 
 #[derive(Debug)]
@@ -167,6 +179,7 @@ pub(crate) enum Found {
     /// The actor's row has a version or a text that no commit writes.
     Unreadable(String),
     Receipt(Option<Receipt>),
+    ReceiptIds(Vec<Arc<str>>),
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

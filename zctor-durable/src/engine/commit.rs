@@ -21,7 +21,7 @@ use super::transaction::{Lost, Transaction};
 use crate::backend::batch::Batch;
 use crate::backend::roster::Change;
 use crate::backend::rows::Write;
-use crate::backend::{Commit, Failed, Fence, Step};
+use crate::backend::{Commit, Failed, Fence, Heads, Step};
 use crate::error::StoreError;
 
 const MIN_PAUSE: Duration = Duration::from_millis(10);
@@ -42,7 +42,7 @@ const OVERLONG: Duration = Duration::from_secs(10);
 
 /// The outcome of a batch.
 enum Outcome {
-    Stored,
+    Stored(Heads),
     /// One of its rows is refused.
     Refused(StoreError),
     /// It needs too much time or memory.
@@ -97,7 +97,7 @@ impl Committer {
     pub(super) async fn commit(
         &mut self,
         transactions: &mut [Transaction],
-        stored: &mut impl FnMut(&Batch),
+        stored: &mut impl FnMut(&Batch, &[i64]),
     ) {
         let (mut rest, mut size) = (transactions, usize::MAX);
         while !rest.is_empty() {
@@ -105,7 +105,10 @@ impl Committer {
             rest[..size].iter().for_each(Transaction::check_term);
             let (batch, needs_fence) = gather(&rest[..size], self.engine.now());
             let outcome = match self.store(&batch, needs_fence).await {
-                Outcome::Stored => Ok(()),
+                Outcome::Stored(heads) => {
+                    stored(&batch, &heads);
+                    Ok(())
+                }
                 // A batch is split only between transactions, and its first half goes first.
                 Outcome::Refused(_) | Outcome::Exhausted(_) if size > 1 => {
                     size /= 2;
@@ -122,9 +125,6 @@ impl Committer {
                 }
                 Outcome::Lost(lost) => Err(lost),
             };
-            if outcome.is_ok() {
-                stored(&batch);
-            }
             let (done, later) = rest.split_at_mut(size);
             let mut fence = None;
             for transaction in done {
@@ -137,7 +137,7 @@ impl Committer {
                     if fence.is_none() {
                         fence = Some(self.store(&Arc::default(), true).await);
                     }
-                    if matches!(fence, Some(Outcome::Stored)) {
+                    if matches!(fence, Some(Outcome::Stored(_))) {
                         transaction.settle(Ok(()));
                         continue;
                     }
@@ -160,13 +160,13 @@ impl Committer {
             return if needs_fence {
                 self.check_fence().await
             } else {
-                Outcome::Stored
+                Outcome::Stored(Heads::new())
             };
         }
         let begun = engine.system.now();
         let outcome = self.write(batch).await;
         match &outcome {
-            Outcome::Stored => {
+            Outcome::Stored(_) => {
                 let took = engine.system.now().saturating_duration_since(begun);
                 if engine.meters.committed(took, batch.rows()) {
                     engine.warn(format_args!("the store takes writes again"));
@@ -182,7 +182,7 @@ impl Committer {
     /// query has run, no other process had written before it.
     async fn check_fence(&mut self) -> Outcome {
         match self.engine.backend.fence(self.term.node).await {
-            Ok(fence) if self.step().begins_at(fence) => Outcome::Stored,
+            Ok(fence) if self.step().begins_at(fence) => Outcome::Stored(Heads::new()),
             Ok(fence) => Outcome::Lost(Lost::Aborted(self.give_up(fence))),
             Err(error) => Outcome::Lost(Lost::Aborted(error)),
         }
@@ -208,13 +208,13 @@ impl Committer {
                 .attempt(step, &batch, needs_beats && !is_in_doubt)
                 .await;
             let took = self.engine.system.now().saturating_duration_since(begun);
-            let fence = match result {
-                Ok(Commit::Applied) => Fence {
-                    number: step.to,
-                    is_revoked: false,
-                },
-                Ok(Commit::Fenced(fence)) if is_in_doubt => fence,
-                Ok(Commit::Fenced(fence)) => {
+            let (fence, heads) = match result {
+                Ok((Commit::Applied, heads)) => {
+                    let (number, is_revoked) = (step.to, false);
+                    (Fence { number, is_revoked }, heads)
+                }
+                Ok((Commit::Fenced(fence), _)) if is_in_doubt => (fence, Heads::new()),
+                Ok((Commit::Fenced(fence), _)) => {
                     return Outcome::Lost(Lost::Aborted(self.give_up(fence)));
                 }
                 Err(Failed::Unavailable(error)) if !is_in_doubt => {
@@ -250,7 +250,7 @@ impl Committer {
                     continue;
                 }
             };
-            return self.conclude(fence, refusal);
+            return self.conclude(fence, heads, refusal);
         }
     }
 
@@ -260,7 +260,7 @@ impl Committer {
         step: Step,
         batch: &Arc<Batch>,
         with_beats: bool,
-    ) -> Result<Commit, Failed> {
+    ) -> Result<(Commit, Heads), Failed> {
         let Engine {
             backend, system, ..
         } = &*self.engine;
@@ -284,10 +284,10 @@ impl Committer {
     }
 
     /// Decides by the fence the outcome of the batch that was to move it.
-    fn conclude(&mut self, fence: Fence, refusal: Option<Outcome>) -> Outcome {
+    fn conclude(&mut self, fence: Fence, heads: Heads, refusal: Option<Outcome>) -> Outcome {
         let slack = std::mem::take(&mut self.slack);
         let outcome = match (fence.number - self.term.number(), refusal) {
-            (moved, _) if moved == slack + 1 => Outcome::Stored,
+            (moved, _) if moved == slack + 1 => Outcome::Stored(heads),
             (moved, Some(refusal)) if moved == slack + 2 => refusal,
             (moved, _) if (0..=slack).contains(&moved) && fence.is_revoked => {
                 Outcome::Lost(Lost::Aborted(self.give_up(fence)))

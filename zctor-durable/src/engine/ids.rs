@@ -40,6 +40,11 @@ impl Ids {
         clock << NODE_BITS | ((1 << NODE_BITS) - 1)
     }
 
+    /// Returns the bits of an ID that tell the nodes apart.
+    pub(crate) fn slot_of(id: i64) -> i64 {
+        id & ((1 << NODE_BITS) - 1)
+    }
+
     pub(crate) fn clock(&self) -> i64 {
         self.clock.load(Relaxed)
     }

@@ -9,6 +9,7 @@ use zctor::extend::guard::lock;
 
 use super::shared::Engine;
 use crate::backend::Survey;
+use crate::error::StoreError;
 
 /// The time in which a program is expected to start all its durable enums.
 pub(super) const GRACE: Duration = Duration::from_secs(30);
@@ -20,12 +21,17 @@ pub(super) async fn read(engine: Arc<Engine>) {
         if requests.is_empty() {
             return;
         }
-        let (reads, callers): (Vec<_>, Vec<_>) = requests.into_iter().unzip();
-        let found = engine.backend.read(reads).await;
-        let found = found
-            .unwrap_or_else(|error| Vec::from_iter(callers.iter().map(|_| Err(error.clone()))));
-        for (caller, found) in callers.into_iter().zip(found) {
-            let _ = caller.send(found);
+        let (mut reads, mut callers) = (Vec::new(), Vec::with_capacity(requests.len()));
+        for (own, caller) in requests {
+            callers.push((own.len(), caller));
+            reads.extend(own);
+        }
+        let count = reads.len();
+        let failed = |error: StoreError| Vec::from_iter((0..count).map(|_| Err(error.clone())));
+        let found = engine.backend.read(reads).await.unwrap_or_else(failed);
+        let mut found = found.into_iter();
+        for (count, caller) in callers {
+            let _ = caller.send(found.by_ref().take(count).collect());
         }
     }
 }

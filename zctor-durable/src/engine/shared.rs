@@ -10,7 +10,7 @@ use zctor::extend::guard::{lock, plain};
 
 use super::backlog;
 use super::clock::{Clock, millis};
-use super::dispatch::event::Dispatchers;
+use super::dispatch::event::{Dispatchers, NewTells};
 use super::dispatch::suspects::Trials;
 use super::health::Meters;
 use super::ids::Ids;
@@ -36,14 +36,13 @@ pub(crate) enum Work {
 
 /// The tells that one commit has stored for other nodes.
 pub(crate) struct Posted {
-    /// Each lane, with the ID of its first new tell.
-    pub(crate) tells: Vec<(Lane, i64)>,
+    pub(crate) tells: Vec<NewTells>,
     /// At least this commit's clock. Each later commit with a tell has a higher clock.
     pub(crate) clock: i64,
 }
 
-/// A read, and its caller.
-type Request = (Read, oneshot::Sender<Result<Found, StoreError>>);
+/// The reads of one caller.
+type Request = (Vec<Read>, oneshot::Sender<Vec<Result<Found, StoreError>>>);
 
 pub(crate) struct Engine {
     /// The system for services.
@@ -142,14 +141,18 @@ impl Engine {
         let _ = wait.await;
     }
 
-    /// Reads a row. Reads that are called at about the same time share one call of the database.
-    pub(crate) async fn read(&self, read: Read) -> Result<Found, StoreError> {
-        if let Some(error) = self.ended.get() {
-            return Err(error.clone());
+    /// Returns one result for each read. Reads that are called at about the same time share one call of
+    /// the database.
+    pub(crate) async fn read(&self, reads: Vec<Read>) -> Vec<Result<Found, StoreError>> {
+        let (count, (found, wait)) = (reads.len(), oneshot::async_channel());
+        let request = (reads, found);
+        if self.ended.get().is_none() {
+            drop(self.reads.push(request, 0));
+        } else {
+            drop(request);
         }
-        let (found, wait) = oneshot::async_channel();
-        drop(self.reads.push((read, found), 0));
-        wait.await.unwrap_or_else(|_| Err(self.end()))
+        let ended = |_| Vec::from_iter((0..count).map(|_| Err(self.end())));
+        wait.await.unwrap_or_else(ended)
     }
 
     /// Has the waiting work counted again.

@@ -60,6 +60,9 @@ pub(crate) struct Inheritance {
     pub(crate) at: i64,
 }
 
+/// The node and the epoch of a tenure, by which other nodes know it.
+pub(crate) type Claim = (i64, i64);
+
 /// The ownership of one shard, from its claim until its release or the end of the term.
 pub(crate) struct Tenure {
     pub(crate) term: Arc<Term>,
@@ -86,6 +89,10 @@ impl Tenure {
             inheritance,
             handlers: AtomicUsize::new(0),
         })
+    }
+
+    pub(crate) fn claim(&self) -> Claim {
+        (self.term.node, self.epoch)
     }
 
     /// Admits one handler. Keep the result until the handler's transaction is queued, so that the

@@ -27,9 +27,9 @@ pub(super) async fn run(engine: Arc<Engine>, term: Arc<Term>, mut shutdown: Shut
                 Work::Close => break 'work,
             }
         }
-        let stored = &mut |batch: &Batch| {
+        let stored = &mut |batch: &Batch, heads: &[i64]| {
             if !batch.is_empty() {
-                announce(&engine, batch);
+                announce(&engine, batch, heads);
                 sampler.stored(&engine, batch);
             }
         };

@@ -236,7 +236,9 @@ impl<P: DurableActor> DurableBuilder<P> {
                 name: Arc::clone(&name),
                 settings,
                 orphans: AtomicUsize::new(0),
+                queued: Arc::default(),
             });
+            let queued = Arc::clone(&kind.queued);
             let factory: Factory<P::Key, S> = Arc::new(factory);
             let entity =
                 move |key| Entity::<P, S>::new(Arc::clone(&kind), key, Arc::clone(&factory));
@@ -244,6 +246,7 @@ impl<P: DurableActor> DurableBuilder<P> {
             let inbox = Arc::new(KeyedInbox {
                 actors: actors.clone(),
                 engine: Arc::clone(&engine),
+                queued,
             });
             if engine.work.is_closed() {
                 return Err(engine.end());

@@ -12,11 +12,11 @@ use super::actor::{DurableActor, DurableState};
 use super::entity::{Entity, Loaded, staged};
 use super::input::Unhandled;
 use super::ports::{self, TakeReply};
+use super::receipts::MAX_AHEAD;
 use super::route;
 use super::shared::{address, check_name};
 use super::staged::{Origin, Refusal};
 use crate::backend::rows::{Receipt, Write};
-use crate::backend::{Found, Read};
 use crate::engine::call::{Access, Attempt, CallId, Miss, Replier};
 use crate::engine::clock::millis;
 use crate::engine::transaction::Lost;
@@ -162,7 +162,7 @@ where
             _ => (None, KEEP_AUTOMATIC),
         };
         given.map_or(Ok(()), |id| check_id(id)).map_err(invalid)?;
-        self.prepare(variant, &attempt.tenure, ctx).await?;
+        self.prepare(variant, &attempt.tenure, given, ctx).await?;
         let digest = || zctor_codec::digest(&attempt.body).cast_signed();
         let recorded = id
             .as_ref()
@@ -206,10 +206,8 @@ where
                 reply: reply.into(),
                 expires: self.kind.engine.now() + millis(keep),
             };
-            let receipts = &mut loaded.receipts;
-            let settled = self.chain.settled();
-            while receipts.pop_front_if(|it| it.0 < settled).is_some() {}
-            receipts.push_back((self.chain.begun(), Arc::clone(id), receipt.clone()));
+            loaded.receipts.settle(self.chain.settled());
+            loaded.receipts.add(self.chain.begun(), id, receipt.clone());
             let write = Write::Receipt(loaded.address.clone(), Arc::clone(id), receipt);
             staged(ctx).changes.writes.push(write);
         }
@@ -224,20 +222,20 @@ where
         else {
             return Ok(None);
         };
-        let settled = self.chain.settled();
-        while receipts.pop_front_if(|it| it.0 < settled).is_some() {}
-        if let Some((.., receipt)) = receipts.iter().find(|(_, other, _)| other == id) {
-            return Ok(Some(receipt.clone()));
+        let (engine, queued) = (&self.kind.engine, &self.kind.queued);
+        receipts.settle(self.chain.settled());
+        let mut known = receipts.recall(id);
+        if known.is_none() {
+            let (mut ids, mut reads) = (queued.first(&address.key, MAX_AHEAD), Vec::new());
+            ids.insert(0, Arc::clone(id));
+            let lookup = receipts.begin_lookup(address, ids, engine.uptime(), &mut reads);
+            let results = engine.read(reads).await.into_iter();
+            let ended = receipts.end_lookup(lookup, results, engine.uptime());
+            ended.map_err(|error| Miss::Retryable(error.to_string()))?;
+            known = receipts.recall(id);
         }
-        let engine = &self.kind.engine;
-        let read = Read::Receipt(address.clone(), Arc::clone(id));
-        match engine.read(read).await {
-            Ok(Found::Receipt(receipt)) => {
-                Ok(receipt.filter(|receipt| receipt.expires > engine.now()))
-            }
-            Ok(_) => unreachable!("a read finds what it asks for"),
-            Err(error) => Err(Miss::Retryable(error.to_string())),
-        }
+        let receipt = known.expect("a lookup has the result of its first ID");
+        Ok(receipt.filter(|receipt| receipt.expires > engine.now()))
     }
 }
 

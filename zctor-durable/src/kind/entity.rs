@@ -5,7 +5,7 @@
 //! top of it, and the next message loads the state again. Errors and the replies of queries go
 //! through the same queue, because they too may reflect changes that are not stored yet.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::future::poll_fn;
 use std::pin::pin;
@@ -19,9 +19,10 @@ use zctor::{Context, Failure, HandledBy, Variant};
 
 use super::actor::{DurableActor, DurableState};
 use super::input::Input;
+use super::receipts::Receipts;
 use super::shared::{KindState, address};
 use super::staged::{Callback, Changes, Refusal, Staged};
-use crate::backend::rows::{Address, Receipt, StateRow, Write};
+use crate::backend::rows::{Address, StateRow, Write};
 use crate::backend::{Found, Read};
 use crate::engine::call::Miss;
 use crate::engine::shared::Engine;
@@ -48,8 +49,7 @@ pub(super) struct Loaded<S> {
     state: S,
     /// The state before the current message, or None if the key has no row.
     row: Option<StateRow>,
-    /// The receipts that a read may not find yet, each with the number of its transaction.
-    pub(super) receipts: VecDeque<(u64, Arc<str>, Receipt)>,
+    pub(super) receipts: Receipts,
 }
 
 impl<P, S> Handler<P> for Entity<P, S>
@@ -64,7 +64,8 @@ where
     ) -> Result<(), Failure> {
         match Input::take::<P>(&mut envelope) {
             Input::Direct(id) => self.handle_direct(id, envelope, ctx).await,
-            Input::Routed(attempt, take_reply) => {
+            Input::Routed(attempt, take_reply, queued) => {
+                drop(queued);
                 self.handle_call(attempt, envelope, take_reply, ctx).await;
             }
             Input::Stored(ticket) => self.handle_stored(ticket, envelope, ctx).await,
@@ -99,11 +100,13 @@ where
         }
     }
 
-    /// Waits until the handler of `variant` may run, with the state in memory.
+    /// Waits until the handler of `variant` may run, with the state in memory. A load also looks for the
+    /// receipt of `id`.
     pub(super) async fn prepare(
         &mut self,
         variant: &Variant,
         tenure: &Arc<Tenure>,
+        id: Option<&Arc<str>>,
         ctx: &mut Context<P>,
     ) -> Result<(), Miss> {
         // An async handler acts on the world, so it must see no change that may be taken back.
@@ -114,7 +117,7 @@ where
         let is_current = |loaded: &Loaded<S>| Arc::ptr_eq(&loaded.tenure, tenure);
         if !self.loaded.as_ref().is_some_and(is_current) || self.chain.is_broken() {
             dispose(self.loaded.take());
-            self.loaded = Some(Box::pin(self.load(tenure, ctx)).await?);
+            self.loaded = Some(Box::pin(self.load(tenure, id, ctx)).await?);
         }
         Ok(())
     }
@@ -126,15 +129,16 @@ where
         ctx: &mut Context<P>,
     ) -> Result<(), Miss> {
         dispose(self.loaded.take());
-        self.read_rows(tenure, ctx).await.map(drop)
+        self.read_rows(tenure, None, ctx).await.map(drop)
     }
 
     /// Begins a new chain, reads the key's rows, and gives its timers to the context.
     async fn read_rows(
         &mut self,
         tenure: &Arc<Tenure>,
+        id: Option<&Arc<str>>,
         ctx: &mut Context<P>,
-    ) -> Result<(Address, Option<StateRow>), Miss> {
+    ) -> Result<(Address, Option<StateRow>, Receipts), Miss> {
         let KindState {
             engine,
             name,
@@ -147,27 +151,36 @@ where
             engine.barrier().await;
         }
         self.chain = Chain::of(&tenure.term);
-        let found = engine.read(Read::Actor(address.clone())).await;
+        let (mut receipts, mut reads) = (Receipts::new(), vec![Read::Actor(address.clone())]);
+        let ids = Vec::from_iter(id.cloned());
+        let lookup = receipts.begin_lookup(&address, ids, engine.uptime(), &mut reads);
+        let mut results = engine.read(reads).await.into_iter();
+        let found = results.next().expect("each read has a result");
+        // After a failure, the call that needs the receipt looks for it again.
+        let _ = receipts.end_lookup(lookup, results, engine.uptime());
         match found.map_err(|error| Miss::Retryable(error.to_string()))? {
             Found::Actor(row, timers) => {
                 let staged = Staged::new(Arc::clone(&self.kind), address.clone(), timers);
                 extend::set_effects(ctx, staged);
-                Ok((address, row))
+                Ok((address, row, receipts))
             }
             Found::Unreadable(error) => {
                 let error = format!("its version or text is invalid: {error}");
                 Err(self.unreadable(&address, true, &error))
             }
-            Found::Receipt(_) => unreachable!("a read finds what it asks for"),
+            Found::Receipt(_) | Found::ReceiptIds(_) => {
+                unreachable!("a read finds what it asks for")
+            }
         }
     }
 
     async fn load(
         &mut self,
         tenure: &Arc<Tenure>,
+        id: Option<&Arc<str>>,
         ctx: &mut Context<P>,
     ) -> Result<Loaded<S>, Miss> {
-        let (address, row) = self.read_rows(tenure, ctx).await?;
+        let (address, row, receipts) = self.read_rows(tenure, id, ctx).await?;
         let state = self.restore(row.as_ref());
         let state = state.map_err(|error| self.unreadable(&address, row.is_some(), &error))?;
         self.kind.engine.findings.clear_unreadable(&address);
@@ -176,7 +189,7 @@ where
             address,
             state,
             row,
-            receipts: VecDeque::new(),
+            receipts,
         })
     }
 

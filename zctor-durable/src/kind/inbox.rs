@@ -11,7 +11,8 @@ use zctor_keyed::Keyed;
 use super::actor::DurableActor;
 use super::input::Input;
 use super::ports;
-use crate::engine::call::{Attempt, Inbox, Miss};
+use super::queued::QueuedIds;
+use crate::engine::call::{Attempt, CallId, Inbox, Miss};
 use crate::engine::dispatch::turn::{Fate, Ticket};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::MOVING;
@@ -20,6 +21,7 @@ use crate::json;
 pub(super) struct KeyedInbox<P: DurableActor> {
     pub(super) actors: Keyed<P>,
     pub(super) engine: Arc<Engine>,
+    pub(super) queued: Arc<QueuedIds>,
 }
 
 impl<P: DurableActor> KeyedInbox<P> {
@@ -98,7 +100,11 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
                 }
             }
             Ok((actor, mut envelope, take_reply)) => {
-                Input::Routed(attempt, take_reply).attach::<P>(&mut envelope);
+                let queued = match &attempt.id {
+                    Some(CallId::Given(id)) => Some(self.queued.add(key, id)),
+                    _ => None,
+                };
+                Input::Routed(attempt, take_reply, queued).attach::<P>(&mut envelope);
                 // If the message is refused, the drop of the attempt tells its caller.
                 let _ = catch(|| extend::deliver(&actor, envelope));
             }

@@ -6,6 +6,7 @@ use zctor::Protocol;
 use zctor::extend::{self, Envelope};
 
 use super::ports::TakeReply;
+use super::queued::Queued;
 use crate::engine::call::Attempt;
 use crate::engine::dispatch::turn::Ticket;
 
@@ -13,7 +14,7 @@ pub(super) enum Input {
     /// A call as a handle has sent it, with the caller's port and the value of `.id(…)`.
     Direct(Option<Arc<str>>),
     /// One attempt of a call through the router. The message's port holds the reply back.
-    Routed(Attempt, Option<TakeReply>),
+    Routed(Attempt, Option<TakeReply>, Option<Queued>),
     Stored(Ticket),
 }
 

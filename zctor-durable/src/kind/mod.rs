@@ -12,6 +12,8 @@ mod inbox;
 mod input;
 mod outcome;
 mod ports;
+mod queued;
+mod receipts;
 pub(crate) mod request_id;
 mod route;
 mod shared;

@@ -11,6 +11,7 @@ use zctor::extend::RouteError;
 use zctor::extend::guard::{catch, plain};
 
 use super::actor::{DurableKey, DurableState};
+use super::queued::QueuedIds;
 use crate::backend::rows::{Address, StateRow};
 use crate::engine::call::Access;
 use crate::engine::shared::Engine;
@@ -40,6 +41,7 @@ pub(super) struct KindState {
     pub(super) settings: Settings,
     /// The number of activations that have ended while a transaction of theirs was open.
     pub(super) orphans: AtomicUsize,
+    pub(super) queued: Arc<QueuedIds>,
 }
 
 impl KindState {

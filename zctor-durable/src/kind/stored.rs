@@ -37,7 +37,7 @@ where
         let prepared = match ticket.verdict {
             // It may be the state's `Deserialize` or its upgrade that ends the process.
             Some(Verdict::Fatal(_)) => Box::pin(self.prepare_without_state(&tenure, ctx)).await,
-            Some(Verdict::Refused(_)) | None => self.prepare(variant, &tenure, ctx).await,
+            Some(Verdict::Refused(_)) | None => self.prepare(variant, &tenure, None, ctx).await,
         };
         if prepared.is_err() || !ticket.begin(engine.system.now()) {
             return;

@@ -96,6 +96,7 @@ mod tests {
             clock,
             claims,
             lanes: Vec::new(),
+            offers: Vec::new(),
         };
         coverage.receive(&notice, &Directory::default())
     }

@@ -12,10 +12,11 @@ use zctor_cluster::ClusterEvent;
 
 use super::node::Node;
 use super::status::Comparison;
-use super::wire::{Answer, Gateway, GatewayActor, Listing, Notice, Request, Standing};
+use super::wire::{Answer, Gateway, GatewayActor, Listing, Notice, OfferedLane, Request, Standing};
 use crate::backend::rows::{Address, Lane};
 use crate::engine::call::{Attempt, CallId, Doubt, Miss, Replier};
-use crate::engine::dispatch::event::{Event, Stored};
+use crate::engine::dispatch::event::{Event, NewTells, Stored};
+use crate::engine::dispatch::offers::Offer;
 use crate::engine::tenure::MOVING;
 use crate::json::shard_of;
 
@@ -75,10 +76,18 @@ impl GatewayActor for GatewayState {
             dispatchers.sweep_all();
         }
         let kind = Arc::<str>::from(kind);
-        let tells = notice.lanes.into_iter().map(|(key, sender, id)| {
+        let mut offers = notice.offers.into_iter().peekable();
+        let tells = notice.lanes.into_iter().map(|(key, sender, first)| {
+            let offer = offers.next_if(|it| it.tells.first().is_some_and(|(id, _)| *id == first));
+            let offer = offer.map(|OfferedLane { claim, tells }| {
+                let tells = tells.into_iter().map(|(id, body)| (id, body[..].into()));
+                let tells = tells.collect();
+                Offer { claim, tells }
+            });
             let (kind, key) = (Arc::clone(&kind), key.into());
             let (to, is_timer, name) = (Address { kind, key }, false, sender.into());
-            (Lane { to, is_timer, name }, id)
+            let lane = Lane { to, is_timer, name };
+            NewTells { lane, first, offer }
         });
         let stored = Stored {
             tells: tells.collect(),

@@ -8,16 +8,22 @@ use std::future::poll_fn;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use bytes::Bytes;
+
 use super::node::Node;
-use super::wire::Notice;
+use super::wire::{Notice, OfferedLane};
+use crate::engine::dispatch::event::NewTells;
+use crate::engine::ids::Ids;
 use crate::engine::shared::Posted;
 use crate::json::shard_of;
 
 /// The nodes that got no tell learn of a new clock after this time.
 const FLUSH: Duration = Duration::from_millis(100);
 
-/// A notice has at most so many lanes, so that it stays below a cluster's limit on messages.
+/// A notice has at most so many lanes and bytes of tells, so that it stays below a cluster's limit on
+/// messages.
 const MAX_LANES: usize = 512;
+const MAX_OFFERED: usize = 64 << 10;
 
 /// The last notice to one member.
 #[derive(Default)]
@@ -31,6 +37,8 @@ struct Sender {
     peers: BTreeMap<i64, Sent>,
     clock: i64,
     claims: i64,
+    /// A tell with a higher ID was committed after all of those claims.
+    last_id_before: i64,
 }
 
 /// The task that sends notices.
@@ -67,16 +75,21 @@ impl Sender {
                 .values_mut()
                 .filter(|sent| sent.clock < self.clock);
             laggards.for_each(|sent| sent.serial += 1);
+            self.last_id_before = Ids::highest(node.engine.ids.clock());
         }
         let mut lanes = BTreeMap::<i64, BTreeMap<Arc<str>, Vec<_>>>::new();
         for Posted { tells, clock } in posted {
             self.clock = clock;
-            for (lane, id) in tells {
+            for mut new in tells {
+                let to = &new.lane.to;
                 // A shard without an owner is swept by the node that claims it.
-                if let Some((owner, _)) = directory.owner(&lane.to.kind, shard_of(&lane.to.key)) {
+                if let Some((owner, epoch)) = directory.owner(&to.kind, shard_of(&to.key)) {
+                    new.offer.take_if(|_| new.first <= self.last_id_before);
+                    new.offer
+                        .iter_mut()
+                        .for_each(|offer| offer.claim = (owner.node, epoch));
                     let kinds = lanes.entry(owner.node).or_default();
-                    let entry = (lane.to.key.to_string(), lane.name.to_string(), id);
-                    kinds.entry(lane.to.kind).or_default().push(entry);
+                    kinds.entry(Arc::clone(&to.kind)).or_default().push(new);
                 }
             }
         }
@@ -114,7 +127,8 @@ impl Sender {
                     serial: sent.serial,
                     clock: sent.clock,
                     claims: self.claims,
-                    lanes: lanes.to_vec(),
+                    lanes: lanes.iter().map(entry).collect(),
+                    offers: offers(lanes),
                 };
                 if let Some(gateway) = &gateway {
                     let _ = gateway.look(kind.to_owned(), Some(notice));
@@ -123,4 +137,25 @@ impl Sender {
         }
         has_laggards
     }
+}
+
+fn entry(NewTells { lane, first, .. }: &NewTells) -> (String, String, i64) {
+    (lane.to.key.to_string(), lane.name.to_string(), *first)
+}
+
+/// Returns as many of the offers as fit into a notice.
+fn offers(lanes: &[NewTells]) -> Vec<OfferedLane> {
+    let (mut offers, mut bytes) = (Vec::new(), 0);
+    for offer in lanes.iter().filter_map(|new| new.offer.as_ref()) {
+        bytes += offer.bytes();
+        if bytes > MAX_OFFERED {
+            break;
+        }
+        let share = |(id, body): &(i64, Arc<[u8]>)| (*id, Bytes::from_owner(Arc::clone(body)));
+        offers.push(OfferedLane {
+            claim: offer.claim,
+            tells: offer.tells.iter().map(share).collect(),
+        });
+    }
+    offers
 }

@@ -64,6 +64,17 @@ pub(super) struct Notice {
     pub(super) claims: i64,
     /// The key, the sender, and the ID of the first new tell.
     pub(super) lanes: Vec<(String, String, i64)>,
+    /// The tells of some of the lanes, in the same order.
+    pub(super) offers: Vec<OfferedLane>,
+}
+
+/// See `engine/dispatch/offers.rs`.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct OfferedLane {
+    /// The receiver's fence row, and the epoch of the shard.
+    pub(super) claim: (i64, i64),
+    /// The ID and the body of each tell.
+    pub(super) tells: Vec<(i64, Bytes)>,
 }
 
 /// The last commit of a node that was answered.

@@ -45,6 +45,7 @@ const PLANS: &[(&str, &[&str])] = &[
     // Loads.
     ("SELECT version, state", &["states (kind=? AND key=?)"]),
     ("SELECT lane, id", &["messages (kind=? AND timer=? AND key=?)"]),
+    ("SELECT id FROM zctor_receipts", &["receipts (kind=? AND key=? AND id>?)"]),
     ("SELECT digest", &["receipts (kind=? AND key=? AND id=?)"]),
     // Pages, which end early because nothing is sorted.
     ("m.position > ?", &["m (kind=? AND timer=? AND key=? AND lane=? AND position>?)", "f (rowid=?)"]),

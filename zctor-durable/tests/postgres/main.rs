@@ -17,6 +17,7 @@ mod passwords;
 mod program;
 mod refusals;
 mod rig;
+mod round_trips;
 #[path = "../../../tests/support/mod.rs"]
 mod support;
 mod tls;

@@ -7,7 +7,9 @@ use std::sync::Arc;
 use super::nodes::Nodes;
 use crate::backend::batch::Batch;
 use crate::backend::rows::{Address, Dead, Failure, Lane, Message, Receipt, Slot, StateRow};
-use crate::backend::{Commit, Failed, Found, KindSurvey, LATE, MAX_LATE, Read, Step, Survey};
+use crate::backend::{
+    Commit, Failed, Found, Heads, KindSurvey, LATE, MAX_LATE, Read, Step, Survey,
+};
 use crate::error::StoreError;
 
 /// The kind, the time, the key and the name of a timer.
@@ -102,10 +104,25 @@ impl Rows {
         Ok(Commit::Applied)
     }
 
+    pub(super) fn heads(&self, batch: &Batch) -> Heads {
+        let is_head = |tell: &&Message| {
+            let first = self.tells.range((tell.lane.clone(), i64::MIN)..).next();
+            first.is_some_and(|(_, first)| first.id == tell.id)
+        };
+        let heads = batch.first_tells().into_iter().filter(is_head);
+        heads.map(|tell| tell.id).collect()
+    }
+
     pub(super) fn read(&self, read: Read) -> Found {
         match read {
             Read::Receipt(address, id) => {
                 Found::Receipt(self.receipts.get(&(address, id)).cloned())
+            }
+            Read::ReceiptIds { of, after, limit } => {
+                let later = (Excluded((of.clone(), after)), Unbounded);
+                let own = self.receipts.range(later).map(|(key, _)| key);
+                let own = own.take_while(|(address, _)| *address == of).take(limit);
+                Found::ReceiptIds(own.map(|(_, id)| Arc::clone(id)).collect())
             }
             Read::Actor(address) => {
                 let timers = self.timers.range(lane(&address, true, &"".into())..);

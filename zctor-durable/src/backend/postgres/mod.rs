@@ -6,6 +6,7 @@
 
 mod connection;
 pub(crate) mod copy;
+mod cursors;
 mod delivery;
 mod endpoint;
 mod errors;
@@ -32,18 +33,18 @@ use zctor::extend::LogEntry;
 use zctor::extend::guard::lock;
 
 use self::connection::Connection;
+use self::cursors::Cursors;
 pub(crate) use self::endpoint::{Password, Target, check_schema};
 use self::errors::Fault;
 use self::io_thread::IoThread;
 use self::pool::{Pool, Purpose};
 use self::statement::Scope;
-use self::writes::Purge;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Page, Scan};
 use super::roster::{Applicant, Joined, Registry, Roster, Unreached};
 use super::rows::{Address, Dead};
 use super::seen::Seen;
-use super::{Answer, Backend, Commit, Failed, Fence, Found, Read, Step, Survey};
+use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Step, Survey};
 use crate::error::StoreError;
 
 #[derive(Clone)]
@@ -58,7 +59,7 @@ struct Shared {
     /// Quoted for SQL.
     schema: String,
     seen: Seen,
-    purge: Mutex<Purge>,
+    cursors: Mutex<Cursors>,
 }
 
 /// The statements of one call.
@@ -71,7 +72,7 @@ impl Postgres {
             schema: schema::identifier(target.schema()),
             pool: Pool::new(target.reporting_to(system)),
             seen: Seen::default(),
-            purge: Mutex::default(),
+            cursors: Mutex::default(),
         });
         let thread = IoThread::start().await?;
         let target = shared.pool.target.clone();
@@ -158,17 +159,15 @@ impl Shared {
         on: &Connection,
         step: Step,
         batch: Arc<Batch>,
-    ) -> Result<Commit, Fault> {
-        let purge = *lock(&self.purge);
-        let (commit, purge) = writes::commit(on, &self.schema, step, &batch, purge).await?;
-        *lock(&self.purge) = purge;
-        self.seen.answered(step, commit);
-        Ok(commit)
+    ) -> Result<(Commit, Heads), Fault> {
+        let answer = writes::commit(on, &self.schema, step, &batch, &self.cursors).await?;
+        self.seen.answered(step, answer.0);
+        Ok(answer)
     }
 }
 
 impl Backend for Postgres {
-    fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed> {
+    fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<(Commit, Heads), Failed> {
         let shared = Arc::clone(&self.shared);
         if batch.bytes() > self.max_transaction() {
             let limit = self.max_transaction() >> 20;
@@ -271,6 +270,8 @@ impl Registry for Postgres {
                 let joined = nodes::join(connection, &shared.schema, &applicant).await?;
                 if joined.is_some() {
                     shared.seen.joined(applicant.node);
+                    // A restore of the database brings deleted rows back.
+                    *lock(&shared.cursors) = Cursors::default();
                 }
                 Ok(joined)
             })

@@ -51,10 +51,14 @@ pub(super) async fn fence(
     schema: &str,
     node: i64,
 ) -> Result<Fence, Fault> {
-    let mut call = Statement::call(Scope { schema, seen: None }, "zctor_fence_1");
-    let row = connection.query_one(call.bind(node)).await?;
-    Ok(match (row.try_get(0)?, row.try_get(1)?) {
-        (Some(number), Some(is_revoked)) => Fence { number, is_revoked },
+    // Each query waits for this, so it calls one function that makes its own check.
+    let mut select = Statement::new(format!("SELECT {schema}.zctor_fence_2($1)"));
+    let row = connection.query_one(select.bind(node)).await?;
+    Ok(match row.try_get::<_, Option<Vec<i64>>>(0)?.as_deref() {
+        Some(&[number, revoked]) => Fence {
+            number,
+            is_revoked: revoked != 0,
+        },
         _ => Fence::MISSING,
     })
 }

@@ -42,31 +42,40 @@ pub(super) async fn read(
     scope: Scope<'_>,
     reads: &[Read],
 ) -> Result<Vec<Found>, Fault> {
-    let (mut actors, mut receipts) = (Vec::new(), Vec::new());
+    let (mut actors, mut receipts, mut pages) = (Vec::new(), Vec::new(), Vec::new());
     for read in reads {
         match read {
             Read::Actor(address) => actors.push(address),
             Read::Receipt(address, id) => receipts.push((address, id)),
+            Read::ReceiptIds { of, after, limit } => pages.push((of, after, *limit)),
         }
     }
-    let mut call = Statement::call(scope, "zctor_read_1");
-    // The function's own check of the last commit would repeat the call's.
-    call.bind(None::<i64>)
-        .bind(None::<i64>)
-        .column(&actors, |address| &*address.kind)
+    let mut call = Statement::call(scope, "zctor_read_2");
+    call.column(&actors, |address| &*address.kind)
         .column(&actors, |address| &*address.key)
         .column(&receipts, |(address, _)| &*address.kind)
         .column(&receipts, |(address, _)| &*address.key)
-        .column(&receipts, |(_, id)| escape(id));
+        .column(&receipts, |(_, id)| escape(id))
+        .column(&pages, |(address, ..)| &*address.kind)
+        .column(&pages, |(address, ..)| &*address.key)
+        .column(&pages, |(_, after, _)| escape(after))
+        .column(&pages, |(.., limit)| bigint(*limit));
     let rows = connection.query(&call).await?;
     let mut actors_rows = rows.iter();
     let mut receipts_rows = rows.iter().skip(actors.len());
+    let mut pages_rows = rows.iter().skip(actors.len() + receipts.len());
     let found = reads.iter().map(|read| match read {
         Read::Actor(_) => actors_rows.next().map(actor),
         Read::Receipt(..) => receipts_rows.next().map(receipt),
+        Read::ReceiptIds { .. } => pages_rows.next().map(receipt_ids),
     });
     let found = found.collect::<Option<Result<_, _>>>();
-    Ok(found.ok_or_else(|| Fault::Unfit("its function `zctor_read_1` was changed".into()))??)
+    Ok(found.ok_or_else(|| Fault::Unfit("its function `zctor_read_2` was changed".into()))??)
+}
+
+fn receipt_ids(row: &Row) -> Result<Found, Error> {
+    let ids: Vec<&str> = row.try_get(2)?;
+    Ok(Found::ReceiptIds(ids.into_iter().map(unescape).collect()))
 }
 
 fn actor(row: &Row) -> Result<Found, Error> {

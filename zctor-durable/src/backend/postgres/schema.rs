@@ -41,7 +41,7 @@ const TABLES: [&str; 10] = [
 /// A function of the first release, and one of the latest addition. Released nodes must keep running
 /// on the schema, so a change adds tables and functions, and alters none.
 const FIRST_FUNCTION: &str = "zctor_commit_1";
-const LATEST_FUNCTION: &str = "zctor_backlog_1";
+const LATEST_FUNCTION: &str = "zctor_commit_2";
 
 /// Returns the statement that creates a store in `schema`, or adds what the store there lacks.
 pub(crate) fn sql(schema: &str) -> String {
@@ -54,11 +54,15 @@ pub(crate) fn sql(schema: &str) -> String {
         include_str!("sql/members.sql"),
         include_str!("sql/checks.sql"),
         include_str!("sql/delivery.sql"),
+        include_str!("sql/calls.sql"),
         include_str!("sql/rights.sql"),
     ];
     // The server reads such a name only with plain quotes.
-    let quoted = literal(&format!("\"{}\".zctor_", schema.replace('"', "\"\"")));
-    let tables = TABLES.map(|table| format!("{quoted} || '{table}'"));
+    let quoted = schema.replace('"', "\"\"");
+    let tables = TABLES.map(|table| literal(&format!("\"{quoted}\".zctor_{table}")));
+    // A constant of the type regclass is looked up once, with the plan.
+    let secured =
+        (tables.each_ref()).map(|table| format!("row_security_active({table}::regclass)"));
     include_str!("sql/create.sql")
         .replace("{first_tables}", include_str!("sql/tables.sql"))
         .replace("{first_functions}", &first_functions.join("\n"))
@@ -66,6 +70,7 @@ pub(crate) fn sql(schema: &str) -> String {
         .replace("{has_first_functions}", &has(schema, FIRST_FUNCTION))
         .replace("{has_additions}", &has(schema, LATEST_FUNCTION))
         .replace("{tables}", &format!("ARRAY[{}]", tables.join(", ")))
+        .replace("{has_row_security}", &secured.join("\n        OR "))
         .replace("{settings}", SETTINGS)
         .replace("{schema_text}", &literal(schema))
         .replace("{schema}", &identifier(schema))

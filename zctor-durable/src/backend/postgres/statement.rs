@@ -1,6 +1,7 @@
 //! [`Statement`]: SQL and its typed parameters, which take one round trip and no prepared statement.
 
 use std::borrow::Cow;
+use std::fmt::Write;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -63,8 +64,9 @@ pub(super) struct Statement<'a> {
     text: String,
     /// The calls that precede the function. Empty for plain SQL.
     checks: Vec<String>,
-    /// The number of their parameters.
-    checked: usize,
+    /// The arguments since the last check: the number of a parameter, or None for a null.
+    arguments: Vec<Option<usize>>,
+    is_scalar: bool,
     parameters: Vec<(Box<dyn ToSql + Send + Sync + 'a>, Type)>,
     /// Limits each wait for the server, not the whole statement.
     pub(super) timeout: Duration,
@@ -75,7 +77,8 @@ impl<'a> Statement<'a> {
         Statement {
             text: sql.into(),
             checks: Vec::new(),
-            checked: 0,
+            arguments: Vec::new(),
+            is_scalar: false,
             parameters: Vec::new(),
             timeout: TIMEOUT,
         }
@@ -91,25 +94,36 @@ impl<'a> Statement<'a> {
         call
     }
 
-    /// Gives the parameters since the last check to a function that runs first, and may fail the call.
-    pub(super) fn check_with(&mut self, scope: Scope<'_>, function: &str) {
-        let check = format!("{}.{function}({})", scope.schema, self.places().join(","));
-        self.checks.push(check);
-        self.checked = self.parameters.len();
-    }
-
-    fn places(&self) -> Vec<String> {
-        let numbers = self.checked + 1..=self.parameters.len();
-        numbers.map(|number| format!("${number}")).collect()
-    }
-
-    pub(super) fn bind<T: Value + 'a>(&mut self, value: T) -> &mut Self {
-        self.parameters.push((Box::new(value), T::TYPE));
+    /// Marks a function that returns one value. The server then needs no table for its result.
+    pub(super) fn scalar(mut self) -> Self {
+        self.is_scalar = true;
         self
     }
 
+    /// Gives the parameters since the last check to a function that runs first, and may fail the call.
+    pub(super) fn check_with(&mut self, scope: Scope<'_>, function: &str) {
+        let mut check = format!("{}.{function}(", scope.schema);
+        write_arguments(&mut check, &std::mem::take(&mut self.arguments), &[]);
+        self.checks.push(check);
+    }
+
+    fn push(&mut self, value: impl ToSql + Send + Sync + 'a, of: Type) -> &mut Self {
+        self.parameters.push((Box::new(value), of));
+        self.arguments.push(Some(self.parameters.len()));
+        self
+    }
+
+    pub(super) fn bind<T: Value + 'a>(&mut self, value: T) -> &mut Self {
+        self.push(value, T::TYPE)
+    }
+
+    /// A null in the SQL costs the server less than a parameter. Plain SQL numbers its parameters itself,
+    /// and the first argument needs a type for the checks around it.
     pub(super) fn bind_array<T: Value + 'a>(&mut self, values: Option<Vec<T>>) -> &mut Self {
-        self.parameters.push((Box::new(values), T::ARRAY));
+        if values.is_some() || self.checks.is_empty() || self.arguments.is_empty() {
+            return self.push(values, T::ARRAY);
+        }
+        self.arguments.push(None);
         self
     }
 
@@ -126,24 +140,34 @@ impl<'a> Statement<'a> {
         if self.checks.is_empty() {
             return format!("{ON_PRIMARY} {}", self.text);
         }
-        let mut places = self.places();
-        // SQL evaluates a function's arguments before its body, and promises no other order.
-        if let Some(first) = places.first_mut() {
-            for check in self.checks.iter().rev() {
-                *first = format!("CASE WHEN {check} THEN {first} END");
-            }
-        }
-        format!(
-            "{ON_PRIMARY} SELECT * FROM {}({})",
-            self.text,
-            places.join(",")
-        )
+        let from = if self.is_scalar { "" } else { "* FROM " };
+        let mut sql = format!("{ON_PRIMARY} SELECT {from}{}(", self.text);
+        write_arguments(&mut sql, &self.arguments, &self.checks);
+        sql
     }
 
     pub(super) fn parameters(&self) -> Vec<(&(dyn ToSql + Sync), Type)> {
         let parameters = self.parameters.iter();
         Vec::from_iter(parameters.map(|(value, of)| (&**value as _, of.clone())))
     }
+}
+
+/// Appends a function's arguments and the closing parenthesis. The checks surround the first argument,
+/// because SQL evaluates the arguments before the body, and promises no other order.
+fn write_arguments(sql: &mut String, arguments: &[Option<usize>], checks: &[String]) {
+    for (place, argument) in arguments.iter().enumerate() {
+        let checks = if place == 0 { checks } else { &[] };
+        sql.push_str(if place == 0 { "" } else { "," });
+        for check in checks {
+            sql.extend(["CASE WHEN ", check, " THEN "]);
+        }
+        let _ = match argument {
+            Some(number) => write!(sql, "${number}"),
+            None => write!(sql, "NULL"),
+        };
+        sql.extend(checks.iter().map(|_| " END"));
+    }
+    sql.push(')');
 }
 
 /// Returns a limit or a count as a `bigint`.

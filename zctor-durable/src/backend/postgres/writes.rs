@@ -1,50 +1,104 @@
-//! A commit: its batch as the parameters of one call, in the order of `sql/commit.sql`.
+//! A commit: its batch as the parameters of one call.
+//!
+//! Most batches have only states, messages and receipts, and use the short function in `sql/calls.sql`.
+//! All others use the one in `sql/commit.sql`.
 
 use std::collections::BTreeMap;
+use std::sync::Mutex;
 use std::time::Duration;
 
+use tokio_postgres::Row;
+use zctor::extend::guard::lock;
+
 use super::connection::Connection;
+use super::cursors::{Cursors, Purge};
 use super::errors::{Fault, LOCK_REMEDY};
 use super::statement::{Scope, Statement, bigint, escape};
 use crate::backend::batch::Batch;
 use crate::backend::roster::Change;
-use crate::backend::{Commit, Fence, Step};
+use crate::backend::rows::Lane;
+use crate::backend::{Commit, Fence, Heads, Step};
 use crate::json::shard_of;
 
-/// The milliseconds after which a purge begins with the oldest receipt again.
-const PURGE_ROUND: u64 = 10_000;
-
-/// The expiry time at which the next purge begins. The index entries of purged receipts stay
-/// until a vacuum, and a purge that always began with the oldest would walk over all of them.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Purge {
-    from: i64,
-    /// The time of the last purge from the start, which finds the receipts that were skipped.
-    round_began: Option<i64>,
-}
-
-impl Purge {
-    fn before(self, batch: &Batch) -> Purge {
-        let is_recent = |began: i64| began.abs_diff(batch.now) < PURGE_ROUND;
-        if !self.round_began.is_some_and(is_recent) {
-            let (from, round_began) = (i64::MIN, Some(batch.now));
-            return Purge { from, round_began };
-        }
-        let expiries = batch.receipts.values().map(|receipt| receipt.expires);
-        let from = expiries.fold(self.from, i64::min);
-        Purge { from, ..self }
-    }
-}
-
-/// Returns the outcome, and where the next purge begins.
 pub(super) async fn commit(
     connection: &Connection,
     schema: &str,
     step: Step,
     batch: &Batch,
+    cursors: &Mutex<Cursors>,
+) -> Result<(Commit, Heads), Fault> {
+    let (scope, mut purge) = (
+        Scope { schema, seen: None },
+        lock(cursors).purge.next(batch),
+    );
+    if step.slack == 0 && is_plain(batch) {
+        let firsts = batch.first_tells();
+        let floors = {
+            let known = &lock(cursors).firsts;
+            let floor = |lane| known.get(lane).copied().unwrap_or(i64::MIN);
+            Vec::from_iter(firsts.iter().map(|tell| (&tell.lane, floor(&tell.lane))))
+        };
+        let call = plain_call(scope, step, batch, purge, &floors);
+        let row = send(connection, schema, step, batch, call).await?;
+        // If the fence has moved, the other function answers with it.
+        if let Some([from, found @ ..]) = row.try_get::<_, Option<Vec<i64>>>(0)?.as_deref() {
+            let (cursors, mut heads) = (&mut *lock(cursors), Heads::new());
+            purge.from = *from;
+            cursors.purge = purge;
+            for (tell, first) in firsts.into_iter().zip(found) {
+                cursors.firsts.insert(tell.lane.clone(), *first);
+                heads.extend((*first == tell.id).then_some(tell.id));
+            }
+            return Ok((Commit::Applied, heads));
+        }
+    }
+    let call = full_call(scope, step, batch, purge);
+    let row = send(connection, schema, step, batch, call).await?;
+    let commit = match (row.try_get(0)?, row.try_get(1)?, row.try_get(2)?) {
+        (true, ..) => Commit::Applied,
+        (false, Some(number), Some(is_revoked)) => Commit::Fenced(Fence { number, is_revoked }),
+        (false, ..) => Commit::Fenced(Fence::MISSING),
+    };
+    purge.from = row.try_get::<_, Option<i64>>(3)?.unwrap_or(purge.from);
+    lock(cursors).purge = purge;
+    Ok((commit, Heads::new()))
+}
+
+/// Returns true if the short function can store the batch. It requires the row of each tell that it deletes.
+fn is_plain(batch: &Batch) -> bool {
+    let deleted = batch.messages.iter().filter(|(_, row)| row.is_none());
+    let deleted_tells = deleted
+        .map(|(slot, _)| slot)
+        .filter(|(lane, _)| !lane.is_timer);
+    batch.failures.is_empty()
+        && batch.dead.is_empty()
+        && batch.revived.is_empty()
+        && batch.changes.iter().all(|change| *change == Change::Beat)
+        && batch.states.values().all(Option::is_some)
+        && deleted_tells.eq(&batch.handled)
+}
+
+/// `floors` has the lanes whose first tells are wanted, and the IDs at which the searches begin.
+fn plain_call<'a>(
+    scope: Scope<'_>,
+    step: Step,
+    batch: &'a Batch,
     purge: Purge,
-) -> Result<(Commit, Purge), Fault> {
-    let scope = Scope { schema, seen: None };
+    floors: &[(&'a Lane, i64)],
+) -> Statement<'a> {
+    let mut call = Statement::call(scope, "zctor_commit_2").scalar();
+    fence(&mut call, step);
+    states(&mut call, batch);
+    messages(&mut call, batch);
+    receipts(&mut call, batch, purge);
+    call.column(floors, |(lane, _)| &*lane.to.kind)
+        .column(floors, |(lane, _)| &*lane.to.key)
+        .column(floors, |(lane, _)| escape(&lane.name))
+        .column(floors, |(_, floor)| *floor);
+    call
+}
+
+fn full_call<'a>(scope: Scope<'_>, step: Step, batch: &'a Batch, purge: Purge) -> Statement<'a> {
     let mut call = Statement::call(scope, "zctor_commit_1");
     if step.slack > 0 || !batch.failures.is_empty() {
         call.bind(step.node).bind(step.from).bind(step.slack);
@@ -61,20 +115,32 @@ pub(super) async fn commit(
             .column(&tells, |(_, id)| *id)
             .check_with(scope, "zctor_check_tells_1");
     }
-    // The server is silent while it receives and writes the rows.
-    call.timeout += Duration::from_secs(batch.bytes() as u64 >> 20);
-    call.bind(step.node).bind(step.from).bind(step.to);
-    call.bind(step.clock);
-    let purge = purge.before(batch);
+    fence(&mut call, step);
     states(&mut call, batch);
+    let (_, deleted) = split(&batch.states);
+    call.column(&deleted, |address| &*address.kind)
+        .column(&deleted, |address| &*address.key)
+        .bind(i32::try_from(batch.revived.len()).unwrap_or(i32::MAX));
     messages(&mut call, batch);
     receipts(&mut call, batch, purge);
     dead_letters(&mut call, batch);
     changes(&mut call, &batch.changes);
-    let row = match connection.query_one(&call).await {
+    call
+}
+
+async fn send(
+    connection: &Connection,
+    schema: &str,
+    step: Step,
+    batch: &Batch,
+    mut call: Statement<'_>,
+) -> Result<Row, Fault> {
+    // The server is silent while it receives and writes the rows.
+    call.timeout += Duration::from_secs(batch.bytes() as u64 >> 20);
+    match connection.query_one(&call).await {
         Err(fault) if fault.is_lock_timeout() => {
             end_stalled_attempt(connection, schema, step.node).await?;
-            return Err(fault);
+            Err(fault)
         }
         // A `statement_timeout` that is shorter than the timeout for locks hides a lock.
         Err(fault)
@@ -82,17 +148,10 @@ pub(super) async fn commit(
                 && (fault.has_waited_for_a_row() || has_locked_table(connection, schema).await) =>
         {
             end_stalled_attempt(connection, schema, step.node).await?;
-            return Err(Fault::Unfit(LOCK_REMEDY.to_owned()));
+            Err(Fault::Unfit(LOCK_REMEDY.to_owned()))
         }
-        row => row?,
-    };
-    let commit = match (row.try_get(0)?, row.try_get(1)?, row.try_get(2)?) {
-        (true, ..) => Commit::Applied,
-        (false, Some(number), Some(is_revoked)) => Commit::Fenced(Fence { number, is_revoked }),
-        (false, ..) => Commit::Fenced(Fence::MISSING),
-    };
-    let from = row.try_get::<_, Option<i64>>(3)?.unwrap_or(purge.from);
-    Ok((commit, Purge { from, ..purge }))
+        row => row,
+    }
 }
 
 /// Returns true if another session has a lock that keeps writes out of one of the store's tables.
@@ -139,14 +198,17 @@ fn split<K, V>(rows: &BTreeMap<K, Option<V>>) -> (Vec<(&K, &V)>, Vec<&K>) {
     (put, deleted)
 }
 
+fn fence(call: &mut Statement<'_>, step: Step) {
+    call.bind(step.node).bind(step.from).bind(step.to);
+    call.bind(step.clock);
+}
+
 fn states<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
-    let (put, deleted) = split(&batch.states);
+    let (put, _) = split(&batch.states);
     call.column(&put, |(address, _)| &*address.kind)
         .column(&put, |(address, _)| &*address.key)
         .column(&put, |(_, state)| i64::from(state.version))
-        .column(&put, |(_, state)| &*state.json)
-        .column(&deleted, |address| &*address.kind)
-        .column(&deleted, |address| &*address.key);
+        .column(&put, |(_, state)| &*state.json);
 }
 
 fn messages<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
@@ -154,8 +216,7 @@ fn messages<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
     let put = Vec::from_iter(batch.revived.values().chain(stored));
     let handled = batch.messages.iter().filter(|(_, row)| row.is_none());
     let handled = Vec::from_iter(handled.map(|(slot, _)| slot));
-    call.bind(i32::try_from(batch.revived.len()).unwrap_or(i32::MAX))
-        .column(&put, |message| &*message.lane.to.kind)
+    call.column(&put, |message| &*message.lane.to.kind)
         .column(&put, |message| message.lane.is_timer)
         .column(&put, |message| &*message.lane.to.key)
         .column(&put, |message| escape(&message.lane.name))
@@ -183,7 +244,7 @@ fn receipts<'a>(call: &mut Statement<'a>, batch: &'a Batch, purge: Purge) {
         .column(&put, |(_, receipt)| &*receipt.reply)
         .bind(purge.from)
         .bind(batch.now)
-        .bind(bigint(batch.receipts_to_purge()));
+        .bind(bigint(purge.limit));
 }
 
 fn failures<'a>(call: &mut Statement<'a>, batch: &'a Batch) {

@@ -32,7 +32,7 @@ use self::mistakes::OpenFiles;
 use super::batch::Batch;
 use super::delivery::{Index, LanePage, LaneRead, Page, Scan};
 use super::rows::{Address, Dead};
-use super::{Answer, Backend, Commit, Failed, Fence, Found, Read, Session, Step, Survey};
+use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
 use crate::error::StoreError;
 
 /// None after the store is closed.
@@ -106,7 +106,7 @@ fn commit(
     path: &Path,
     step: Step,
     batch: &Batch,
-) -> Result<Commit, Failed> {
+) -> Result<(Commit, Heads), Failed> {
     let write = |error| explain(path, "write to", error);
     // A transaction that begins as a read could not wait for the write lock later.
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate);
@@ -136,7 +136,7 @@ fn is_unwritten(error: &rusqlite::Error) -> bool {
 }
 
 impl Backend for Sqlite {
-    fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<Commit, Failed> {
+    fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<(Commit, Heads), Failed> {
         let (writer, files) = (Arc::clone(&self.writer), Arc::clone(&self.files));
         let done = self.blocking(move |path| {
             if let Err(error) = files.check() {

@@ -7,17 +7,17 @@ use rusqlite::{Connection, OptionalExtension, Result, params};
 use crate::backend::batch::Batch;
 use crate::backend::roster::Change;
 use crate::backend::rows::{Address, Dead, Failure, Lane, Message, Slot};
-use crate::backend::{Commit, Fence, Step};
+use crate::backend::{Commit, Fence, Heads, Step};
 use crate::json::shard_of;
 
 /// Writes a batch in the open transaction, unless the fence is not where `step` begins.
-pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Result<Commit> {
+pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Result<(Commit, Heads)> {
     let mut raise = connection.prepare_cached(
         "UPDATE zctor_nodes SET commit_number = ?, clock = ?
          WHERE id = ? AND commit_number = ? AND revoked = 0",
     )?;
     if raise.execute([step.to, step.clock, step.node, step.from])? == 0 {
-        return fence(connection, step.node).map(Commit::Fenced);
+        return Ok((Commit::Fenced(fence(connection, step.node)?), Heads::new()));
     }
     for slot in &batch.handled {
         require_tell(connection, slot)?;
@@ -49,7 +49,21 @@ pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Resul
             [step.node],
         )?;
     }
-    Ok(Commit::Applied)
+    Ok((Commit::Applied, heads(connection, batch)?))
+}
+
+fn heads(connection: &Connection, batch: &Batch) -> Result<Heads> {
+    let mut heads = Heads::new();
+    for Message { lane, id, .. } in batch.first_tells() {
+        let mut earlier = connection.prepare_cached(
+            "SELECT 1 FROM zctor_messages
+             WHERE kind = ? AND timer = 0 AND key = ? AND lane = ? AND position < ?",
+        )?;
+        if !earlier.exists((&lane.to.kind, &lane.to.key, &lane.name, id))? {
+            heads.push(*id);
+        }
+    }
+    Ok(heads)
 }
 
 /// Fails like a violated constraint unless the tell is stored.

@@ -14,7 +14,32 @@ suite!(on_memory_and_sqlite, on_postgres:
     lane_is_read_behind_an_id_up_to_a_limit_or_a_later_time,
     large_messages_end_their_lane_and_then_the_read,
     backlog_counts_the_tells_of_one_actor,
+    commit_names_the_new_tells_that_are_first_in_their_lanes,
 );
+
+fn commit_names_the_new_tells_that_are_first_in_their_lanes(join: Join) {
+    let node = join();
+    let tell = |sender, id| tell("K", "a", sender, id);
+    let handle = |sender, id| {
+        let slot = tell(sender, id).slot();
+        [Write::Handled(slot.clone()), Write::Message(slot, None)]
+    };
+    let first = [
+        tell("s", 1),
+        tell("s", 2),
+        tell("t", 3),
+        timer("K", "a", "u", 4, 0),
+    ];
+    assert_eq!(node.heads(&first.map(put)), [1, 3]);
+    assert_eq!(node.heads(&[tell("s", 5), tell("u", 6)].map(put)), [6]);
+    let new = [tell("s", 7), tell("t", 8)].map(put);
+    assert_eq!(
+        node.heads(&[handle("s", 1), handle("t", 3), new].concat()),
+        [8]
+    );
+    let rest = [handle("s", 2), handle("s", 5), handle("s", 7)].concat();
+    assert_eq!(node.heads(&[rest, vec![put(tell("s", 9))]].concat()), [9]);
+}
 
 fn retry(key: &str, id: i64, due: i64) -> Message {
     Message {

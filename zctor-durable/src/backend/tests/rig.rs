@@ -19,7 +19,7 @@ use crate::backend::memory::{Memory, Tables};
 use crate::backend::roster::{Applicant, Change, Contact, Registry, Roster, ShardRow, Shards};
 use crate::backend::rows::{Address, Dead, Failure, Lane, Message, Receipt, StateRow, Write};
 use crate::backend::sqlite::Sqlite;
-use crate::backend::{Answer, Backend, Commit, Failed, Fence, Found, Read, Session, Step};
+use crate::backend::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step};
 
 /// A process that has joined.
 pub(super) struct Node<'a, B: ?Sized = dyn Backend> {
@@ -65,18 +65,31 @@ impl<B: Backend + ?Sized> Node<'_, B> {
     }
 
     pub(super) fn send(&self, from: i64, now: i64, writes: &[Write]) -> Answer<Commit, Failed> {
+        let answer = self.begin_commit(from, now, writes);
+        Box::pin(async { Ok(answer.await?.0) })
+    }
+
+    pub(super) fn heads(&self, writes: &[Write]) -> Heads {
+        self.wait(self.begin_commit(self.fence().number, 0, writes))
+            .1
+    }
+
+    fn begin_commit(
+        &self,
+        from: i64,
+        now: i64,
+        writes: &[Write],
+    ) -> Answer<(Commit, Heads), Failed> {
         let (node, to, clock) = (self.session.node, from + 1, self.session.clock + 1_000);
-        let batch = Arc::new(Batch::new(writes.iter(), now));
-        self.backend.commit(
-            Step {
-                node,
-                from,
-                slack: 0,
-                to,
-                clock,
-            },
-            batch,
-        )
+        let step = Step {
+            node,
+            from,
+            slack: 0,
+            to,
+            clock,
+        };
+        self.backend
+            .commit(step, Arc::new(Batch::new(writes.iter(), now)))
     }
 
     pub(super) fn commit(&self, from: i64, now: i64, writes: &[Write]) -> Commit {

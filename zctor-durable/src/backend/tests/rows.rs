@@ -12,6 +12,7 @@ suite!(on_memory_and_sqlite, on_postgres:
     join_revokes_the_earlier_fence_and_begins_above_its_clock,
     read_finds_the_last_state_and_the_timers_of_one_actor,
     commit_with_a_receipt_purges_some_expired_ones_and_no_other,
+    receipt_ids_of_one_actor_come_in_pages,
     keys_and_dead_letters_come_in_pages,
     survey_counts_each_kind_and_lists_crowded_actors,
     revived_message_is_stored_only_if_it_was_a_dead_letter,
@@ -91,12 +92,28 @@ fn commit_with_a_receipt_purges_some_expired_ones_and_no_other(join: Join) {
         let read = |id: &i64| node.read(Read::Receipt(at("K", "a"), id.to_string().into()));
         Vec::from_iter((1..=30).filter(|id| matches!(read(id), Found::Receipt(Some(_)))))
     };
-    node.write(&Vec::from_iter((1..=30).map(|id| put(id, id))));
-    node.write(&[put(1, 1_000)]);
-    node.commit(2, 25, &[put(100, 1_000)]);
+    node.write(&Vec::from_iter((1..=30).map(|id| put(id, id * 1_000))));
+    // On PostgreSQL, commits within 200 ms would share a purge.
+    node.commit(1, 500, &[put(1, 99_000)]);
+    node.commit(2, 25_000, &[put(100, 99_000)]);
     assert_eq!(first(), Vec::from_iter([1].into_iter().chain(20..=30)));
-    node.commit(3, 25, &[put(101, 1_000)]);
+    node.commit(3, 25_500, &[put(101, 99_000)]);
     assert_eq!(first(), [1, 26, 27, 28, 29, 30]);
+}
+
+fn receipt_ids_of_one_actor_come_in_pages(join: Join) {
+    let node = join();
+    node.write(&["é", "b", "B", "\u{1}"].map(|id| receipt("k", id, 9)));
+    node.write(&["j", "l"].map(|key| receipt(key, "c", 9)));
+    let page = |after: &str, limit| {
+        let (of, after) = (at("K", "k"), after.into());
+        match node.read(Read::ReceiptIds { of, after, limit }) {
+            Found::ReceiptIds(ids) => ids.join(","),
+            other => panic!("{other:?}"),
+        }
+    };
+    let pages = [page("", 2), page("\u{1}", 9), page("é", 9)];
+    assert_eq!(pages, ["\u{1},B", "B,b,é", ""]);
 }
 
 fn keys_and_dead_letters_come_in_pages(join: Join) {

@@ -281,6 +281,7 @@ fn heartbeats_move_the_fence_only_within_the_slack_of_a_commit(join: JoinAs) {
             node.backend
                 .commit(step, Batch::new(writes.iter(), 0).into()),
         )
+        .0
     };
     let handle = [
         Write::Handled(first.slot()),

@@ -3,27 +3,33 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::event::{Event, Stored};
+use super::event::{Event, NewTells, Stored};
+use super::offers::Offer;
 use crate::backend::batch::Batch;
-use crate::backend::rows::{Lane, Message};
+use crate::backend::rows::Message;
 use crate::engine::shared::{Engine, Posted};
-use crate::engine::tenure::KindShards;
+use crate::engine::tenure::{Claim, KindShards};
 use crate::json::shard_of;
 
-pub(crate) fn announce(engine: &Engine, batch: &Batch) {
+pub(crate) fn announce(engine: &Engine, batch: &Batch, heads: &[i64]) {
+    let mut heads = heads.iter().peekable();
     let mut kinds = BTreeMap::<&Arc<str>, (KindShards, Stored)>::new();
     let (now, mut elsewhere) = (engine.now(), Vec::new());
     let lower = |time: &mut Option<i64>, due: i64| *time = Some(time.unwrap_or(due).min(due));
-    for Message { lane, id, due, .. } in batch.new_messages() {
+    for message @ Message { lane, id, due, .. } in batch.new_messages() {
         let first = || (engine.owned.of(&lane.to.kind), Stored::default());
         let (owned, stored) = kinds.entry(&lane.to.kind).or_insert_with(first);
         match (lane.is_timer, *due) {
             (true, due) if due <= now => stored.due_timers.push((lane.clone(), due)),
             (true, due) => lower(&mut stored.next_timer, due),
-            (false, 0) if owned.tenure(shard_of(&lane.to.key)).is_some() => {
-                add_tell(&mut stored.tells, lane, *id);
+            (false, 0) => {
+                let is_head = heads.next_if_eq(&id).is_some();
+                match owned.tenure(shard_of(&lane.to.key)) {
+                    // A claim is a commit of this node too, so it has preceded this one.
+                    Some(tenure) => add_tell(&mut stored.tells, message, is_head, tenure.claim()),
+                    None => add_tell(&mut elsewhere, message, is_head, Claim::default()),
+                }
             }
-            (false, 0) => add_tell(&mut elsewhere, lane, *id),
             (false, _) => {}
         }
     }
@@ -48,9 +54,21 @@ pub(crate) fn announce(engine: &Engine, batch: &Batch) {
 }
 
 /// The tells of a lane are next to one another in a batch.
-fn add_tell(tells: &mut Vec<(Lane, i64)>, lane: &Lane, id: i64) {
-    match tells.last_mut() {
-        Some((last, first)) if last == lane => *first = id.min(*first),
-        _ => tells.push((lane.clone(), id)),
+fn add_tell(tells: &mut Vec<NewTells>, tell: &Message, is_head: bool, claim: Claim) {
+    if tells.last().is_none_or(|last| last.lane != tell.lane) {
+        tells.push(NewTells {
+            lane: tell.lane.clone(),
+            first: tell.id,
+            offer: is_head.then(|| Offer {
+                claim,
+                tells: Vec::new(),
+            }),
+        });
+    }
+    if let Some(new) = tells.last_mut() {
+        // A dead letter that is retried comes after the others, with a lower ID.
+        let is_in_order = new.first <= tell.id;
+        new.first = tell.id.min(new.first);
+        new.offer.take_if(|offer| !is_in_order || !offer.add(tell));
     }
 }

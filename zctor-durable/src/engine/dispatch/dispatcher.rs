@@ -15,6 +15,7 @@ use super::finder::Finder;
 use super::floors::Floors;
 use super::keys::{Class, Keys, Listed};
 use super::load::Load;
+use super::offers::ReadMarks;
 use super::suspects::{Parked, Suspect};
 use crate::backend::Answer;
 use crate::backend::delivery::{Index, LanePage, LaneRange, LaneRead};
@@ -53,6 +54,7 @@ struct Dispatcher {
     finder: Finder,
     keys: Keys,
     floors: Floors,
+    marks: ReadMarks,
     load: Load,
     reading: Option<(Vec<Requested>, bool, Answer<Vec<LanePage>>)>,
     running: HashMap<Arc<str>, Running>,
@@ -74,6 +76,7 @@ pub(crate) fn spawn(engine: &Arc<Engine>, kind: &Arc<str>, inbox: Arc<dyn Inbox>
         finder: Finder::new(Arc::clone(engine), Arc::clone(kind), limits.timer_rate),
         keys: Keys::default(),
         floors: Floors::default(),
+        marks: ReadMarks::default(),
         load: Load::new(limits.max_active),
         reading: None,
         running: HashMap::new(),
@@ -92,11 +95,16 @@ impl Dispatcher {
             if let Some(due) = self.keys.take_skipped_timers() {
                 self.finder.expect(Index::Timers, due);
             }
-            let times = [self.review_turns(now), self.release_suspects(now)];
-            if self.reading.is_none() {
-                self.begin_read();
-            }
-            let times = times.into_iter().chain([self.keys.first_rest_end()]);
+            self.review_turns(now);
+            self.release_suspects(now);
+            while self.reading.is_none() && self.begin_turns() {}
+            let next_review = self.reviews.first().map(|(at, _)| *at);
+            let times = [
+                next_review,
+                self.parked.next_release(),
+                self.keys.first_rest_end(),
+            ]
+            .into_iter();
             let waits = times.flatten().map(|time| time - now);
             let wait = waits.chain(self.finder.begin_scans(&self.keys)).min();
             if !self.take_news(wait).await {
@@ -167,17 +175,19 @@ impl Dispatcher {
         }
     }
 
-    /// Reads the lanes of the keys that are next.
-    fn begin_read(&mut self) {
+    /// Begins the turns of the keys that are next, or the read of their lanes. Returns false if no key
+    /// may have a turn now.
+    fn begin_turns(&mut self) -> bool {
         let mut free_backlog = self.load.free_backlog_turns();
         let turns = self.keys.ready(free_backlog).min(self.load.free_turns());
         let turns = turns.min(KEYS_OF_A_READ);
         if turns == 0 {
-            return;
+            return false;
         }
         let (owned, share) = (self.engine.owned.of(&self.kind), self.load.share(turns));
         let (mut requested, mut ranges) = (Vec::new(), Vec::new());
-        while requested.len() < turns
+        let mut begun = 0;
+        while begun < turns
             && let Some((key, is_backlog)) = self.keys.next_ready(free_backlog > 0)
         {
             free_backlog -= usize::from(is_backlog);
@@ -187,18 +197,32 @@ impl Dispatcher {
                 self.keys.forget(&key);
                 continue;
             };
-            let lanes = Vec::from_iter(lanes.into_iter().map(|listed| {
+            begun += 1;
+            let is_offered = |listed: &Listed| {
+                let offer = listed.offer.as_ref();
+                offer.is_some_and(|offer| self.marks.accepts(offer, &tenure, limit))
+            };
+            let (is_offered, mut pages) = (lanes.iter().all(is_offered), Vec::new());
+            let lanes = Vec::from_iter(lanes.into_iter().map(|mut listed| {
                 let lane = self.lane(&key, &listed);
                 let after = self.floors.of(&lane, &tenure, listed.first);
-                ranges.push(LaneRange { lane, after, limit });
+                match listed.offer.take().filter(|_| is_offered) {
+                    Some(offer) => pages.push(offer.into_page(&lane)),
+                    None => ranges.push(LaneRange { lane, after, limit }),
+                }
                 (listed, after)
             }));
-            requested.push(Requested {
+            let request = Requested {
                 key,
                 tenure,
                 lanes,
                 is_backlog,
-            });
+            };
+            if is_offered {
+                self.begin_turn(request, &mut pages.into_iter(), false);
+            } else {
+                requested.push(request);
+            }
         }
         if !requested.is_empty() {
             let max_body = self.load.max_body();
@@ -210,6 +234,7 @@ impl Dispatcher {
             });
             self.reading = Some((requested, max_body < usize::MAX, answer));
         }
+        begun > 0
     }
 
     fn end_read(&mut self, result: Result<Vec<LanePage>, StoreError>) {
@@ -217,6 +242,7 @@ impl Dispatcher {
             return;
         };
         self.engine.note_scan(result.as_ref().err());
+        self.marks.note(result.as_deref().unwrap_or_default());
         let mut pages = result.ok().map(Vec::into_iter);
         for request in requested {
             let Some(pages) = &mut pages else {
@@ -230,8 +256,8 @@ impl Dispatcher {
         }
     }
 
-    /// Lists the suspects whose trials may begin. Returns the time of the next look.
-    fn release_suspects(&mut self, now: i64) -> Option<i64> {
+    /// Lists the suspects whose trials may begin.
+    fn release_suspects(&mut self, now: i64) {
         for Suspect { lane, id, due, .. } in self.parked.release(&self.engine.trials, now) {
             if lane.is_timer {
                 self.keys.list_timer(&lane, due);
@@ -240,6 +266,5 @@ impl Dispatcher {
                     .list_tell(&mut self.keys, &lane, id, Class::Tell);
             }
         }
-        self.parked.next_release()
     }
 }

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use zctor::extend::guard::lock;
 
+use super::offers::Offer;
 use super::turn::{Ended, Ticket};
 use crate::backend::rows::Lane;
 use crate::engine::queue::Queue;
@@ -23,14 +24,21 @@ pub(crate) enum Event {
 /// The new messages of one commit.
 #[derive(Default)]
 pub(crate) struct Stored {
-    /// Each lane, with the ID of its first new tell.
-    pub(crate) tells: Vec<(Lane, i64)>,
+    pub(crate) tells: Vec<NewTells>,
     /// The timers that are due already, with their times.
     pub(crate) due_timers: Vec<(Lane, i64)>,
     /// The earliest time of the other timers.
     pub(crate) next_timer: Option<i64>,
     /// The earliest time at which a message is tried again.
     pub(crate) next_retry: Option<i64>,
+}
+
+/// The tells that one commit has added to a lane.
+pub(crate) struct NewTells {
+    pub(crate) lane: Lane,
+    /// The ID of the first.
+    pub(crate) first: i64,
+    pub(crate) offer: Option<Offer>,
 }
 
 /// The queues of the dispatchers, by kind.

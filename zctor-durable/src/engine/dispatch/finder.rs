@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use super::event::Stored;
+use super::event::{NewTells, Stored};
 use super::keys::{Class, Keys};
 use super::schedule::Schedule;
 use super::sweep::Sweep;
@@ -93,22 +93,26 @@ impl Finder {
     }
 
     pub(super) fn stored(&mut self, stored: Stored, keys: &mut Keys) {
-        let mut receivers = HashMap::<&str, usize>::new();
+        let mut receivers = HashMap::<Arc<str>, usize>::new();
         if stored.tells.len() > FAN_OUT {
-            for (lane, _) in &stored.tells {
-                *receivers.entry(&lane.name).or_default() += 1;
+            for NewTells { lane, .. } in &stored.tells {
+                *receivers.entry(Arc::clone(&lane.name)).or_default() += 1;
             }
         }
-        for (lane, id) in &stored.tells {
+        for NewTells { lane, first, offer } in stored.tells {
             if receivers
-                .get(&*lane.name)
+                .get(&lane.name)
                 .is_none_or(|keys| *keys <= FAN_OUT)
             {
-                self.list_tell(keys, lane, *id, Class::Tell);
+                let offer = offer.filter(|_| !keys.is_listed(&lane));
+                self.list_tell(keys, &lane, first, Class::Tell);
+                offer
+                    .into_iter()
+                    .for_each(|offer| keys.attach(&lane, offer));
             } else if keys.has_many_senders() {
                 self.sweep.plan(self.engine.now());
             } else {
-                self.list_tell(keys, lane, *id, Class::Backlog);
+                self.list_tell(keys, &lane, first, Class::Backlog);
             }
         }
         self.unplaced.extend(stored.due_timers);

@@ -6,6 +6,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 use std::sync::Arc;
 
+use super::offers::Offer;
 use crate::backend::rows::Lane;
 
 /// From this number of listed senders or timers on, only keys with few get more, and none from a
@@ -18,6 +19,9 @@ const MAX_LANES: usize = 1 << 19;
 
 /// A scan waits while so many keys of its class are ready, if it would only fill the memory.
 const LONG_QUEUE: usize = 4_096;
+
+/// The most offers that wait for a turn.
+const MAX_OFFERS: usize = 2_048;
 
 /// The messages of a key's first turn, and of any turn.
 const FIRST_WINDOW: usize = 64;
@@ -41,6 +45,7 @@ pub(super) struct Listed {
     pub(super) name: Arc<str>,
     /// The time of a timer, or the lowest ID that was announced for a lane of tells.
     pub(super) first: i64,
+    pub(super) offer: Option<Offer>,
 }
 
 struct Key {
@@ -50,6 +55,8 @@ struct Key {
     skipped_from: Option<i64>,
     senders: VecDeque<Arc<str>>,
     lowest_ids: HashMap<Arc<str>, i64>,
+    /// The listed lanes whose tells are in memory.
+    offers: Vec<(Arc<str>, Offer)>,
     /// The classes of the lanes that were listed since its last turn began.
     classes: [bool; 3],
     /// False during its turn and its rest.
@@ -58,6 +65,13 @@ struct Key {
     timers_first: bool,
     /// The time of the first of its turns in a row that have achieved nothing.
     stuck_since: Option<i64>,
+}
+
+impl Key {
+    fn take_offer(&mut self, sender: &str) -> Option<Offer> {
+        let place = self.offers.iter().position(|(name, _)| **name == *sender);
+        Some(self.offers.swap_remove(place?).1)
+    }
 }
 
 /// The maps are never iterated, so their random order has no effect.
@@ -70,6 +84,7 @@ pub(super) struct Keys {
     resting: BTreeSet<(i64, Arc<str>)>,
     senders: usize,
     timers: usize,
+    offers: usize,
     /// The earliest skipped timer of the keys that have worked their listed ones off.
     skipped_from: Option<i64>,
 }
@@ -87,11 +102,31 @@ impl Keys {
         let key = self.wake(&lane.to.key, class);
         let lowest = key.lowest_ids.entry(Arc::clone(&lane.name)).or_insert(id);
         *lowest = id.min(*lowest);
-        if !is_listed {
+        if is_listed {
+            let dropped = key.take_offer(&lane.name);
+            self.offers -= usize::from(dropped.is_some());
+        } else {
             key.senders.push_back(Arc::clone(&lane.name));
             self.senders += 1;
         }
         true
+    }
+
+    pub(super) fn is_listed(&self, lane: &Lane) -> bool {
+        let key = self.keys.get(&lane.to.key);
+        key.is_some_and(|key| key.lowest_ids.contains_key(&lane.name))
+    }
+
+    /// Keeps the offer of a lane that has just been listed for it. Listing the lane again drops the offer.
+    pub(super) fn attach(&mut self, lane: &Lane, offer: Offer) {
+        if self.offers < MAX_OFFERS
+            && let Some(key) = self.keys.get_mut(&lane.to.key)
+            && key.senders.len() <= FIRST_WINDOW
+            && key.lowest_ids.contains_key(&lane.name)
+        {
+            key.offers.push((Arc::clone(&lane.name), offer));
+            self.offers += 1;
+        }
     }
 
     /// Lists a timer. Returns false if its key has too many, which must not keep other keys' out.
@@ -121,6 +156,7 @@ impl Keys {
             skipped_from: None,
             senders: VecDeque::new(),
             lowest_ids: HashMap::new(),
+            offers: Vec::new(),
             classes: [false; 3],
             is_ready: true,
             window: FIRST_WINDOW,
@@ -192,20 +228,30 @@ impl Keys {
                     is_timer,
                     name,
                     first,
+                    offer: None,
                 });
             }
         }
         let for_senders = key.senders.len().min(window - timers.len());
         self.senders -= for_senders;
-        let tells = key.senders.drain(..for_senders).map(|name| Listed {
-            is_timer: false,
-            first: key.lowest_ids.remove(&name).unwrap_or(i64::MIN),
-            name,
-        });
-        let lanes = match key.timers_first {
-            true => Vec::from_iter(timers.into_iter().chain(tells)),
-            false => Vec::from_iter(tells.chain(timers)),
+        let mut tells = Vec::with_capacity(for_senders);
+        while tells.len() < for_senders
+            && let Some(name) = key.senders.pop_front()
+        {
+            let offer = key.take_offer(&name);
+            self.offers -= usize::from(offer.is_some());
+            tells.push(Listed {
+                is_timer: false,
+                first: key.lowest_ids.remove(&name).unwrap_or(i64::MIN),
+                name,
+                offer,
+            });
+        }
+        let (mut lanes, later) = match key.timers_first {
+            true => (timers, tells),
+            false => (tells, timers),
         };
+        lanes.extend(later);
         key.timers_first = !key.timers_first;
         let limit = window / lanes.len().max(1);
         (lanes, limit)
@@ -233,6 +279,7 @@ impl Keys {
                 }
                 continue;
             }
+            self.offers -= usize::from(key.take_offer(&lane.name).is_some());
             let listed = key.lowest_ids.get(&lane.name).copied();
             let lowest = lane.first.min(listed.unwrap_or(i64::MAX));
             key.lowest_ids.insert(Arc::clone(&lane.name), lowest);
@@ -270,6 +317,7 @@ impl Keys {
         if let Some(key) = self.keys.remove(name) {
             self.senders -= key.senders.len();
             self.timers -= key.timers.len();
+            self.offers -= key.offers.len();
         }
     }
 

@@ -7,7 +7,8 @@
 //!
 //! The names come from three sources. Only the last one, which is rare, reads all waiting tells:
 //!
-//! - Each commit announces the lanes that it has written, on other nodes too (`announce.rs`).
+//! - Each commit announces the lanes that it has written, on other nodes too (`announce.rs`). If a lane
+//!   was empty, the announcement brings its tells along, and the turn needs no read (`offers.rs`).
 //! - Timers and retries come from two indexes by time, each read from where it was left (`schedule.rs`).
 //! - A *sweep* over all tells finds what a start, a move or a lost announcement has hidden (`sweep.rs`).
 //!
@@ -20,6 +21,7 @@ mod finder;
 mod floors;
 mod keys;
 mod load;
+pub(crate) mod offers;
 mod plan;
 mod schedule;
 pub(crate) mod suspects;

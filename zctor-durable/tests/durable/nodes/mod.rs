@@ -13,6 +13,7 @@ mod health;
 mod joining;
 mod load;
 mod lost_owners;
+mod offers;
 mod outages;
 mod progress;
 mod readiness;

@@ -1,6 +1,6 @@
 -- Fails unless the policies of row-level security show the role each row of these tables.
 CREATE OR REPLACE FUNCTION {schema}.zctor_check_policies_1(tables text[]) RETURNS void
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET lock_timeout = '3s' AS $$
 DECLARE
     name text;
 BEGIN
@@ -26,27 +26,37 @@ BEGIN
 END
 $$;
 
+-- This is a function of its own, because the settings would cost each commit time.
+CREATE OR REPLACE FUNCTION {schema}.zctor_check_seen_1(seen_node bigint, seen_number bigint) RETURNS boolean
+LANGUAGE plpgsql
+{settings} AS $$
+BEGIN
+    IF NOT EXISTS (SELECT FROM {schema}.zctor_nodes n WHERE n.id = seen_node AND n.commit_number >= seen_number) THEN
+        RAISE 'the server lacks the last commit of this node' USING ERRCODE = 'ZC002';
+    END IF;
+    RETURN true;
+END
+$$;
+
 -- Precedes each call. Fails if the server could answer with outdated rows, or with too few: see
 -- backend/seen.rs. It is volatile, so that a pooler which knows that chooses the primary.
 CREATE OR REPLACE FUNCTION {schema}.zctor_check_1(seen_node bigint, seen_number bigint) RETURNS boolean
-LANGUAGE plpgsql
-{settings} AS $$
+LANGUAGE plpgsql AS $$
 DECLARE
-    tables text[] := {tables};
+    setting text;
 BEGIN
     IF pg_is_in_recovery() THEN
         RAISE 'the server is a standby' USING ERRCODE = 'ZC002';
     END IF;
-    IF EXISTS (SELECT FROM unnest(tables) name WHERE row_security_active(name)) THEN
-        PERFORM {schema}.zctor_check_policies_1(tables);
+    IF {has_row_security} THEN
+        PERFORM {schema}.zctor_check_policies_1({tables});
     ELSE
-        -- If it is turned on while this transaction waits for a table, the query fails.
-        PERFORM set_config('row_security', 'off', true);
+        -- If it is turned on while this transaction waits for a table, the query fails. An assignment
+        -- is faster than PERFORM, which starts the executor.
+        setting := set_config('row_security', 'off', true);
     END IF;
-    IF seen_node IS NOT NULL AND NOT EXISTS (
-        SELECT FROM {schema}.zctor_nodes n WHERE n.id = seen_node AND n.commit_number >= seen_number
-    ) THEN
-        RAISE 'the server lacks the last commit of this node' USING ERRCODE = 'ZC002';
+    IF seen_node IS NOT NULL THEN
+        RETURN {schema}.zctor_check_seen_1(seen_node, seen_number);
     END IF;
     RETURN true;
 END
@@ -76,11 +86,15 @@ BEGIN
 END
 $$;
 
-CREATE OR REPLACE FUNCTION {schema}.zctor_fence_1(self bigint, OUT number bigint, OUT is_revoked boolean)
-LANGUAGE plpgsql STABLE
-{settings} AS $$
+-- Returns the number of a fence and 1 if it is revoked, or null if the fence is missing.
+CREATE OR REPLACE FUNCTION {schema}.zctor_fence_2(self bigint) RETURNS bigint[] LANGUAGE plpgsql
+SET enable_seqscan = off SET plan_cache_mode = force_generic_plan SET lock_timeout = '3s' AS $$
+DECLARE
+    is_checked boolean := {schema}.zctor_check_1(NULL, NULL);
+    fence bigint[];
 BEGIN
-    SELECT n.commit_number, n.revoked INTO number, is_revoked FROM {schema}.zctor_nodes n WHERE n.id = self;
+    SELECT ARRAY[n.commit_number, n.revoked::integer] INTO fence FROM {schema}.zctor_nodes n WHERE n.id = self;
+    RETURN fence;
 END
 $$;
 

@@ -20,6 +20,8 @@ fn use_each_statement(node: &Node<'_, Postgres>) {
         node.write(&[state("K", "z", "1"), receipt("z", "r", 9)]);
         node.read(Read::Actor(at("K", "z")));
         assert!(node.has_receipt("z", "r"));
+        let (of, after, limit) = (at("K", "5"), "".into(), 2);
+        node.read(Read::ReceiptIds { of, after, limit });
         node.write(&messages.each_ref().map(failed));
         for index in [Index::Tells, Index::Timers, Index::Retries] {
             for now in [9, 2_000] {
@@ -49,6 +51,12 @@ fn use_each_statement(node: &Node<'_, Postgres>) {
         ]);
         node.write(&[Write::Handled(messages[0].slot()), state("K", "z", "2")]);
         node.wait(node.backend.dead_letters(2_000, 2));
+        let other = tell("K", "5", "s", 300 + id);
+        node.write(&[put(other.clone())]);
+        node.write(&[
+            Write::Handled(other.slot()),
+            Write::Message(other.slot(), None),
+        ]);
         node.write(&messages.map(|message| Write::Message(message.slot(), None)));
         node.write(&[
             Write::State(at("K", "z"), None),

@@ -215,14 +215,13 @@ impl Dispatcher {
         });
     }
 
-    /// Finds the turns that have become slow, and refreshes the records of trials. Returns the time of
-    /// the next review.
-    pub(super) fn review_turns(&mut self, now: i64) -> Option<i64> {
-        while self.reviews.first()?.0 <= now {
-            let (_, key) = self.reviews.pop_first()?;
+    /// Finds the turns that have become slow, and refreshes the records of trials.
+    pub(super) fn review_turns(&mut self, now: i64) {
+        while self.reviews.first().is_some_and(|(at, _)| *at <= now)
+            && let Some((_, key)) = self.reviews.pop_first()
+        {
             self.review_turn(key, now);
         }
-        self.reviews.first().map(|(at, _)| *at)
     }
 
     fn review_turn(&mut self, key: Arc<str>, now: i64) {

@@ -1,0 +1,49 @@
+//! Tells that travel with their notice, and need no read.
+
+use super::fleet::on_fleet;
+use crate::notebook::Step::*;
+use crate::notebook::{lines, run, tell};
+use crate::{MINUTE, SECOND};
+
+#[test]
+fn late_notice_does_not_repeat_a_tell_that_a_sweep_has_found() {
+    on_fleet(async |fleet| {
+        let [a, b] = fleet.hosts(["a", "b"]).await;
+        let keys = [a.keys::<1>().await, b.keys().await].concat();
+        let route = a.node.route_to(&b.node);
+        for (from, to) in [(&keys[0], &keys[1]), (&keys[1], &keys[0])] {
+            // The first notice after a move brings no tells.
+            run(&a.notebooks, from, &[tell(to, &[])]).await;
+            run(
+                &a.notebooks,
+                from,
+                &[Later(SECOND, vec![tell(to, &[NoteId])])],
+            )
+            .await;
+            route.silence();
+            fleet.sleep(3 * SECOND).await;
+            route.heal();
+            fleet.sleep(SECOND).await;
+            assert_eq!(a.world.take().len() + b.world.take().len(), 1);
+        }
+    });
+}
+
+#[test]
+fn new_tell_waits_behind_one_that_fails_on_any_node() {
+    on_fleet(async |fleet| {
+        let [a, b] = fleet.hosts(["a", "b"]).await;
+        let keys = [a.keys::<1>().await, b.keys().await].concat();
+        for (line, to) in (0..).step_by(2).zip(&keys) {
+            let set_broken = |is_broken| [&a, &b].map(|host| host.world.set_broken(is_broken));
+            set_broken(true);
+            for steps in [&[FailIfBroken, Write(line)][..], &[Write(line + 1)]] {
+                run(&a.notebooks, "sender", &[tell(to, steps)]).await;
+                fleet.sleep(10 * SECOND).await;
+            }
+            set_broken(false);
+            fleet.sleep(MINUTE).await;
+            assert_eq!(lines(&b.notebooks, to).await, [line, line + 1]);
+        }
+    });
+}

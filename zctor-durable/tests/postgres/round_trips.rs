@@ -1,0 +1,121 @@
+//! The reads that calls and stored tells need, counted by the server.
+
+use std::sync::Arc;
+
+use zctor_durable::prelude::*;
+
+use crate::notebook::Step::{self, Write};
+use crate::notebook::{Notebook, NotebookState, World, tell};
+use crate::postgres::proxy::{Links, Proxy};
+use crate::postgres::{Server, url};
+use crate::rig::Node;
+use crate::support::{HANG, eventually, within};
+
+fn server() -> Server {
+    Server::start_with(&[("log_statement", "all")])
+}
+
+fn host(server: &Server) -> (Node, Durable<Notebook>) {
+    let node = Node::start(server.url());
+    let builder = Notebook::durable_builder().resource(Arc::<World>::default());
+    let notebooks = builder.build(&node.store, |_| NotebookState::default());
+    (node, notebooks.wait().unwrap())
+}
+
+/// Returns how often `work` makes the nodes call a function of the store.
+fn calls(server: &Server, function: &str, work: impl FnOnce()) -> usize {
+    let count = || {
+        server
+            .log()
+            .matches(&format!("FROM \"zctor\".{function}("))
+            .count()
+    };
+    let before = count();
+    work();
+    count() - before
+}
+
+fn add_receipts(server: &Server, key: &str, count: u32) {
+    server.sql(&format!(
+        "INSERT INTO zctor.zctor_receipts
+         SELECT 'Wallet', '{key}', 'old ' || n, 0, 9e15, '' FROM generate_series(1, {count}) n"
+    ));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn call_with_a_new_id_needs_only_the_load_of_its_key() {
+    within(10, || {
+        let server = server();
+        let node = Node::start(server.url());
+        add_receipts(&server, "busy", 100);
+        let deposit = |key: &str, id: u64| {
+            let deposit = node.wallets.get(key).deposit(1).id(id);
+            assert_eq!(deposit.timeout(HANG).wait().unwrap(), id);
+        };
+        let reads = |key, ids: std::ops::Range<u64>| {
+            calls(&server, "zctor_read_2", || {
+                ids.for_each(|id| deposit(key, id))
+            })
+        };
+        assert_eq!((reads("new", 1..2), reads("new", 2..50)), (1, 0));
+        assert_eq!((reads("busy", 1..2), reads("busy", 2..50)), (1, 2));
+        assert_eq!(reads("new", 7..8), 1, "a repetition reads its receipt");
+        assert_eq!(node.balance("new"), 49);
+        node.stop();
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn key_with_very_many_receipts_reads_for_its_waiting_calls_together() {
+    within(10, || {
+        let server = server();
+        let proxy = Proxy::to(server.port());
+        let node = Node::start(url(&[proxy.port()]));
+        add_receipts(&server, "hot", 50_000);
+        let wallet = node.wallets.get("hot");
+        let reads = calls(&server, "zctor_read_2", || {
+            // The load waits until all calls are in the mailbox.
+            proxy.black_hole(Links::All);
+            let deposit = |id| wallet.deposit(1).id(id / 2).timeout(HANG).send();
+            let sent = Vec::from_iter((0..400).map(deposit));
+            proxy.heal();
+            let replies = Vec::from_iter(sent.into_iter().map(|sent| sent.wait().unwrap()));
+            assert!(replies.chunks(2).all(|pair| pair[0] == pair[1]));
+        });
+        assert_eq!(node.balance("hot"), 200);
+        assert!(reads < 100, "{reads}");
+        node.stop();
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn tells_in_a_row_are_not_read_back() {
+    within(20, || {
+        let server = server();
+        let hosts = [host(&server), host(&server)];
+        eventually("both nodes have shards", || {
+            let even = "SELECT count(*) = 2 AND min(n) = 128 FROM (
+                SELECT count(*) n FROM zctor.zctor_shards WHERE kind = 'Notebook' AND node <> 0 GROUP BY node
+            ) owners";
+            server.sql(even) == "t"
+        });
+        let chain = (0..20).fold(vec![Write(1)], |rest: Vec<Step>, key| {
+            vec![tell(&key.to_string(), &rest)]
+        });
+        // A sweep after a move may find a tell first, and so may one on a slow machine.
+        eventually("a chain needs no read", || {
+            let run = || {
+                let call = hosts[0].1.get("start").run(chain.clone());
+                call.timeout(HANG).wait().unwrap();
+                eventually("all tells arrive", || {
+                    server.sql("SELECT count(*) FROM zctor.zctor_messages") == "0"
+                });
+            };
+            calls(&server, "zctor_scan_lanes_1", run) == 0
+        });
+        hosts.into_iter().for_each(|(node, _)| node.stop());
+    });
+}
