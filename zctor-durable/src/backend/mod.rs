@@ -133,9 +133,9 @@ pub(crate) enum Commit {
     Fenced(Fence),
 }
 
-/// The IDs of those of a batch's [`first_tells`](Batch::first_tells) that no other tell precedes in their
-/// lanes after its commit, in the batch's order. A database may leave any out, and may overlook a
-/// dead letter that was retried.
+/// The IDs of the new tells that are first in their lanes after a commit, in the order of the batch's
+/// [`first_tells`](Batch::first_tells). A database may leave any out. PostgreSQL may overlook a dead
+/// letter that was retried, because its ID is lower than those of tells that are gone.
 pub(crate) type Heads = Vec<i64>;
 
 #[derive(Clone, Debug)]
@@ -167,7 +167,7 @@ pub(crate) enum Read {
     /// The IDs of an actor's receipts in the order of their bytes, including those that have expired.
     ReceiptIds {
         of: Address,
-        after: Arc<str>,
+        from: Arc<str>,
         limit: usize,
     },
 }

@@ -226,15 +226,15 @@ where
         receipts.settle(self.chain.settled());
         let mut known = receipts.recall(id);
         if known.is_none() {
-            let (mut ids, mut reads) = (queued.first(&address.key, MAX_AHEAD), Vec::new());
-            ids.insert(0, Arc::clone(id));
-            let lookup = receipts.begin_lookup(address, ids, engine.uptime(), &mut reads);
+            let (waiting, mut reads) = (|| queued.first(&address.key, MAX_AHEAD), Vec::new());
+            let lookup =
+                receipts.begin_lookup((address, Some(id)), waiting, engine.uptime(), &mut reads);
             let results = engine.read(reads).await.into_iter();
             let ended = receipts.end_lookup(lookup, results, engine.uptime());
             ended.map_err(|error| Miss::Retryable(error.to_string()))?;
             known = receipts.recall(id);
         }
-        let receipt = known.expect("a lookup has the result of its first ID");
+        let receipt = known.expect("a lookup has the result of its ID");
         Ok(receipt.filter(|receipt| receipt.expires > engine.now()))
     }
 }

@@ -152,8 +152,7 @@ where
         }
         self.chain = Chain::of(&tenure.term);
         let (mut receipts, mut reads) = (Receipts::new(), vec![Read::Actor(address.clone())]);
-        let ids = Vec::from_iter(id.cloned());
-        let lookup = receipts.begin_lookup(&address, ids, engine.uptime(), &mut reads);
+        let lookup = receipts.begin_lookup((&address, id), Vec::new, engine.uptime(), &mut reads);
         let mut results = engine.read(reads).await.into_iter();
         let found = results.next().expect("each read has a result");
         // After a failure, the call that needs the receipt looks for it again.

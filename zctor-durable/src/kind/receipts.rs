@@ -5,7 +5,7 @@
 //! whose hash is missing is new, and any other is looked up.
 //!
 //! A key with more receipts reads a further page of IDs with each lookup. One with too many keeps no
-//! hashes, and looks up the IDs of all its waiting calls together.
+//! hashes, and asks with each lookup which IDs of its waiting calls are stored.
 
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::Arc;
@@ -31,9 +31,9 @@ const RECOUNT: i64 = 60 * 60 * 1_000;
 pub(super) const MAX_AHEAD: usize = 512;
 
 enum Coverage {
-    /// The hashes include the stored IDs up to `after`, and the next page has `limit` IDs.
+    /// The hashes include the stored IDs before `from`, and the next page has `limit` IDs.
     Partial {
-        after: Arc<str>,
+        from: Arc<str>,
         limit: usize,
     },
     Complete,
@@ -47,20 +47,22 @@ pub(super) struct Receipts {
     open: VecDeque<(u64, Arc<str>, Receipt)>,
     coverage: Coverage,
     hashes: HashSet<u32>,
-    /// The results of the last lookup.
-    ahead: HashMap<Arc<str>, Option<Receipt>>,
+    /// The ID of the last lookup and its receipt, until they are recalled.
+    found: Option<(Arc<str>, Option<Receipt>)>,
+    /// For the calls that were waiting at a lookup, true if the ID has a receipt.
+    ahead: HashMap<Arc<str>, bool>,
 }
 
 /// The reads of one lookup.
 pub(super) struct Lookup {
-    ids: Vec<Arc<str>>,
-    has_page: bool,
+    id: Option<Arc<str>>,
+    waiting: Vec<Arc<str>>,
 }
 
 impl Coverage {
     fn none() -> Coverage {
-        let (after, limit) = ("".into(), FIRST_PAGE);
-        Coverage::Partial { after, limit }
+        let (from, limit) = ("".into(), FIRST_PAGE);
+        Coverage::Partial { from, limit }
     }
 }
 
@@ -76,6 +78,7 @@ impl Receipts {
             open: VecDeque::new(),
             coverage: Coverage::none(),
             hashes: HashSet::new(),
+            found: None,
             ahead: HashMap::new(),
         }
     }
@@ -88,7 +91,10 @@ impl Receipts {
     /// Notes a receipt that the transaction with this number will store.
     pub(super) fn add(&mut self, transaction: u64, id: &Arc<str>, receipt: Receipt) {
         self.open.push_back((transaction, Arc::clone(id), receipt));
-        self.ahead.remove(id);
+        self.found = None;
+        if let Some(is_stored) = self.ahead.get_mut(id) {
+            *is_stored = true;
+        }
         if self.hashes.len() >= MAX_HASHES {
             // A page may miss the open receipts.
             self.hashes = self.open.iter().filter_map(|(_, id, _)| hash(id)).collect();
@@ -100,12 +106,11 @@ impl Receipts {
 
     /// Returns the receipt of an ID or its absence, or None if that needs a lookup.
     pub(super) fn recall(&mut self, id: &str) -> Option<Option<Receipt>> {
-        let looked_up = self.ahead.remove(id);
-        if self.ahead.is_empty() {
-            self.ahead.shrink_to_fit();
+        if let Some((_, receipt)) = self.found.take().filter(|(other, _)| **other == *id) {
+            return Some(receipt);
         }
-        if looked_up.is_some() || self.is_new(id) {
-            return Some(looked_up.flatten());
+        if self.is_new(id) || self.ahead.get(id) == Some(&false) {
+            return Some(None);
         }
         let open = self.open.iter().rfind(|(_, other, _)| **other == *id);
         open.map(|(.., receipt)| Some(receipt.clone()))
@@ -116,48 +121,63 @@ impl Receipts {
             && hash(id).is_some_and(|hash| !self.hashes.contains(&hash))
     }
 
-    /// Adds the reads for these IDs to `reads`. No receipt may be added until their results are taken.
+    /// Adds to `reads` those for an ID that cannot be recalled, for the `waiting` calls, and for the next
+    /// page. No receipt may be added until their results are taken.
     pub(super) fn begin_lookup(
         &mut self,
-        of: &Address,
-        mut ids: Vec<Arc<str>>,
+        (of, id): (&Address, Option<&Arc<str>>),
+        waiting: impl FnOnce() -> Vec<Arc<str>>,
         now: i64,
         reads: &mut Vec<Read>,
     ) -> Lookup {
-        let open = HashSet::<&str>::from_iter(self.open.iter().map(|(_, id, _)| &**id));
-        ids.retain(|id| !self.is_new(id) && !open.contains(&**id));
+        let mut skipped = HashSet::from_iter(self.open.iter().map(|(_, id, _)| Arc::clone(id)));
         if matches!(self.coverage, Coverage::TooMany { since } if now - since >= RECOUNT) {
-            self.hashes = open.into_iter().filter_map(hash).collect();
+            self.hashes = skipped.iter().filter_map(|id| hash(id)).collect();
             self.coverage = Coverage::none();
         }
-        reads.extend((ids.iter()).map(|id| Read::Receipt(of.clone(), Arc::clone(id))));
-        let has_page = matches!(self.coverage, Coverage::Partial { .. });
-        if let Coverage::Partial { after, limit } = &self.coverage {
-            let (of, after, limit) = (of.clone(), Arc::clone(after), *limit);
-            reads.push(Read::ReceiptIds { of, after, limit });
+        // If an earlier lookup has covered this call, it has covered the next ones too.
+        let is_covered = id.is_some_and(|id| self.ahead.contains_key(id));
+        let mut waiting = if is_covered { Vec::new() } else { waiting() };
+        waiting.retain(|id| !self.is_new(id) && HashSet::<_>::insert(&mut skipped, Arc::clone(id)));
+        if !is_covered {
+            self.ahead = HashMap::new();
         }
-        Lookup { ids, has_page }
+        let page = |from: &Arc<str>, limit| {
+            let (of, from) = (of.clone(), Arc::clone(from));
+            Read::ReceiptIds { of, from, limit }
+        };
+        reads.extend(id.map(|id| Read::Receipt(of.clone(), Arc::clone(id))));
+        // These are read without their replies, which can be large.
+        reads.extend(waiting.iter().map(|id| page(id, 1)));
+        if let Coverage::Partial { from, limit } = &self.coverage {
+            reads.push(page(from, *limit));
+        }
+        let id = id.cloned();
+        Lookup { id, waiting }
     }
 
     /// Takes the results of a lookup.
     ///
     /// # Errors
-    /// The failure of the first ID's read. Any other that has failed is looked up again.
+    /// The failure of the read for its own ID. A later lookup repeats any other read that has failed.
     pub(super) fn end_lookup(
         &mut self,
-        Lookup { ids, has_page }: Lookup,
+        Lookup { id, waiting }: Lookup,
         mut results: impl Iterator<Item = Result<Found, StoreError>>,
         now: i64,
     ) -> Result<(), StoreError> {
-        self.ahead.clear();
-        for (id, result) in ids.into_iter().zip(results.by_ref()) {
-            match result {
-                Ok(Found::Receipt(receipt)) => drop(self.ahead.insert(id, receipt)),
-                Err(error) if self.ahead.is_empty() => return Err(error),
-                _ => {}
+        if let Some(id) = id
+            && let Some(Found::Receipt(receipt)) = results.next().transpose()?
+        {
+            self.found = Some((id, receipt));
+        }
+        for (id, result) in waiting.into_iter().zip(results.by_ref()) {
+            if let Ok(Found::ReceiptIds(page)) = result {
+                let is_stored = page.first() == Some(&id);
+                self.ahead.insert(id, is_stored);
             }
         }
-        if has_page && let Some(Ok(Found::ReceiptIds(page))) = results.next() {
+        if let Some(Ok(Found::ReceiptIds(page))) = results.next() {
             self.add_page(&page, now);
         }
         Ok(())
@@ -174,7 +194,12 @@ impl Receipts {
                 Coverage::TooMany { since: now }
             }
             Some(last) if page.len() == limit => Coverage::Partial {
-                after: Arc::clone(last),
+                // This character follows the tilde of the automatic IDs.
+                from: if hash(last).is_some() {
+                    Arc::clone(last)
+                } else {
+                    "\x7f".into()
+                },
                 limit: MAX_PAGE.min(2 * limit),
             },
             _ => Coverage::Complete,

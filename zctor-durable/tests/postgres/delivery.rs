@@ -144,3 +144,31 @@ fn heartbeats_continue_while_a_large_transaction_is_uploaded() {
         host.node.stop();
     });
 }
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn new_tell_waits_behind_a_retried_dead_letter_that_fails_again() {
+    within(10, || {
+        let server = Server::start();
+        let host = Host::start(&server.url());
+        let count = |table| server.sql(&format!("SELECT count(*) FROM zctor.zctor_{table}"));
+        host.world.set_broken(true);
+        for steps in [&[FailIfBroken][..], &[Write(1)]] {
+            host.run("a", &[tell("b", steps)]);
+            eventually("it is gone", || count("messages") == "0");
+        }
+        // The next attempt after a failure is decades away.
+        server.sql(
+            "CREATE FUNCTION later() RETURNS trigger LANGUAGE plpgsql AS $$
+             BEGIN new.due := new.due * 2; RETURN new; END $$;
+             CREATE TRIGGER later BEFORE UPDATE ON zctor.zctor_messages FOR EACH ROW EXECUTE FUNCTION later()",
+        );
+        let letter = &host.node.store.dead_letters(None, 9).wait().unwrap()[0];
+        assert!(host.node.store.retry_dead_letter(letter.id).wait().unwrap());
+        eventually("it has failed again", || count("failures") == "1");
+        host.run("a", &[tell("b", &[Write(2)]), tell("c", &[Write(3)])]);
+        eventually("the other tell arrives", || host.run("c", &[]) == [3]);
+        assert_eq!(host.run("b", &[]), [1]);
+        host.node.stop();
+    });
+}

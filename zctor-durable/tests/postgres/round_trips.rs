@@ -75,8 +75,12 @@ fn key_with_very_many_receipts_reads_for_its_waiting_calls_together() {
         let node = Node::start(url(&[proxy.port()]));
         add_receipts(&server, "hot", 50_000);
         let wallet = node.wallets.get("hot");
+        // These calls let the key find out that it has too many.
+        for id in 1_000..1_030 {
+            wallet.deposit(0).id(id).timeout(HANG).wait().unwrap();
+        }
         let reads = calls(&server, "zctor_read_2", || {
-            // The load waits until all calls are in the mailbox.
+            // The first read waits until all calls are in the mailbox.
             proxy.black_hole(Links::All);
             let deposit = |id| wallet.deposit(1).id(id / 2).timeout(HANG).send();
             let sent = Vec::from_iter((0..400).map(deposit));

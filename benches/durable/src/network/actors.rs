@@ -15,7 +15,7 @@ use super::{STEPS, request_id};
 
 #[actor(durable, key = u64)]
 enum Account {
-    /// Adds a cent, and keeps a text of so many bytes.
+    /// Adds a cent, and keeps a string of so many bytes.
     #[reply(u64)]
     Deposit { bytes: usize },
     #[query]

@@ -57,7 +57,7 @@ fn request_id(headers: &HeaderMap) -> &str {
     headers["idempotency-key"].to_str().unwrap()
 }
 
-/// Returns a text that the server cannot compress away.
+/// Returns a string that the server cannot compress away.
 fn text(bytes: usize) -> String {
     let letter = |number| char::from(b'a' + (mix(mix(number) >> 20) >> 60) as u8);
     (0..bytes as u64).map(letter).collect()
@@ -106,6 +106,15 @@ impl Contender {
                 .until_balanced(nodes)
                 .await;
         }
+        // A hot key has more receipts than it can keep in memory.
+        let receipts = match nodes {
+            0 => "INSERT INTO receipts SELECT 0, md5(n::text)",
+            _ => {
+                "INSERT INTO zctor.zctor_receipts SELECT 'Account', '0', md5(n::text), 0, 9e15, ''"
+            }
+        };
+        let receipts = format!("{receipts} FROM generate_series(1, 50000) n");
+        connect(&url).await.batch_execute(&receipts).await.unwrap();
         let (requests, cents) = (Arc::default(), 0);
         Contender {
             server,

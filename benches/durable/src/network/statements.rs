@@ -50,7 +50,7 @@ pub async fn router(url: &str, size: usize) -> Router {
     let mut idle = Vec::new();
     for _ in 0..size {
         let (client, mut statements) = (connect(url).await, Vec::new());
-        // A plan that is made while a table is small would go on scanning all of it.
+        // A plan that is made while a table is small would keep scanning all of it.
         client
             .batch_execute("SET enable_seqscan = off")
             .await

@@ -118,9 +118,11 @@ impl Rows {
             Read::Receipt(address, id) => {
                 Found::Receipt(self.receipts.get(&(address, id)).cloned())
             }
-            Read::ReceiptIds { of, after, limit } => {
-                let later = (Excluded((of.clone(), after)), Unbounded);
-                let own = self.receipts.range(later).map(|(key, _)| key);
+            Read::ReceiptIds { of, from, limit } => {
+                let own = self
+                    .receipts
+                    .range((of.clone(), from)..)
+                    .map(|(key, _)| key);
                 let own = own.take_while(|(address, _)| *address == of).take(limit);
                 Found::ReceiptIds(own.map(|(_, id)| Arc::clone(id)).collect())
             }

@@ -47,7 +47,7 @@ pub(super) async fn read(
         match read {
             Read::Actor(address) => actors.push(address),
             Read::Receipt(address, id) => receipts.push((address, id)),
-            Read::ReceiptIds { of, after, limit } => pages.push((of, after, *limit)),
+            Read::ReceiptIds { of, from, limit } => pages.push((of, from, *limit)),
         }
     }
     let mut call = Statement::call(scope, "zctor_read_2");
@@ -58,7 +58,7 @@ pub(super) async fn read(
         .column(&receipts, |(_, id)| escape(id))
         .column(&pages, |(address, ..)| &*address.kind)
         .column(&pages, |(address, ..)| &*address.key)
-        .column(&pages, |(_, after, _)| escape(after))
+        .column(&pages, |(_, from, _)| escape(from))
         .column(&pages, |(.., limit)| bigint(*limit));
     let rows = connection.query(&call).await?;
     let mut actors_rows = rows.iter();

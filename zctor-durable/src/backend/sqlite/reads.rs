@@ -44,11 +44,11 @@ pub(super) fn read(connection: &Connection, read: &Read) -> Result<Found> {
             });
             receipt.optional().map(Found::Receipt)
         }
-        Read::ReceiptIds { of, after, limit } => {
+        Read::ReceiptIds { of, from, limit } => {
             let mut select = connection.prepare_cached(
-                "SELECT id FROM zctor_receipts WHERE kind = ? AND key = ? AND id > ? ORDER BY id",
+                "SELECT id FROM zctor_receipts WHERE kind = ? AND key = ? AND id >= ? ORDER BY id",
             )?;
-            let ids = select.query_map((&of.kind, &of.key, after), |row| row.get(0))?;
+            let ids = select.query_map((&of.kind, &of.key, from), |row| row.get(0))?;
             ids.take(*limit)
                 .collect::<Result<_>>()
                 .map(Found::ReceiptIds)

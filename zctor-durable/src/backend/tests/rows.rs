@@ -105,14 +105,14 @@ fn receipt_ids_of_one_actor_come_in_pages(join: Join) {
     let node = join();
     node.write(&["é", "b", "B", "\u{1}"].map(|id| receipt("k", id, 9)));
     node.write(&["j", "l"].map(|key| receipt(key, "c", 9)));
-    let page = |after: &str, limit| {
-        let (of, after) = (at("K", "k"), after.into());
-        match node.read(Read::ReceiptIds { of, after, limit }) {
+    let page = |from: &str, limit| {
+        let (of, from) = (at("K", "k"), from.into());
+        match node.read(Read::ReceiptIds { of, from, limit }) {
             Found::ReceiptIds(ids) => ids.join(","),
             other => panic!("{other:?}"),
         }
     };
-    let pages = [page("", 2), page("\u{1}", 9), page("é", 9)];
+    let pages = [page("", 2), page("B", 9), page("ü", 9)];
     assert_eq!(pages, ["\u{1},B", "B,b,é", ""]);
 }
 

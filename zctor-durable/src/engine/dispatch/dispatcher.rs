@@ -201,6 +201,7 @@ impl Dispatcher {
             let is_offered = |listed: &Listed| {
                 let offer = listed.offer.as_ref();
                 offer.is_some_and(|offer| self.marks.accepts(offer, &tenure, limit))
+                    && !self.marks.is_blocked(&self.lane(&key, listed))
             };
             let (is_offered, mut pages) = (lanes.iter().all(is_offered), Vec::new());
             let lanes = Vec::from_iter(lanes.into_iter().map(|mut listed| {

@@ -1,5 +1,4 @@
 use std::collections::BTreeSet;
-use std::ops::Bound::{Excluded, Unbounded};
 
 use zctor::sim::Sim;
 
@@ -13,6 +12,7 @@ struct Key {
     handled: Vec<Arc<str>>,
     settled: usize,
     lookups: usize,
+    reads: usize,
     now: i64,
 }
 
@@ -33,6 +33,7 @@ impl Key {
             handled: Vec::new(),
             settled: 0,
             lookups: 0,
+            reads: 0,
             now: 0,
         }
     }
@@ -47,7 +48,7 @@ impl Key {
         let id = &waiting[0];
         self.receipts.settle(self.settled as u64);
         let known = self.receipts.recall(id).unwrap_or_else(|| {
-            self.look_up(waiting.to_vec());
+            self.look_up(waiting);
             self.receipts.recall(id).unwrap()
         });
         if known.is_none() {
@@ -58,14 +59,20 @@ impl Key {
         known.is_some()
     }
 
-    fn look_up(&mut self, ids: Vec<Arc<str>>) {
+    fn look_up(&mut self, ids: &[Arc<str>]) {
         let (kind, key, mut reads) = ("K".into(), "k".into(), Vec::new());
         let of = Address { kind, key };
-        let lookup = self.receipts.begin_lookup(&of, ids, self.now, &mut reads);
+        let lookup = self.receipts.begin_lookup(
+            (&of, ids.first()),
+            || ids[1..].to_vec(),
+            self.now,
+            &mut reads,
+        );
+        self.reads += reads.len();
         let results = reads.into_iter().map(|read| match read {
             Read::Receipt(_, id) => Found::Receipt(self.stored.contains(&id).then(receipt)),
-            Read::ReceiptIds { after, limit, .. } => {
-                let later = self.stored.range((Excluded(after), Unbounded));
+            Read::ReceiptIds { from, limit, .. } => {
+                let later = self.stored.range(from..);
                 Found::ReceiptIds(later.take(limit).cloned().collect())
             }
             Read::Actor(_) => unreachable!(),
@@ -100,6 +107,25 @@ fn key_with_too_many_receipts_looks_up_its_waiting_calls_together() {
         key.commit();
     }
     assert_eq!((key.lookups, key.receipts.hashes.capacity()), (100, 0));
+}
+
+#[test]
+fn many_waiting_repetitions_cost_about_one_read_each() {
+    let mut key = Key::with(30_000);
+    let ids = Vec::from_iter((0..512).map(|id| Arc::from(format!("old {}", id / 2))));
+    assert!((0..ids.len()).all(|first| key.call(&ids[first..])));
+    assert!(key.reads < 2 * ids.len(), "{}", key.reads);
+}
+
+#[test]
+fn automatic_ids_are_not_paged_through() {
+    let mut key = Key::with(0);
+    key.stored
+        .extend((0..9_000).map(|id| format!("~{id}").into()));
+    key.stored.insert("über".into());
+    assert!(new_ids(9).chunks(1).all(|id| !key.call(id)));
+    assert_eq!(key.lookups, 2);
+    assert!(key.call(&["über".into()]));
 }
 
 #[test]

@@ -10,8 +10,10 @@ fn late_notice_does_not_repeat_a_tell_that_a_sweep_has_found() {
     on_fleet(async |fleet| {
         let [a, b] = fleet.hosts(["a", "b"]).await;
         let keys = [a.keys::<1>().await, b.keys().await].concat();
-        let route = a.node.route_to(&b.node);
-        for (from, to) in [(&keys[0], &keys[1]), (&keys[1], &keys[0])] {
+        for (from, to) in [(0, 1), (1, 0)] {
+            let route = [&a, &b][from].node.route_to(&[&a, &b][to].node);
+            let (from, to) = (&keys[from], &keys[to]);
+            drop((a.world.take(), b.world.take()));
             // The first notice after a move brings no tells.
             run(&a.notebooks, from, &[tell(to, &[])]).await;
             run(

@@ -26,7 +26,7 @@ BEGIN
 END
 $$;
 
--- This is a function of its own, because the settings would cost each commit time.
+-- This is a separate function, because the settings would cost each commit time.
 CREATE OR REPLACE FUNCTION {schema}.zctor_check_seen_1(seen_node bigint, seen_number bigint) RETURNS boolean
 LANGUAGE plpgsql
 {settings} AS $$

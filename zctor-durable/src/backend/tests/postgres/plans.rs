@@ -20,8 +20,8 @@ fn use_each_statement(node: &Node<'_, Postgres>) {
         node.write(&[state("K", "z", "1"), receipt("z", "r", 9)]);
         node.read(Read::Actor(at("K", "z")));
         assert!(node.has_receipt("z", "r"));
-        let (of, after, limit) = (at("K", "5"), "".into(), 2);
-        node.read(Read::ReceiptIds { of, after, limit });
+        let (of, from, limit) = (at("K", "5"), "".into(), 2);
+        node.read(Read::ReceiptIds { of, from, limit });
         node.write(&messages.each_ref().map(failed));
         for index in [Index::Tells, Index::Timers, Index::Retries] {
             for now in [9, 2_000] {
