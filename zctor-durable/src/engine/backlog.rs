@@ -15,9 +15,6 @@ use crate::backend::roster::SHARDS;
 use crate::backend::rows::Address;
 use crate::json::shard_of;
 
-/// An actor to count, and a caller who waits for the number.
-pub(crate) type Request = (Address, Option<oneshot::Sender<u64>>);
-
 /// For each kind and shard, the tells that were stored since its last sample.
 #[derive(Default)]
 pub(super) struct Sampler(BTreeMap<Arc<str>, [u64; SHARDS]>);

@@ -8,7 +8,6 @@ use zctor::System;
 use zctor::extend::LogEntry;
 use zctor::extend::guard::{lock, plain};
 
-use super::backlog;
 use super::clock::{Clock, millis};
 use super::dispatch::event::{Dispatchers, NewTells};
 use super::dispatch::suspects::Trials;
@@ -18,7 +17,7 @@ use super::queue::Queue;
 use super::survey::Findings;
 use super::tenure::{OwnedShards, Term};
 use super::transaction::{Lost, Transaction};
-use crate::backend::rows::{Lane, Message};
+use crate::backend::rows::{Address, Lane, Message};
 use crate::backend::{Backend, Found, Read, Session};
 use crate::error::StoreError;
 
@@ -59,7 +58,8 @@ pub(crate) struct Engine {
     pub(crate) work: Queue<Work>,
     pub(crate) reads: Queue<Request>,
     pub(crate) surveys: Queue<()>,
-    pub(crate) counts: Queue<backlog::Request>,
+    /// The actors whose tells are to be counted, and the callers who wait for the numbers.
+    pub(crate) counts: Queue<(Address, Option<oneshot::Sender<u64>>)>,
     /// The stored names of the kinds that run here, with their limits of waiting tells.
     pub(crate) kinds: Mutex<BTreeMap<Arc<str>, u64>>,
     pub(crate) findings: Findings,

@@ -20,6 +20,14 @@ impl Rig {
         self.start_with(|builder| builder).await
     }
 
+    async fn assert_all_tells_are_handled(&self) {
+        self.sleep(30 * MINUTE).await;
+        assert_eq!(self.database.waiting_tells(), 0);
+        self.stop().await;
+        let store = self.start_mortal().await.0;
+        assert_eq!(store.dead_letters(None, 9).await.unwrap(), []);
+    }
+
     /// Restarts the process whenever it ends, until one has lived for a minute. Returns the ends.
     async fn supervise(&self) -> u32 {
         self.supervise_for(MINUTE).await
@@ -183,11 +191,7 @@ fn crowd_of_messages_that_a_hundred_kills_interrupt_has_no_dead_letter() {
             rig.node.restart();
             notebooks = rig.start().await;
         }
-        rig.sleep(30 * MINUTE).await;
-        assert_eq!(rig.database.waiting_tells(), 0);
-        rig.stop().await;
-        let store = rig.start_mortal().await.0;
-        assert_eq!(store.dead_letters(None, 9).await.unwrap(), []);
+        rig.assert_all_tells_are_handled().await;
     });
 }
 
@@ -203,11 +207,7 @@ fn kills_at_a_fixed_interval_make_no_dead_letter_of_suspects_that_wait_for_one_a
             rig.node.restart();
             rig.start().await;
         }
-        rig.sleep(30 * MINUTE).await;
-        assert_eq!(rig.database.waiting_tells(), 0);
-        rig.stop().await;
-        let store = rig.start_mortal().await.0;
-        assert_eq!(store.dead_letters(None, 9).await.unwrap(), []);
+        rig.assert_all_tells_are_handled().await;
     });
 }
 
