@@ -298,5 +298,13 @@ impl OpenCall {
 impl Drop for OpenCall {
     fn drop(&mut self) {
         self.node.counts.open.remove(self.call.body.len());
+        // The router's task has ended with its system, perhaps while an attempt was under way.
+        if let Some(caller) = self.call.caller.take() {
+            let reason = "the system has shut down before the call was answered".to_owned();
+            caller.settle(Err(Unanswered::Route(match self.call.variant.is_query() {
+                true => RouteError::Unavailable(reason),
+                false => RouteError::OutcomeUnknown(reason),
+            })));
+        }
     }
 }

@@ -156,6 +156,18 @@ fn repetition_that_loses_two_more_owners_is_refused_for_a_while() {
 }
 
 #[test]
+fn call_that_outlasts_the_shutdown_of_its_own_node_has_an_unknown_outcome() {
+    on_fleet(async |fleet| {
+        let service = Service::start(fleet).await;
+        let call = service.job.run_long().timeout(MINUTE).send();
+        service.owner().await;
+        service.fleet.shut_down("web").await;
+        let error = fails_with(call.await, &["shut down"]);
+        assert!(matches!(error, AskError::OutcomeUnknown { .. }), "{error}");
+    });
+}
+
+#[test]
 fn untyped_tell_that_loses_two_owners_reaches_no_third() {
     on_fleet(async |fleet| {
         let service = Service::start(fleet).await;
