@@ -30,6 +30,18 @@ const RECOUNT: i64 = 60 * 60 * 1_000;
 /// The most waiting calls of one lookup.
 pub(super) const MAX_AHEAD: usize = 512;
 
+/// A lookup for a repetition also reads the receipts of further ones: at most so many, and so many
+/// bytes if their replies are like those of the last lookup.
+const MAX_REPLIES: usize = 64;
+const REPLY_BYTES: usize = 1 << 20;
+
+/// What a lookup has found out about the ID of a waiting call.
+enum Ahead {
+    New,
+    Stored,
+    Found(Receipt),
+}
+
 enum Coverage {
     /// The hashes include the stored IDs before `from`, and the next page has `limit` IDs.
     Partial {
@@ -49,8 +61,9 @@ pub(super) struct Receipts {
     hashes: HashSet<u32>,
     /// The ID of the last lookup and its receipt, until they are recalled.
     found: Option<(Arc<str>, Option<Receipt>)>,
-    /// For the calls that were waiting at a lookup, true if the ID has a receipt.
-    ahead: HashMap<Arc<str>, bool>,
+    ahead: HashMap<Arc<str>, Ahead>,
+    /// The largest reply of the last lookup that has found any.
+    reply_bytes: usize,
 }
 
 /// The reads of one lookup.
@@ -80,6 +93,7 @@ impl Receipts {
             hashes: HashSet::new(),
             found: None,
             ahead: HashMap::new(),
+            reply_bytes: REPLY_BYTES,
         }
     }
 
@@ -92,8 +106,8 @@ impl Receipts {
     pub(super) fn add(&mut self, transaction: u64, id: &Arc<str>, receipt: Receipt) {
         self.open.push_back((transaction, Arc::clone(id), receipt));
         self.found = None;
-        if let Some(is_stored) = self.ahead.get_mut(id) {
-            *is_stored = true;
+        if let Some(ahead) = self.ahead.get_mut(id) {
+            *ahead = Ahead::Stored;
         }
         if self.hashes.len() >= MAX_HASHES {
             // A page may miss the open receipts.
@@ -109,8 +123,11 @@ impl Receipts {
         if let Some((_, receipt)) = self.found.take().filter(|(other, _)| **other == *id) {
             return Some(receipt);
         }
-        if self.is_new(id) || self.ahead.get(id) == Some(&false) {
-            return Some(None);
+        match self.ahead.get(id) {
+            Some(Ahead::Found(receipt)) => return Some(Some(receipt.clone())),
+            Some(Ahead::New) => return Some(None),
+            _ if self.is_new(id) => return Some(None),
+            _ => {}
         }
         let open = self.open.iter().rfind(|(_, other, _)| **other == *id);
         open.map(|(.., receipt)| Some(receipt.clone()))
@@ -135,20 +152,30 @@ impl Receipts {
             self.hashes = skipped.iter().filter_map(|id| hash(id)).collect();
             self.coverage = Coverage::none();
         }
-        // If an earlier lookup has covered this call, it has covered the next ones too.
-        let is_covered = id.is_some_and(|id| self.ahead.contains_key(id));
-        let mut waiting = if is_covered { Vec::new() } else { waiting() };
+        let mut waiting = waiting();
         waiting.retain(|id| !self.is_new(id) && HashSet::<_>::insert(&mut skipped, Arc::clone(id)));
-        if !is_covered {
-            self.ahead = HashMap::new();
-        }
+        let receipt = |id: &Arc<str>| Read::Receipt(of.clone(), Arc::clone(id));
         let page = |from: &Arc<str>, limit| {
             let (of, from) = (of.clone(), Arc::clone(from));
             Read::ReceiptIds { of, from, limit }
         };
-        reads.extend(id.map(|id| Read::Receipt(of.clone(), Arc::clone(id))));
-        // These are read without their replies, which can be large.
-        reads.extend(waiting.iter().map(|id| page(id, 1)));
+        reads.extend(id.map(receipt));
+        if id.is_some_and(|id| self.ahead.contains_key(id)) {
+            for ahead in self
+                .ahead
+                .values_mut()
+                .filter(|it| matches!(it, Ahead::Found(_)))
+            {
+                *ahead = Ahead::Stored;
+            }
+            waiting.retain(|id| matches!(self.ahead.get(id), Some(Ahead::Stored)));
+            waiting.truncate(MAX_REPLIES.min(REPLY_BYTES / (self.reply_bytes + 1)));
+            reads.extend(waiting.iter().map(receipt));
+        } else {
+            // The first look is without the replies, which can be large.
+            self.ahead = HashMap::new();
+            reads.extend(waiting.iter().map(|id| page(id, 1)));
+        }
         if let Coverage::Partial { from, limit } = &self.coverage {
             reads.push(page(from, *limit));
         }
@@ -169,13 +196,22 @@ impl Receipts {
         if let Some(id) = id
             && let Some(Found::Receipt(receipt)) = results.next().transpose()?
         {
+            self.reply_bytes = receipt
+                .as_ref()
+                .map_or(self.reply_bytes, |it| it.reply.len());
             self.found = Some((id, receipt));
         }
         for (id, result) in waiting.into_iter().zip(results.by_ref()) {
-            if let Ok(Found::ReceiptIds(page)) = result {
-                let is_stored = page.first() == Some(&id);
-                self.ahead.insert(id, is_stored);
-            }
+            let ahead = match result {
+                Ok(Found::ReceiptIds(page)) if page.first() == Some(&id) => Ahead::Stored,
+                Ok(Found::ReceiptIds(_) | Found::Receipt(None)) => Ahead::New,
+                Ok(Found::Receipt(Some(receipt))) => {
+                    self.reply_bytes = self.reply_bytes.max(receipt.reply.len());
+                    Ahead::Found(receipt)
+                }
+                _ => continue,
+            };
+            self.ahead.insert(id, ahead);
         }
         if let Some(Ok(Found::ReceiptIds(page))) = results.next() {
             self.add_page(&page, now);

@@ -110,11 +110,12 @@ fn key_with_too_many_receipts_looks_up_its_waiting_calls_together() {
 }
 
 #[test]
-fn many_waiting_repetitions_cost_about_one_read_each() {
+fn waiting_repetitions_share_their_lookups() {
     let mut key = Key::with(30_000);
     let ids = Vec::from_iter((0..512).map(|id| Arc::from(format!("old {}", id / 2))));
     assert!((0..ids.len()).all(|first| key.call(&ids[first..])));
     assert!(key.reads < 2 * ids.len(), "{}", key.reads);
+    assert_eq!(key.lookups, 1 + 256 / MAX_REPLIES);
 }
 
 #[test]
