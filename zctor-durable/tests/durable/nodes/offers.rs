@@ -49,3 +49,25 @@ fn new_tell_waits_behind_one_that_fails_on_any_node() {
         }
     });
 }
+
+#[test]
+fn new_tell_waits_behind_one_that_has_failed_on_the_former_owner() {
+    on_fleet(async |fleet| {
+        let [a, b] = fleet.hosts(["a", "b"]).await;
+        let [to] = &b.keys().await;
+        b.world.set_broken(true);
+        run(
+            &a.notebooks,
+            "sender",
+            &[tell(to, &[FailIfBroken, Write(1)])],
+        )
+        .await;
+        // The next attempt is then about 20 s away.
+        fleet.sleep(30 * SECOND).await;
+        fleet.shut_down("b").await;
+        fleet.until_even("Notebook", &["a"]).await;
+        run(&a.notebooks, "sender", &[tell(to, &[Write(2)])]).await;
+        fleet.sleep(MINUTE).await;
+        assert_eq!(lines(&a.notebooks, to).await, [1, 2]);
+    });
+}
