@@ -237,6 +237,7 @@ impl<P: DurableActor> DurableBuilder<P> {
                 settings,
                 orphans: AtomicUsize::new(0),
                 queued: Arc::default(),
+                hashes: Arc::default(),
             });
             let queued = Arc::clone(&kind.queued);
             let factory: Factory<P::Key, S> = Arc::new(factory);

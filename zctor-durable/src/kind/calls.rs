@@ -207,7 +207,12 @@ where
                 expires: self.kind.engine.now() + millis(keep),
             };
             loaded.receipts.settle(self.chain.settled());
-            loaded.receipts.add(self.chain.begun(), id, receipt.clone());
+            loaded.receipts.add(
+                self.chain.begun(),
+                id,
+                receipt.clone(),
+                self.kind.engine.uptime(),
+            );
             let write = Write::Receipt(loaded.address.clone(), Arc::clone(id), receipt);
             staged(ctx).changes.writes.push(write);
         }

@@ -151,7 +151,10 @@ where
             engine.barrier().await;
         }
         self.chain = Chain::of(&tenure.term);
-        let (mut receipts, mut reads) = (Receipts::new(), vec![Read::Actor(address.clone())]);
+        let (mut receipts, mut reads) = (
+            Receipts::new(Arc::clone(&self.kind.hashes)),
+            vec![Read::Actor(address.clone())],
+        );
         let lookup = receipts.begin_lookup((&address, id), Vec::new, engine.uptime(), &mut reads);
         let mut results = engine.read(reads).await.into_iter();
         let found = results.next().expect("each read has a result");

@@ -4,13 +4,16 @@
 //! Most keys have few receipts. The load brings their IDs, and the key keeps a hash of each. An ID
 //! whose hash is missing is new, and any other is looked up.
 //!
-//! A key with more receipts reads a further page of IDs with each lookup. One with too many keeps no
-//! hashes, and asks with each lookup which IDs of its waiting calls are stored.
+//! A key with more receipts reads a further page of IDs with each lookup. One with too many for its own
+//! limit or its enum's keeps no hashes, and asks with each lookup which IDs of its waiting calls are stored.
+
+mod hashes;
 
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::Arc;
 
-use super::queued::hash_of;
+pub(super) use self::hashes::Used;
+use self::hashes::{Hashes, hash};
 use crate::backend::rows::{Address, Receipt};
 use crate::backend::{Found, Read};
 use crate::error::StoreError;
@@ -58,7 +61,7 @@ pub(super) struct Receipts {
     /// The receipts that a read may not find yet, each with the number of its transaction.
     open: VecDeque<(u64, Arc<str>, Receipt)>,
     coverage: Coverage,
-    hashes: HashSet<u32>,
+    hashes: Hashes,
     /// The ID of the last lookup and its receipt, until they are recalled.
     found: Option<(Arc<str>, Option<Receipt>)>,
     ahead: HashMap<Arc<str>, Ahead>,
@@ -79,18 +82,12 @@ impl Coverage {
     }
 }
 
-/// Returns None for an automatic ID, and for a user's that looks like one. The receipts of automatic
-/// IDs are short-lived and hardly ever looked up, so they would only fill the set.
-fn hash(id: &str) -> Option<u32> {
-    (!id.starts_with('~')).then(|| hash_of(id) as u32)
-}
-
 impl Receipts {
-    pub(super) fn new() -> Receipts {
+    pub(super) fn new(used: Used) -> Receipts {
         Receipts {
             open: VecDeque::new(),
             coverage: Coverage::none(),
-            hashes: HashSet::new(),
+            hashes: Hashes::new(used),
             found: None,
             ahead: HashMap::new(),
             reply_bytes: REPLY_BYTES,
@@ -103,19 +100,29 @@ impl Receipts {
     }
 
     /// Notes a receipt that the transaction with this number will store.
-    pub(super) fn add(&mut self, transaction: u64, id: &Arc<str>, receipt: Receipt) {
+    pub(super) fn add(&mut self, transaction: u64, id: &Arc<str>, receipt: Receipt, now: i64) {
         self.open.push_back((transaction, Arc::clone(id), receipt));
         self.found = None;
         if let Some(ahead) = self.ahead.get_mut(id) {
             *ahead = Ahead::Stored;
         }
         if self.hashes.len() >= MAX_HASHES {
-            // A page may miss the open receipts.
-            self.hashes = self.open.iter().filter_map(|(_, id, _)| hash(id)).collect();
-            self.coverage = Coverage::none();
-        } else if !matches!(self.coverage, Coverage::TooMany { .. }) {
-            self.hashes.extend(hash(id));
+            self.count_again();
+        } else if !matches!(self.coverage, Coverage::TooMany { .. }) && !self.hashes.extend([id]) {
+            self.give_up(now);
         }
+    }
+
+    fn count_again(&mut self) {
+        self.hashes.clear();
+        // A page may miss the open receipts.
+        self.hashes.extend(self.open.iter().map(|(_, id, _)| id));
+        self.coverage = Coverage::none();
+    }
+
+    fn give_up(&mut self, now: i64) {
+        self.hashes.clear();
+        self.coverage = Coverage::TooMany { since: now };
     }
 
     /// Returns the receipt of an ID or its absence, or None if that needs a lookup.
@@ -134,8 +141,7 @@ impl Receipts {
     }
 
     fn is_new(&self, id: &str) -> bool {
-        matches!(self.coverage, Coverage::Complete)
-            && hash(id).is_some_and(|hash| !self.hashes.contains(&hash))
+        matches!(self.coverage, Coverage::Complete) && self.hashes.lacks(id)
     }
 
     /// Adds to `reads` those for an ID that cannot be recalled, for the `waiting` calls, and for the next
@@ -149,8 +155,7 @@ impl Receipts {
     ) -> Lookup {
         let mut skipped = HashSet::from_iter(self.open.iter().map(|(_, id, _)| Arc::clone(id)));
         if matches!(self.coverage, Coverage::TooMany { since } if now - since >= RECOUNT) {
-            self.hashes = skipped.iter().filter_map(|id| hash(id)).collect();
-            self.coverage = Coverage::none();
+            self.count_again();
         }
         let mut waiting = waiting();
         waiting.retain(|id| !self.is_new(id) && HashSet::<_>::insert(&mut skipped, Arc::clone(id)));
@@ -223,12 +228,10 @@ impl Receipts {
         let Coverage::Partial { limit, .. } = self.coverage else {
             return;
         };
-        self.hashes.extend(page.iter().filter_map(|id| hash(id)));
+        if !self.hashes.extend(page) || self.hashes.len() > MAX_STORED {
+            return self.give_up(now);
+        }
         self.coverage = match page.last() {
-            _ if self.hashes.len() > MAX_STORED => {
-                self.hashes = HashSet::new();
-                Coverage::TooMany { since: now }
-            }
             Some(last) if page.len() == limit => Coverage::Partial {
                 // This character follows the tilde of the automatic IDs.
                 from: if hash(last).is_some() {

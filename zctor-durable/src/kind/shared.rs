@@ -12,6 +12,7 @@ use zctor::extend::guard::{catch, plain};
 
 use super::actor::{DurableKey, DurableState};
 use super::queued::QueuedIds;
+use super::receipts;
 use crate::backend::rows::{Address, StateRow};
 use crate::engine::call::Access;
 use crate::engine::shared::Engine;
@@ -42,6 +43,7 @@ pub(super) struct KindState {
     /// The number of activations that have ended while a transaction of theirs was open.
     pub(super) orphans: AtomicUsize,
     pub(super) queued: Arc<QueuedIds>,
+    pub(super) hashes: receipts::Used,
 }
 
 impl KindState {

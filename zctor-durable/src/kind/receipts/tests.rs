@@ -1,4 +1,5 @@
 use std::collections::BTreeSet;
+use std::sync::atomic::Ordering::Relaxed;
 
 use zctor::sim::Sim;
 
@@ -28,7 +29,7 @@ fn receipt() -> Receipt {
 impl Key {
     fn with(stored: usize) -> Key {
         Key {
-            receipts: Receipts::new(),
+            receipts: Receipts::new(Used::default()),
             stored: (0..stored).map(|id| format!("old {id}").into()).collect(),
             handled: Vec::new(),
             settled: 0,
@@ -52,7 +53,8 @@ impl Key {
             self.receipts.recall(id).unwrap()
         });
         if known.is_none() {
-            self.receipts.add(self.handled.len() as u64, id, receipt());
+            self.receipts
+                .add(self.handled.len() as u64, id, receipt(), self.now);
             self.handled.push(Arc::clone(id));
         }
         assert!(self.receipts.hashes.len() <= MAX_HASHES);
@@ -106,7 +108,7 @@ fn key_with_too_many_receipts_looks_up_its_waiting_calls_together() {
         assert!(!key.call(&ids[first..ids.len().min(first + 64)]));
         key.commit();
     }
-    assert_eq!((key.lookups, key.receipts.hashes.capacity()), (100, 0));
+    assert_eq!((key.lookups, key.receipts.hashes.len()), (100, 0));
 }
 
 #[test]
@@ -116,6 +118,19 @@ fn waiting_repetitions_share_their_lookups() {
     assert!((0..ids.len()).all(|first| key.call(&ids[first..])));
     assert!(key.reads < 2 * ids.len(), "{}", key.reads);
     assert_eq!(key.lookups, 1 + 256 / MAX_REPLIES);
+}
+
+#[test]
+fn key_drops_its_hashes_when_the_budget_of_its_enum_is_spent() {
+    let (used, mut key) = (Used::new(hashes::BUDGET.into()), Key::with(0));
+    key.receipts = Receipts::new(Arc::clone(&used));
+    let ids = new_ids(100);
+    assert!(ids[..50].chunks(1).all(|id| !key.call(id)));
+    assert!(key.lookups == 1 && used.load(Relaxed) > hashes::BUDGET);
+    assert!(ids[50..].chunks(1).all(|id| !key.call(id)));
+    assert_eq!(used.load(Relaxed), hashes::BUDGET);
+    key.commit();
+    assert!(ids.chunks(1).all(|id| key.call(id)));
 }
 
 #[test]
