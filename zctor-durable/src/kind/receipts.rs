@@ -4,8 +4,9 @@
 //! Most keys have few receipts. The load brings their IDs, and the key keeps a hash of each. An ID
 //! whose hash is missing is new, and any other is looked up.
 //!
-//! A key with more receipts reads a further page of IDs with each lookup. One with too many for its own
-//! limit or its enum's keeps no hashes, and asks with each lookup which IDs of its waiting calls are stored.
+//! A key with more receipts reads a further page of IDs with each lookup. One with too many keeps no
+//! hashes, and asks with each lookup which IDs of its waiting calls are stored. `hashes.rs` has a further
+//! limit for all keys together.
 
 mod hashes;
 
