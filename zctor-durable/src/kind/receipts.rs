@@ -39,7 +39,7 @@ pub(super) const MAX_AHEAD: usize = 512;
 const MAX_REPLIES: usize = 64;
 const REPLY_BYTES: usize = 1 << 20;
 
-/// What a lookup has found out about the ID of a waiting call.
+/// The result of a lookup for the ID of a waiting call.
 enum Ahead {
     New,
     Stored,
