@@ -71,7 +71,7 @@ impl Store {
     }
 
     /// Stores a dead letter as a tell again, with a new set of attempts and the same
-    /// `ctx.message_id()`. Later tells of its sender may be handled before it. Returns false if
+    /// `ctx.message_id()`. Later tells of its sender may have been handled already. Returns false if
     /// there is no such dead letter. If two nodes retry it together, both may get true, but the message
     /// is handled once.
     pub fn retry_dead_letter(&self, id: u64) -> Pending<bool> {

@@ -133,10 +133,24 @@ pub(crate) enum Commit {
     Fenced(Fence),
 }
 
-/// The IDs of the new tells that are first in their lanes after a commit, in the order of the batch's
-/// [`first_tells`](Batch::first_tells). A database may leave any out. PostgreSQL may overlook a dead
-/// letter that was retried, because its ID is lower than those of tells that are gone.
-pub(crate) type Heads = Vec<i64>;
+/// A new tell that is the first of its lane behind the ID `after`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Head {
+    pub(crate) id: i64,
+    /// A dead letter that was retried may wait at or before this ID, where the commit has not looked.
+    pub(crate) after: i64,
+}
+
+impl Head {
+    /// Returns the head of a lane that was searched from its start.
+    fn of_whole_lane(id: i64) -> Head {
+        let after = i64::MIN;
+        Head { id, after }
+    }
+}
+
+/// In the order of the batch's [`first_tells`](Batch::first_tells). A database may leave any out.
+pub(crate) type Heads = Vec<Head>;
 
 #[derive(Clone, Debug)]
 pub(crate) enum Failed {

@@ -21,7 +21,7 @@ use super::transaction::{Lost, Transaction};
 use crate::backend::batch::Batch;
 use crate::backend::roster::Change;
 use crate::backend::rows::Write;
-use crate::backend::{Commit, Failed, Fence, Heads, Step};
+use crate::backend::{Commit, Failed, Fence, Head, Heads, Step};
 use crate::error::StoreError;
 
 const MIN_PAUSE: Duration = Duration::from_millis(10);
@@ -97,7 +97,7 @@ impl Committer {
     pub(super) async fn commit(
         &mut self,
         transactions: &mut [Transaction],
-        stored: &mut impl FnMut(&Batch, &[i64]),
+        stored: &mut impl FnMut(&Batch, &[Head]),
     ) {
         let (mut rest, mut size) = (transactions, usize::MAX);
         while !rest.is_empty() {

@@ -11,6 +11,7 @@ use super::commit::Committer;
 use super::dispatch::announce::announce;
 use super::shared::{Engine, Work};
 use super::tenure::Term;
+use crate::backend::Head;
 use crate::backend::batch::Batch;
 
 pub(super) async fn run(engine: Arc<Engine>, term: Arc<Term>, mut shutdown: ShutdownHook) {
@@ -27,7 +28,7 @@ pub(super) async fn run(engine: Arc<Engine>, term: Arc<Term>, mut shutdown: Shut
                 Work::Close => break 'work,
             }
         }
-        let stored = &mut |batch: &Batch, heads: &[i64]| {
+        let stored = &mut |batch: &Batch, heads: &[Head]| {
             if !batch.is_empty() {
                 announce(&engine, batch, heads);
                 sampler.stored(&engine, batch);

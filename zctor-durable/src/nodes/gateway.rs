@@ -79,11 +79,21 @@ impl GatewayActor for GatewayState {
         let mut offers = notice.offers.into_iter().peekable();
         let tells = notice.lanes.into_iter().map(|(key, sender, first)| {
             let offer = offers.next_if(|it| it.tells.first().is_some_and(|(id, _)| *id == first));
-            let offer = offer.map(|OfferedLane { claim, tells }| {
-                let tells = tells.into_iter().map(|(id, body)| (id, body[..].into()));
-                let tells = tells.collect();
-                Offer { claim, tells }
-            });
+            let offer = offer.map(
+                |OfferedLane {
+                     claim,
+                     after,
+                     tells,
+                 }| {
+                    let tells = tells.into_iter().map(|(id, body)| (id, body[..].into()));
+                    let tells = tells.collect();
+                    Offer {
+                        claim,
+                        after,
+                        tells,
+                    }
+                },
+            );
             let (kind, key) = (Arc::clone(&kind), key.into());
             let (to, is_timer, name) = (Address { kind, key }, false, sender.into());
             let lane = Lane { to, is_timer, name };

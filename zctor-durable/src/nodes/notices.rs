@@ -154,6 +154,7 @@ fn offers(lanes: &[NewTells]) -> Vec<OfferedLane> {
         let share = |(id, body): &(i64, Arc<[u8]>)| (*id, Bytes::from_owner(Arc::clone(body)));
         offers.push(OfferedLane {
             claim: offer.claim,
+            after: offer.after,
             tells: offer.tells.iter().map(share).collect(),
         });
     }

@@ -73,6 +73,7 @@ pub(super) struct Notice {
 pub(super) struct OfferedLane {
     /// The receiver's fence row, and the epoch of the shard.
     pub(super) claim: (i64, i64),
+    pub(super) after: i64,
     /// The ID and the body of each tell.
     pub(super) tells: Vec<(i64, Bytes)>,
 }

@@ -12,14 +12,14 @@ use crate::postgres::proxy::Proxy;
 use crate::rig::{Node, has};
 use crate::support::{HANG, eventually, within};
 
-struct Host {
-    node: Node,
+pub struct Host {
+    pub node: Node,
     world: Arc<World>,
     notebooks: Durable<Notebook>,
 }
 
 impl Host {
-    fn start(url: &str) -> Host {
+    pub fn start(url: &str) -> Host {
         let (node, world) = (Node::start(url), Arc::<World>::default());
         let builder = Notebook::durable_builder()
             .max_attempts(2)
@@ -32,10 +32,17 @@ impl Host {
         }
     }
 
-    fn run(&self, key: &str, steps: &[Step]) -> Vec<u32> {
+    pub fn run(&self, key: &str, steps: &[Step]) -> Vec<u32> {
         let call = self.notebooks.get(key).run(steps.to_vec());
         call.timeout(HANG).wait().unwrap()
     }
+}
+
+pub fn wait_for_two_owners(server: &Server) {
+    let even = "SELECT count(*) = 2 AND min(n) = 128 FROM (
+        SELECT count(*) n FROM zctor.zctor_shards WHERE kind = 'Notebook' AND node <> 0 GROUP BY node
+    ) owners";
+    eventually("both nodes have shards", || server.sql(even) == "t");
 }
 
 #[test]
@@ -148,27 +155,45 @@ fn heartbeats_continue_while_a_large_transaction_is_uploaded() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn new_tell_waits_behind_a_retried_dead_letter_that_fails_again() {
-    within(10, || {
-        let server = Server::start();
-        let host = Host::start(&server.url());
-        let count = |table| server.sql(&format!("SELECT count(*) FROM zctor.zctor_{table}"));
-        host.world.set_broken(true);
-        for steps in [&[FailIfBroken][..], &[Write(1)]] {
-            host.run("a", &[tell("b", steps)]);
-            eventually("it is gone", || count("messages") == "0");
-        }
-        // The next attempt after a failure is decades away.
-        server.sql(
-            "CREATE FUNCTION later() RETURNS trigger LANGUAGE plpgsql AS $$
-             BEGIN new.due := new.due * 2; RETURN new; END $$;
-             CREATE TRIGGER later BEFORE UPDATE ON zctor.zctor_messages FOR EACH ROW EXECUTE FUNCTION later()",
-        );
-        let letter = &host.node.store.dead_letters(None, 9).wait().unwrap()[0];
-        assert!(host.node.store.retry_dead_letter(letter.id).wait().unwrap());
-        eventually("it has failed again", || count("failures") == "1");
-        host.run("a", &[tell("b", &[Write(2)]), tell("c", &[Write(3)])]);
-        eventually("the other tell arrives", || host.run("c", &[]) == [3]);
-        assert_eq!(host.run("b", &[]), [1]);
-        host.node.stop();
-    });
+    for is_moved in [false, true] {
+        within(20, move || {
+            let server = Server::start();
+            let host = Host::start(&server.url());
+            let count = |table| server.sql(&format!("SELECT count(*) FROM zctor.zctor_{table}"));
+            // Of so many pairs, some keep their sender on the first node and move their receiver.
+            let pairs = Vec::from_iter((0..16).map(|n| (format!("a{n}"), format!("b{n}"))));
+            let tell_all = |steps: &[Step]| {
+                for (from, to) in &pairs {
+                    host.run(from, &[tell(to, steps)]);
+                }
+            };
+            host.world.set_broken(true);
+            for steps in [&[FailIfBroken][..], &[Write(1)]] {
+                tell_all(steps);
+                eventually("they are gone", || count("messages") == "0");
+            }
+            // The next attempt after a failure is decades away.
+            server.sql(
+                "CREATE FUNCTION later() RETURNS trigger LANGUAGE plpgsql AS $$
+                 BEGIN new.due := new.due * 2; RETURN new; END $$;
+                 CREATE TRIGGER later BEFORE UPDATE ON zctor.zctor_messages FOR EACH ROW EXECUTE FUNCTION later()",
+            );
+            for letter in host.node.store.dead_letters(None, 99).wait().unwrap() {
+                assert!(host.node.store.retry_dead_letter(letter.id).wait().unwrap());
+            }
+            eventually("they have failed again", || count("failures") == "16");
+            let other = is_moved.then(|| Host::start(&server.url()));
+            other.iter().for_each(|_| wait_for_two_owners(&server));
+            tell_all(&[Write(2)]);
+            for (_, to) in &pairs {
+                host.run("c", &[tell(to, &[Write(3)])]);
+                eventually("the other tell arrives", || host.run(to, &[]).contains(&3));
+                assert_eq!(host.run(to, &[]), [1, 3], "moved: {is_moved}");
+            }
+            other
+                .into_iter()
+                .chain([host])
+                .for_each(|host| host.node.stop());
+        });
+    }
 }

@@ -1,11 +1,10 @@
 //! The reads that calls and stored tells need, counted by the server.
 
-use std::sync::Arc;
-
 use zctor_durable::prelude::*;
 
+use crate::delivery::{Host, wait_for_two_owners};
 use crate::notebook::Step::{self, Write};
-use crate::notebook::{Notebook, NotebookState, World, tell};
+use crate::notebook::tell;
 use crate::postgres::proxy::{Links, Proxy};
 use crate::postgres::{Server, url};
 use crate::rig::Node;
@@ -13,13 +12,6 @@ use crate::support::{HANG, eventually, within};
 
 fn server() -> Server {
     Server::start_with(&[("log_statement", "all")])
-}
-
-fn host(server: &Server) -> (Node, Durable<Notebook>) {
-    let node = Node::start(server.url());
-    let builder = Notebook::durable_builder().resource(Arc::<World>::default());
-    let notebooks = builder.build(&node.store, |_| NotebookState::default());
-    (node, notebooks.wait().unwrap())
 }
 
 /// Returns how often `work` makes the nodes call a function of the store.
@@ -99,27 +91,21 @@ fn key_with_very_many_receipts_reads_for_its_waiting_calls_together() {
 fn tells_in_a_row_are_not_read_back() {
     within(20, || {
         let server = server();
-        let hosts = [host(&server), host(&server)];
-        eventually("both nodes have shards", || {
-            let even = "SELECT count(*) = 2 AND min(n) = 128 FROM (
-                SELECT count(*) n FROM zctor.zctor_shards WHERE kind = 'Notebook' AND node <> 0 GROUP BY node
-            ) owners";
-            server.sql(even) == "t"
-        });
+        let hosts = [(); 2].map(|()| Host::start(&server.url()));
+        wait_for_two_owners(&server);
         let chain = (0..20).fold(vec![Write(1)], |rest: Vec<Step>, key| {
             vec![tell(&key.to_string(), &rest)]
         });
         // A sweep after a move may find a tell first, and so may one on a slow machine.
         eventually("a chain needs no read", || {
             let run = || {
-                let call = hosts[0].1.get("start").run(chain.clone());
-                call.timeout(HANG).wait().unwrap();
+                hosts[0].run("start", &chain);
                 eventually("all tells arrive", || {
                     server.sql("SELECT count(*) FROM zctor.zctor_messages") == "0"
                 });
             };
             calls(&server, "zctor_scan_lanes_1", run) == 0
         });
-        hosts.into_iter().for_each(|(node, _)| node.stop());
+        hosts.into_iter().for_each(|host| host.node.stop());
     });
 }

@@ -8,7 +8,7 @@ use super::nodes::Nodes;
 use crate::backend::batch::Batch;
 use crate::backend::rows::{Address, Dead, Failure, Lane, Message, Receipt, Slot, StateRow};
 use crate::backend::{
-    Commit, Failed, Found, Heads, KindSurvey, LATE, MAX_LATE, Read, Step, Survey,
+    Commit, Failed, Found, Head, Heads, KindSurvey, LATE, MAX_LATE, Read, Step, Survey,
 };
 use crate::error::StoreError;
 
@@ -110,7 +110,7 @@ impl Rows {
             first.is_some_and(|(_, first)| first.id == tell.id)
         };
         let heads = batch.first_tells().into_iter().filter(is_head);
-        heads.map(|tell| tell.id).collect()
+        heads.map(|tell| Head::of_whole_lane(tell.id)).collect()
     }
 
     pub(super) fn read(&self, read: Read) -> Found {

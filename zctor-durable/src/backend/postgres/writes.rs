@@ -17,7 +17,7 @@ use super::statement::{Scope, Statement, bigint, escape};
 use crate::backend::batch::Batch;
 use crate::backend::roster::Change;
 use crate::backend::rows::Lane;
-use crate::backend::{Commit, Fence, Heads, Step};
+use crate::backend::{Commit, Fence, Head, Heads, Step};
 use crate::json::shard_of;
 
 pub(super) async fn commit(
@@ -45,9 +45,10 @@ pub(super) async fn commit(
             let (cursors, mut heads) = (&mut *lock(cursors), Heads::new());
             purge.from = *from;
             cursors.purge = purge;
-            for (tell, first) in firsts.into_iter().zip(found) {
+            for ((tell, (_, floor)), first) in firsts.into_iter().zip(floors).zip(found) {
                 cursors.firsts.insert(tell.lane.clone(), *first);
-                heads.extend((*first == tell.id).then_some(tell.id));
+                let (id, after) = (tell.id, floor.saturating_sub(1));
+                heads.extend((*first == id).then_some(Head { id, after }));
             }
             return Ok((Commit::Applied, heads));
         }

@@ -7,7 +7,7 @@ use rusqlite::{Connection, OptionalExtension, Result, params};
 use crate::backend::batch::Batch;
 use crate::backend::roster::Change;
 use crate::backend::rows::{Address, Dead, Failure, Lane, Message, Slot};
-use crate::backend::{Commit, Fence, Heads, Step};
+use crate::backend::{Commit, Fence, Head, Heads, Step};
 use crate::json::shard_of;
 
 /// Writes a batch in the open transaction, unless the fence is not where `step` begins.
@@ -60,7 +60,7 @@ fn heads(connection: &Connection, batch: &Batch) -> Result<Heads> {
              WHERE kind = ? AND timer = 0 AND key = ? AND lane = ? AND position < ?",
         )?;
         if !earlier.exists((&lane.to.kind, &lane.to.key, &lane.name, id))? {
-            heads.push(*id);
+            heads.push(Head::of_whole_lane(*id));
         }
     }
     Ok(heads)

@@ -69,9 +69,9 @@ impl<B: Backend + ?Sized> Node<'_, B> {
         Box::pin(async { Ok(answer.await?.0) })
     }
 
-    pub(super) fn heads(&self, writes: &[Write]) -> Heads {
-        self.wait(self.begin_commit(self.fence().number, 0, writes))
-            .1
+    pub(super) fn heads(&self, writes: &[Write]) -> Vec<i64> {
+        let (_, heads) = self.wait(self.begin_commit(self.fence().number, 0, writes));
+        heads.iter().map(|head| head.id).collect()
     }
 
     fn begin_commit(

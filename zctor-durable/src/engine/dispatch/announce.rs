@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use super::event::{Event, NewTells, Stored};
 use super::offers::Offer;
+use crate::backend::Head;
 use crate::backend::batch::Batch;
 use crate::backend::rows::Message;
 use crate::engine::shared::{Engine, Posted};
 use crate::engine::tenure::{Claim, KindShards};
 use crate::json::shard_of;
 
-pub(crate) fn announce(engine: &Engine, batch: &Batch, heads: &[i64]) {
+pub(crate) fn announce(engine: &Engine, batch: &Batch, heads: &[Head]) {
     let mut heads = heads.iter().peekable();
     let mut kinds = BTreeMap::<&Arc<str>, (KindShards, Stored)>::new();
     let (now, mut elsewhere) = (engine.now(), Vec::new());
@@ -23,11 +24,11 @@ pub(crate) fn announce(engine: &Engine, batch: &Batch, heads: &[i64]) {
             (true, due) if due <= now => stored.due_timers.push((lane.clone(), due)),
             (true, due) => lower(&mut stored.next_timer, due),
             (false, 0) => {
-                let is_head = heads.next_if_eq(&id).is_some();
+                let head = heads.next_if(|head| head.id == *id).copied();
                 match owned.tenure(shard_of(&lane.to.key)) {
                     // A claim is a commit of this node too, so it has preceded this one.
-                    Some(tenure) => add_tell(&mut stored.tells, message, is_head, tenure.claim()),
-                    None => add_tell(&mut elsewhere, message, is_head, Claim::default()),
+                    Some(tenure) => add_tell(&mut stored.tells, message, head, tenure.claim()),
+                    None => add_tell(&mut elsewhere, message, head, Claim::default()),
                 }
             }
             (false, _) => {}
@@ -54,13 +55,14 @@ pub(crate) fn announce(engine: &Engine, batch: &Batch, heads: &[i64]) {
 }
 
 /// The tells of a lane are next to one another in a batch.
-fn add_tell(tells: &mut Vec<NewTells>, tell: &Message, is_head: bool, claim: Claim) {
+fn add_tell(tells: &mut Vec<NewTells>, tell: &Message, head: Option<Head>, claim: Claim) {
     if tells.last().is_none_or(|last| last.lane != tell.lane) {
         tells.push(NewTells {
             lane: tell.lane.clone(),
             first: tell.id,
-            offer: is_head.then(|| Offer {
+            offer: head.map(|head| Offer {
                 claim,
+                after: head.after,
                 tells: Vec::new(),
             }),
         });

@@ -198,19 +198,15 @@ impl Dispatcher {
                 continue;
             };
             begun += 1;
-            let is_offered = |listed: &Listed| {
-                let offer = listed.offer.as_ref();
-                offer.is_some_and(|offer| self.marks.accepts(offer, &tenure, limit))
-                    && !self.marks.is_blocked(&self.lane(&key, listed))
-            };
-            let (is_offered, mut pages) = (lanes.iter().all(is_offered), Vec::new());
+            let (mut own, mut pages) = (Vec::new(), Vec::new());
             let lanes = Vec::from_iter(lanes.into_iter().map(|mut listed| {
                 let lane = self.lane(&key, &listed);
                 let after = self.floors.of(&lane, &tenure, listed.first);
-                match listed.offer.take().filter(|_| is_offered) {
-                    Some(offer) => pages.push(offer.into_page(&lane)),
-                    None => ranges.push(LaneRange { lane, after, limit }),
-                }
+                let range = LaneRange { lane, after, limit };
+                let offer = listed.offer.take();
+                let offer = offer.filter(|offer| self.marks.accepts(offer, &tenure, &range));
+                pages.extend(offer.map(|offer| offer.into_page(&range.lane)));
+                own.push(range);
                 (listed, after)
             }));
             let request = Requested {
@@ -219,9 +215,10 @@ impl Dispatcher {
                 lanes,
                 is_backlog,
             };
-            if is_offered {
+            if pages.len() == own.len() {
                 self.begin_turn(request, &mut pages.into_iter(), false);
             } else {
+                ranges.append(&mut own);
                 requested.push(request);
             }
         }

@@ -3,17 +3,15 @@
 //! The rows are stored all the same, so an offer can be dropped at any time. It is used only if a read
 //! would return the same tells:
 //!
-//! - The commit has found no earlier tell in the lane.
+//! - The commit has found no earlier tell in the part of the lane that the read would cover.
 //! - The key's shard was claimed before that commit, so no other node has handled them.
 //! - No read has returned them since, which a sweep or a late notice can bring about.
-//! - No attempt in the lane has failed last. The commit may have overlooked a retried dead letter.
 //! - The lane was listed for nothing else, so no later tell is overlooked. `keys.rs` sees to that.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::backend::delivery::{LanePage, Rest, Waiting};
-use crate::backend::recent::Recent;
+use crate::backend::delivery::{LanePage, LaneRange, Rest, Waiting};
 use crate::backend::rows::{Lane, Message};
 use crate::engine::ids::Ids;
 use crate::engine::tenure::{Claim, Tenure};
@@ -22,10 +20,11 @@ use crate::engine::tenure::{Claim, Tenure};
 const MAX_TELLS: usize = 16;
 const MAX_BYTES: usize = 16 << 10;
 
-/// All tells that were waiting in a lane after a commit.
+/// All tells that were waiting in a lane after a commit, behind the ID `after`.
 pub(crate) struct Offer {
     /// The claim of the shard that has preceded the commit.
     pub(crate) claim: Claim,
+    pub(crate) after: i64,
     /// The ID and the body of each.
     pub(crate) tells: Vec<(i64, Arc<[u8]>)>,
 }
@@ -60,44 +59,26 @@ impl Offer {
     }
 }
 
-/// The reads and turns that can outdate an offer.
+/// The highest ID of a tell that a read has returned, for each node that makes IDs.
 #[derive(Default)]
-pub(super) struct ReadMarks {
-    /// The highest ID of a tell that a read has returned, for each node that makes IDs.
-    highest: BTreeMap<i64, i64>,
-    /// True for a lane whose last turn has left a tell waiting.
-    is_blocked: Recent<Lane, bool, 4_096>,
-}
+pub(super) struct ReadMarks(BTreeMap<i64, i64>);
 
 impl ReadMarks {
-    pub(super) fn note_turn(&mut self, lane: &Lane, is_blocked: bool) {
-        if is_blocked != self.is_blocked(lane) {
-            self.is_blocked.insert(lane.clone(), is_blocked);
-        }
-    }
-
-    pub(super) fn is_blocked(&self, lane: &Lane) -> bool {
-        self.is_blocked.get(lane) == Some(&true)
-    }
-
     pub(super) fn note(&mut self, pages: &[LanePage]) {
         let messages = pages.iter().flat_map(|page| &page.messages);
         for Waiting { message, .. } in messages.filter(|it| !it.message.lane.is_timer) {
-            let mark = self.highest.entry(Ids::slot_of(message.id)).or_default();
+            let mark = self.0.entry(Ids::slot_of(message.id)).or_default();
             *mark = message.id.max(*mark);
         }
     }
 
-    /// Returns true if an offer can replace a read of at most `limit` tells. No read of its lane may be
-    /// under way.
-    pub(super) fn accepts(&self, offer: &Offer, tenure: &Tenure, limit: usize) -> bool {
-        let is_unread = |(id, _): &(i64, _)| {
-            self.highest
-                .get(&Ids::slot_of(*id))
-                .is_none_or(|mark| mark < id)
-        };
+    /// Returns true if an offer can replace the read of `range`. No read of its lane may be under way.
+    pub(super) fn accepts(&self, offer: &Offer, tenure: &Tenure, range: &LaneRange) -> bool {
+        let is_unread =
+            |(id, _): &(i64, _)| self.0.get(&Ids::slot_of(*id)).is_none_or(|mark| mark < id);
         offer.claim == tenure.claim()
-            && offer.tells.len() <= limit
+            && offer.after <= range.after
+            && offer.tells.len() <= range.limit
             && offer.tells.first().is_some_and(is_unread)
     }
 }

@@ -176,13 +176,6 @@ impl Dispatcher {
                     _ => {}
                 }
             }
-            if !part.listed.is_timer && !own.is_empty() {
-                let is_blocked = own
-                    .iter()
-                    .any(|fate| matches!(fate, Fate::Waits | Fate::Unreadable));
-                let lane = self.lane(&key, &part.listed);
-                self.marks.note_turn(&lane, is_blocked);
-            }
             let (gone, has_more) = part.outcome(own);
             let floor = gone.unwrap_or(part.after);
             if !part.listed.is_timer && floor > i64::MIN && self.engine.owned.sole.is_none() {
