@@ -245,7 +245,7 @@ fn receipts<'a>(call: &mut Statement<'a>, batch: &'a Batch, purge: Purge) {
         .column(&put, |(_, receipt)| &*receipt.reply)
         .bind(purge.from)
         .bind(batch.now)
-        .bind(bigint(purge.limit));
+        .bind(bigint(batch.receipts_to_purge()));
 }
 
 fn failures<'a>(call: &mut Statement<'a>, batch: &'a Batch) {

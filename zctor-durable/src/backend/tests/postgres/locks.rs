@@ -106,9 +106,9 @@ fn purge_skips_locked_receipts_and_finds_them_in_its_next_round() {
     node.write(&[receipt("a", "locked", 1), receipt("a", "free", 2)]);
     let purge = format!("DELETE FROM {schema}.zctor_receipts WHERE id = 'locked'");
     let frozen = Frozen::after(&SERVER, &purge);
-    node.commit(1, 500, &[receipt("a", "new", i64::MAX)]);
+    node.commit(1, 5, &[receipt("a", "new", i64::MAX)]);
     assert!(frozen.runs("ROLLBACK"));
-    node.commit(2, 1_000, &[receipt("a", "new", i64::MAX)]);
+    node.commit(2, 6, &[receipt("a", "new", i64::MAX)]);
     assert!(node.has_receipt("a", "locked") && !node.has_receipt("a", "free"));
     node.commit(3, 60_000, &[receipt("a", "new", i64::MAX)]);
     assert!(!node.has_receipt("a", "locked"));
