@@ -144,15 +144,14 @@ impl Engine {
     /// Returns one result for each read. Reads that are called at about the same time share one call of
     /// the database.
     pub(crate) async fn read(&self, reads: Vec<Read>) -> Vec<Result<Found, StoreError>> {
-        let (count, (found, wait)) = (reads.len(), oneshot::async_channel());
-        let request = (reads, found);
-        if self.ended.get().is_none() {
-            drop(self.reads.push(request, 0));
-        } else {
-            drop(request);
+        let count = reads.len();
+        let ended = || Vec::from_iter((0..count).map(|_| Err(self.end())));
+        if self.ended.get().is_some() {
+            return ended();
         }
-        let ended = |_| Vec::from_iter((0..count).map(|_| Err(self.end())));
-        wait.await.unwrap_or_else(ended)
+        let (found, wait) = oneshot::async_channel();
+        drop(self.reads.push((reads, found), 0));
+        wait.await.unwrap_or_else(|_| ended())
     }
 
     /// Has the waiting work counted again.

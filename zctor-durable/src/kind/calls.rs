@@ -231,7 +231,7 @@ where
         receipts.settle(self.chain.settled());
         let mut known = receipts.recall(id);
         if known.is_none() {
-            let (waiting, mut reads) = (|| queued.first(&address.key, MAX_AHEAD), Vec::new());
+            let (waiting, mut reads) = (queued.first(&address.key, MAX_AHEAD), Vec::new());
             let lookup =
                 receipts.begin_lookup((address, Some(id)), waiting, engine.uptime(), &mut reads);
             let results = engine.read(reads).await.into_iter();

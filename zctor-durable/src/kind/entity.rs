@@ -155,7 +155,7 @@ where
             Receipts::new(Arc::clone(&self.kind.hashes)),
             vec![Read::Actor(address.clone())],
         );
-        let lookup = receipts.begin_lookup((&address, id), Vec::new, engine.uptime(), &mut reads);
+        let lookup = receipts.begin_lookup((&address, id), Vec::new(), engine.uptime(), &mut reads);
         let mut results = engine.read(reads).await.into_iter();
         let found = results.next().expect("each read has a result");
         // After a failure, the call that needs the receipt looks for it again.

@@ -35,7 +35,7 @@ const RECOUNT: i64 = 60 * 60 * 1_000;
 pub(super) const MAX_AHEAD: usize = 512;
 
 /// A lookup for a repetition also reads the receipts of further ones: at most so many, and so many
-/// bytes if their replies are like those of the last lookup.
+/// bytes if their replies are as large as in the last lookup.
 const MAX_REPLIES: usize = 64;
 const REPLY_BYTES: usize = 1 << 20;
 
@@ -150,7 +150,7 @@ impl Receipts {
     pub(super) fn begin_lookup(
         &mut self,
         (of, id): (&Address, Option<&Arc<str>>),
-        waiting: impl FnOnce() -> Vec<Arc<str>>,
+        mut waiting: Vec<Arc<str>>,
         now: i64,
         reads: &mut Vec<Read>,
     ) -> Lookup {
@@ -158,7 +158,6 @@ impl Receipts {
         if matches!(self.coverage, Coverage::TooMany { since } if now - since >= RECOUNT) {
             self.count_again();
         }
-        let mut waiting = waiting();
         waiting.retain(|id| !self.is_new(id) && HashSet::<_>::insert(&mut skipped, Arc::clone(id)));
         let receipt = |id: &Arc<str>| Read::Receipt(of.clone(), Arc::clone(id));
         let page = |from: &Arc<str>, limit| {

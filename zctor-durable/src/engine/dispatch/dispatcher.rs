@@ -261,7 +261,7 @@ impl Dispatcher {
                 self.keys.list_timer(&lane, due);
             } else {
                 self.finder
-                    .list_tell(&mut self.keys, &lane, id, Class::Tell);
+                    .list_tell(&mut self.keys, &lane, id, Class::Tell, None);
             }
         }
     }

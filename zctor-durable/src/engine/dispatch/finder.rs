@@ -6,6 +6,7 @@ use std::task::{Context, Poll};
 
 use super::event::{NewTells, Stored};
 use super::keys::{Class, Keys};
+use super::offers::Offer;
 use super::schedule::Schedule;
 use super::sweep::Sweep;
 use crate::backend::Answer;
@@ -104,15 +105,11 @@ impl Finder {
                 .get(&lane.name)
                 .is_none_or(|keys| *keys <= FAN_OUT)
             {
-                let offer = offer.filter(|_| !keys.is_listed(&lane));
-                self.list_tell(keys, &lane, first, Class::Tell);
-                offer
-                    .into_iter()
-                    .for_each(|offer| keys.attach(&lane, offer));
+                self.list_tell(keys, &lane, first, Class::Tell, offer);
             } else if keys.has_many_senders() {
                 self.sweep.plan(self.engine.now());
             } else {
-                self.list_tell(keys, &lane, first, Class::Backlog);
+                self.list_tell(keys, &lane, first, Class::Backlog, None);
             }
         }
         self.unplaced.extend(stored.due_timers);
@@ -125,8 +122,15 @@ impl Finder {
         }
     }
 
-    pub(super) fn list_tell(&mut self, keys: &mut Keys, lane: &Lane, id: i64, class: Class) {
-        if !keys.list_tell(lane, id, class) {
+    pub(super) fn list_tell(
+        &mut self,
+        keys: &mut Keys,
+        lane: &Lane,
+        id: i64,
+        class: Class,
+        offer: Option<Offer>,
+    ) {
+        if !keys.list_tell(lane, id, class, offer) {
             self.sweep.plan(self.engine.now() + OVERFLOW_DELAY);
         }
     }
@@ -266,7 +270,7 @@ impl Finder {
                 (_, Index::Timers) => self.fired.1 += usize::from(keys.list_timer(&lane, due)),
                 // A timer's next attempt is in the index of timers too.
                 _ if lane.is_timer => {}
-                _ => self.list_tell(keys, &lane, id, Class::Backlog),
+                _ => self.list_tell(keys, &lane, id, Class::Backlog, None),
             }
         }
         if !orphans.is_empty() {

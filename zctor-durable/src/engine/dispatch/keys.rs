@@ -90,8 +90,15 @@ pub(super) struct Keys {
 }
 
 impl Keys {
-    /// Lists a lane of tells, of which `id` is stored. Returns false if there is no capacity.
-    pub(super) fn list_tell(&mut self, lane: &Lane, id: i64, class: Class) -> bool {
+    /// Lists a lane of tells, of which `id` is stored. Returns false if there is no capacity. A lane keeps
+    /// an offer only while it is listed for nothing else.
+    pub(super) fn list_tell(
+        &mut self,
+        lane: &Lane,
+        id: i64,
+        class: Class,
+        offer: Option<Offer>,
+    ) -> bool {
         let known = self.keys.get(&lane.to.key);
         let is_listed = known.is_some_and(|key| key.lowest_ids.contains_key(&lane.name));
         let has_few = known.is_none_or(|key| key.senders.len() < FEW_LANES);
@@ -99,6 +106,7 @@ impl Keys {
         if !is_listed && self.senders >= limit {
             return false;
         }
+        let offer = offer.filter(|_| self.offers < MAX_OFFERS);
         let key = self.wake(&lane.to.key, class);
         let lowest = key.lowest_ids.entry(Arc::clone(&lane.name)).or_insert(id);
         *lowest = id.min(*lowest);
@@ -107,26 +115,14 @@ impl Keys {
             self.offers -= usize::from(dropped.is_some());
         } else {
             key.senders.push_back(Arc::clone(&lane.name));
+            let offer = offer.filter(|_| key.senders.len() <= FIRST_WINDOW);
+            let offers = usize::from(offer.is_some());
+            key.offers
+                .extend(offer.map(|offer| (Arc::clone(&lane.name), offer)));
+            self.offers += offers;
             self.senders += 1;
         }
         true
-    }
-
-    pub(super) fn is_listed(&self, lane: &Lane) -> bool {
-        let key = self.keys.get(&lane.to.key);
-        key.is_some_and(|key| key.lowest_ids.contains_key(&lane.name))
-    }
-
-    /// Keeps the offer of a lane that has just been listed for it. Listing the lane again drops the offer.
-    pub(super) fn attach(&mut self, lane: &Lane, offer: Offer) {
-        if self.offers < MAX_OFFERS
-            && let Some(key) = self.keys.get_mut(&lane.to.key)
-            && key.senders.len() <= FIRST_WINDOW
-            && key.lowest_ids.contains_key(&lane.name)
-        {
-            key.offers.push((Arc::clone(&lane.name), offer));
-            self.offers += 1;
-        }
     }
 
     /// Lists a timer. Returns false if its key has too many, which must not keep other keys' out.
@@ -372,7 +368,8 @@ mod tests {
     #[test]
     fn key_with_too_many_senders_keeps_no_other_key_out() {
         let mut keys = Keys::default();
-        let mut list = |key, sender| keys.list_tell(&lane(key, false, sender), 1, Class::Tell);
+        let mut list =
+            |key, sender| keys.list_tell(&lane(key, false, sender), 1, Class::Tell, None);
         assert!((0..MANY_LANES).all(|sender| list("slow", sender)));
         assert!(!list("slow", MANY_LANES) && list("slow", 0) && list("healthy", 0));
         assert!(keys.wants_tells());

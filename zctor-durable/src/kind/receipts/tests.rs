@@ -64,12 +64,9 @@ impl Key {
     fn look_up(&mut self, ids: &[Arc<str>]) {
         let (kind, key, mut reads) = ("K".into(), "k".into(), Vec::new());
         let of = Address { kind, key };
-        let lookup = self.receipts.begin_lookup(
-            (&of, ids.first()),
-            || ids[1..].to_vec(),
-            self.now,
-            &mut reads,
-        );
+        let lookup =
+            self.receipts
+                .begin_lookup((&of, ids.first()), ids[1..].to_vec(), self.now, &mut reads);
         self.reads += reads.len();
         let results = reads.into_iter().map(|read| match read {
             Read::Receipt(_, id) => Found::Receipt(self.stored.contains(&id).then(receipt)),
