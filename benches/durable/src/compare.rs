@@ -165,7 +165,7 @@ async fn take_turns(mut contenders: Vec<Contender>, rows: &[Row], rounds: usize)
         }
         for (column, mut results) in columns.iter_mut().zip(results) {
             results.sort_by(|a, b| a.per_second.total_cmp(&b.per_second));
-            column.cells.push(results.into_iter().nth(rounds / 2));
+            column.cells.push(results.swap_remove(rounds / 2));
         }
     }
     for contender in contenders {

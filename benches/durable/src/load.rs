@@ -41,6 +41,11 @@ impl Row {
     }
 }
 
+/// Returns a number that looks random, and another for each input.
+pub fn mix(number: u64) -> u64 {
+    number.wrapping_mul(0x9e37_79b9_7f4a_7c15)
+}
+
 pub fn key_of(random: u64, keys: u64) -> u64 {
     (random >> 40) % keys
 }
@@ -89,8 +94,7 @@ impl Bank {
 
     /// Returns a number that looks random, and that no other request gets.
     pub fn random(&self) -> u64 {
-        let number = self.requests.fetch_add(1, Relaxed);
-        number.wrapping_mul(0x9e37_79b9_7f4a_7c15)
+        mix(self.requests.fetch_add(1, Relaxed))
     }
 
     /// Sends a request, which must succeed, and notes its effect. Returns the answer.

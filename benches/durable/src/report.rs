@@ -11,8 +11,8 @@ const TARGETS: [(&str, f64); 3] = [
 
 pub struct Column {
     pub name: &'static str,
-    /// One for each row, or None if the server has no such request.
-    pub cells: Vec<Option<Figures>>,
+    /// One for each row.
+    pub cells: Vec<Figures>,
 }
 
 pub fn rates(rows: &[Row], columns: &[Column]) {
@@ -23,13 +23,11 @@ pub fn rates(rows: &[Row], columns: &[Column]) {
         print!("| {} | {} | {} |", row.name(), row.keys, row.clients);
         let mut first = None;
         for column in columns {
-            if let Some(figures) = &column.cells[index] {
-                let rate = figures.per_second;
-                let ratio = *first.get_or_insert(rate) / rate;
-                let [p50, p99] = [figures.p50, figures.p99].map(|time| time.as_secs_f64() * 1e3);
-                print!(" {rate:.0} ({ratio:.2}); {p50:.1}, {p99:.1}");
-            }
-            print!(" |");
+            let figures = &column.cells[index];
+            let rate = figures.per_second;
+            let ratio = *first.get_or_insert(rate) / rate;
+            let [p50, p99] = [figures.p50, figures.p99].map(|time| time.as_secs_f64() * 1e3);
+            print!(" {rate:.0} ({ratio:.2}); {p50:.1}, {p99:.1} |");
         }
         println!();
     }
@@ -38,7 +36,7 @@ pub fn rates(rows: &[Row], columns: &[Column]) {
 pub fn targets(rows: &[Row], columns: &[Column]) {
     let rate = |name: &str, index: usize| {
         let column = columns.iter().find(|column| column.name == name)?;
-        Some(column.cells[index].as_ref()?.per_second)
+        Some(column.cells[index].per_second)
     };
     let heads = TARGETS.map(|(name, target)| format!("{name}, target {target}"));
     println!("\nzctor's rate divided by each baseline's, with 256 clients\n");

@@ -15,7 +15,7 @@ use tokio::net::UdpSocket;
 use tokio::task::JoinSet;
 
 use self::delay::Delay;
-use crate::load::KEYS;
+use crate::load::{KEYS, mix};
 use crate::options::Options;
 use crate::postgres::{Postgres, Tables, connect};
 use crate::servers::Server;
@@ -61,10 +61,6 @@ fn request_id(headers: &HeaderMap) -> &str {
 fn text(bytes: usize) -> String {
     let letter = |number| char::from(b'a' + (mix(mix(number) >> 20) >> 60) as u8);
     (0..bytes as u64).map(letter).collect()
-}
-
-fn mix(number: u64) -> u64 {
-    number.wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }
 
 struct Contender {
