@@ -23,10 +23,11 @@ use crate::error::StoreError;
 const FIRST_PAGE: usize = 16;
 const MAX_PAGE: usize = 1_024;
 
-/// A key keeps hashes if it has at most `MAX_STORED` receipts. At `MAX_HASHES`, which take 160 KiB, it
-/// reads its IDs again, because some may have expired.
-const MAX_STORED: usize = 20_000;
-const MAX_HASHES: usize = 28_000;
+/// A key keeps hashes if it has at most `MAX_STORED` receipts, which is eight calls a second for a day. At
+/// `MAX_HASHES`, which take 5 MiB, it reads its IDs again, because some may have expired. The unit tests
+/// have lower limits, so that they cross them often.
+const MAX_STORED: usize = if cfg!(test) { 20_000 } else { 700_000 };
+const MAX_HASHES: usize = MAX_STORED + MAX_STORED * 3 / 10;
 
 /// The milliseconds after which a key with too many receipts counts them again.
 const RECOUNT: i64 = 60 * 60 * 1_000;

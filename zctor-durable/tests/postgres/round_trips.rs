@@ -61,14 +61,14 @@ fn call_with_a_new_id_needs_only_the_load_of_its_key() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn key_with_very_many_receipts_reads_for_its_waiting_calls_together() {
-    within(10, || {
+    within(30, || {
         let server = server();
         let proxy = Proxy::to(server.port());
         let node = Node::start(url(&[proxy.port()]));
-        add_receipts(&server, "hot", 50_000);
+        add_receipts(&server, "hot", 710_000);
         let wallet = node.wallets.get("hot");
         // These calls let the key find out that it has too many.
-        for id in 1_000..1_030 {
+        for id in 1_000..1_720 {
             wallet.deposit(0).id(id).timeout(HANG).wait().unwrap();
         }
         let reads = calls(&server, "zctor_read_2", || {
@@ -81,7 +81,7 @@ fn key_with_very_many_receipts_reads_for_its_waiting_calls_together() {
             assert!(replies.chunks(2).all(|pair| pair[0] == pair[1]));
         });
         assert_eq!(node.balance("hot"), 200);
-        assert!(reads < 100, "{reads}");
+        assert!((1..100).contains(&reads), "{reads}");
         node.stop();
     });
 }

@@ -29,10 +29,14 @@ const STEPS: u64 = 50;
 const LARGE: usize = 10_000;
 const LARGE_KEYS: u64 = 1_000;
 
+/// Two hot keys, and their receipts. The second has too many to keep their IDs in memory.
+const HOT: [(u64, u64); 2] = [(2 * KEYS - 1, 50_000), (2 * KEYS - 2, 800_000)];
+
 #[derive(Clone, Copy)]
 enum Work {
-    /// To one of so many active keys.
-    Deposit(u64),
+    Deposit,
+    /// To one of the hot keys.
+    Hot(usize),
     LargeDeposit,
     NewKey,
     Query,
@@ -40,11 +44,12 @@ enum Work {
 }
 
 /// Each has its name, its work, its clients, and the share of the statement's rate that is wanted at 1 ms.
-const ROWS: [(&str, Work, usize, Option<f64>); 10] = [
-    ("deposit", Work::Deposit(KEYS), 1, Some(0.75)),
-    ("deposit", Work::Deposit(KEYS), 16, Some(0.75)),
-    ("deposit", Work::Deposit(KEYS), 256, Some(2.0)),
-    ("deposit to one key", Work::Deposit(1), 64, Some(4.0)),
+const ROWS: [(&str, Work, usize, Option<f64>); 11] = [
+    ("deposit", Work::Deposit, 1, Some(0.75)),
+    ("deposit", Work::Deposit, 16, Some(0.75)),
+    ("deposit", Work::Deposit, 256, Some(2.0)),
+    ("one key with 50,000 receipts", Work::Hot(0), 64, Some(4.0)),
+    ("one key with 800,000 receipts", Work::Hot(1), 64, Some(4.0)),
     ("deposit to a new key", Work::NewKey, 256, Some(1.0)),
     ("deposit, state of 10 KB", Work::LargeDeposit, 1, None),
     ("deposit, state of 10 KB", Work::LargeDeposit, 256, None),
@@ -102,15 +107,21 @@ impl Contender {
                 .until_balanced(nodes)
                 .await;
         }
-        // A hot key has more receipts than it can keep in memory.
-        let receipts = match nodes {
-            0 => "INSERT INTO receipts SELECT 0, md5(n::text)",
-            _ => {
-                "INSERT INTO zctor.zctor_receipts SELECT 'Account', '0', md5(n::text), 0, 9e15, ''"
-            }
-        };
-        let receipts = format!("{receipts} FROM generate_series(1, 50000) n");
-        connect(&url).await.batch_execute(&receipts).await.unwrap();
+        for (key, count) in HOT {
+            let row = match nodes {
+                0 => format!("receipts SELECT {key}, md5(n::text)"),
+                _ => format!(
+                    "zctor.zctor_receipts SELECT 'Account', '{key}', md5(n::text), 0, 9e15, ''"
+                ),
+            };
+            let receipts = format!("INSERT INTO {row} FROM generate_series(1, {count}) n");
+            connect(&url).await.batch_execute(&receipts).await.unwrap();
+        }
+        connect(&url)
+            .await
+            .batch_execute("CHECKPOINT")
+            .await
+            .unwrap();
         let (requests, cents) = (Arc::default(), 0);
         Contender {
             server,
@@ -169,12 +180,16 @@ impl Contender {
     /// Activates the keys, which stop after a while without a call.
     async fn warm_up(&mut self) {
         self.delay.set(Duration::ZERO);
-        for (work, keys) in [
-            (Work::Deposit(KEYS), KEYS),
+        // A hot key reads a page of its IDs with each round of calls.
+        for (work, calls) in [
+            (Work::Deposit, KEYS),
             (Work::LargeDeposit, LARGE_KEYS),
+            (Work::Hot(0), 4_000),
+            (Work::Hot(1), 45_000),
         ] {
-            let end = self.requests.load(Relaxed) + keys;
-            while self.requests.load(Relaxed) < end {
+            let is_paged = self.tables.is_some() || !matches!(work, Work::Hot(_));
+            let end = self.requests.load(Relaxed) + calls;
+            while is_paged && self.requests.load(Relaxed) < end {
                 self.measure(work, 64, TIME / 4, 0).await;
             }
         }
@@ -195,7 +210,8 @@ impl Work {
         // The factor is a prime, so each key comes once in a round of all keys.
         let key = |keys| number * 7_919 % keys;
         match self {
-            Work::Deposit(keys) => format!("POST /{}/deposit/0", key(keys)),
+            Work::Deposit => format!("POST /{}/deposit/0", key(KEYS)),
+            Work::Hot(index) => format!("POST /{}/deposit/0", HOT[index].0),
             Work::LargeDeposit => format!("POST /{}/deposit/{LARGE}", KEYS + key(LARGE_KEYS)),
             Work::NewKey => format!("POST /{}/deposit/0", 2 * KEYS + number),
             Work::Query => format!("GET /{}", key(KEYS)),
