@@ -94,6 +94,11 @@ fn hash_value(mut bytes: &[u8]) -> Option<u64> {
     }
 }
 
+/// Passes one value of MessagePack, or the start of an array or a map.
+pub(crate) fn skip_item(bytes: &mut &[u8]) -> Option<()> {
+    read_item(bytes).map(drop)
+}
+
 fn read_item(bytes: &mut &[u8]) -> Option<Item> {
     let marker = *bytes.split_off_first()?;
     let open = |kind, left| {

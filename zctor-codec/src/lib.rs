@@ -64,6 +64,7 @@ mod message;
 mod probe;
 mod remote;
 mod schema;
+mod splice;
 mod stream;
 mod type_names;
 mod values;
@@ -78,6 +79,8 @@ pub use format::{decode_stored, decode_value, encode_value};
 pub use held_reply::HeldReply;
 pub use remote::{PortSink, PortSource, Remote, tags};
 pub use schema::Schema;
+#[doc(hidden)]
+pub use splice::replace_value;
 #[doc(hidden)]
 pub use stream::{read_stored, write_stored};
 #[doc(hidden)]

@@ -6,12 +6,13 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use zctor::extend::guard::lock;
 
-use crate::backend::rows::{Dead, Message, Write};
+use crate::backend::rows::{Dead, Lane, Message, Write};
+use crate::body::{Body, marker};
 use crate::engine::transaction::{Lost, Transaction};
 use crate::error::{Pending, StoreError};
 use crate::store::Store;
 
-/// A stored tell or timer that is not tried any more, because its handler has failed
+/// A stored tell, timer, outcome or detached job that is not tried any more, because its handler has failed
 /// [`max_attempts`](crate::DurableBuilder::max_attempts) times, or keeps ending the process. See
 /// [`Store::dead_letters`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,7 +22,8 @@ pub struct DeadLetter {
     pub id: u64,
     /// The stored name of the receiver's enum.
     pub kind: String,
-    /// The receiver's key as it is stored: a string as it is, and any other key as JSON.
+    /// The receiver's key as it is stored: a string as it is, and any other key as JSON. A job has a
+    /// made-up key.
     pub key: String,
     /// The name or tag of the message's variant.
     pub message: String,
@@ -43,7 +45,7 @@ impl From<Dead> for DeadLetter {
             id: message.id.cast_unsigned(),
             kind: lane.to.kind.to_string(),
             key: lane.to.key.to_string(),
-            message: zctor_codec::tag_of(&message.body).unwrap_or("?").to_owned(),
+            message: Body::parse(&message.body).variant().to_owned(),
             sender: (!lane.is_timer).then(|| lane.name.to_string()),
             attempts: message.attempts,
             error,
@@ -81,17 +83,27 @@ impl Store {
                 message.lane.name = format!("/{}", message.lane.name).into();
             }
             (message.due, message.period, message.attempts) = (0, None, 0);
-            Write::Revive(message)
+            vec![Write::Revive(message)]
         })
     }
 
     /// Deletes a dead letter. Returns false if there is no such dead letter.
     pub fn discard_dead_letter(&self, id: u64) -> Pending<bool> {
-        self.take_dead_letter(id, |message| Write::Dead(message.id, None))
+        self.take_dead_letter(id, |message| {
+            // The marker of an outcome has stayed, so that a retry could tell whether its key was deleted.
+            let marker = Body::parse(&message.body).header.answers.map(|request| {
+                let (to, is_timer, name) = (message.lane.to.clone(), true, marker(request));
+                Write::Message((Lane { to, is_timer, name }, 0), None)
+            });
+            marker
+                .into_iter()
+                .chain([Write::Dead(message.id, None)])
+                .collect()
+        })
     }
 
     /// Finds a dead letter, and commits the result of `take`.
-    fn take_dead_letter(&self, id: u64, take: fn(Message) -> Write) -> Pending<bool> {
+    fn take_dead_letter(&self, id: u64, take: fn(Message) -> Vec<Write>) -> Pending<bool> {
         let (store, id) = (self.clone(), id.cast_signed());
         Pending::named(
             &self.system,
@@ -106,7 +118,7 @@ impl Store {
                 let Some(dead) = found.filter(|dead| dead.message.id == id) else {
                     return Ok(false);
                 };
-                let writes = vec![take(dead.message)];
+                let writes = take(dead.message);
                 let (done, outcome) = oneshot::async_channel();
                 engine.submit(Transaction::new(None, writes, move |stored| {
                     drop(claim);

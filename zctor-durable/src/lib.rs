@@ -56,9 +56,10 @@
 //! ```
 //!
 //! [`Store`] is the database, [`Durable`] has the actors of one enum, and [`DurableContext`] has the
-//! methods that handlers gain. The [guide](guide::durable) has the guarantees and the limits.
+//! methods that handlers gain. The [guide](guide::durable) has the guarantees and the limits. For
+//! [workflows](guide::workflows), [`WorkflowContext`] adds stored asks and jobs.
 
-// From the lowest layer: `json/` encodes states and keys, `backend/` is the database, `engine/`
+// From the lowest layer: `json/`, `body.rs` and `outcome.rs` encode what is stored, `backend/` is the database, `engine/`
 // commits in groups and delivers stored messages, `nodes/` shares a store among processes, and
 // `kind/` runs the handlers of one enum. Begin with `kind/entity.rs`, which turns one message into one
 // transaction.
@@ -75,6 +76,7 @@ extern crate self as zctor_durable;
 #[path = "private.rs"]
 pub mod __private;
 mod backend;
+mod body;
 mod dead_letters;
 mod engine;
 mod error;
@@ -84,6 +86,7 @@ mod json;
 mod kind;
 #[cfg(feature = "postgres")]
 mod nodes;
+mod outcome;
 #[cfg(feature = "postgres")]
 pub mod postgres;
 pub mod sim;
@@ -92,10 +95,15 @@ mod store;
 pub use dead_letters::DeadLetter;
 pub use error::{Pending, StoreError};
 pub use kind::actor::{DurableActor, DurableKey, DurableState};
+pub use kind::ask::{Job, StoredAsk, WorkflowContext};
 pub use kind::builder::{DurableBuilder, SpawnDurable};
 pub use kind::context::DurableContext;
 pub use kind::durable::Durable;
+pub use kind::handled::DurableHandled;
 pub use kind::request_id::DurableAsk;
+pub use kind::worker::DurableWorker;
+pub use kind::worker::builder::{SpawnWorker, WorkerBuilder};
+pub use outcome::{NoError, Outcome, OutcomeError};
 /// The JSON library whose `Value` an [upgrade](DurableBuilder::version) gets.
 pub use serde_json;
 pub use store::Store;
@@ -106,6 +114,7 @@ pub use zctor_keyed::{AsKey, KeyedActor, KeyedContext};
 /// The names that a program with durable actors imports.
 pub mod prelude {
     pub use crate::{
-        Durable, DurableAsk as _, DurableContext as _, KeyedContext as _, SpawnDurable as _, Store,
+        Durable, DurableAsk as _, DurableContext as _, DurableHandled as _, KeyedContext as _,
+        SpawnDurable as _, SpawnWorker as _, Store, WorkflowContext as _,
     };
 }

@@ -9,6 +9,10 @@ pub use zctor_codec::__private::*;
 pub use zctor_codec::{CodecError, PortSink, PortSource, Remote, Schema};
 pub use zctor_keyed as keyed;
 
+pub use crate::kind::actor::Stored;
+pub use crate::kind::ask::{Askable, AwaitsStoredRequests, Job, Receiver, StoredAsk};
+pub use crate::kind::worker::{RunBy, RunningJob, answer, answer_or_fail, arguments};
+
 /// Type that can be a field of a stored message.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be a field of a durable actor's message",

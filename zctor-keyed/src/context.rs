@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use zctor::extend::data;
+use zctor::extend::{data, direct_call};
 use zctor::{Context, Protocol};
 
 use crate::activation::Slot;
@@ -33,7 +33,14 @@ impl<P: Protocol> KeyedContext<P> for Context<P> {
     where
         P: KeyedActor,
     {
-        &slot(self).key
+        let Some(call) = direct_call(self) else {
+            return &slot(self).key;
+        };
+        let Some(key) = call.given.iter().find_map(|it| it.downcast_ref()) else {
+            let (name, key) = (P::NAME, std::any::type_name::<P::Key>());
+            panic!("this `{name}` has no key: give a `{key}` to `{name}::handle_with`");
+        };
+        key
     }
 
     #[track_caller]

@@ -91,6 +91,7 @@ use proc_macro::TokenStream;
 /// | `idle = "2m"` | with `key`: an actor stops after this time without a message. By default it keeps running |
 /// | `max_active = 10_000` | with `key`: the most keys that have a state at the same time: a number or a constant expression, not zero. By default there is no limit |
 /// | `durable` | with `key`: the state survives the process, through the crate `zctor-durable`: see [below](#durable-actors). `durable(crate = path)` gives the path to that crate, if it is re-exported |
+/// | `durable, worker` | without `key`: each message is a stored job, and the handlers take `&self` and run at the same time: see [below](#durable-actors) |
 /// | `remote` | other nodes can reach the actor, through the crate `zctor-cluster`. Fields and replies are serde types. `remote(crate = path)` gives the path to that crate, if it is re-exported |
 /// | `remote, evolvable` | fields are sent with their names, so that old and new nodes understand each other. A field that was not sent is `None`, or the value of its `#[default]` or `#[default(value)]` |
 /// | `replicated` | the state is replicated on several nodes, through the crate `zctor-raft`: see [below](#replication). `replicated(crate = path)` gives the path to that crate, if it is re-exported |
@@ -151,6 +152,9 @@ use proc_macro::TokenStream;
 /// the old name of a renamed enum, variant or field with `#[tag("Name")]`, and make an added field an
 /// `Option` or give it a `#[default]`.
 ///
+/// A handler gets the reply of another durable actor with `ctx.ask::<Wallet>(key)`, and has slow work done
+/// by an `#[actor(durable, worker)]` with `ctx.job::<Payments>()`. Both have a method for each message.
+///
 /// Work that cannot be part of a transaction does not compile:
 ///
 /// | in place of | use |
@@ -159,7 +163,7 @@ use proc_macro::TokenStream;
 /// | hooks | the factory, and `ctx.resource()` |
 /// | `#[every]`, `ctx.set_receive_timeout` | `ctx.timer(name)` |
 /// | `#[idempotent]` | `.id(…)` on the ask |
-/// | `deferred`, `ctx.pipe`, `ctx.spawn`, `ctx.spawn_blocking` | an `async fn` handler |
+/// | `deferred`, `ctx.pipe`, `ctx.spawn`, `ctx.spawn_blocking` | a job, or an `async fn` handler |
 /// | streams, children, monitors and links | an ordinary actor that calls the durable one |
 /// | `ctx.fail`, `ctx.shut_down` | an undeclared `Err`, `ctx.stop()` or `ctx.delete()` |
 /// | `#[batch]`, `#[latest]`, `#[priority]`, the policies that drop messages | nothing: each message is handled, in order |

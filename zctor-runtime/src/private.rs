@@ -8,7 +8,7 @@ pub use core::convert::{From, Infallible};
 pub use core::fmt::{self, Debug, Display, Formatter};
 pub use core::future::Future;
 pub use core::hash::{Hash, Hasher};
-pub use core::marker::{Copy, PhantomData, Send, Sized};
+pub use core::marker::{Copy, PhantomData, Send, Sized, Sync};
 pub use core::ops::Deref;
 pub use core::option::Option::{self, None, Some};
 pub use core::panic;
@@ -27,6 +27,9 @@ pub use crate::actor::child::Child;
 pub use crate::actor::context::Context;
 pub use crate::actor::handler::{Counters, HandledBy, Hook, Output, Running};
 pub use crate::actor::running::{OneOf1, OneOf2, OneOf3, OneOf4, OneOf5, OneOf6};
+pub use crate::actor::shared_call::{
+    ReturnedBy, ReturnedResult, ReturnedValue, SharedArguments, SharedHandler,
+};
 pub use crate::child_name::ChildName;
 pub use crate::children::arguments::{Arguments, Repeatable};
 pub use crate::children::factory::AnyChild;

@@ -27,6 +27,11 @@ pub(crate) fn millis(duration: Duration) -> i64 {
     duration.as_millis().min(1 << 60) as i64
 }
 
+/// Like [`millis`], but rounded up, so that no timer fires early.
+pub(crate) fn millis_up(duration: Duration) -> i64 {
+    millis(duration.saturating_add(Duration::from_nanos(999_999)))
+}
+
 /// Returns the wall-clock time in milliseconds since 1970.
 pub(crate) fn wall_time(system: &System) -> i64 {
     millis(Clock::Wall.since_1970(system))

@@ -23,7 +23,7 @@ const WRITES: Check = Check::new(
 const BACKLOG: Check = Check::new(
     "store_backlog",
     "Waiting tells",
-    "an actor has reached its `max_backlog`, or messages wait because the process has ended during them",
+    "an actor has reached its `max_backlog`, a worker cannot keep up, or messages wait because the process has ended during them",
 );
 const TIMERS: Check = Check::new(
     "store_timers",
@@ -155,6 +155,8 @@ pub(super) struct Status<'a> {
     pub(super) is_starting: bool,
     /// The kinds with messages that several exits have interrupted, and the number of those.
     pub(super) suspects: Vec<(Arc<str>, usize)>,
+    /// The workers whose jobs have been waiting for a free slot, and for how many seconds.
+    pub(super) saturated: Vec<(Arc<str>, i64)>,
     pub(super) unreadable: Vec<String>,
     pub(super) ended: Option<&'a StoreError>,
 }
@@ -268,6 +270,13 @@ fn describe_kinds(status: &Status<'_>, report: &mut Report) {
         let name = plain(kind);
         let text = format!("the process has ended repeatedly during stored messages of {name}");
         let detail = format!("{count} wait to be tried apart from one another; the log names them");
+        report.problem(BACKLOG, Problem::warning(text).detail(detail));
+    }
+    for (kind, seconds) in &status.saturated {
+        let text = format!("the worker {} cannot keep up with its jobs", plain(kind));
+        let detail = format!(
+            "jobs have been waiting for a free slot for {seconds} s; raise its `concurrency`, or start it on more nodes"
+        );
         report.problem(BACKLOG, Problem::warning(text).detail(detail));
     }
     for (actor, tells) in &status.survey.crowded {

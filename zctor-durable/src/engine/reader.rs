@@ -1,6 +1,5 @@
 //! The tasks that only read: one for states and receipts, and one for surveys, which take longer.
 
-use std::collections::BTreeSet;
 use std::future::poll_fn;
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,13 +42,12 @@ pub(super) async fn survey_after_grace(engine: Arc<Engine>) {
 }
 
 pub(super) async fn survey(engine: Arc<Engine>) {
-    let mut reported = BTreeSet::new();
     while !poll_fn(|cx| engine.surveys.poll_all(cx)).await.is_empty() {
         let begun = engine.system.now();
         let survey = engine.backend.survey(engine.now(), engine.lowest_backlog());
         if let Ok(survey) = survey.await {
             if begun.saturating_duration_since(engine.opened) >= GRACE {
-                report_unclaimed(&engine, &survey, &mut reported);
+                report_unclaimed(&engine, &survey);
             }
             engine.findings.update(survey);
         }
@@ -61,11 +59,19 @@ pub(super) async fn survey(engine: Arc<Engine>) {
     }
 }
 
-fn report_unclaimed(engine: &Engine, survey: &Survey, reported: &mut BTreeSet<Arc<str>>) {
-    let hosted = engine.findings.hosted();
+/// Has a kind reported if a message was stored for it, and no enum claims it.
+pub(super) fn note_receiver(engine: &Engine, kind: &str) {
+    if !engine.is_claimed(kind)
+        && engine.system.now().saturating_duration_since(engine.opened) >= GRACE
+        && !lock(&engine.findings.unclaimed).contains(kind)
+    {
+        engine.request_survey();
+    }
+}
+
+fn report_unclaimed(engine: &Engine, survey: &Survey) {
     for name in survey.kinds.iter().map(|kind| &kind.kind) {
-        let is_claimed = hosted.contains(name) || lock(&engine.kinds).contains_key(name);
-        if !is_claimed && reported.insert(Arc::clone(name)) {
+        if !engine.is_claimed(name) && lock(&engine.findings.unclaimed).insert(Arc::clone(name)) {
             engine.warn(format_args!(
                 "no enum claims the stored kind {name:?}, so its tells and timers wait; start its \
                  actors, or give a renamed enum `#[tag({name:?})]`"

@@ -8,7 +8,7 @@ use zctor::System;
 use zctor::extend::LogEntry;
 use zctor::extend::guard::{lock, plain};
 
-use super::clock::{Clock, millis};
+use super::clock::{Clock, millis, millis_up};
 use super::dispatch::event::{Dispatchers, NewTells};
 use super::dispatch::suspects::Trials;
 use super::health::Meters;
@@ -19,6 +19,7 @@ use super::tenure::{OwnedShards, Term};
 use super::transaction::{Lost, Transaction};
 use crate::backend::rows::{Address, Lane, Message};
 use crate::backend::{Backend, Found, Read, Session};
+use crate::body::Body;
 use crate::error::StoreError;
 
 /// An actor waits for a commit when so many bytes are queued.
@@ -112,8 +113,7 @@ impl Engine {
 
     /// Returns the time at which a delay expires, rounded up so that no timer fires early.
     pub(crate) fn due_after(&self, delay: Duration) -> i64 {
-        let due = self.clock.since_1970(&self.system).saturating_add(delay);
-        millis(due.saturating_add(Duration::from_nanos(999_999)))
+        millis_up(self.clock.since_1970(&self.system).saturating_add(delay))
     }
 
     /// Returns the reason why the store takes no more work.
@@ -165,6 +165,11 @@ impl Engine {
         !kinds.contains_key(kind) && kinds.insert(Arc::clone(kind), max_backlog).is_none()
     }
 
+    /// Returns true if an enum with this stored name runs here or on another node.
+    pub(crate) fn is_claimed(&self, kind: &str) -> bool {
+        lock(&self.kinds).contains_key(kind) || self.findings.is_hosted(kind)
+    }
+
     /// Returns the limit of waiting tells for a kind. One that does not run here has the lowest.
     pub(crate) fn max_backlog(&self, kind: &str) -> u64 {
         let own = lock(&self.kinds).get(kind).copied();
@@ -208,7 +213,7 @@ impl Engine {
     }
 
     pub(crate) fn report_suspect(&self, message: &Message, crashes: u32) {
-        let name = plain(zctor_codec::tag_of(&message.body).unwrap_or("?"));
+        let name = plain(Body::parse(&message.body).variant());
         let (lane, to) = (&message.lane, &message.lane.to);
         self.warn(format_args!(
             "the process has ended during each of the last {crashes} attempts of the stored `{name}` \

@@ -21,6 +21,10 @@ pub(crate) struct Findings {
     survey: Mutex<Arc<Survey>>,
     /// The kinds that run on any node of a shared store.
     hosted: Mutex<BTreeSet<Arc<str>>>,
+    /// The kinds that were reported because no enum claims them.
+    pub(super) unclaimed: Mutex<BTreeSet<Arc<str>>>,
+    /// The workers with jobs that wait for a free slot, and the engine's uptime since which some do.
+    pub(crate) saturated: Mutex<BTreeMap<Arc<str>, i64>>,
     /// Spares each tell the lock.
     has_crowded: AtomicBool,
     requested_at: AtomicI64,
@@ -40,6 +44,10 @@ impl Findings {
 
     pub(crate) fn hosted(&self) -> BTreeSet<Arc<str>> {
         lock(&self.hosted).clone()
+    }
+
+    pub(super) fn is_hosted(&self, kind: &str) -> bool {
+        lock(&self.hosted).contains(kind)
     }
 
     pub(crate) fn set_hosted(&self, kinds: BTreeSet<Arc<str>>) {

@@ -8,6 +8,10 @@
 pub mod durable {}
 
 #[doc = include_str!("links.md")]
+#[doc = include_str!("workflows.md")]
+pub mod workflows {}
+
+#[doc = include_str!("links.md")]
 #[doc = include_str!("durable-nodes.md")]
 pub mod durable_nodes {}
 

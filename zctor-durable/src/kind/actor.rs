@@ -17,6 +17,17 @@ pub trait DurableActor: KeyedActor<Key: DurableKey> + Remote {
     const KIND: &'static str;
 }
 
+/// The enum of a durable actor or of a worker.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a durable actor",
+    label = "this needs an actor whose messages are stored",
+    note = "write `#[actor(durable, key = String)]` on the enum, with the type of its key"
+)]
+pub trait Stored: Remote {}
+
+#[diagnostic::do_not_recommend]
+impl<P: DurableActor> Stored for P {}
+
 /// A key that can be stored. Its identity is the text that `Serialize` writes, and not `Eq`.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be the key of a durable actor",

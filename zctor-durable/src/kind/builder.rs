@@ -3,7 +3,6 @@
 use std::any::Any;
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
 use serde_json::Value;
@@ -17,7 +16,7 @@ use super::inbox::KeyedInbox;
 use super::route::Proxies;
 use super::shared::{KindState, Settings};
 use crate::engine::call::Access;
-use crate::engine::dispatch::dispatcher::{self, Limits};
+use crate::engine::dispatch::dispatcher::Limits;
 use crate::error::{Pending, StoreError};
 use crate::json;
 use crate::store::Store;
@@ -86,19 +85,9 @@ pub trait SpawnDurable: Protocol {
     {
         DurableBuilder {
             keyed: Self::keyed_builder(),
-            limits: Limits {
-                timer_rate: 10_000,
-                max_active: Self::MAX_ACTIVE.unwrap_or(usize::MAX).max(1),
-            },
-            settings: Settings {
-                handler_timeout: Duration::from_secs(20),
-                keep_receipts: Duration::from_secs(24 * 60 * 60),
-                max_attempts: 12,
-                max_backlog: 100_000,
-                version: 1,
-                upgrade: None,
-                resources: Vec::new(),
-            },
+            timer_rate: 10_000,
+            max_active: Self::MAX_ACTIVE.unwrap_or(usize::MAX),
+            settings: Settings::default(),
         }
     }
 }
@@ -110,7 +99,8 @@ impl<P: Protocol> SpawnDurable for P {}
 #[must_use = "it does nothing until it is built"]
 pub struct DurableBuilder<P> {
     keyed: KeyedBuilder<P>,
-    limits: Limits,
+    timer_rate: u32,
+    max_active: usize,
     settings: Settings,
 }
 
@@ -159,7 +149,7 @@ impl<P: DurableActor> DurableBuilder<P> {
     /// attribute's `max_active`, or else 100,000.
     pub fn max_active(mut self, limit: usize) -> Self {
         self.keyed = self.keyed.max_active(limit);
-        self.limits.max_active = limit.max(1);
+        self.max_active = limit;
         self
     }
 
@@ -178,7 +168,7 @@ impl<P: DurableActor> DurableBuilder<P> {
     }
 
     /// Sets how often the handler of a stored tell or timer may fail before the message becomes a
-    /// [dead letter](Store::dead_letters). The delay between attempts doubles from 200 ms to 5
+    /// [dead letter](Store::dead_letters), and that of a stored ask before the ask gives up. The delay between attempts doubles from 200 ms to 5
     /// minutes, so the default of 12 attempts takes about 7 minutes. 0 counts as 1.
     ///
     /// A commit whose own rows the database refuses is a failed attempt too. A message that ends its
@@ -199,7 +189,7 @@ impl<P: DurableActor> DurableBuilder<P> {
     /// Limits how many timers fire in a second, to 10,000 by default. After an outage, this keeps
     /// the overdue timers from crowding out requests. The lowest rate is 10.
     pub fn timer_rate(mut self, per_second: u32) -> Self {
-        self.limits.timer_rate = per_second.max(1);
+        self.timer_rate = per_second;
         self
     }
 
@@ -213,47 +203,25 @@ impl<P: DurableActor> DurableBuilder<P> {
         P: HandledBy<S>,
         S: DurableState,
     {
-        let (
-            store,
-            DurableBuilder {
-                keyed,
-                limits,
-                settings,
-            },
-        ) = (store.clone(), self);
+        let (store, limits) = (
+            store.clone(),
+            Limits::of_actors(self.timer_rate, self.max_active),
+        );
+        let (keyed, settings) = (self.keyed, self.settings);
         let (system, call) = (store.system.clone(), format!("starting `{}`", P::NAME));
         Pending::named(&system, call, async move {
-            let (engine, name) = (store.engine, Arc::from(P::KIND));
-            if !engine.claim(&name, settings.max_backlog) {
-                return Err(StoreError::new(format_args!(
-                    "the store already has actors of the kind `{name}`; clone their `Durable`, or give \
-                     another enum of that name a `#[tag(\"…\")]`"
-                )));
-            }
-            let kind = Arc::new(KindState {
-                access: store.access.clone(),
-                engine: Arc::clone(&engine),
-                name: Arc::clone(&name),
-                settings,
-                orphans: AtomicUsize::new(0),
-                queued: Arc::default(),
-                hashes: Arc::default(),
-            });
-            let queued = Arc::clone(&kind.queued);
-            let factory: Factory<P::Key, S> = Arc::new(factory);
+            let kind = KindState::claim(&store, P::KIND, settings)?;
+            let (engine, name) = (store.engine, Arc::clone(&kind.name));
+            let (shared, factory): (_, Factory<P::Key, S>) = (Arc::clone(&kind), Arc::new(factory));
             let entity =
-                move |key| Entity::<P, S>::new(Arc::clone(&kind), key, Arc::clone(&factory));
+                move |key| Entity::<P, S>::new(Arc::clone(&shared), key, Arc::clone(&factory));
             let actors = keyed.build_spelled(&store.system, json::spelling(), entity);
             let inbox = Arc::new(KeyedInbox {
                 actors: actors.clone(),
                 engine: Arc::clone(&engine),
-                queued,
+                queued: Arc::clone(&kind.queued),
             });
-            if engine.work.is_closed() {
-                return Err(engine.end());
-            }
-            dispatcher::spawn(&engine, &name, inbox.clone(), &limits);
-            engine.request_survey();
+            kind.dispatch(inbox.clone(), limits)?;
             let handles = match store.access {
                 Access::Sole(_) => Handles::Direct(actors),
                 Access::Shared(router) => {

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use zctor::{Context, Protocol, extend};
 use zctor_keyed::AsKey;
 
-use super::actor::DurableActor;
+use super::actor::{DurableActor, Stored};
+use super::handled::Deleted;
+use super::outgoing::{Encoded, Outgoing, Purpose, record};
 use super::staged::{Origin, Staged};
 use crate::backend::rows::Address;
-use crate::json;
 
 /// The methods of a [`Context`] in the handlers of a durable actor.
 ///
@@ -18,7 +19,8 @@ use crate::json;
 ///
 /// # Panics
 ///
-/// The methods panic if the handler was not called by a [`Durable`](crate::Durable).
+/// The methods panic if the handler was called neither by a [`Durable`](crate::Durable) nor by
+/// [a test](crate::DurableHandled).
 pub trait DurableContext<P: Protocol> {
     /// Stores a message to the actor with this key, which may be of another durable enum in the
     /// same store. The message is committed with this handler's changes, and is handled exactly
@@ -35,6 +37,9 @@ pub trait DurableContext<P: Protocol> {
     /// Deletes the state of this key when the handler returns, and cancels the timers that are set
     /// now. The next message finds a state from the factory. Tells from and to this key are still
     /// handled, and receipts stay until they expire.
+    ///
+    /// The asks and jobs that this key has begun so far are still handled too, but their outcomes are
+    /// dropped, even if the key is used again.
     fn delete(&mut self)
     where
         P: DurableActor;
@@ -61,12 +66,12 @@ pub trait DurableContext<P: Protocol> {
     /// Returns an ID of the current message that stays the same when the message is tried again.
     /// Pass it to another service as its idempotency key.
     ///
-    /// Stored tells, ticks of timers, and calls with [`.id(…)`](crate::DurableAsk::id) have one.
+    /// Stored tells and asks, jobs, ticks of timers, and calls with [`.id(…)`](crate::DurableAsk::id) have one.
     /// On SQLite, other calls have none, because a repetition of theirs cannot be recognized. On
     /// PostgreSQL each command has one, which covers the repetitions that its handle makes.
     fn message_id(&mut self) -> Option<String>
     where
-        P: DurableActor;
+        P: Stored;
 }
 
 impl<P: Protocol> DurableContext<P> for Context<P> {
@@ -74,28 +79,29 @@ impl<P: Protocol> DurableContext<P> for Context<P> {
     where
         P: DurableActor,
     {
-        let (staged, kind) = (staged(self), Q::KIND.into());
-        match json::encode_key(&key.into_key()) {
-            Ok(key) => staged.tell(Address { kind, key }, message),
-            Err(error) => staged.refuse(format!(
-                "the key of its tell to {} cannot be stored: {error}",
-                Q::NAME
-            )),
-        }
+        let key = Purpose::Tell.encode_key::<Q>(&key.into_key());
+        send(
+            self,
+            Outgoing::new(Purpose::Tell, Q::KIND.into(), key, message),
+        );
     }
 
     fn delete(&mut self)
     where
         P: DurableActor,
     {
-        staged(self).delete();
+        if record(self, Deleted).is_some() {
+            staged(self).delete();
+        }
     }
 
     fn after_commit(&mut self, callback: impl FnOnce() + Send + 'static)
     where
         P: DurableActor,
     {
-        staged(self).changes.callbacks.push(Box::new(callback));
+        if extend::direct_call(self).is_none() {
+            staged(self).changes.callbacks.push(Box::new(callback));
+        }
     }
 
     #[track_caller]
@@ -103,21 +109,29 @@ impl<P: Protocol> DurableContext<P> for Context<P> {
     where
         P: DurableActor,
     {
-        let mut resources = staged(self).kind.settings.resources.iter().rev();
+        let (resources, method) = match extend::direct_call(self) {
+            Some(call) => (&call.given, "handle_with(…)"),
+            None => (
+                &staged(self).kind.settings.resources,
+                "durable_builder().resource(…)",
+            ),
+        };
+        let mut resources = resources.iter().rev();
         let Some(resource) = resources.find_map(|resource| Arc::clone(resource).downcast().ok())
         else {
             let (name, resource) = (P::NAME, type_name::<T>());
-            panic!(
-                "`{name}` has no resource `{resource}`: give it to `{name}::durable_builder().resource(…)`"
-            );
+            panic!("`{name}` has no resource `{resource}`: give it to `{name}::{method}`");
         };
         resource
     }
 
     fn message_id(&mut self) -> Option<String>
     where
-        P: DurableActor,
+        P: Stored,
     {
+        if extend::direct_call(self).is_some() {
+            return Some("test".to_owned());
+        }
         let Staged {
             kind,
             address,
@@ -126,7 +140,7 @@ impl<P: Protocol> DurableContext<P> for Context<P> {
         } = staged(self);
         let store = &kind.engine.store_id;
         Some(match origin.as_ref()? {
-            Origin::Stored(id) => format!("{store}-{id:x}"),
+            Origin::Stored { id, .. } => format!("{store}-{id:x}"),
             // The length keeps a `/` in the key apart from one in the ID.
             Origin::Request(id) => {
                 let Address { kind, key } = address;
@@ -136,8 +150,22 @@ impl<P: Protocol> DurableContext<P> for Context<P> {
     }
 }
 
+/// Stages a tell or a request.
 #[track_caller]
-fn staged<P: DurableActor>(ctx: &mut Context<P>) -> &mut Staged {
+pub(super) fn send<P: DurableActor>(ctx: &mut Context<P>, outgoing: Encoded<Outgoing>) {
+    match outgoing {
+        Ok(outgoing) => {
+            if let Some(outgoing) = record(ctx, outgoing) {
+                staged(ctx).post(Ok(outgoing));
+            }
+        }
+        Err(error) if extend::direct_call(ctx).is_some() => panic!("the handler fails: {error}"),
+        Err(error) => staged(ctx).post(Err(error)),
+    }
+}
+
+#[track_caller]
+fn staged<P: Stored>(ctx: &mut Context<P>) -> &mut Staged {
     let Some(staged) = extend::effects(ctx) else {
         let name = P::NAME;
         panic!(

@@ -7,17 +7,15 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::future::poll_fn;
-use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
-use std::task::Poll;
 
-use zctor::extend::guard::{catch, dispose, plain};
+use zctor::extend::guard::{catch, dispose};
 use zctor::extend::{self, Envelope, Handler, LogEntry, RouteError};
 use zctor::{Context, Failure, HandledBy, Variant};
 
 use super::actor::{DurableActor, DurableState};
+use super::guarded::{guarded, with_timeout};
 use super::input::Input;
 use super::receipts::Receipts;
 use super::shared::{KindState, address};
@@ -68,7 +66,9 @@ where
                 drop(queued);
                 self.handle_call(attempt, envelope, take_reply, ctx).await;
             }
-            Input::Stored(ticket) => self.handle_stored(ticket, envelope, ctx).await,
+            Input::Stored(ticket, take_reply) => {
+                self.handle_stored(ticket, envelope, take_reply, ctx).await;
+            }
         }
         Ok(())
     }
@@ -245,7 +245,7 @@ where
             if !variant.is_query() {
                 self.stage_state(&mut loaded, changes).map_err(Refusal::Invalid)?;
             } else if changes.writes.len() > before || changes.is_deleted {
-                let error = "a query cannot tell, set a timer or delete; remove `#[query]` from its variant";
+                let error = "a query cannot tell, set a timer or delete, nor store an ask or a job; remove `#[query]` from its variant";
                 return Err(Refusal::Invalid(error.to_owned()));
             }
             Ok(reply)
@@ -273,21 +273,13 @@ where
         ctx: &mut Context<P>,
     ) -> Result<(), String> {
         let system = extend::is_async::<P, S>(variant).then(|| ctx.system());
-        let mut handler = pin!(extend::call_handler(state, envelope, ctx));
-        let guarded = poll_fn(|cx| match catch(|| handler.as_mut().poll(cx)) {
-            Ok(polled) => polled.map_err(|failure| plain(&failure)),
-            Err(panic) => Poll::Ready(Err(format!("it {panic}"))),
-        });
-        let Some(system) = system else {
-            return guarded.await;
-        };
-        let limit = self.kind.settings.handler_timeout;
-        let handled = system.timeout(limit, guarded).await;
-        handled.unwrap_or_else(|_| {
-            Err(format!(
-                "it took longer than the `handler_timeout` of {limit:?}"
-            ))
-        })
+        let handler = guarded(extend::call_handler(state, envelope, ctx));
+        match system {
+            Some(system) => {
+                with_timeout(&system, self.kind.settings.handler_timeout, handler).await
+            }
+            None => handler.await,
+        }
     }
 
     fn stage_state(&self, loaded: &mut Loaded<S>, changes: &mut Changes) -> Result<(), String> {

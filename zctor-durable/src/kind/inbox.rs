@@ -12,6 +12,7 @@ use super::actor::DurableActor;
 use super::input::Input;
 use super::ports;
 use super::queued::QueuedIds;
+use crate::body::Body;
 use crate::engine::call::{Attempt, CallId, Inbox, Miss};
 use crate::engine::dispatch::turn::{Fate, Ticket};
 use crate::engine::shared::Engine;
@@ -38,9 +39,10 @@ impl<P: DurableActor> KeyedInbox<P> {
 
     fn queue(&self, actor: &P::Handle, tickets: Vec<Ticket>) {
         for ticket in tickets.into_iter().filter(Ticket::is_untouched) {
-            match ports::decode::<P>(&ticket.message.body, None) {
-                Ok((mut envelope, _)) => {
-                    Input::Stored(ticket).attach::<P>(&mut envelope);
+            let body = Body::parse(&ticket.message.body);
+            match ports::decode_stored::<P>(&body, || Actor::of(actor)) {
+                Ok((mut envelope, take_reply)) => {
+                    Input::Stored(ticket, take_reply).attach::<P>(&mut envelope);
                     // A message that is refused is dropped here, which is the user's code.
                     if catch(|| extend::deliver(actor, envelope)) != Ok(true) {
                         return;

@@ -15,7 +15,8 @@ pub(super) enum Input {
     Direct(Option<Arc<str>>),
     /// One attempt of a call through the router. The message's port holds the reply back.
     Routed(Attempt, Option<TakeReply>, Option<Queued>),
-    Stored(Ticket),
+    /// The port of a stored ask holds its reply back too.
+    Stored(Ticket, Option<TakeReply>),
 }
 
 impl Input {

@@ -1,16 +1,21 @@
 //! The actors of one enum: their handles, and the transaction around each handler.
 //!
-//! A durable actor is a keyed actor whose messages go to an `Entity`. Begin with `entity.rs`.
+//! A durable actor is a keyed actor whose messages go to an `Entity`. Begin with `entity.rs`. `ask.rs` has
+//! the requests of a workflow, and `worker/` runs its jobs.
 
 pub(crate) mod actor;
+pub(crate) mod ask;
+mod attempts;
 pub(crate) mod builder;
 mod calls;
 pub(crate) mod context;
 pub(crate) mod durable;
 mod entity;
+mod guarded;
+pub(crate) mod handled;
 mod inbox;
 mod input;
-mod outcome;
+mod outgoing;
 mod ports;
 mod queued;
 mod receipts;
@@ -19,3 +24,4 @@ mod route;
 mod shared;
 mod staged;
 mod stored;
+pub(crate) mod worker;

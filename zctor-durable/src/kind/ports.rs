@@ -8,6 +8,7 @@ use zctor::extend::{self, Envelope};
 use zctor_codec::{CodecError, HeldReply, Remote, TypeNames, record_type_names};
 
 use super::shared::check_size;
+use crate::body::Body;
 
 /// Takes the reply that a handler has given, and encodes it.
 pub(super) type TakeReply = Box<dyn FnOnce() -> Result<Vec<u8>, String> + Send>;
@@ -104,6 +105,25 @@ pub(super) fn decode<P: Remote>(
     Ok((envelope, reply.map(take_later)))
 }
 
+/// Decodes a stored message. If it wants an answer, its reply is held back for `actor`.
+pub(super) fn decode_stored<P: Remote>(
+    body: &Body<'_>,
+    actor: impl FnOnce() -> Actor,
+) -> Result<(Envelope<P>, Option<TakeReply>), String> {
+    let actor = body.header.asker.is_some().then(actor);
+    let (envelope, reply) = HeldReply::decode_message::<P>(body.message, actor, true)?;
+    let take_readable = |mut reply: HeldReply| {
+        guard_reply(move || {
+            let bytes = take(&mut reply)?;
+            // One that cannot be decoded would block its lane permanently.
+            let decoded = reply.reencode(&bytes, &mut Vec::new());
+            decoded.map_err(|error| format!("its reply cannot be decoded: {error}"))?;
+            Ok(bytes)
+        })
+    };
+    Ok((envelope, reply.map(take_readable)))
+}
+
 /// Like [`decode`], for a call from another node. Fails if the decoded values would exceed the
 /// limit on memory of [`Remote::decode`].
 pub(super) fn decode_forwarded<P: Remote>(
@@ -114,13 +134,18 @@ pub(super) fn decode_forwarded<P: Remote>(
     Ok((envelope, reply.map(take_later)))
 }
 
+/// `hold_reply` reports a reply that cannot be decoded.
 fn take_later(mut reply: HeldReply) -> TakeReply {
-    let encode = move || {
-        let (bytes, names) = write("its reply", |bytes| reply.encode(bytes))?;
-        // `hold_reply` reports a reply that cannot be decoded.
-        check_types("its reply", names, |again| reply.reencode(&bytes, again))?;
-        Ok(bytes)
-    };
+    guard_reply(move || take(&mut reply))
+}
+
+fn take(reply: &mut HeldReply) -> Result<Vec<u8>, String> {
+    let (bytes, names) = write("its reply", |bytes| reply.encode(bytes))?;
+    check_types("its reply", names, |again| reply.reencode(&bytes, again))?;
+    Ok(bytes)
+}
+
+fn guard_reply(encode: impl FnOnce() -> Result<Vec<u8>, String> + Send + 'static) -> TakeReply {
     Box::new(|| catch(encode).map_err(|panic| format!("its reply cannot be encoded: {panic}"))?)
 }
 

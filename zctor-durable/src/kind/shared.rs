@@ -14,9 +14,12 @@ use super::actor::{DurableKey, DurableState};
 use super::queued::QueuedIds;
 use super::receipts;
 use crate::backend::rows::{Address, StateRow};
-use crate::engine::call::Access;
+use crate::engine::call::{Access, Inbox};
+use crate::engine::dispatch::dispatcher::{self, Limits};
 use crate::engine::shared::Engine;
+use crate::error::StoreError;
 use crate::json;
+use crate::store::Store;
 
 /// The most bytes of an encoded state, message or reply.
 pub(super) const MAX_BYTES: usize = 16 << 20;
@@ -35,6 +38,20 @@ pub(super) struct Settings {
     pub(super) resources: Vec<Arc<dyn Any + Send + Sync>>,
 }
 
+impl Default for Settings {
+    fn default() -> Settings {
+        Settings {
+            handler_timeout: Duration::from_secs(20),
+            keep_receipts: Duration::from_secs(24 * 60 * 60),
+            max_attempts: 12,
+            max_backlog: 100_000,
+            version: 1,
+            upgrade: None,
+            resources: Vec::new(),
+        }
+    }
+}
+
 pub(super) struct KindState {
     pub(super) access: Access,
     pub(super) engine: Arc<Engine>,
@@ -47,6 +64,40 @@ pub(super) struct KindState {
 }
 
 impl KindState {
+    /// Claims a stored name in this process.
+    pub(super) fn claim(
+        store: &Store,
+        name: &str,
+        settings: Settings,
+    ) -> Result<Arc<KindState>, StoreError> {
+        let (engine, name) = (Arc::clone(&store.engine), Arc::from(name));
+        if !engine.claim(&name, settings.max_backlog) {
+            return Err(StoreError::new(format_args!(
+                "the store already has actors of the kind `{name}`; clone their `Durable`, or give \
+                 another enum of that name a `#[tag(\"…\")]`"
+            )));
+        }
+        Ok(Arc::new(KindState {
+            access: store.access.clone(),
+            engine,
+            name,
+            settings,
+            orphans: AtomicUsize::new(0),
+            queued: Arc::default(),
+            hashes: Arc::default(),
+        }))
+    }
+
+    /// Starts the delivery of the kind's stored messages.
+    pub(super) fn dispatch(&self, inbox: Arc<dyn Inbox>, limits: Limits) -> Result<(), StoreError> {
+        if self.engine.work.is_closed() {
+            return Err(self.engine.end());
+        }
+        dispatcher::spawn(&self.engine, &self.name, inbox, limits);
+        self.engine.request_survey();
+        Ok(())
+    }
+
     pub(super) fn encode<S: DurableState>(&self, state: &S) -> Result<StateRow, String> {
         let json = catch(|| json::encode_state(state)).flatten();
         let json = json.map_err(|error| format!("its new state cannot be stored: {error}"))?;

@@ -1,18 +1,20 @@
-//! [`Staged`]: the tells and timers of the handler that is running, which its context collects.
+//! [`Staged`]: the tells, requests and timers of the handler that is running, which its context collects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use zctor::extend::{self, Effects, Timer};
 
-use super::actor::DurableActor;
+use super::actor::Stored;
+use super::outgoing::{Encoded, Outgoing, Purpose};
 use super::ports;
 use super::shared::{KindState, check_name};
 use crate::backend::rows::{Address, Lane, Message, Write};
-use crate::engine::clock::millis;
+use crate::body::{Asker, Body, Header, NEVER, job_key, marker};
+use crate::engine::clock::{millis, millis_up};
 
-/// The most timers of one key. Their names are in memory while the key is active.
+/// The most timers and open asks of one key. Their names are in memory while the key is active.
 const MAX_TIMERS: usize = 100_000;
 
 pub(super) type Callback = Box<dyn FnOnce() + Send>;
@@ -47,8 +49,19 @@ struct SetTimer {
 
 /// The origin of the current message, if it stays the same when the message is tried again.
 pub(super) enum Origin {
-    Stored(i64),
+    /// A stored message, with its time if it is a timer.
+    Stored {
+        id: i64,
+        due: Option<i64>,
+    },
     Request(Arc<str>),
+}
+
+impl Origin {
+    pub(super) fn of(message: &Message) -> Origin {
+        let (id, due) = (message.id, message.lane.is_timer.then_some(message.due));
+        Origin::Stored { id, due }
+    }
 }
 
 pub(super) struct Staged {
@@ -90,6 +103,10 @@ impl Staged {
         self.timers
             .get(&timer.lane.name)
             .is_some_and(|set| set.id == timer.id)
+    }
+
+    pub(super) fn is_set(&self, timer: &str) -> bool {
+        self.timers.contains_key(timer)
     }
 
     /// Returns true if a timer with an earlier time still waits for its first attempt.
@@ -168,57 +185,112 @@ impl Staged {
         self.changes.refusal.get_or_insert(Refusal::Invalid(reason));
     }
 
-    pub(super) fn tell<P: DurableActor>(&mut self, to: Address, message: P) {
-        let engine = &self.kind.engine;
-        if self.changes.refusal.is_some() {
-            return extend::guard::dispose(message);
+    /// Stores a tell or a request, or fails the transaction.
+    pub(super) fn post(&mut self, outgoing: Encoded<Outgoing>) {
+        if self.changes.refusal.is_none()
+            && let Err(error) = outgoing.and_then(|outgoing| self.try_post(outgoing))
+        {
+            self.refuse(error);
         }
+    }
+
+    fn try_post(&mut self, outgoing: Outgoing) -> Result<(), String> {
+        let engine = Arc::clone(&self.kind.engine);
+        let (id, kind) = (engine.ids.next(), Arc::clone(&outgoing.kind));
+        let key = match outgoing.purpose {
+            Purpose::Job => job_key(engine.now(), id),
+            Purpose::Tell | Purpose::Ask => Arc::clone(&outgoing.key),
+        };
+        let to = Address { kind, key };
         // An actor must be able to work its own backlog off, or two that tell each other would wait
         // for ever.
-        let is_stored = matches!(self.origin, Some(Origin::Stored(_)));
+        let is_stored = matches!(self.origin, Some(Origin::Stored { .. }));
         if engine.had_excess(&to) && !(is_stored && engine.had_excess(&self.address)) {
             self.changes.crowded.insert(to.clone());
         }
-        let body = match ports::encode_stored(message) {
-            Ok(body) => body.into(),
-            Err(error) => {
-                return self.refuse(format!("its tell to {to} cannot be stored: {error}"));
-            }
+        let mut body = Body {
+            header: Header {
+                deadline: outgoing.within.map(|limit| engine.now() + millis(limit)),
+                ..Header::default()
+            },
+            continuation: &[],
+            message: &outgoing.message,
         };
+        if let Some((mark, continuation)) = &outgoing.continuation {
+            let marked = self.set_marker(id, &to);
+            marked.map_err(|error| format!("{outgoing} cannot be stored: {error}"))?;
+            let (kind, key) = (self.address.kind.to_string(), self.address.key.to_string());
+            let mark = *mark;
+            (body.header.asker, body.continuation) =
+                (Some(Asker { kind, key, mark }), continuation);
+        }
+        let body = match (&outgoing.continuation, outgoing.within) {
+            (None, None) => body.message.into(),
+            _ => body.encode(),
+        };
+        self.write(self.new_tell(to, id, body));
+        Ok(())
+    }
+
+    /// Returns the write of a new message in the lane from this key to another.
+    pub(super) fn new_tell(&self, to: Address, id: i64, body: Arc<[u8]>) -> Write {
         let Address { kind, key } = &self.address;
         let (is_timer, name) = (false, format!("{kind}/{key}").into());
         let tell = Message {
             lane: Lane { to, is_timer, name },
-            id: engine.ids.next(),
+            id,
             due: 0,
             period: None,
             attempts: 0,
             body,
         };
-        self.write(Write::Message(tell.slot(), Some(tell)));
+        Write::Message(tell.slot(), Some(tell))
     }
 
-    fn try_timer<P: DurableActor>(
-        &mut self,
-        timer: &Timer,
-        id: i64,
-        message: P,
-    ) -> Result<(), String> {
+    /// Notes an open ask. The marker's body names the receiver, for those who read the table.
+    fn set_marker(&mut self, request: i64, to: &Address) -> Result<(), String> {
+        let name = marker(request);
+        self.check_capacity(&name)?;
+        let marker = Message {
+            lane: self.timer_lane(Arc::clone(&name)),
+            id: self.kind.engine.ids.next(),
+            due: NEVER,
+            period: None,
+            attempts: 0,
+            body: format!("{}/{}", to.kind, to.key).as_bytes().into(),
+        };
+        self.put_timer(name, Some(marker));
+        Ok(())
+    }
+
+    fn check_capacity(&self, timer: &str) -> Result<(), String> {
+        if self.timers.len() >= MAX_TIMERS && !self.is_set(timer) {
+            return Err(format!(
+                "the key has {MAX_TIMERS} timers, which is the limit, and includes its open asks and jobs"
+            ));
+        }
+        Ok(())
+    }
+
+    fn try_timer<P: Stored>(&mut self, timer: &Timer, id: i64, message: P) -> Result<(), String> {
         let name = match &timer.name {
             Some(name) => check_name("its name", name).map(|()| stored_name(name))?,
             None => format!("#{id}").into(),
         };
-        if self.timers.len() >= MAX_TIMERS && !self.timers.contains_key(&name) {
-            return Err(format!(
-                "the key has {MAX_TIMERS} timers, which is the limit"
-            ));
-        }
-        let delay = millis(timer.delay.saturating_add(Duration::from_nanos(999_999)));
+        self.check_capacity(&name)?;
+        let engine = &self.kind.engine;
+        let due = match timer.at {
+            Some(time) => {
+                let since = time.duration_since(UNIX_EPOCH).unwrap_or_default();
+                millis_up(since).max(engine.now())
+            }
+            None => engine.due_after(timer.delay),
+        };
         let stored = Message {
             lane: self.timer_lane(Arc::clone(&name)),
             id,
-            due: self.kind.engine.due_after(timer.delay),
-            period: timer.repeats.then_some(delay),
+            due,
+            period: timer.repeats.then(|| millis_up(timer.delay)),
             attempts: 0,
             body: ports::encode_stored(message)?.into(),
         };
@@ -236,9 +308,10 @@ fn stored_name(name: &str) -> Arc<str> {
     }
 }
 
-impl<P: DurableActor> Effects<P> for Staged {
+impl<P: Stored> Effects<P> for Staged {
     fn send(&mut self, message: P) {
-        self.tell(self.address.clone(), message);
+        let Address { kind, key } = self.address.clone();
+        self.post(Outgoing::new(Purpose::Tell, kind, Ok(key), message));
     }
 
     fn set_timer(&mut self, timer: Timer, message: P) -> u64 {
@@ -247,6 +320,15 @@ impl<P: DurableActor> Effects<P> for Staged {
             self.refuse(format!("its timer cannot be stored: {error}"));
         }
         id.unsigned_abs()
+    }
+
+    /// A node whose clock is behind the server's would else set a nightly timer to the same night again.
+    fn time(&self, now: SystemTime) -> SystemTime {
+        let Some(Origin::Stored { due: Some(due), .. }) = self.origin else {
+            return now;
+        };
+        let due = UNIX_EPOCH.checked_add(Duration::from_millis(due.max(0).unsigned_abs()));
+        due.map_or(now, |due| due.max(now))
     }
 
     fn find_timer(&mut self, name: &str) -> Option<u64> {

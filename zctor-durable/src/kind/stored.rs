@@ -1,15 +1,17 @@
-//! The handling of a stored tell or timer: its position in its key's turn, and the count of its attempts.
+//! The handling of a stored message: its position in its key's turn, and the count of its attempts.
 
 use std::sync::Arc;
 
 use zctor::extend::{self, Envelope};
-use zctor::{Context, HandledBy, Variant};
+use zctor::{Context, HandledBy};
 
 use super::actor::{DurableActor, DurableState};
+use super::attempts::StoredAttempt;
 use super::entity::{Entity, staged};
 use super::input::Unhandled;
-use super::outcome::Outcome;
+use super::ports::TakeReply;
 use super::staged::{Origin, Refusal};
+use crate::body::marker;
 use crate::engine::dispatch::turn::{Fate, Ticket, Verdict};
 
 impl<P, S> Entity<P, S>
@@ -22,6 +24,7 @@ where
         &mut self,
         ticket: Ticket,
         envelope: Envelope<P>,
+        take_reply: Option<TakeReply>,
         ctx: &mut Context<P>,
     ) {
         let variant = extend::variant::<P>(&envelope);
@@ -34,65 +37,70 @@ where
         let Ok(_stay) = tenure.enter() else {
             return;
         };
-        let prepared = match ticket.verdict {
-            // It may be the state's `Deserialize` or its upgrade that ends the process.
-            Some(Verdict::Fatal(_)) => Box::pin(self.prepare_without_state(&tenure, ctx)).await,
-            Some(Verdict::Refused(_)) | None => self.prepare(variant, &tenure, None, ctx).await,
+        let mut attempt = StoredAttempt::of(&ticket, engine.now());
+        // It may be the state's `Deserialize` or its upgrade that ends the process. And a request must
+        // give up even if the state cannot be read.
+        let needs_no_state = matches!(ticket.verdict, Some(Verdict::Fatal(_)))
+            || self.loaded.is_none() && attempt.is_overdue(engine.now());
+        let prepared = match needs_no_state {
+            true => Box::pin(self.prepare_without_state(&tenure, ctx)).await,
+            false => self.prepare(variant, &tenure, None, ctx).await,
         };
         if prepared.is_err() || !ticket.begin(engine.system.now()) {
             return;
         }
-        let (outcome, timer) = (Outcome::of(&ticket, engine.now()), &ticket.message);
-        let fate = match &ticket.verdict {
+        attempt.begun = engine.now();
+        let (timer, marker) = (&ticket.message, attempt.body.header.answers.map(marker));
+        let failure = match &ticket.verdict {
             _ if timer.lane.is_timer && !staged(ctx).has_timer(timer) => {
-                outcome.forget(staged(ctx));
-                Fate::Gone
+                attempt.forget(staged(ctx));
+                None
             }
-            Some(Verdict::Fatal(crashes)) => {
-                let error = outcome.condemn(staged(ctx), *crashes);
-                self.report_failure(variant, &Fate::Gone, &error, ctx);
-                Fate::Gone
+            // The key was deleted after its ask.
+            _ if marker.as_ref().is_some_and(|it| !staged(ctx).is_set(it)) => {
+                attempt.consume(staged(ctx));
+                None
             }
-            Some(Verdict::Refused(error)) => self.fail(variant, &outcome, error, ctx),
+            Some(Verdict::Fatal(crashes)) => Some(attempt.condemn(staged(ctx), *crashes)),
+            Some(Verdict::Refused(error)) => Some(attempt.fail(staged(ctx), error)),
+            None if needs_no_state || attempt.is_overdue(attempt.begun) => {
+                Some(attempt.expire(staged(ctx)))
+            }
             None if timer.lane.is_timer && staged(ctx).has_timer_before(timer.due) => {
                 return ticket.end(Fate::Deferred);
             }
             None => {
-                staged(ctx).origin = Some(Origin::Stored(ticket.message.id));
-                outcome.consume(staged(ctx));
-                match self.transact(message.take(), ctx, || Ok(())).await {
-                    Ok(()) => Fate::Gone,
-                    Err(Refusal::Invalid(error)) => self.fail(variant, &outcome, &error, ctx),
+                staged(ctx).origin = Some(Origin::of(&ticket.message));
+                attempt.consume(staged(ctx));
+                if let Some(marker) = marker {
+                    staged(ctx).put_timer(marker, None);
+                }
+                let answer = || attempt.answer(take_reply);
+                match self.transact(message.take(), ctx, answer).await {
+                    Ok(answer) => {
+                        attempt.send(staged(ctx), answer);
+                        None
+                    }
+                    Err(Refusal::Invalid(error)) => Some(attempt.fail(staged(ctx), &error)),
                     Err(Refusal::Backlog(reason)) => {
-                        outcome.postpone(staged(ctx), &reason);
-                        Fate::Waits
+                        attempt.postpone(staged(ctx), &reason);
+                        return self.end_stored(ticket, Fate::Waits, ctx);
                     }
                 }
             }
         };
+        if let Some(failure) = &failure {
+            let name = variant.name();
+            self.report(
+                ctx,
+                format_args!("failed in the stored `{name}`, which {failure}"),
+            );
+        }
+        self.end_stored(ticket, failure.map_or(Fate::Gone, |it| it.fate), ctx);
+    }
+
+    fn end_stored(&mut self, ticket: Ticket, fate: Fate, ctx: &mut Context<P>) {
         ticket.end(fate);
         self.submit(ctx, move |stored| ticket.settle(stored));
-    }
-
-    fn fail(
-        &self,
-        variant: &Variant,
-        outcome: &Outcome<'_>,
-        error: &str,
-        ctx: &mut Context<P>,
-    ) -> Fate {
-        let fate = outcome.fail(staged(ctx), error);
-        self.report_failure(variant, &fate, error, ctx);
-        fate
-    }
-
-    fn report_failure(&self, variant: &Variant, fate: &Fate, error: &str, ctx: &Context<P>) {
-        let name = variant.name();
-        let fate = match fate {
-            Fate::Gone => "is a dead letter now",
-            _ => "will be tried again",
-        };
-        let text = format_args!("failed in the stored `{name}`, which {fate}: {error}");
-        self.report(ctx, text);
     }
 }

@@ -32,6 +32,7 @@ mod transactions;
 mod upgrades;
 mod values;
 mod wallet;
+mod workflows;
 
 use std::time::Duration;
 

@@ -29,6 +29,10 @@ impl World {
         self.is_broken.store(is_broken, SeqCst);
     }
 
+    pub fn is_broken(&self) -> bool {
+        self.is_broken.load(SeqCst)
+    }
+
     fn note(&self, text: &str) {
         self.log.lock().unwrap().push(text.to_owned());
     }

@@ -114,6 +114,10 @@ pub(crate) const ACTOR: &[Word] = &[
         "With `key`: the state, tells and timers are stored, through zctor-durable. Handling a message is a transaction.",
     ),
     word(
+        "worker",
+        "With `durable`: the messages are stored jobs, which have no key and run at the same time.",
+    ),
+    word(
         "remote",
         "Other nodes can reach the actor, through zctor-cluster. Fields and replies are serde types.",
     ),

@@ -8,6 +8,7 @@ use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use syn::Type;
 
+use super::asks::{Request, asks};
 use super::vouch::{and, names_any};
 use crate::model::actor::{Actor, Remote};
 
@@ -25,8 +26,13 @@ pub(super) fn durable(actor: &Actor, remote: &Remote, clause: &TokenStream) -> O
         ),
     };
     let clause = and(clause.clone(), bound);
+    let (asks, items) = asks(actor, &clause, Request::Ask);
     Some(quote! {
         #check
+        #asks
+        impl #parameters __zctor_cluster::Askable for #protocol #clause {
+            #items
+        }
         impl #parameters #durable::DurableActor for #protocol #clause {
             const KIND: &'static #zp::str = #kind;
         }

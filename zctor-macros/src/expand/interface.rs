@@ -35,6 +35,7 @@ pub(super) fn interface(actor: &Actor) -> TokenStream {
         true => as_written::hooks(actor),
         false => hooks(actor),
     };
+    let shared = super::worker::declaration(actor);
     let allow = allow_deprecated(actor);
     // `on_unimplemented` has to be on the generated trait: a bound `S: CounterActor` shows only the
     // message of this trait. The compiler does not resolve the attribute under
@@ -48,6 +49,7 @@ pub(super) fn interface(actor: &Actor) -> TokenStream {
         #vis trait #name #declaration: #zp::Sized + #zp::Send + 'static #clause {
             #methods
             #hooks
+            #shared
         }
     }
 }

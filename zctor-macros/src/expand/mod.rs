@@ -4,6 +4,7 @@
 //! found them all.
 
 mod as_written;
+mod asks;
 mod batches;
 mod calls;
 mod content;
@@ -28,12 +29,14 @@ mod replicated;
 mod seal;
 mod supervisor;
 mod vouch;
+mod worker;
 
 pub(crate) use documented::documented;
 use locals::allow_deprecated;
 pub(crate) use locals::{GENERICS, holds};
 use proc_macro2::TokenStream;
 use quote::quote;
+pub(crate) use worker::{HAS_WORKERS, shared_method};
 
 use crate::editor::rustdoc;
 use crate::model::actor::Actor;

@@ -108,9 +108,12 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     let raft = actor.remote.as_ref().and_then(|it| it.raft.as_ref());
     let replicated_table = raft.map(|_| quote!(const REPLICATED: #zp::bool = true;));
     let replicated = raft.map(|_| quote!(const ZCTOR_REPLICATED: #zp::bool = true;));
+    let worker = actor
+        .is_worker()
+        .then(|| quote!(const WORKER: #zp::bool = true;));
     let durable_table = actor
         .is_durable()
-        .then(|| quote!(const DURABLE: #zp::bool = true;));
+        .then(|| quote!(const DURABLE: #zp::bool = true; #worker));
     let durable = actor
         .is_durable()
         .then(|| quote!(const ZCTOR_DURABLE: #zp::bool = true;));

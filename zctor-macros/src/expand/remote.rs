@@ -10,6 +10,7 @@ use super::durable::{durable, stored};
 use super::locals::{local, phantom_arm, slots};
 use super::replicated::replicated;
 use super::vouch::{Vouching, and};
+use super::worker::worker;
 use crate::model::actor::{Actor, Ask, Field, Remote, Variant};
 use crate::tokens;
 
@@ -52,6 +53,7 @@ pub(super) fn remote(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStre
         .as_ref()
         .map(|raft| replicated(actor, raft, &clause));
     let durable = durable(actor, remote, &clause);
+    let worker = worker(actor, remote, &clause);
     let clause = and(clause, stored(actor, remote));
     Some(quote! {
         #errors
@@ -64,6 +66,7 @@ pub(super) fn remote(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStre
         #handle
         #replicated
         #durable
+        #worker
     })
 }
 

@@ -38,8 +38,9 @@ pub(crate) fn expand(handlers: &Handlers) -> TokenStream {
         checks.extend(quote!(#cfg const _: () = #check;));
     }
     let constant = constant(handlers, refusals);
+    let shared = super::sharing::shared(handlers);
     let head = handlers.head.head();
-    let mut body = Group::new(Delimiter::Brace, quote!(#items #constant));
+    let mut body = Group::new(Delimiter::Brace, quote!(#items #constant #shared));
     body.set_span(handlers.head.brace_token.span.join());
     let inherent = inherent_impl(handlers);
     quote!(#first #head #body #checks #inherent)

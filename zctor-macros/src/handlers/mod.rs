@@ -24,6 +24,7 @@ mod parse;
 mod reading;
 mod ready;
 mod refusals;
+mod sharing;
 mod unread;
 
 pub(crate) use check::{check, makes_children};

@@ -30,12 +30,48 @@ pub(super) struct Reading {
 /// Returns `None` for a handler with `&mut self`. Also in rust-analyzer, which would find the
 /// user's tokens in two places.
 pub(super) fn reading(handlers: &Handlers, handler: &Handler) -> Option<Reading> {
-    let receiver = handler
-        .reads
-        .as_ref()
-        .filter(|_| !rust_analyzer::is_expanding())?;
+    if rust_analyzer::is_expanding() {
+        return None;
+    }
+    let sig = &handler.function.sig;
+    let (of, is_unused) = (ident("__zctor_read"), sig.asyncness.is_some());
+    let (items, path) = separate(handlers, handler, &of, &TokenStream::new(), is_unused)?;
+    let (mut inputs, mut values) = (Punctuated::new(), TokenStream::new());
+    for (at, input) in sig.inputs.iter().enumerate() {
+        let typed = match input {
+            FnArg::Receiver(receiver) => {
+                inputs.push(FnArg::Receiver(receiver.clone()));
+                continue;
+            }
+            FnArg::Typed(typed) => typed,
+        };
+        let (cfg, handed) = (conditions(&typed.attrs), handed_on(typed, at));
+        values.extend(quote!(#cfg #handed,));
+        inputs.push(FnArg::Typed(Box::new(PatType {
+            attrs: typed.attrs.clone(),
+            pat: Pat::from(handed),
+            colon_token: typed.colon_token,
+            ty: typed.ty.clone(),
+        })));
+    }
+    Some(Reading {
+        items,
+        inputs,
+        call: quote!(#path(self, #values)),
+    })
+}
+
+/// Returns a trait whose one method `of` has the handler's receiver and body, and the path of that method.
+pub(super) fn separate(
+    handlers: &Handlers,
+    handler: &Handler,
+    of: &Ident,
+    attrs: &TokenStream,
+    is_unused: bool,
+) -> Option<(TokenStream, TokenStream)> {
+    let receiver = handler.reads.as_ref()?;
     let (function, state) = (&handler.function, &handlers.head.self_ty);
-    let (name, of) = (ident("__ZctorReads"), ident("__zctor_read"));
+    let name = ident("__ZctorReads");
     let sig = &function.sig;
     let mut types = sig.output.to_token_stream();
     for typed in sig.typed() {
@@ -46,32 +82,16 @@ pub(super) fn reading(handlers: &Handlers, handler: &Handler) -> Option<Reading>
         return None;
     }
     let (mut declared, mut defined) = (TokenStream::new(), TokenStream::new());
-    let (mut inputs, mut values) = (Punctuated::new(), TokenStream::new());
-    for (at, input) in sig.inputs.iter().enumerate() {
-        let typed = match input {
-            FnArg::Receiver(receiver) => {
-                inputs.push(FnArg::Receiver(receiver.clone()));
-                continue;
-            }
-            FnArg::Typed(typed) => typed,
-        };
+    for typed in sig.typed() {
         let (cfg, ty) = (conditions(&typed.attrs), replace_self(&typed.ty, state));
         declared.extend(quote!(#cfg _: #ty,));
         defined.extend(quote!(#typed,));
-        let handed = handed_on(typed, at);
-        values.extend(quote!(#cfg #handed,));
-        inputs.push(FnArg::Typed(Box::new(PatType {
-            attrs: typed.attrs.clone(),
-            pat: Pat::from(handed),
-            colon_token: typed.colon_token,
-            ty: typed.ty.clone(),
-        })));
     }
     let generics = &handlers.head.generics;
     let (parameters, arguments, clause) = generics.split_for_impl();
     let asyncness = &sig.asyncness;
     let mut lifetimes = sig.generics.clone();
-    if asyncness.is_some() {
+    if is_unused {
         // A generic function that is never called is not compiled to machine code.
         lifetimes.params.push(syn::parse_quote!(__ZctorNobody));
     }
@@ -83,21 +103,17 @@ pub(super) fn reading(handlers: &Handlers, handler: &Handler) -> Option<Reading>
     }
     let body = &function.body;
     // As many as the user's handler has, or one more.
-    let allow = (inputs.len() > 5).then(|| quote!(#[allow(clippy::too_many_arguments)]));
+    let allow = (sig.inputs.len() > 5).then(|| quote!(#[allow(clippy::too_many_arguments)]));
     let items = quote! {
         trait #name #parameters #clause {
             #allow
             #asyncness fn #of #own (#receiver, #declared) #promised #own_clause;
         }
         impl #parameters #name #arguments for #state #clause {
-            #asyncness fn #of #own (#receiver, #defined) #output #own_clause #body
+            #attrs #asyncness fn #of #own (#receiver, #defined) #output #own_clause #body
         }
     };
-    Some(Reading {
-        items,
-        inputs,
-        call: quote!(<#state as #name #arguments>::#of(self, #values)),
-    })
+    Some((items, quote!(<#state as #name #arguments>::#of)))
 }
 
 /// Returns the name by which a parameter is passed on: its own, if it has one.

@@ -14,9 +14,10 @@ use super::model::{Handlers, Item};
 use super::panics::call;
 use crate::diag::Message;
 use crate::editor::rust_analyzer;
+use crate::expand::HAS_WORKERS;
 use crate::model::names::{call_site_at, unraw};
 use crate::tokens;
-use crate::wording::{durable, replicated};
+use crate::wording::{durable, replicated, worker};
 
 /// The handlers that one kind of actor refuses, with their messages.
 struct Rules {
@@ -53,6 +54,9 @@ pub(super) fn check(handlers: &Handlers) -> Option<TokenStream> {
         return None;
     }
     let mut all = Vec::new();
+    if HAS_WORKERS && let Some(check) = check_worker(handlers) {
+        all.push(quote!(if <#protocol as #zp::Table>::WORKER { #check }));
+    }
     for rules in RULES.iter().filter(|rules| rules.needed) {
         let checks = tokens::each(&handlers.items, |item| check_item(handlers, item, rules));
         let constant = Ident::new(rules.constant, Span::call_site());
@@ -61,6 +65,33 @@ pub(super) fn check(handlers: &Handlers) -> Option<TokenStream> {
         }
     }
     (!all.is_empty()).then(|| quote!(#(#all)else*))
+}
+
+/// Returns the panics for hooks and for handlers with `&mut self`, up to the first without a `#[cfg]`.
+fn check_worker(handlers: &Handlers) -> Option<TokenStream> {
+    let mut checks = TokenStream::new();
+    for item in &handlers.items {
+        let (function, reads) = match item {
+            Item::Handler(handler) => (&handler.function, handler.reads.is_some()),
+            Item::Ready(function) => (&**function, true),
+            Item::Broken(_) | Item::Other(_) => continue,
+        };
+        let (name, at) = (unraw(&function.sig.ident), function.sig.ident.span());
+        let message = if name == "ready" || HOOKS.contains(&name.as_str()) {
+            worker::hook(&name).to_string()
+        } else if reads {
+            continue;
+        } else {
+            worker::mutable(&name).to_string()
+        };
+        let (cfg, at) = (conditions(&function.attrs), call_site_at(at));
+        let call = call(handlers, at, &quote!(refuse), quote!(#message), at);
+        checks.extend(quote!(#cfg #call;));
+        if cfg.is_empty() {
+            break;
+        }
+    }
+    (!checks.is_empty()).then_some(checks)
 }
 
 fn check_item(handlers: &Handlers, item: &Item, rules: &Rules) -> Option<TokenStream> {

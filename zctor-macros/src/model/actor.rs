@@ -49,6 +49,10 @@ impl Actor {
     pub(crate) fn is_durable(&self) -> bool {
         self.remote.as_ref().is_some_and(|remote| remote.durable)
     }
+
+    pub(crate) fn is_worker(&self) -> bool {
+        self.remote.as_ref().is_some_and(|remote| remote.worker)
+    }
 }
 
 pub(crate) struct Remote {
@@ -56,6 +60,8 @@ pub(crate) struct Remote {
     pub(crate) codec: TokenStream,
     /// True if the messages are stored, and not sent to other nodes.
     pub(crate) durable: bool,
+    /// True if the stored messages are jobs.
+    pub(crate) worker: bool,
     /// `::zctor_raft`, for a replicated actor.
     pub(crate) raft: Option<TokenStream>,
     pub(crate) evolvable: bool,

@@ -43,6 +43,8 @@ pub(crate) struct Options {
     pub(crate) replicated: Option<Given<Path>>,
     /// Set for a durable actor, with the path to zctor-durable if one is given.
     pub(crate) durable: Option<Given<Path>>,
+    /// Set for a durable actor without keys, whose messages are jobs.
+    pub(crate) worker: Option<Given<()>>,
     /// The `#[tag]` of the enum.
     pub(crate) tag: Option<Given<LitStr>>,
     pub(crate) keying: Keying,

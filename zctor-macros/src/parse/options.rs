@@ -8,7 +8,7 @@ use super::list::{Entry, Form, entries, split_missing_comma};
 use super::value;
 use crate::diag::{Message, Report};
 use crate::model::declared::Options;
-use crate::wording::{durable, keyed, options as say, remote, replicated};
+use crate::wording::{durable, keyed, options as say, remote, replicated, worker};
 
 /// Reads all options. Invalid ones are reported, and have no value.
 pub(crate) fn options(tokens: TokenStream, report: &mut Report) -> Options {
@@ -67,6 +67,12 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
         let read =
             |whole: &_, report: &mut _| crate_path(entry.form, whole, durable::with_value, report);
         return set(&mut options.durable, &key, Some(entry.tokens), report, read);
+    }
+    if key == "worker" {
+        if !matches!(entry.form, Form::Word) {
+            report.on(&entry.tokens, worker::with_value());
+        }
+        return set(&mut options.worker, &key, None, report, |_, _| None);
     }
     if key == "evolvable" {
         if !matches!(entry.form, Form::Word) {

@@ -27,6 +27,9 @@ pub(super) fn prepare(
     for (variant, marks) in item.variants.iter().zip(marks.iter_mut()) {
         check_variant(&unraw(&variant.ident), marks, report);
     }
+    if options.worker.is_some() {
+        return;
+    }
     let keying = &mut options.keying;
     or_default(&mut keying.idle, at, Duration::from_secs(120));
     or_default(&mut keying.max_active, at, quote!(100_000));
@@ -61,7 +64,7 @@ fn check_options(options: &mut Options, at: Span, report: &mut Report) {
     {
         report.at(policy.at, say::dropping());
     }
-    if options.keying.key.is_none() {
+    if options.keying.key.is_none() && options.worker.is_none() {
         // An unknown option may be a misspelled `key`.
         if !options.uncertain {
             report.at(at, say::without_key());

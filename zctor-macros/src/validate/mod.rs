@@ -15,6 +15,7 @@ mod methods;
 mod remote;
 mod replicated;
 mod variants;
+mod worker;
 
 pub(crate) use generics::borrows_answer;
 
@@ -132,6 +133,7 @@ fn messages(declaration: Declaration, report: &mut Report) -> Actor {
         mut item,
         mut marks,
     } = declaration;
+    worker::prepare(&mut options, &mut marks, report);
     durable::prepare(&item, &mut options, &mut marks, report);
     let names = names(&item, &options);
     generics::check(&item.generics, report);

@@ -93,6 +93,7 @@ pub(super) fn remote(
     Some(Remote {
         codec,
         durable,
+        worker: options.worker.is_some(),
         raft,
         evolvable: options.evolvable.is_some(),
         tag: tag(options.tag.as_ref(), &names.text),

@@ -3,7 +3,7 @@
 use crate::diag::Message;
 
 /// The options of `#[actor]` for durable actors.
-pub(crate) const OPTIONS: &[&str] = &["durable"];
+pub(crate) const OPTIONS: &[&str] = &["durable", "worker"];
 
 pub(crate) fn with_value() -> Message {
     Message::new("`durable` takes no value")
@@ -20,6 +20,7 @@ pub(crate) fn no_dependency() -> Message {
 pub(crate) fn without_key() -> Message {
     Message::new("`durable` needs the type of a key")
         .help("write `durable, key = String`, or `durable, key = ()` for a single actor")
+        .help("for jobs that have no state, write `durable, worker`")
         .note("each state is stored under its key")
 }
 

@@ -18,3 +18,4 @@ pub(crate) mod shared;
 pub(crate) mod supervisor;
 pub(crate) mod traits;
 pub(crate) mod values;
+pub(crate) mod worker;

@@ -53,7 +53,7 @@ use crate::trace::scope;
 pub struct Context<P: Protocol> {
     cell: Arc<Cell<P>>,
     /// None for most actors, which handle only mail. The outer box keeps their contexts small. The
-    /// mutex is never locked, as all access is by `&mut`: it makes a `&Context` `Send`, so that
+    /// mutex is never contended, and `&mut` needs no lock: it makes a `&Context` `Send`, so that
     /// async functions can take one.
     own: Option<Box<Mutex<Box<dyn AnyLocalEvents<P>>>>>,
 }
@@ -121,7 +121,8 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Returns the wall-clock time: see [`System::time`]. In a command of a replicated actor it is
-    /// the leader's time from the log entry, which never goes back.
+    /// the leader's time from the log entry, which never goes back. In the handler of a durable
+    /// actor's timer it is never before that timer's time.
     #[must_use]
     pub fn time(&self) -> SystemTime {
         #[cfg(feature = "extend")]
@@ -130,7 +131,15 @@ impl<P: Protocol> Context<P> {
         {
             return entry.time();
         }
-        self.cell.system.executor.time()
+        let now = self.cell.system.executor.time();
+        #[cfg(feature = "extend")]
+        if const { P::ZCTOR_DURABLE }
+            && let Some(own) = &self.own
+            && let Some(effects) = &crate::util::lock::lock(own).all().effects
+        {
+            return effects.time(now);
+        }
+        now
     }
 
     /// Returns a random number from the system's source. In a command of a replicated actor it

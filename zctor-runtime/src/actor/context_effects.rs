@@ -1,6 +1,6 @@
 //! Passes the timers and self-sends of a context to its [`Effects`].
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use crate::actor::context::Context;
 use crate::actor::effects::{Effects, Timer};
@@ -17,13 +17,14 @@ impl<P: Protocol> Context<P> {
     pub(super) fn redirect_timer(
         &mut self,
         name: Option<AnyTimerName>,
-        delay: Duration,
+        (delay, at): (Duration, Option<SystemTime>),
         repeats: bool,
         message: P,
     ) -> TimerKey {
         let timer = Timer {
             name: name.map(|name| name.to_string()),
             delay,
+            at,
             repeats,
         };
         let now = self.cell().system.executor.now();

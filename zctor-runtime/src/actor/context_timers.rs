@@ -1,7 +1,7 @@
 //! `Context` methods for timers, receive timeouts and time limits.
 
 use std::fmt;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use crate::actor::context::Context;
 use crate::actor::durable::not_durable;
@@ -56,7 +56,7 @@ impl<P: Protocol> Context<P> {
         not_replicated!("send_after", timer);
         #[cfg(feature = "extend")]
         if self.effects().is_some() {
-            return self.redirect_timer(None, delay, false, message);
+            return self.redirect_timer(None, (delay, None), false, message);
         }
         let (cell, own) = self.parts();
         own.timers.after(cell, delay, message, None)
@@ -105,7 +105,7 @@ impl<P: Protocol> Context<P> {
         assert!(!period.is_zero(), "the period of `send_every` is zero");
         #[cfg(feature = "extend")]
         if self.effects().is_some() {
-            return self.redirect_timer(None, period, true, { make }());
+            return self.redirect_timer(None, (period, None), true, { make }());
         }
         let (cell, own) = self.parts();
         own.timers.every(cell, period, Box::new(make), None)
@@ -275,11 +275,29 @@ pub struct NamedTimer<'a, P: Protocol> {
 impl<P: Protocol> NamedTimer<'_, P> {
     /// Sets the timer like [`Context::send_after`], replacing any earlier timer of this name.
     pub fn after(self, delay: Duration, message: P) -> TimerKey {
+        self.once(delay, None, message)
+    }
+
+    /// Sets the timer to a wall-clock time, replacing any earlier timer of this name. A time in the
+    /// past fires immediately.
+    ///
+    /// A durable actor stores the time, and in the timer's handler [`Context::time`] is never before
+    /// it. Any other actor converts the time to a delay now, so a later change of the clock has no
+    /// effect on it.
+    #[doc(alias = "cron")]
+    #[doc(alias = "schedule")]
+    pub fn at(self, time: SystemTime, message: P) -> TimerKey {
+        let delay = time.duration_since(self.ctx.time()).unwrap_or_default();
+        self.once(delay, Some(time), message)
+    }
+
+    #[cfg_attr(not(feature = "extend"), expect(unused_variables))]
+    fn once(self, delay: Duration, at: Option<SystemTime>, message: P) -> TimerKey {
         #[cfg(feature = "extend")]
         if self.ctx.effects().is_some() {
             return self
                 .ctx
-                .redirect_timer(Some(self.name), delay, false, message);
+                .redirect_timer(Some(self.name), (delay, at), false, message);
         }
         let (cell, own) = self.ctx.parts();
         own.timers.after(cell, delay, message, Some(self.name))
@@ -295,7 +313,7 @@ impl<P: Protocol> NamedTimer<'_, P> {
         if self.ctx.effects().is_some() {
             return self
                 .ctx
-                .redirect_timer(Some(self.name), period, true, { make }());
+                .redirect_timer(Some(self.name), (period, None), true, { make }());
         }
         let (cell, own) = self.ctx.parts();
         own.timers

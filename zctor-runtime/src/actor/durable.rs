@@ -42,7 +42,7 @@ macro_rules! needs_no_store {
                 !Self::ZCTOR_DURABLE,
                 concat!(
                     "a durable actor cannot be started with `", $function, "`: it needs a store. ",
-                    "Call `durable(&store, factory)` on its enum, in tests with `Store::memory(&system)`"
+                    "Call `durable(&store, factory)` on its enum, or `worker(&store, state)` on a worker, in tests with `Store::memory(&system)`"
                 )
             )
         }

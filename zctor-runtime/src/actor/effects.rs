@@ -1,7 +1,7 @@
 //! [`Effects`]: the hook by which the timers and self-sends of a context go elsewhere.
 
 use std::any::Any;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 /// Receives the messages that handlers send to their own actor, now or by a timer, in place of the
 /// runtime. For example, a durable actor stores them. Install it with
@@ -28,6 +28,12 @@ pub trait Effects<P>: Any + Send {
 
     /// Cancels the timer with this number. Returns false if it is not set.
     fn cancel_timer(&mut self, number: u64) -> bool;
+
+    /// Returns the value of [`Context::time`](crate::Context::time) in a durable actor, from the
+    /// system's time.
+    fn time(&self, now: SystemTime) -> SystemTime {
+        now
+    }
 }
 
 /// A timer that a handler sets: see [`Effects::set_timer`].
@@ -38,6 +44,9 @@ pub struct Timer {
     pub name: Option<String>,
     /// The time until the timer fires.
     pub delay: Duration,
+    /// The time that was given to [`NamedTimer::at`](crate::NamedTimer::at). `delay` has the same
+    /// moment, by this system's clock.
+    pub at: Option<SystemTime>,
     /// True if the timer fires again after each further `delay`. Its message is made only once.
     pub repeats: bool,
 }

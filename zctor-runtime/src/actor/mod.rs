@@ -32,6 +32,7 @@ pub(crate) mod pipes;
 pub(crate) mod replicated;
 pub(crate) mod reserve;
 pub(crate) mod running;
+pub(crate) mod shared_call;
 pub(crate) mod spawn;
 pub(crate) mod spawn_child;
 pub(crate) mod spawn_error;

@@ -1,6 +1,7 @@
 //! [`Role`]: what a cell is used for, if it has no task. Only `extend` makes such cells.
 
-use std::sync::Mutex;
+use std::any::Any;
+use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
 use crate::cell::Core;
@@ -12,6 +13,19 @@ pub(crate) enum Role {
     Proxy(Proxy),
     /// The cell has no task, and is the context of handlers that a replica calls.
     Applied(EntryValues),
+    /// The cell has no task, and is the context of a handler that a test calls.
+    #[cfg(feature = "test")]
+    Called(Arc<DirectCall>),
+}
+
+/// The values that a test gives to a handler that it calls directly, and the effects which a kind of
+/// actor has recorded in that handler.
+#[derive(Debug, Default)]
+pub struct DirectCall {
+    /// The values of `Direct::handle_with`.
+    pub given: Vec<Arc<dyn Any + Send + Sync>>,
+    /// The effects, in order.
+    pub records: Mutex<Vec<Box<dyn Any + Send>>>,
 }
 
 impl Core {

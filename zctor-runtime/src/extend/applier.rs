@@ -61,6 +61,11 @@ impl<P: Protocol> Applier<P> {
         Actor(Arc::clone(self.context.cell()) as _)
     }
 
+    /// Returns the context, for [`call_handler`](super::call_handler) with a handler that awaits.
+    pub fn context(&mut self) -> &mut Context<P> {
+        &mut self.context
+    }
+
     /// Shows a message in the trace of a simulation: as the command of the log entry `entry`, or
     /// else as a query.
     pub fn trace(&self, envelope: &Envelope<P>, entry: Option<u64>) {

@@ -4,6 +4,7 @@ use std::any::Any;
 
 use crate::actor::context::Context;
 use crate::actor::effects::Effects;
+use crate::cell::role::{DirectCall, Role};
 use crate::protocol::Protocol;
 
 /// Returns the data of a handler's actor, if it has the type `T`. For an
@@ -14,6 +15,17 @@ use crate::protocol::Protocol;
 pub fn data<T: Any, P: Protocol>(ctx: &Context<P>) -> Option<&T> {
     let data: &dyn Any = &*ctx.cell().demand()?.activator;
     data.downcast_ref()
+}
+
+/// Returns the values and the records of a handler that a test has called directly.
+#[doc(hidden)]
+#[must_use]
+pub fn direct_call<P: Protocol>(ctx: &Context<P>) -> Option<&DirectCall> {
+    match ctx.cell().role()? {
+        #[cfg(feature = "test")]
+        Role::Called(call) => Some(call),
+        Role::Proxy(_) | Role::Applied(_) => None,
+    }
 }
 
 /// Sends the timers and self-sends of this context to `effects` from now on. Timers that are

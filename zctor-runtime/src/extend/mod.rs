@@ -125,9 +125,11 @@ mod replies;
 mod service;
 
 pub use crate::actor::effects::{Effects, Timer};
+#[doc(hidden)]
+pub use crate::cell::role::DirectCall;
 pub use crate::cell::route_calls::{Caller, Command};
 pub use crate::extend::applier::Applier;
-pub use crate::extend::context::{data, effects, set_effects};
+pub use crate::extend::context::{data, direct_call, effects, set_effects};
 pub use crate::extend::envelope::{Envelope, attachment, deliver, envelope, unsent, variant};
 pub use crate::extend::handler::{Handler, call_handler, inspect, is_async};
 pub use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};

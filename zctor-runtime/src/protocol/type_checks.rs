@@ -101,6 +101,8 @@ pub trait Table {
     const REPLICATED: bool = false;
     /// True for `#[actor(durable)]`.
     const DURABLE: bool = false;
+    /// True for `#[actor(durable, worker)]`.
+    const WORKER: bool = false;
 }
 
 /// Returns the rows of an enum's table.

@@ -1,5 +1,7 @@
 //! Direct calls of a state's handlers.
 
+use std::any::Any;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::actor::handler::HandledBy;
@@ -67,10 +69,28 @@ pub trait Direct: crate::protocol::Protocol {
         Self: HandledBy<S>,
         S: Send + 'static,
     {
+        Self::handle_with(state, message, Vec::new())
+    }
+
+    /// Like [`handle`](Direct::handle), for a handler of a keyed or durable actor that calls
+    /// `ctx.key()` or `ctx.resource()`. These find their values in `given`, by type:
+    /// `Order::handle_with(&mut state, message, vec![Arc::new(7_u64), Arc::new(client)])`.
+    ///
+    /// # Panics
+    /// Like [`handle`](Direct::handle).
+    #[track_caller]
+    fn handle_with<S>(
+        state: &mut S,
+        message: Self,
+        given: Vec<Arc<dyn Any + Send + Sync>>,
+    ) -> Handled<Self>
+    where
+        Self: HandledBy<S>,
+        S: Send + 'static,
+    {
         let instead = format!("{}::handle_async(&mut state, message).await", Self::NAME);
         let (message, kind) = with_kind(message);
-        let call = Self::handle_async(state, message);
-        without_waiting::<Self, _>(kind, call, &instead)
+        without_waiting::<Self, _>(kind, call(state, message, given), &instead)
     }
 
     /// Like [`handle`](Direct::handle), for a handler that waits, for example for the
@@ -113,13 +133,18 @@ pub trait Direct: crate::protocol::Protocol {
         Self: HandledBy<S>,
         S: Send + 'static,
     {
-        async move {
-            let mut harness = HandlerHarness::new();
-            let mut handled = harness.call(Duration::ZERO, state, message).await;
-            handled.timers = harness.take_timers();
-            handled
-        }
+        call(state, message, Vec::new())
     }
+}
+
+async fn call<P, S>(state: &mut S, message: P, given: Vec<Arc<dyn Any + Send + Sync>>) -> Handled<P>
+where
+    P: HandledBy<S>,
+{
+    let mut harness = HandlerHarness::with(given);
+    let mut handled = harness.call(Duration::ZERO, state, message).await;
+    handled.timers = harness.take_timers();
+    handled
 }
 
 impl<P: crate::protocol::Protocol> Direct for P {}

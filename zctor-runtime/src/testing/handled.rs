@@ -52,6 +52,16 @@ pub struct Handled<P: Protocol> {
     pub(crate) sent: Vec<P>,
     pub(crate) timers: Vec<SetTimer<P>>,
     pub(crate) stopping: bool,
+    #[cfg(feature = "extend")]
+    pub(crate) call: std::sync::Arc<crate::cell::role::DirectCall>,
+}
+
+#[cfg(feature = "extend")]
+#[doc(hidden)]
+impl<P: Protocol> AsRef<crate::cell::role::DirectCall> for Handled<P> {
+    fn as_ref(&self) -> &crate::cell::role::DirectCall {
+        &self.call
+    }
 }
 
 impl<P: Protocol> Handled<P> {

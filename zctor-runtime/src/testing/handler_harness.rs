@@ -1,5 +1,6 @@
 //! Calls handlers of a state without an actor.
 
+use std::any::Any;
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -10,6 +11,8 @@ use crate::actor::context::Context;
 use crate::actor::handler::{HandledBy, dispatch};
 use crate::actor::timer_name::AnyTimerName;
 use crate::cell::Cell;
+#[cfg(feature = "extend")]
+use crate::cell::role::{DirectCall, Role};
 use crate::executor::Executor as _;
 use crate::executor::block_on::as_worker;
 use crate::exit::ExitReason;
@@ -31,16 +34,32 @@ pub(crate) struct HandlerHarness<P: Protocol> {
     handle: Handle<P>,
     /// When the last handler was called.
     called: Instant,
+    #[cfg(feature = "extend")]
+    call: Arc<DirectCall>,
 }
 
 impl<P: Protocol> HandlerHarness<P> {
     pub(crate) fn new() -> HandlerHarness<P> {
+        HandlerHarness::with(Vec::new())
+    }
+
+    #[cfg_attr(not(feature = "extend"), expect(unused_variables))]
+    pub(crate) fn with(given: Vec<Arc<dyn Any + Send + Sync>>) -> HandlerHarness<P> {
         // With seed 0, so that handlers draw the same random numbers each time.
         let executor = SimExecutor::new(Setup::default());
         let system = SystemInner::new("test", Arc::clone(&executor) as _, DEFAULT_LIMIT, true);
         let system = Arc::new(system);
         let cell = Cell::<P>::new(system, None, P::MAILBOX);
+        #[cfg(feature = "extend")]
+        let call = Arc::new(DirectCall {
+            given,
+            ..DirectCall::default()
+        });
+        #[cfg(feature = "extend")]
+        cell.set_role(Role::Called(Arc::clone(&call)));
         HandlerHarness {
+            #[cfg(feature = "extend")]
+            call,
             called: executor.now(),
             executor,
             ctx: Context::new(Arc::clone(&cell)),
@@ -91,6 +110,8 @@ impl<P: Protocol> HandlerHarness<P> {
             sent,
             timers: Vec::new(),
             stopping,
+            #[cfg(feature = "extend")]
+            call: Arc::clone(&self.call),
         }
     }
 

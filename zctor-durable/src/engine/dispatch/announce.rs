@@ -8,6 +8,8 @@ use super::offers::Offer;
 use crate::backend::Head;
 use crate::backend::batch::Batch;
 use crate::backend::rows::Message;
+use crate::body::NEVER;
+use crate::engine::reader;
 use crate::engine::shared::{Engine, Posted};
 use crate::engine::tenure::{Claim, KindShards};
 use crate::json::shard_of;
@@ -18,6 +20,9 @@ pub(crate) fn announce(engine: &Engine, batch: &Batch, heads: &[Head]) {
     let (now, mut elsewhere) = (engine.now(), Vec::new());
     let lower = |time: &mut Option<i64>, due: i64| *time = Some(time.unwrap_or(due).min(due));
     for message @ Message { lane, id, due, .. } in batch.new_messages() {
+        if *due == NEVER {
+            continue;
+        }
         let first = || (engine.owned.of(&lane.to.kind), Stored::default());
         let (owned, stored) = kinds.entry(&lane.to.kind).or_insert_with(first);
         match (lane.is_timer, *due) {
@@ -43,6 +48,7 @@ pub(crate) fn announce(engine: &Engine, batch: &Batch, heads: &[Head]) {
         }
     }
     for (kind, (_, stored)) in kinds {
+        reader::note_receiver(engine, kind);
         engine.dispatchers.notify(kind, Event::Stored(stored));
     }
     if engine.owned.sole.is_none() {

@@ -16,6 +16,7 @@ use super::floors::Floors;
 use super::keys::{Class, Keys, Listed};
 use super::load::Load;
 use super::offers::ReadMarks;
+use super::saturation::Saturation;
 use super::suspects::{Parked, Suspect};
 use crate::backend::Answer;
 use crate::backend::delivery::{Index, LanePage, LaneRange, LaneRead};
@@ -31,9 +32,31 @@ use crate::json::shard_of;
 const KEYS_OF_A_READ: usize = 256;
 
 /// The limits of one enum.
+#[derive(Clone, Copy)]
 pub(crate) struct Limits {
-    pub(crate) timer_rate: u32,
-    pub(crate) max_active: usize,
+    timer_rate: u32,
+    max_turns: usize,
+    /// Each key is one job then: many can wait, and a turn can take hours.
+    is_worker: bool,
+}
+
+impl Limits {
+    /// A quarter of the active keys is left to calls.
+    pub(crate) fn of_actors(timer_rate: u32, max_active: usize) -> Limits {
+        Limits {
+            timer_rate: timer_rate.max(1),
+            max_turns: (max_active - max_active / 4).max(1),
+            is_worker: false,
+        }
+    }
+
+    pub(crate) fn of_worker(concurrency: usize) -> Limits {
+        Limits {
+            timer_rate: u32::MAX,
+            max_turns: concurrency,
+            is_worker: true,
+        }
+    }
 }
 
 /// A key whose lanes are being read, each with the ID behind which it begins.
@@ -63,26 +86,35 @@ struct Dispatcher {
     /// The errors of refused commits, by the IDs of their messages, until the attempt is counted.
     refusals: HashMap<i64, Arc<str>>,
     parked: Parked,
+    is_worker: bool,
+    saturation: Saturation,
 }
 
 /// Starts the delivery of a kind's messages, which lasts until the system shuts down.
-pub(crate) fn spawn(engine: &Arc<Engine>, kind: &Arc<str>, inbox: Arc<dyn Inbox>, limits: &Limits) {
+pub(crate) fn spawn(engine: &Arc<Engine>, kind: &Arc<str>, inbox: Arc<dyn Inbox>, limits: Limits) {
     let dispatcher = Dispatcher {
         engine: Arc::clone(engine),
         kind: Arc::clone(kind),
         inbox,
         events: engine.dispatchers.add(kind),
         started: engine.uptime(),
-        finder: Finder::new(Arc::clone(engine), Arc::clone(kind), limits.timer_rate),
+        finder: Finder::new(
+            Arc::clone(engine),
+            Arc::clone(kind),
+            limits.timer_rate,
+            limits.is_worker,
+        ),
         keys: Keys::default(),
         floors: Floors::default(),
         marks: ReadMarks::default(),
-        load: Load::new(limits.max_active),
+        load: Load::new(limits.max_turns),
         reading: None,
         running: HashMap::new(),
         reviews: BTreeSet::new(),
         refusals: HashMap::new(),
         parked: Parked::new(kind),
+        is_worker: limits.is_worker,
+        saturation: Saturation::default(),
     };
     engine.system.spawn(dispatcher.run());
 }
@@ -98,11 +130,14 @@ impl Dispatcher {
             self.review_turns(now);
             self.release_suspects(now);
             while self.reading.is_none() && self.begin_turns() {}
+            let has_waiting_jobs = self.is_worker && self.keys.ready(usize::MAX) > 0;
             let next_review = self.reviews.first().map(|(at, _)| *at);
             let times = [
                 next_review,
                 self.parked.next_release(),
                 self.keys.first_rest_end(),
+                self.saturation
+                    .observe(&self.engine, &self.kind, has_waiting_jobs),
             ]
             .into_iter();
             let waits = times.flatten().map(|time| time - now);

@@ -34,6 +34,10 @@ const FAN_OUT: usize = 64;
 /// The milliseconds until a sweep finds the lanes for which there was no capacity.
 const OVERFLOW_DELAY: i64 = 1_000;
 
+/// A worker's scans continue while it has fewer jobs listed, so the others cost no memory. New jobs are
+/// listed only below half of that. So they do not overtake a backlog, which a sweep reads oldest first.
+const LISTED_JOBS: usize = 2_048;
+
 struct Running {
     scan: Scan,
     answer: Answer<Page>,
@@ -46,6 +50,7 @@ pub(super) struct Scanned(Scan, Result<Page, StoreError>, i64);
 pub(super) struct Finder {
     engine: Arc<Engine>,
     kind: Arc<str>,
+    is_worker: bool,
     sweep: Sweep,
     timers: Schedule,
     retries: Schedule,
@@ -61,10 +66,16 @@ pub(super) struct Finder {
 }
 
 impl Finder {
-    pub(super) fn new(engine: Arc<Engine>, kind: Arc<str>, timer_rate: u32) -> Finder {
+    pub(super) fn new(
+        engine: Arc<Engine>,
+        kind: Arc<str>,
+        timer_rate: u32,
+        is_worker: bool,
+    ) -> Finder {
         Finder {
             engine,
             kind,
+            is_worker,
             sweep: Sweep::default(),
             timers: Schedule::default(),
             retries: Schedule::default(),
@@ -88,6 +99,10 @@ impl Finder {
     pub(super) fn start_again(&mut self) {
         // The messages of a node that has died must not wait for the pause after an earlier sweep.
         self.paused_until[Index::Tells as usize] = 0;
+        if self.is_worker {
+            // A worker's sweep lasts as long as its backlog, and has passed the jobs of the new shards.
+            (self.sweep, self.running[Index::Tells as usize]) = (Sweep::default(), None);
+        }
         for index in INDEXES {
             self.expect(index, i64::MIN);
         }
@@ -101,7 +116,9 @@ impl Finder {
             }
         }
         for NewTells { lane, first, offer } in stored.tells {
-            if receivers
+            if self.is_worker && keys.senders() >= LISTED_JOBS / 2 {
+                self.sweep.plan(self.engine.now());
+            } else if receivers
                 .get(&lane.name)
                 .is_none_or(|keys| *keys <= FAN_OUT)
             {
@@ -168,11 +185,15 @@ impl Finder {
     pub(super) fn begin_scans(&mut self, keys: &Keys) -> Option<i64> {
         let (now, uptime) = (self.engine.now(), self.engine.uptime());
         let mut waits = [None; 3];
+        let wants_tells = match self.is_worker {
+            true => keys.senders() < LISTED_JOBS,
+            false => keys.wants_tells(),
+        };
         for index in INDEXES {
             let (wake_at, is_wanted) = match index {
-                Index::Tells => (self.sweep.wake_at(), keys.wants_tells()),
+                Index::Tells => (self.sweep.wake_at(), wants_tells),
                 Index::Timers => (self.timers.wake_at(), keys.wants_timers()),
-                Index::Retries => (self.retries.wake_at(), keys.wants_tells()),
+                Index::Retries => (self.retries.wake_at(), wants_tells),
             };
             let is_free = is_wanted && self.running[index as usize].is_none();
             let Some(wake_at) = wake_at.filter(|_| is_free) else {

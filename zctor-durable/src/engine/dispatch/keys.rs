@@ -165,6 +165,11 @@ impl Keys {
         key
     }
 
+    /// Returns the number of listed lanes of tells.
+    pub(super) fn senders(&self) -> usize {
+        self.senders
+    }
+
     pub(super) fn has_many_senders(&self) -> bool {
         self.senders >= MANY_LANES
     }

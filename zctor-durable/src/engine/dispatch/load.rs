@@ -35,10 +35,9 @@ pub(super) struct Load {
 }
 
 impl Load {
-    /// A quarter of the active keys is left to calls.
-    pub(super) fn new(max_active: usize) -> Load {
+    pub(super) fn new(max_turns: usize) -> Load {
         Load {
-            max_turns: max_active - max_active / 4,
+            max_turns,
             turns: 0,
             messages: 0,
             bytes: 0,

@@ -12,6 +12,8 @@
 //! - Timers and retries come from two indexes by time, each read from where it was left (`schedule.rs`).
 //! - A *sweep* over all tells finds what a start, a move or a lost announcement has hidden (`sweep.rs`).
 //!
+//! A worker has a dispatcher too. Each job has its own key, so the number of turns is the concurrency.
+//!
 //! `suspects.rs` counts the attempts that end the whole process. Begin with `dispatcher.rs`.
 
 pub(crate) mod announce;
@@ -23,6 +25,7 @@ mod keys;
 mod load;
 pub(crate) mod offers;
 mod plan;
+mod saturation;
 mod schedule;
 pub(crate) mod suspects;
 mod sweep;

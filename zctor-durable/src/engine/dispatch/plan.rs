@@ -42,6 +42,7 @@ pub(super) struct Plan<'a> {
     tenure: &'a Tenure,
     /// The engine's uptime from which this node could handle the key's messages.
     since: i64,
+    is_job: bool,
     pub(super) lanes: Vec<(Part, Vec<Delivery>)>,
     /// The rows to commit before any handler runs.
     pub(super) records: Vec<Write>,
@@ -51,11 +52,17 @@ pub(super) struct Plan<'a> {
 }
 
 impl<'a> Plan<'a> {
-    pub(super) fn new(engine: &'a Engine, tenure: &'a Tenure, since: i64) -> Plan<'a> {
+    pub(super) fn new(
+        engine: &'a Engine,
+        tenure: &'a Tenure,
+        since: i64,
+        is_job: bool,
+    ) -> Plan<'a> {
         Plan {
             engine,
             tenure,
             since,
+            is_job,
             lanes: Vec::new(),
             records: Vec::new(),
             trial: None,
@@ -157,7 +164,10 @@ impl<'a> Plan<'a> {
         let from = self.since + if is_own { 0 } else { probation };
         let waited = (now - self.since - probation).max(0);
         if from <= now
-            && let Some(trial) = self.engine.trials.begin(crashes, (probation, waited), now)
+            && let Some(trial) =
+                self.engine
+                    .trials
+                    .begin(crashes, (probation, waited), self.is_job, now)
         {
             self.record_attempt(waiting, &row, trial.uptime(now));
             self.trial = Some((trial, id, row));

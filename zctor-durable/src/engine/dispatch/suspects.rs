@@ -54,6 +54,9 @@ const COUNTED_WAIT: i64 = 5_000;
 /// The first trials that may begin in one second, however few suspects wait.
 const MIN_FIRST_TRIALS: usize = 8;
 
+/// The trial of a job keeps other trials waiting for at most this time, because a job may run for hours.
+const JOB_ALONE: i64 = 10_000;
+
 const MAX_PROBATION: i64 = 5 * 60 * 1_000;
 
 /// The `error` of a suspect.
@@ -151,6 +154,7 @@ pub(super) struct Trial {
     begun: i64,
     /// The time for which the node has lived without the message.
     lived: i64,
+    is_job: bool,
 }
 
 impl Trial {
@@ -185,6 +189,7 @@ impl Trials {
         &self,
         crashes: u32,
         (probation, waited): (i64, i64),
+        is_job: bool,
         now: i64,
     ) -> Option<Arc<Trial>> {
         let running = &mut *lock(&self.0);
@@ -192,6 +197,7 @@ impl Trials {
             let trial = Arc::new(Trial {
                 crashes,
                 begun: now,
+                is_job,
                 lived: match crashes {
                     ..=1 => waited.min(COUNTED_WAIT),
                     _ => probation + waited,
@@ -213,7 +219,9 @@ impl Trials {
 
 impl Running {
     fn capacity(&mut self, crashes: u32, now: i64) -> usize {
-        self.trials.retain(|trial| trial.strong_count() > 0);
+        let counts = |trial: Arc<Trial>| !trial.is_job || now - trial.begun < JOB_ALONE;
+        self.trials
+            .retain(|trial| trial.upgrade().is_some_and(counts));
         let most = match crashes {
             ..=1 => {
                 let parked = self.parked.values().map(|counts| counts[1]);

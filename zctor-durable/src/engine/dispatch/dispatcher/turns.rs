@@ -59,7 +59,12 @@ impl Dispatcher {
             is_backlog,
         } = request;
         let engine = Arc::clone(&self.engine);
-        let mut plan = Plan::new(&engine, &tenure, self.started.max(tenure.since));
+        let mut plan = Plan::new(
+            &engine,
+            &tenure,
+            self.started.max(tenure.since),
+            self.is_worker,
+        );
         for (lane, page) in lanes.into_iter().zip(pages) {
             if let Rest::Later { due, is_indexed } = page.rest {
                 let index = match (lane.0.is_timer, is_indexed) {
@@ -178,7 +183,9 @@ impl Dispatcher {
             }
             let (gone, has_more) = part.outcome(own);
             let floor = gone.unwrap_or(part.after);
-            if !part.listed.is_timer && floor > i64::MIN && self.engine.owned.sole.is_none() {
+            // The lane of a job is not used again.
+            let keeps_floors = self.engine.owned.sole.is_none() && !self.is_worker;
+            if !part.listed.is_timer && floor > i64::MIN && keeps_floors {
                 let lane = self.lane(&key, &part.listed);
                 self.floors.set(lane, &running.tenure, floor);
                 part.listed.first = i64::MAX;

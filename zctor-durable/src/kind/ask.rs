@@ -1,0 +1,209 @@
+//! `ctx.ask` and `ctx.job`: requests that are stored, and whose outcomes come back as messages.
+
+use std::fmt;
+use std::future::Ready;
+use std::marker::PhantomData;
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::{Context, Protocol};
+use zctor_keyed::AsKey;
+
+use super::actor::DurableActor;
+use super::context::send;
+use super::outgoing::{Encoded, Outgoing, Purpose};
+use super::worker::DurableWorker;
+use crate::outcome::{NoError, Outcome};
+
+/// The methods by which the handler of a durable actor takes a step of a workflow.
+///
+/// The request is committed with the handler's changes, and the handler does not wait for it. The
+/// [guide](crate::guide::workflows) has an example and the guarantees.
+///
+/// The returned value borrows the context. So read `ctx.key()` or `ctx.time()` into a variable first, if
+/// the message needs it.
+pub trait WorkflowContext<P: Protocol> {
+    /// Begins an ask to the durable actor with this key. Call the method of a message on the result, and
+    /// then [`then`](StoredAsk::then): `ctx.ask::<Event>(7).hold(2).then(Order::Held)`.
+    ///
+    /// Asks and tells from one key to another are handled in order.
+    fn ask<Q: Askable>(&mut self, key: impl AsKey<Q::Key>) -> Q::Methods<'_, P>
+    where
+        P: DurableActor;
+
+    /// Begins a job for a worker. Call the method of a message on the result, and then
+    /// [`then`](Job::then) or [`detach`](Job::detach):
+    /// `ctx.job::<Payments>().charge(450).then(Order::Charged)`.
+    ///
+    /// A job runs at least once, on any node that has started the worker. Jobs have no order.
+    #[doc(alias = "activity")]
+    #[doc(alias = "task")]
+    #[doc(alias = "enqueue")]
+    fn job<W: DurableWorker>(&mut self) -> W::Methods<'_, P>
+    where
+        P: DurableActor;
+}
+
+impl<P: Protocol> WorkflowContext<P> for Context<P> {
+    fn ask<Q: Askable>(&mut self, key: impl AsKey<Q::Key>) -> Q::Methods<'_, P>
+    where
+        P: DurableActor,
+    {
+        let key = Purpose::Ask.encode_key::<Q>(&key.into_key());
+        Q::methods(Receiver { ctx: self, key })
+    }
+
+    fn job<W: DurableWorker>(&mut self) -> W::Methods<'_, P>
+    where
+        P: DurableActor,
+    {
+        let key = Ok(Arc::default());
+        W::methods(Receiver { ctx: self, key })
+    }
+}
+
+/// The enum of a durable actor, with the type that has a method for each of its messages.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a durable actor with a key",
+    label = "only such an actor can get a stored ask",
+    note = "for a worker, write `ctx.job::<{Self}>()`",
+    note = "for an ordinary actor, get its handle from `ctx.resource()`, and await the ask in an `async fn` handler or in a job"
+)]
+pub trait Askable: DurableActor {
+    /// Has a method for each message that is not `#[internal]`.
+    type Methods<'a, P: Protocol>;
+
+    /// Wraps the receiver.
+    fn methods<P: Protocol>(to: Receiver<'_, P>) -> Self::Methods<'_, P>;
+}
+
+/// The receiver of a request that has no message yet.
+pub struct Receiver<'a, P: Protocol> {
+    ctx: &'a mut Context<P>,
+    key: Encoded<Arc<str>>,
+}
+
+impl<'a, P: Protocol> Receiver<'a, P> {
+    /// Encodes the message of an ask.
+    pub fn ask<Q: DurableActor, T, E>(self, message: Q) -> StoredAsk<'a, P, T, E> {
+        let outgoing = Outgoing::new(Purpose::Ask, Q::KIND.into(), self.key, message);
+        StoredAsk(Request(self.ctx, outgoing), PhantomData)
+    }
+
+    /// Encodes the message of a job.
+    pub fn job<W: DurableWorker, T, E>(self, message: W) -> Job<'a, P, T, E> {
+        let outgoing = Outgoing::new(Purpose::Job, W::KIND.into(), self.key, message);
+        Job(Request(self.ctx, outgoing), PhantomData)
+    }
+}
+
+struct Request<'a, P: Protocol>(&'a mut Context<P>, Encoded<Outgoing>);
+
+impl<P: DurableActor> Request<'_, P> {
+    fn within(mut self, limit: Duration) -> Self {
+        if let Ok(outgoing) = &mut self.1 {
+            outgoing.within = Some(limit);
+        }
+        self
+    }
+
+    fn then<T, E>(self, continuation: impl FnOnce(Outcome<T, E>) -> P) {
+        let Request(ctx, outgoing) = self;
+        let mark = ctx.random();
+        let message = continuation(Outcome::empty(mark));
+        send(ctx, outgoing.and_then(|it| it.continued_by(mark, message)));
+    }
+}
+
+/// An ask from one durable actor to another. [`ctx.ask`](WorkflowContext::ask) begins it, and
+/// [`then`](StoredAsk::then) stores it.
+#[must_use = "nothing is sent without `.then(…)`; to discard the reply, use `ctx.tell`"]
+pub struct StoredAsk<'a, P: Protocol, T, E = NoError>(Request<'a, P>, PhantomData<fn() -> (T, E)>);
+
+impl<P: DurableActor, T, E> StoredAsk<'_, P, T, E> {
+    /// Lets no attempt begin later than `limit` from now. The outcome is then
+    /// [`GaveUp`](crate::OutcomeError::GaveUp).
+    ///
+    /// Only the receiver decides that, so this does not limit when the outcome arrives. To stop waiting
+    /// at a certain time, set a timer.
+    #[doc(alias = "deadline")]
+    #[doc(alias = "timeout")]
+    pub fn within(self, limit: Duration) -> Self {
+        StoredAsk(self.0.within(limit), PhantomData)
+    }
+
+    /// Stores the ask with this handler's changes. Later this actor gets exactly one message with the
+    /// outcome, unless it calls `ctx.delete()` before.
+    ///
+    /// `continuation` is a variant such as `Order::Held`, or a closure that adds further fields. It is
+    /// called now, with an outcome that is still empty, and its message is stored.
+    ///
+    /// If the key or one of the messages cannot be encoded, or if the receiver has reached its
+    /// [`max_backlog`](crate::DurableBuilder::max_backlog), this handler's transaction fails when the
+    /// handler returns.
+    pub fn then(self, continuation: impl FnOnce(Outcome<T, E>) -> P) {
+        self.0.then(continuation);
+    }
+}
+
+/// A job for a worker. [`ctx.job`](WorkflowContext::job) begins it, and [`then`](Job::then) or
+/// [`detach`](Job::detach) stores it.
+#[must_use = "nothing is sent without `.then(…)` or `.detach()`"]
+pub struct Job<'a, P: Protocol, T, E = NoError>(Request<'a, P>, PhantomData<fn() -> (T, E)>);
+
+impl<P: DurableActor, T, E> Job<'_, P, T, E> {
+    /// Lets no attempt begin later than `limit` from now, like [`StoredAsk::within`]. An attempt that has
+    /// begun runs to its end.
+    #[doc(alias = "deadline")]
+    #[doc(alias = "timeout")]
+    pub fn within(self, limit: Duration) -> Self {
+        Job(self.0.within(limit), PhantomData)
+    }
+
+    /// Stores the job with this handler's changes, and sends its outcome to this actor, like
+    /// [`StoredAsk::then`].
+    pub fn then(self, continuation: impl FnOnce(Outcome<T, E>) -> P) {
+        self.0.then(continuation);
+    }
+
+    /// Stores the job with this handler's changes, and discards its reply or declared error. If it gives
+    /// up, it becomes a [dead letter](crate::Store::dead_letters).
+    pub fn detach(self) {
+        send(self.0.0, self.0.1);
+    }
+}
+
+/// No type implements it. It only gives `.await` on a request a message.
+#[diagnostic::on_unimplemented(
+    message = "a stored ask or a job cannot be awaited",
+    label = "the request is only sent after this handler has returned",
+    note = "write `.then({Self}::Variant)`, and continue in the handler of that variant, which has an `Outcome` as its field"
+)]
+pub trait AwaitsStoredRequests {}
+
+macro_rules! common_traits {
+    ($($name:ident),*) => {$(
+        #[doc(hidden)]
+        impl<P: Protocol + AwaitsStoredRequests, T, E> IntoFuture for $name<'_, P, T, E> {
+            type Output = Result<T, E>;
+            type IntoFuture = Ready<Result<T, E>>;
+
+            fn into_future(self) -> Self::IntoFuture {
+                unreachable!("no enum implements the bound")
+            }
+        }
+
+        impl<P: Protocol, T, E> fmt::Debug for $name<'_, P, T, E> {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.debug_struct(stringify!($name)).finish_non_exhaustive()
+            }
+        }
+    )*};
+}
+common_traits!(StoredAsk, Job);
+
+impl<P: Protocol> fmt::Debug for Receiver<'_, P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Receiver").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,265 @@
+//! The writes that follow from a stored message: it is gone, comes again, gives up, or is a dead letter.
+
+use std::fmt;
+use std::sync::Arc;
+
+use zctor::extend::guard::plain;
+
+use super::ports::TakeReply;
+use super::shared::check_size;
+use super::staged::Staged;
+use crate::backend::rows::{Address, Dead, Failure, Message, Write};
+use crate::body::{Body, Header};
+use crate::engine::dispatch::suspects;
+use crate::engine::dispatch::turn::{Fate, Ticket};
+use crate::outcome;
+
+/// The delays before a message whose handler has failed is tried again, in milliseconds.
+const MIN_DELAY: i64 = 200;
+const MAX_DELAY: i64 = 5 * 60 * 1_000;
+
+/// The delay of a message whose receiver has too many tells.
+const BACKLOG_DELAY: i64 = 1_000;
+
+/// The limits of a periodic timer's pause after a tick that has kept ending the process.
+const MIN_PAUSE: i64 = 60 * 1_000;
+const MAX_PAUSE: i64 = 24 * 60 * 60 * 1_000;
+
+/// A waiting message keeps so many bytes of its error, which may quote a whole response.
+const MAX_ERROR: usize = 2_000;
+
+/// The reply `()`, as a `ReplyCodec` writes it.
+const UNIT_REPLY: &[u8] = &[0, 0xc0];
+
+/// One attempt of a stored message.
+pub(super) struct StoredAttempt<'a> {
+    message: &'a Message,
+    pub(super) body: Body<'a>,
+    earlier: Option<&'a Failure>,
+    pub(super) begun: i64,
+}
+
+/// An attempt without a reply. It is displayed as the end of a sentence for the log.
+pub(super) struct Failed {
+    pub(super) fate: Fate,
+    consequence: &'static str,
+    error: String,
+}
+
+impl fmt::Display for Failed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.consequence, self.error)
+    }
+}
+
+impl StoredAttempt<'_> {
+    pub(super) fn of(ticket: &Ticket, begun: i64) -> StoredAttempt<'_> {
+        StoredAttempt {
+            message: &ticket.message,
+            body: Body::parse(&ticket.message.body),
+            earlier: ticket.failure.as_deref(),
+            begun,
+        }
+    }
+
+    /// Returns true if its deadline allows no attempt at this time.
+    pub(super) fn is_overdue(&self, now: i64) -> bool {
+        self.body.header.deadline.is_some_and(|end| end <= now)
+    }
+
+    /// Returns the answer with the handler's reply, if the message wants one.
+    pub(super) fn answer(
+        &self,
+        take_reply: Option<TakeReply>,
+    ) -> Result<Option<Arc<[u8]>>, String> {
+        if self.body.header.asker.is_none() {
+            return Ok(None);
+        }
+        // A variant that has become `#[internal]` since has no port.
+        let reply = take_reply.map_or_else(|| Ok(UNIT_REPLY.to_vec()), |take| take())?;
+        let filled = self.fill(Ok(&reply)).ok_or("its continuation is damaged")?;
+        check_size("the message with its outcome", filled.len())?;
+        Ok(Some(self.wrap(&filled)))
+    }
+
+    fn fill(&self, result: Result<&[u8], &str>) -> Option<Vec<u8>> {
+        let asker = self.body.header.asker.as_ref()?;
+        outcome::fill(self.body.continuation, asker.mark, result)
+    }
+
+    fn wrap(&self, message: &[u8]) -> Arc<[u8]> {
+        let header = Header {
+            answers: Some(self.message.id),
+            ..Header::default()
+        };
+        let continuation = &[];
+        let answer = Body {
+            header,
+            continuation,
+            message,
+        };
+        answer.encode()
+    }
+
+    /// Stores the answer. No `max_backlog` refuses it, because its asker has limited the open asks.
+    pub(super) fn send(&self, staged: &mut Staged, answer: Option<Arc<[u8]>>) {
+        if let Some((asker, answer)) = self.body.header.asker.as_ref().zip(answer) {
+            let (kind, key) = (asker.kind.as_str().into(), asker.key.as_str().into());
+            let tell =
+                staged.new_tell(Address { kind, key }, staged.kind.engine.ids.next(), answer);
+            // Like a receipt, it passes the limit of the transaction, which nothing checks any more.
+            staged.changes.writes.push(tell);
+        }
+    }
+
+    fn put(&self, staged: &mut Staged, new: Option<Message>) {
+        let old = self.message;
+        if old.lane.is_timer {
+            staged.put_timer(old.lane.name.clone(), new);
+        } else {
+            staged.write(Write::Handled(old.slot()));
+            staged.write(Write::Message(old.slot(), new));
+        }
+    }
+
+    /// Deletes the record of its attempts.
+    pub(super) fn forget(&self, staged: &mut Staged) {
+        if self.earlier.is_some() {
+            staged.write(Write::Failure(self.message.id, None));
+        }
+    }
+
+    /// Deletes the message, or sets a periodic timer to its next tick. Called before the handler, which
+    /// may then replace or cancel that timer.
+    pub(super) fn consume(&self, staged: &mut Staged) {
+        let next = self.next_tick(staged, 0);
+        self.put(staged, next);
+        self.forget(staged);
+    }
+
+    /// Returns the first tick of a periodic timer that is more than `pause` away.
+    fn next_tick(&self, staged: &Staged, pause: i64) -> Option<Message> {
+        let (engine, message) = (&staged.kind.engine, self.message);
+        message.period.map(|period| {
+            // A retry has moved `due`. Ticks that were missed are skipped.
+            let scheduled = self.earlier.map_or(message.due, |row| row.scheduled);
+            let late = (engine.now() + pause).saturating_sub(scheduled).max(0);
+            let period = period.max(1);
+            Message {
+                id: engine.ids.next(),
+                due: scheduled.saturating_add((late / period + 1).saturating_mul(period)),
+                attempts: 0,
+                ..message.clone()
+            }
+        })
+    }
+
+    /// Lets the message wait, without counting an attempt.
+    pub(super) fn postpone(&self, staged: &mut Staged, reason: &str) {
+        self.wait(staged, BACKLOG_DELAY, self.message.attempts, reason);
+    }
+
+    /// Counts a failed attempt. The message is gone if no further attempt may follow.
+    pub(super) fn fail(&self, staged: &mut Staged, error: &str) -> Failed {
+        let before = self.message.attempts;
+        let delay = MAX_DELAY.min(MIN_DELAY << before.min(20));
+        if before.saturating_add(1) >= staged.kind.settings.max_attempts
+            || self.is_overdue(staged.kind.engine.now() + delay)
+        {
+            self.consume(staged);
+            return self.give_up(staged, 1, error.to_owned());
+        }
+        self.wait(staged, delay, before + 1, error);
+        Failed {
+            fate: Fate::Waits,
+            consequence: "will be tried again",
+            error: error.to_owned(),
+        }
+    }
+
+    /// Gives up a request that is overdue, without an attempt.
+    pub(super) fn expire(&self, staged: &mut Staged) -> Failed {
+        let mut error = "its deadline has passed".to_owned();
+        if let Some(last) = self.earlier.filter(|row| !row.error.is_empty()) {
+            error += &format!(", and its last error was: {}", last.error);
+        }
+        self.consume(staged);
+        self.give_up(staged, 0, error)
+    }
+
+    fn wait(&self, staged: &mut Staged, delay: i64, attempts: u32, error: &str) {
+        let (message, due) = (self.message, staged.kind.engine.now() + delay);
+        let earlier = self.earlier.cloned();
+        let failure = Failure {
+            due,
+            crashes: 0,
+            running_on: 0,
+            uptime: 0,
+            error: error[..error.floor_char_boundary(MAX_ERROR)].into(),
+            ..earlier.unwrap_or_else(|| Failure::first(message, self.begun))
+        };
+        let waiting = Message {
+            due,
+            attempts,
+            ..message.clone()
+        };
+        self.put(staged, Some(waiting));
+        staged.write(Write::Failure(message.id, Some(failure)));
+    }
+
+    /// Gives up a message that has ended its process so many times. The next tick of a
+    /// periodic timer would do the same, so it comes after a pause, which grows with each such tick.
+    pub(super) fn condemn(&self, staged: &mut Staged, crashes: u32) -> Failed {
+        let (attempts, during) = if self.earlier.is_some_and(suspects::follows_fatal_tick) {
+            (1, "this tick, as during the one before".to_owned())
+        } else {
+            (crashes, format!("each of its last {crashes} attempts"))
+        };
+        let mut error = format!(
+            "the process has ended during {during}, for example by a stack overflow or for lack of memory"
+        );
+        let first = self.earlier.map_or(self.begun, |row| row.first_attempt);
+        let pause = self.begun.saturating_sub(first).saturating_mul(3);
+        let next = self.next_tick(staged, pause.clamp(MIN_PAUSE, MAX_PAUSE));
+        if let (Some(next), Some(fatal)) = (&next, self.earlier) {
+            let row = suspects::next_tick(fatal, next.due);
+            staged.write(Write::Failure(next.id, Some(row)));
+            let seconds = next.due.saturating_sub(self.begun) / 1_000;
+            error += &format!("; the timer's next tick comes in {seconds} s");
+        }
+        self.put(staged, next);
+        self.forget(staged);
+        self.give_up(staged, attempts, error)
+    }
+
+    /// Stores the answer `GaveUp` or else a dead letter, after so many further `attempts`. A request is
+    /// never both, or an operator could repeat a step that its workflow has undone.
+    fn give_up(&self, staged: &mut Staged, attempts: u32, error: String) -> Failed {
+        let mut message = self.message.clone();
+        message.attempts = message.attempts.saturating_add(attempts);
+        let text = format!(
+            "`{}` of {} has given up after {} failed attempts: {}",
+            plain(self.body.variant()),
+            message.lane.to,
+            message.attempts,
+            &error[..error.floor_char_boundary(MAX_ERROR)],
+        );
+        let consequence = if let Some(filled) = self.fill(Err(&text)) {
+            self.send(staged, Some(self.wrap(&filled)));
+            "gives up"
+        } else {
+            if self.body.header.deadline.is_some() {
+                // A retry would miss it again.
+                message.body = self.body.message.into();
+            }
+            let (error, at) = (error.clone(), staged.kind.engine.now());
+            staged.write(Write::Dead(message.id, Some(Dead { message, error, at })));
+            "is a dead letter now"
+        };
+        Failed {
+            fate: Fate::Gone,
+            consequence,
+            error,
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! [`Outgoing`]: a tell, an ask or a job, between its handler's context and the transaction.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::extend::guard::lock;
+use zctor::{Context, extend};
+use zctor_codec::Remote;
+
+use super::actor::DurableActor;
+use super::ports;
+use crate::{json, outcome};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Tell,
+    Ask,
+    Job,
+}
+
+pub(super) struct Outgoing {
+    pub(super) purpose: Purpose,
+    pub(super) kind: Arc<str>,
+    /// Empty for a job, which gets its key with its ID.
+    pub(super) key: Arc<str>,
+    pub(super) message: Vec<u8>,
+    /// The number in the empty outcome, and the encoded message that has it.
+    pub(super) continuation: Option<(u64, Vec<u8>)>,
+    pub(super) within: Option<Duration>,
+}
+
+/// The value, or the reason why the handler's transaction fails.
+pub(super) type Encoded<T> = Result<T, String>;
+
+impl Purpose {
+    fn noun(self) -> &'static str {
+        match self {
+            Purpose::Tell => "tell",
+            Purpose::Ask => "ask",
+            Purpose::Job => "job",
+        }
+    }
+
+    pub(super) fn encode_key<Q: DurableActor>(self, key: &Q::Key) -> Encoded<Arc<str>> {
+        json::encode_key(key).map_err(|error| {
+            let (noun, name) = (self.noun(), Q::NAME);
+            format!("the key of its {noun} to {name} cannot be stored: {error}")
+        })
+    }
+}
+
+impl Outgoing {
+    pub(super) fn new<Q: Remote>(
+        purpose: Purpose,
+        kind: Arc<str>,
+        key: Encoded<Arc<str>>,
+        message: Q,
+    ) -> Encoded<Outgoing> {
+        let mut outgoing = Outgoing {
+            purpose,
+            kind,
+            key: key?,
+            message: Vec::new(),
+            continuation: None,
+            within: None,
+        };
+        let encoded = ports::encode_stored(message);
+        outgoing.message =
+            encoded.map_err(|error| format!("{outgoing} cannot be stored: {error}"))?;
+        Ok(outgoing)
+    }
+
+    /// Adds the message that continues the work. It has the empty outcome with this `mark`.
+    pub(super) fn continued_by<P: Remote>(mut self, mark: u64, message: P) -> Encoded<Outgoing> {
+        let encoded = outcome::continuing(mark, || ports::encode_stored(message))
+            .map_err(|error| format!("the message that follows {self} cannot be stored: {error}"));
+        self.continuation = Some((mark, encoded?));
+        Ok(self)
+    }
+}
+
+impl std::fmt::Display for Outgoing {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        use extend::guard::plain;
+        let (noun, kind) = (self.purpose.noun(), plain(&self.kind));
+        match self.purpose {
+            Purpose::Job => write!(f, "its job for {kind}"),
+            _ => write!(f, "its {noun} to {kind}[{}]", plain(&self.key)),
+        }
+    }
+}
+
+/// Records an effect of a handler that a test has called directly. In any other handler, returns it.
+pub(super) fn record<P: zctor::Protocol, T: Send + 'static>(
+    ctx: &Context<P>,
+    effect: T,
+) -> Option<T> {
+    let Some(call) = extend::direct_call(ctx) else {
+        return Some(effect);
+    };
+    lock(&call.records).push(Box::new(effect));
+    None
+}

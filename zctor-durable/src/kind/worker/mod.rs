@@ -1,0 +1,82 @@
+//! Workers: enums without keys and states, whose messages are jobs.
+//!
+//! A job is a stored tell to a key that no other job has. So the dispatcher of any enum also finds jobs,
+//! spreads them over the nodes, and counts their attempts. Begin with `runner.rs`.
+
+pub(crate) mod builder;
+mod runner;
+
+use std::any::Any;
+use std::convert::Infallible;
+use std::pin::Pin;
+
+use zctor::__private::{SharedArguments, SharedHandler};
+use zctor::extend::{self, Envelope, Port};
+use zctor::{Context, Failure, Protocol};
+
+use super::actor::Stored;
+use super::ask::Receiver;
+
+/// The enum of a worker. `#[actor(durable, worker)]` implements this trait, so use it only as a bound.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a worker",
+    label = "this needs an enum whose messages are jobs",
+    note = "write `#[actor(durable, worker)]` on the enum",
+    note = "for a durable actor with a key, use `ctx.ask::<{Self}>(key)`, and start it with `durable`"
+)]
+pub trait DurableWorker: Stored {
+    /// The name under which its jobs are stored: that of the enum, or its `#[tag]`.
+    const KIND: &'static str;
+
+    #[doc(hidden)]
+    type Methods<'a, P: Protocol>;
+
+    #[doc(hidden)]
+    fn methods<P: Protocol>(to: Receiver<'_, P>) -> Self::Methods<'_, P>;
+}
+
+/// The handler of a job. It sends its reply to the port in the envelope.
+pub type RunningJob<'a> = Pin<Box<dyn Future<Output = Result<(), Failure>> + Send + 'a>>;
+
+/// The enum of a worker whose handlers the state `S` has.
+pub trait RunBy<S>: Protocol {
+    /// Calls the handler of a job.
+    fn run<'a>(state: &'a S, job: Envelope<Self>, ctx: &'a mut Context<Self>) -> RunningJob<'a>;
+}
+
+/// Collects the fields of a job.
+#[must_use]
+pub fn arguments<const N: usize>(fields: [Box<dyn Any + Send>; N]) -> SharedArguments {
+    SharedArguments::new(fields.into())
+}
+
+/// Runs the handler of a job with `#[reply(T)]`.
+pub fn answer<T: Send + 'static>(
+    port: Port<T, Infallible>,
+    handler: SharedHandler<'_>,
+) -> RunningJob<'_> {
+    reply_with(port, handler, Ok)
+}
+
+/// Runs the handler of a job with `#[reply(T, error = E)]`.
+pub fn answer_or_fail<T, E>(port: Port<T, E>, handler: SharedHandler<'_>) -> RunningJob<'_>
+where
+    T: Send + 'static,
+    E: Send + 'static,
+{
+    reply_with(port, handler, |result: Result<T, E>| result)
+}
+
+fn reply_with<R: Any, T: Send + 'static, E: Send + 'static>(
+    port: Port<T, E>,
+    handler: SharedHandler<'_>,
+    into_reply: fn(R) -> Result<T, E>,
+) -> RunningJob<'_> {
+    const UNSEEN: &str = "`#[handlers]` has not seen all handlers of the worker; write each of them in \
+                          an impl with that attribute, and not through a macro call";
+    Box::pin(async move {
+        let reply = handler.ok_or(UNSEEN)?.await.into_result::<R>()?;
+        extend::settle(port, Ok(into_reply(reply)));
+        Ok(())
+    })
+}

@@ -1,0 +1,11 @@
+//! Stored asks, workers, and timers at a time.
+
+mod asks;
+mod direct;
+mod faults;
+mod format;
+mod jobs;
+mod nodes;
+mod planner;
+mod times;
+mod workshop;

@@ -1,0 +1,70 @@
+//! The hidden method through which a worker calls its handlers with `&self`.
+//!
+//! Each handler is there a second time, with its own attributes and receiver. `actor/shared_call.rs` in
+//! the runtime has the reason.
+
+use proc_macro2::TokenStream;
+use quote::{ToTokens, format_ident, quote};
+use syn::Type;
+
+use super::check::conditions;
+use super::hooks::HOOKS;
+use super::model::{Handler, Handlers, Item};
+use super::reading::separate;
+use crate::editor::rust_analyzer;
+use crate::expand::{HAS_WORKERS, shared_method};
+use crate::model::names::unraw;
+use crate::tokens;
+
+/// Returns the method if the impl could be a worker's.
+pub(super) fn shared(handlers: &Handlers) -> Option<TokenStream> {
+    let (zp, protocol) = (&handlers.private, &handlers.protocol);
+    if !HAS_WORKERS || matches!(protocol, Type::Verbatim(_)) || rust_analyzer::is_expanding() {
+        return None;
+    }
+    let mut arms = TokenStream::new();
+    for item in &handlers.items {
+        let Item::Handler(handler) = item else {
+            return None;
+        };
+        arms.extend(arm(handlers, handler)?);
+    }
+    let body = quote! {
+        use #zp::{ReturnedResult as _, ReturnedValue as _};
+        match __zctor_method { #arms _ => #zp::None }
+    };
+    (!arms.is_empty()).then(|| shared_method(zp, &protocol.to_token_stream(), &body))
+}
+
+fn arm(handlers: &Handlers, handler: &Handler) -> Option<TokenStream> {
+    let (zp, function) = (&handlers.private, &handler.function);
+    let (sig, name) = (&function.sig, unraw(&function.sig.ident));
+    if HOOKS.contains(&name.as_str()) || handler.reply.is_some() {
+        return None;
+    }
+    let attrs = tokens::concat(&function.attrs);
+    let (items, path) = separate(handlers, handler, &sig.ident, &attrs, false)?;
+    let mut fields = sig.typed();
+    fields.truncate(fields.len() - usize::from(handler.takes_context));
+    let (mut takes, mut values) = (TokenStream::new(), TokenStream::new());
+    for (at, field) in fields.iter().enumerate() {
+        let (cfg, value) = (conditions(&field.attrs), format_ident!("__zctor_{at}"));
+        takes.extend(quote!(#cfg let #value = __zctor_arguments.take();));
+        values.extend(quote!(#cfg #value,));
+    }
+    let context = handler.takes_context.then(|| quote!(__zctor_ctx));
+    let (cfg, wait) = (
+        conditions(&function.attrs),
+        sig.asyncness.map(|_| quote!(.await)),
+    );
+    Some(quote! {
+        #cfg #name => {
+            #items
+            #takes
+            #zp::Some(#zp::Box::pin(async move {
+                let __zctor_value = #path(self, #values #context) #wait;
+                (&&#zp::ReturnedBy::of(&__zctor_value)).zctor_wrap(__zctor_value)
+            }))
+        }
+    })
+}
