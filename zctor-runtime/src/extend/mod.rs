@@ -126,6 +126,8 @@ mod service;
 
 pub use crate::actor::effects::{Effects, Timer};
 #[doc(hidden)]
+pub use crate::actor::shared_call::{SharedArguments, SharedHandler};
+#[doc(hidden)]
 pub use crate::cell::role::DirectCall;
 pub use crate::cell::route_calls::{Caller, Command};
 pub use crate::extend::applier::Applier;

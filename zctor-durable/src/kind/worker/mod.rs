@@ -10,8 +10,7 @@ use std::any::Any;
 use std::convert::Infallible;
 use std::pin::Pin;
 
-use zctor::__private::{SharedArguments, SharedHandler};
-use zctor::extend::{self, Envelope, Port};
+use zctor::extend::{self, Envelope, Port, SharedArguments, SharedHandler};
 use zctor::{Context, Failure, Protocol};
 
 use super::actor::Stored;
