@@ -1,19 +1,21 @@
-//! Processes of the example `bank` under faults, and beside those of the last release.
+//! Processes of the examples `bank` and `tickets` under faults, and beside those of the last release.
 //!
 //! The tests need Linux, the packages `postgresql`, `pgbouncer`, `pgpool2` and `procps`, and the Git
 //! history. `faults::full_disk` needs root:
 //!
 //!     cargo test -p zctor-durable --test bank -- --ignored
 //!
-//! They build both programs, unless `ZCTOR_BANK` and `ZCTOR_RELEASED_BANK` name them. `faults/mod.rs`,
-//! and `tests/rig` in the root of the repository, list more variables.
+//! They build the programs, unless `ZCTOR_BANK`, `ZCTOR_RELEASED_BANK` and `ZCTOR_TICKETS` name them.
+//! `faults/mod.rs`, and `tests/rig` in the root of the repository, list more variables.
 
 #![cfg(target_os = "linux")]
 
 mod copies;
 mod faults;
+mod open_asks;
 mod pooler;
 mod readiness;
 mod releases;
 mod row_security;
 mod setup;
+mod tickets;

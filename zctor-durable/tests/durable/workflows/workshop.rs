@@ -44,7 +44,7 @@ pub struct Attempt {
     pub has_finished: bool,
 }
 
-/// What the jobs of all nodes have done outside of the store.
+/// The attempts of the jobs of all nodes.
 #[derive(Default)]
 pub struct Site {
     pub is_broken: AtomicBool,

@@ -1,0 +1,114 @@
+//! A ticket shop whose checkout is a workflow. Kill it at any moment: each order reaches its end, and no
+//! seat is sold twice or stays held.
+//!
+//! ```sh
+//! cargo run -p zctor-durable --example tickets
+//! curl -X POST http://127.0.0.1:3000/events/1/open/100
+//! curl -X POST 'http://127.0.0.1:3000/orders/7?event=1&seats=2&customer=ann@example.org'
+//! curl http://127.0.0.1:3000/orders/7
+//! curl http://127.0.0.1:3000/events/1
+//! ```
+//!
+//! With `--store postgres://…` and a `--listen` address for each, start as many copies as you like. The
+//! example `bank` shows the settings for copies on several machines.
+//!
+//! Begin with `order.rs`, which has the checkout. It asks `event.rs` for seats, and gives jobs to
+//! `workers.rs`. `calendar.rs` has a nightly job, and `provider.rs` stands for a payment provider.
+
+mod calendar;
+mod event;
+mod http;
+mod order;
+mod provider;
+mod workers;
+
+use std::time::Duration;
+
+use clap::Parser;
+use tokio::net::TcpListener;
+use zctor::prelude::*;
+use zctor_durable::prelude::*;
+
+use crate::calendar::{Calendar, CalendarState};
+use crate::event::{Event, EventState};
+use crate::order::{HoldTime, Order, OrderState};
+use crate::provider::Provider;
+use crate::workers::{Mail, MailState, Payments, PaymentsState};
+
+/// Sells tickets.
+#[derive(Parser)]
+struct Options {
+    /// A SQLite file, which is created if it does not exist, or a `postgres://` URL.
+    #[arg(long, value_name = "PATH_OR_URL", default_value = "tickets.db")]
+    store: String,
+    /// The address of the service.
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:3000")]
+    listen: String,
+    /// Serve the inspector.
+    #[arg(long, value_name = "ADDRESS", num_args = 0..=1, default_missing_value = "127.0.0.1:7070")]
+    inspect: Option<String>,
+    /// For how long an order holds its seats without being paid.
+    #[arg(long, value_name = "SECONDS", default_value_t = 600)]
+    hold: u64,
+    /// How long the payment provider takes for a charge.
+    #[arg(long, value_name = "SECONDS", default_value_t = 2)]
+    provider_delay: u64,
+}
+
+#[tokio::main]
+async fn main() -> zctor::Result<()> {
+    let (options, system) = (Options::parse(), System::on_tokio()?);
+    let served = serve(&system, options).await;
+    // Also after an error, so that the other nodes need not wait for a timeout.
+    let stopped = system.shutdown().await;
+    served.and(stopped)
+}
+
+async fn serve(system: &System, options: Options) -> zctor::Result<()> {
+    let listener = TcpListener::bind(&options.listen).await?;
+    let (address, signal) = (listener.local_addr()?, shutdown_signal()?);
+    if let Some(address) = &options.inspect {
+        println!(
+            "inspector: {}",
+            zctor_inspector::serve(system, address)?.url()
+        );
+    }
+
+    let store = Store::open(system, &options.store).await?;
+    let provider =
+        Provider::start(&store, address, Duration::from_secs(options.provider_delay)).await?;
+    let payments = Payments::worker_builder().concurrency(32);
+    payments.build(&store, PaymentsState { provider }).await?;
+    Mail::worker(&store, MailState).await?;
+    let events = Event::durable(&store, |_| EventState::default()).await?;
+    let orders = Order::durable_builder().resource(HoldTime(Duration::from_secs(options.hold)));
+    let orders = orders.build(&store, |_| OrderState::default()).await?;
+    let calendar = Calendar::durable(&store, |_| CalendarState {}).await?;
+    calendar.get(()).start().await?;
+
+    println!(
+        "listening on http://{address}; try:
+  curl -X POST http://{address}/events/1/open/100
+  curl -X POST 'http://{address}/orders/7?event=1&seats=2&customer=ann@example.org'
+  curl http://{address}/orders/7
+  curl http://{address}/events/1"
+    );
+    let server = axum::serve(listener, http::router(http::Shop { events, orders }));
+    Ok(server.with_graceful_shutdown(signal).await?)
+}
+
+/// Returns a future that waits for Ctrl-C, or for SIGTERM where it exists.
+fn shutdown_signal() -> std::io::Result<impl Future<Output = ()>> {
+    #[cfg(unix)]
+    let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
+    Ok(async move {
+        #[cfg(unix)]
+        let terminated = terminate.recv();
+        #[cfg(not(unix))]
+        let terminated = std::future::pending::<()>();
+        tokio::select! {
+            _ = terminated => {}
+            _ = tokio::signal::ctrl_c() => {}
+        }
+    })
+}

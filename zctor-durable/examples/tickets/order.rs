@@ -1,0 +1,158 @@
+//! The checkout: hold the seats, charge the card, wait for the provider's webhook, and send the tickets.
+//!
+//! Each handler is one step, and one transaction. Nothing waits in between, so the status is always
+//! answered immediately. Messages can arrive in any order, for example the webhook before the outcome of
+//! the charge, so each handler looks at the status first.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use zctor::prelude::*;
+use zctor_durable::prelude::*;
+use zctor_durable::{Outcome, OutcomeError};
+
+use crate::event::{Event, SoldOut};
+use crate::workers::{Declined, Mail, Payments};
+
+const CENTS_PER_SEAT: u64 = 4_500;
+
+/// The time in which an order must be paid.
+pub struct HoldTime(pub Duration);
+
+#[actor(durable, key = u64)]
+pub enum Order {
+    /// Starts the checkout. A repetition changes nothing.
+    #[reply(Status, error = Taken)]
+    Place { cart: Cart },
+    /// The provider's webhook, which may come late or several times.
+    Settled { is_paid: bool },
+    #[query]
+    #[reply(Status)]
+    Status,
+    #[internal]
+    Held(Outcome<(), SoldOut>),
+    #[internal]
+    Charged(Outcome<(), Declined>),
+    #[internal]
+    Expire,
+}
+
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Cart {
+    pub event: u64,
+    pub seats: u32,
+    pub customer: String,
+}
+
+/// The order's number belongs to another cart.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Taken;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub enum Status {
+    #[default]
+    Unknown,
+    Holding,
+    /// The seats are held.
+    Paying,
+    Paid,
+    SoldOut,
+    Declined,
+    /// A step has failed or has taken too long. Any charge is refunded.
+    Cancelled,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+pub struct OrderState {
+    cart: Cart,
+    status: Status,
+}
+
+#[handlers]
+impl OrderActor for OrderState {
+    fn place(&mut self, cart: Cart, ctx: &mut Context<Order>) -> Result<Status, Taken> {
+        if self.status == Status::Unknown {
+            ctx.ask::<Event>(cart.event)
+                .hold(cart.seats)
+                .then(Order::Held);
+            (self.cart, self.status) = (cart, Status::Holding);
+        } else if self.cart != cart {
+            return Err(Taken);
+        }
+        Ok(self.status)
+    }
+
+    fn held(&mut self, held: Outcome<(), SoldOut>, ctx: &mut Context<Order>) {
+        self.status = match held.into_result() {
+            Ok(()) => Status::Paying,
+            Err(OutcomeError::Failed(SoldOut)) => Status::SoldOut,
+            // The event has committed nothing, so there is nothing to release.
+            Err(OutcomeError::GaveUp(_)) => Status::Cancelled,
+        };
+        if self.status == Status::Paying {
+            let (order, hold) = (*ctx.key(), ctx.resource::<HoldTime>().0);
+            let cents = CENTS_PER_SEAT * u64::from(self.cart.seats);
+            let charge = ctx.job::<Payments>().charge(order, cents);
+            charge.within(hold).then(Order::Charged);
+            ctx.timer("expiry").after(hold, Order::Expire);
+        }
+    }
+
+    fn charged(&mut self, charged: Outcome<(), Declined>, ctx: &mut Context<Order>) {
+        match charged.into_result() {
+            // The webhook will tell whether the money has arrived.
+            Ok(()) => {}
+            Err(OutcomeError::Failed(Declined)) => self.end(Status::Declined, ctx),
+            // The provider may have charged the card without telling us.
+            Err(OutcomeError::GaveUp(_)) => self.end(Status::Cancelled, ctx),
+        }
+    }
+
+    fn settled(&mut self, is_paid: bool, ctx: &mut Context<Order>) {
+        self.end(
+            if is_paid {
+                Status::Paid
+            } else {
+                Status::Declined
+            },
+            ctx,
+        );
+    }
+
+    fn expire(&mut self, ctx: &mut Context<Order>) {
+        self.end(Status::Cancelled, ctx);
+    }
+
+    fn status(&self) -> Status {
+        self.status
+    }
+}
+
+impl OrderState {
+    /// Ends an order that holds seats. Only the first end counts.
+    fn end(&mut self, status: Status, ctx: &mut Context<Order>) {
+        if self.status != Status::Paying {
+            return;
+        }
+        self.status = status;
+        ctx.timer("expiry").cancel();
+        let (
+            order,
+            Cart {
+                event,
+                seats,
+                customer,
+            },
+        ) = (*ctx.key(), self.cart.clone());
+        match status {
+            Status::Paid => ctx.tell(event, Event::Sell { seats }),
+            _ => ctx.tell(event, Event::Release { seats }),
+        }
+        if status == Status::Cancelled {
+            // A detached job that gives up is a dead letter, which an operator can retry.
+            ctx.job::<Payments>().refund(order).detach();
+        }
+        let subject = format!("Your order {order}: {status:?}");
+        ctx.job::<Mail>().send(customer, subject).detach();
+    }
+}

@@ -1,0 +1,125 @@
+//! Stands for a payment provider that is slow and unreliable. Replace this file with your provider's client.
+//!
+//! The provider's books are durable actors only so that all copies of the example see the same provider.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+use zctor::prelude::*;
+use zctor_durable::prelude::*;
+
+pub struct Provider {
+    payments: Durable<Payment>,
+    delay: Duration,
+}
+
+impl Provider {
+    /// Sends its webhooks to `shop`.
+    pub async fn start(
+        store: &Store,
+        shop: SocketAddr,
+        delay: Duration,
+    ) -> zctor::Result<Provider> {
+        let payments = Payment::durable_builder().resource(shop);
+        let payments = payments.build(store, |_| PaymentState::default()).await?;
+        Ok(Provider { payments, delay })
+    }
+
+    /// Returns false if the card is declined. Otherwise a webhook follows.
+    pub async fn charge(
+        &self,
+        order: u64,
+        cents: u64,
+        idempotency_key: String,
+    ) -> zctor::Result<bool> {
+        let payment = self.payments.get(order);
+        if payment.is_new().await? {
+            tokio::time::sleep(self.delay).await;
+        }
+        let answer = payment.charge(idempotency_key, cents).await?;
+        Ok(answer.ok_or("the connection to the provider was reset")?)
+    }
+
+    /// Returns the money of an order, and declines any later charge for it.
+    pub async fn refund(&self, order: u64) -> zctor::Result<()> {
+        Ok(self.payments.get(order).refund().await?)
+    }
+}
+
+#[actor(durable, key = u64)]
+enum Payment {
+    #[query]
+    #[reply(bool)]
+    IsNew,
+    /// Replies None if the answer is lost.
+    #[reply(Option<bool>)]
+    Charge {
+        idempotency_key: String,
+        cents: u64,
+    },
+    Refund,
+    #[internal]
+    Notify {
+        is_paid: bool,
+    },
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct PaymentState {
+    /// The idempotency key of each charge, and true if the charge was accepted.
+    charges: BTreeMap<String, bool>,
+    cents: u64,
+    is_refunded: bool,
+}
+
+#[handlers]
+impl PaymentActor for PaymentState {
+    fn is_new(&self) -> bool {
+        self.charges.is_empty()
+    }
+
+    fn charge(
+        &mut self,
+        idempotency_key: String,
+        cents: u64,
+        ctx: &mut Context<Payment>,
+    ) -> Option<bool> {
+        let [is_declined, bounces, is_answer_lost] =
+            [10, 10, 3].map(|n| ctx.random().is_multiple_of(n));
+        let is_accepted = *self.charges.entry(idempotency_key).or_insert_with(|| {
+            let is_accepted = !is_declined && !self.is_refunded;
+            if is_accepted {
+                self.cents += if bounces { 0 } else { cents };
+                ctx.send_after(
+                    Duration::from_millis(300),
+                    Payment::Notify { is_paid: !bounces },
+                );
+            }
+            is_accepted
+        });
+        (!is_answer_lost).then_some(is_accepted)
+    }
+
+    fn refund(&mut self) {
+        (self.cents, self.is_refunded) = (0, true);
+    }
+
+    async fn notify(&mut self, is_paid: bool, ctx: &mut Context<Payment>) -> zctor::Result<()> {
+        let request = format!(
+            "POST /webhooks/payment/{}/{is_paid} HTTP/1.0\r\n\r\n",
+            ctx.key()
+        );
+        let mut shop = TcpStream::connect(*ctx.resource::<SocketAddr>()).await?;
+        shop.write_all(request.as_bytes()).await?;
+        let mut response = String::new();
+        shop.read_to_string(&mut response).await?;
+        match response.split(' ').nth(1) {
+            Some("200") => Ok(()),
+            status => Err(format!("the webhook has the status {status:?}").into()),
+        }
+    }
+}

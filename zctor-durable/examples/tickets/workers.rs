@@ -1,0 +1,60 @@
+//! The calls of other services. A job runs at least once, and is tried again after an undeclared error.
+
+use serde::{Deserialize, Serialize};
+use zctor::prelude::*;
+use zctor_durable::prelude::*;
+
+use crate::provider::Provider;
+
+#[actor(durable, worker)]
+pub enum Payments {
+    #[reply((), error = Declined)]
+    Charge {
+        order: u64,
+        cents: u64,
+    },
+    Refund {
+        order: u64,
+    },
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Declined;
+
+pub struct PaymentsState {
+    pub provider: Provider,
+}
+
+#[handlers]
+impl PaymentsActor for PaymentsState {
+    async fn charge(
+        &self,
+        order: u64,
+        cents: u64,
+        ctx: &mut Context<Payments>,
+    ) -> zctor::Result<Result<(), Declined>> {
+        // Each attempt has the same ID, so the provider charges the card once.
+        let idempotency_key = ctx.message_id().ok_or("each job has an ID")?;
+        let is_accepted = self.provider.charge(order, cents, idempotency_key).await?;
+        Ok(if is_accepted { Ok(()) } else { Err(Declined) })
+    }
+
+    async fn refund(&self, order: u64) -> zctor::Result<()> {
+        self.provider.refund(order).await
+    }
+}
+
+#[actor(durable, worker)]
+pub enum Mail {
+    Send { to: String, subject: String },
+}
+
+/// A real one has the client of a mail service.
+pub struct MailState;
+
+#[handlers]
+impl MailActor for MailState {
+    fn send(&self, to: String, subject: String) {
+        println!("mail to {to:?}: {subject}");
+    }
+}
