@@ -100,8 +100,8 @@ impl Database {
         lock(&self.0).is_down = is_down;
     }
 
-    /// Returns the number of stored tells that are not handled yet. Wait for 0 before you check an
-    /// invariant across keys, such as the sum of all balances.
+    /// Returns the number of stored tells, asks, jobs and outcomes that are not handled yet. Wait for 0
+    /// before you check an invariant across keys, such as the sum of all balances.
     #[must_use]
     pub fn waiting_tells(&self) -> usize {
         lock(&self.0).rows.tells.len()
