@@ -167,7 +167,7 @@ impl<P: DurableActor, T, E> Job<'_, P, T, E> {
     }
 
     /// Stores the job with this handler's changes, and discards its reply or declared error. If it gives
-    /// up, it becomes a [dead letter](crate::Store::dead_letters).
+    /// up, it becomes a [dead letter](crate::Store::dead_letters), whose retry has no deadline.
     pub fn detach(self) {
         send(self.0.0, self.0.1);
     }

@@ -5,7 +5,7 @@
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, format_ident, quote};
-use syn::Type;
+use syn::{Attribute, Type};
 
 use super::check::conditions;
 use super::hooks::HOOKS;
@@ -36,6 +36,13 @@ pub(super) fn shared(handlers: &Handlers) -> Option<TokenStream> {
     (!arms.is_empty()).then(|| shared_method(zp, &protocol.to_token_stream(), &body))
 }
 
+fn is_inert(attr: &Attribute) -> bool {
+    let names = [
+        "allow", "cfg", "cold", "deny", "doc", "expect", "inline", "warn",
+    ];
+    names.iter().any(|name| attr.path().is_ident(name))
+}
+
 fn arm(handlers: &Handlers, handler: &Handler) -> Option<TokenStream> {
     let (zp, function) = (&handlers.private, &handler.function);
     let (sig, name) = (&function.sig, unraw(&function.sig.ident));
@@ -43,7 +50,13 @@ fn arm(handlers: &Handlers, handler: &Handler) -> Option<TokenStream> {
         return None;
     }
     let attrs = tokens::concat(&function.attrs);
-    let (items, path) = separate(handlers, handler, &sig.ident, &attrs, false)?;
+    // An attribute such as `instrument` shows the name. Without one, the name would only hide methods of
+    // other traits from the body.
+    let of = match function.attrs.iter().all(is_inert) {
+        true => format_ident!("__zctor_read"),
+        false => sig.ident.clone(),
+    };
+    let (items, path) = separate(handlers, handler, &of, &attrs, false)?;
     let mut fields = sig.typed();
     fields.truncate(fields.len() - usize::from(handler.takes_context));
     let (mut takes, mut values) = (TokenStream::new(), TokenStream::new());

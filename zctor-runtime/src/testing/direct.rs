@@ -88,7 +88,13 @@ pub trait Direct: crate::protocol::Protocol {
         Self: HandledBy<S>,
         S: Send + 'static,
     {
-        let instead = format!("{}::handle_async(&mut state, message).await", Self::NAME);
+        let instead = match given.is_empty() {
+            true => format!("{}::handle_async(&mut state, message).await", Self::NAME),
+            false => format!(
+                "{}::handle_async_with(&mut state, message, given).await",
+                Self::NAME
+            ),
+        };
         let (message, kind) = with_kind(message);
         without_waiting::<Self, _>(kind, call(state, message, given), &instead)
     }
@@ -134,6 +140,20 @@ pub trait Direct: crate::protocol::Protocol {
         S: Send + 'static,
     {
         call(state, message, Vec::new())
+    }
+
+    /// Like [`handle_async`](Direct::handle_async), with the values of
+    /// [`handle_with`](Direct::handle_with).
+    fn handle_async_with<S>(
+        state: &mut S,
+        message: Self,
+        given: Vec<Arc<dyn Any + Send + Sync>>,
+    ) -> impl Future<Output = Handled<Self>> + Send
+    where
+        Self: HandledBy<S>,
+        S: Send + 'static,
+    {
+        call(state, message, given)
     }
 }
 

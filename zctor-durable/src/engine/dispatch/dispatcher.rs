@@ -102,7 +102,7 @@ pub(crate) fn spawn(engine: &Arc<Engine>, kind: &Arc<str>, inbox: Arc<dyn Inbox>
             Arc::clone(engine),
             Arc::clone(kind),
             limits.timer_rate,
-            limits.is_worker,
+            limits.is_worker.then_some(limits.max_turns),
         ),
         keys: Keys::default(),
         floors: Floors::default(),
@@ -112,7 +112,7 @@ pub(crate) fn spawn(engine: &Arc<Engine>, kind: &Arc<str>, inbox: Arc<dyn Inbox>
         running: HashMap::new(),
         reviews: BTreeSet::new(),
         refusals: HashMap::new(),
-        parked: Parked::new(kind),
+        parked: Parked::new(kind, limits.is_worker),
         is_worker: limits.is_worker,
         saturation: Saturation::default(),
     };
@@ -130,7 +130,7 @@ impl Dispatcher {
             self.review_turns(now);
             self.release_suspects(now);
             while self.reading.is_none() && self.begin_turns() {}
-            let has_waiting_jobs = self.is_worker && self.keys.ready(usize::MAX) > 0;
+            let has_waiting_jobs = self.is_worker && self.keys.has_ready();
             let next_review = self.reviews.first().map(|(at, _)| *at);
             let times = [
                 next_review,

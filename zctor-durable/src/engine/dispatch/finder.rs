@@ -36,6 +36,7 @@ const OVERFLOW_DELAY: i64 = 1_000;
 
 /// A worker's scans continue while it has fewer jobs listed, so the others cost no memory. New jobs are
 /// listed only below half of that. So they do not overtake a backlog, which a sweep reads oldest first.
+/// The jobs that run come on top, because a sweep lists them again.
 const LISTED_JOBS: usize = 2_048;
 
 struct Running {
@@ -50,7 +51,8 @@ pub(super) struct Scanned(Scan, Result<Page, StoreError>, i64);
 pub(super) struct Finder {
     engine: Arc<Engine>,
     kind: Arc<str>,
-    is_worker: bool,
+    /// Set for a worker.
+    concurrency: Option<usize>,
     sweep: Sweep,
     timers: Schedule,
     retries: Schedule,
@@ -70,12 +72,12 @@ impl Finder {
         engine: Arc<Engine>,
         kind: Arc<str>,
         timer_rate: u32,
-        is_worker: bool,
+        concurrency: Option<usize>,
     ) -> Finder {
         Finder {
             engine,
             kind,
-            is_worker,
+            concurrency,
             sweep: Sweep::default(),
             timers: Schedule::default(),
             retries: Schedule::default(),
@@ -99,13 +101,18 @@ impl Finder {
     pub(super) fn start_again(&mut self) {
         // The messages of a node that has died must not wait for the pause after an earlier sweep.
         self.paused_until[Index::Tells as usize] = 0;
-        if self.is_worker {
+        if self.concurrency.is_some() {
             // A worker's sweep lasts as long as its backlog, and has passed the jobs of the new shards.
             (self.sweep, self.running[Index::Tells as usize]) = (Sweep::default(), None);
         }
         for index in INDEXES {
             self.expect(index, i64::MIN);
         }
+    }
+
+    /// Returns the least number of listed jobs that do not run, if this is a worker's finder.
+    fn listed_jobs(&self, keys: &Keys) -> Option<usize> {
+        Some(keys.senders().saturating_sub(self.concurrency?))
     }
 
     pub(super) fn stored(&mut self, stored: Stored, keys: &mut Keys) {
@@ -116,7 +123,7 @@ impl Finder {
             }
         }
         for NewTells { lane, first, offer } in stored.tells {
-            if self.is_worker && keys.senders() >= LISTED_JOBS / 2 {
+            if self.listed_jobs(keys) >= Some(LISTED_JOBS / 2) {
                 self.sweep.plan(self.engine.now());
             } else if receivers
                 .get(&lane.name)
@@ -185,9 +192,9 @@ impl Finder {
     pub(super) fn begin_scans(&mut self, keys: &Keys) -> Option<i64> {
         let (now, uptime) = (self.engine.now(), self.engine.uptime());
         let mut waits = [None; 3];
-        let wants_tells = match self.is_worker {
-            true => keys.senders() < LISTED_JOBS,
-            false => keys.wants_tells(),
+        let wants_tells = match self.listed_jobs(keys) {
+            Some(jobs) => jobs < LISTED_JOBS,
+            None => keys.wants_tells(),
         };
         for index in INDEXES {
             let (wake_at, is_wanted) = match index {

@@ -190,6 +190,15 @@ impl Keys {
         tells + timers + waiting.min(backlog)
     }
 
+    /// Returns true if a key waits for a turn.
+    pub(super) fn has_ready(&mut self) -> bool {
+        let is_stale = |name: &mut Arc<str>| !self.keys.get(name).is_some_and(|key| key.is_ready);
+        self.ready.iter_mut().any(|queue| {
+            while queue.pop_front_if(is_stale).is_some() {}
+            !queue.is_empty()
+        })
+    }
+
     /// Takes the key whose turn must begin now. Also returns whether it has waited in the backlog.
     pub(super) fn next_ready(&mut self, with_backlog: bool) -> Option<(Arc<str>, bool)> {
         for _ in CLASSES {

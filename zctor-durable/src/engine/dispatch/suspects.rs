@@ -54,7 +54,8 @@ const COUNTED_WAIT: i64 = 5_000;
 /// The first trials that may begin in one second, however few suspects wait.
 const MIN_FIRST_TRIALS: usize = 8;
 
-/// The trial of a job keeps other trials waiting for at most this time, because a job may run for hours.
+/// The trial of a job keeps those of tells and timers waiting for at most this time, because a job may
+/// run for hours.
 const JOB_ALONE: i64 = 10_000;
 
 const MAX_PROBATION: i64 = 5 * 60 * 1_000;
@@ -171,8 +172,9 @@ pub(crate) struct Trials(Mutex<Running>);
 #[derive(Default)]
 struct Running {
     trials: Vec<Weak<Trial>>,
-    /// A last trial waits for the others to end, so until then no other begins.
-    reserved_until: i64,
+    /// A last trial waits for the others to end, so until then no other begins. The second time is for
+    /// jobs, and the first for all other messages.
+    reserved_until: [i64; 2],
     /// The numbers of the suspects that wait, by enum and by their crashes.
     parked: BTreeMap<Arc<str>, [usize; FATAL as usize]>,
 }
@@ -180,8 +182,8 @@ struct Running {
 impl Trials {
     /// Returns how many suspects with so many crashes may begin their trials. One that must wait asks
     /// again after `PAUSE`.
-    pub(super) fn capacity(&self, crashes: u32, now: i64) -> usize {
-        lock(&self.0).capacity(crashes, now)
+    pub(super) fn capacity(&self, crashes: u32, is_job: bool, now: i64) -> usize {
+        lock(&self.0).capacity(crashes, is_job, now)
     }
 
     /// Begins a trial, if it may. Its suspect has waited for `probation`, and then for `waited`.
@@ -193,7 +195,7 @@ impl Trials {
         now: i64,
     ) -> Option<Arc<Trial>> {
         let running = &mut *lock(&self.0);
-        (running.capacity(crashes, now) > 0).then(|| {
+        (running.capacity(crashes, is_job, now) > 0).then(|| {
             let trial = Arc::new(Trial {
                 crashes,
                 begun: now,
@@ -218,10 +220,10 @@ impl Trials {
 }
 
 impl Running {
-    fn capacity(&mut self, crashes: u32, now: i64) -> usize {
-        let counts = |trial: Arc<Trial>| !trial.is_job || now - trial.begun < JOB_ALONE;
-        self.trials
-            .retain(|trial| trial.upgrade().is_some_and(counts));
+    fn capacity(&mut self, crashes: u32, is_job: bool, now: i64) -> usize {
+        self.trials.retain(|trial| trial.strong_count() > 0);
+        let counts = |trial: &Arc<Trial>| is_job || !trial.is_job || now - trial.begun < JOB_ALONE;
+        let trials = Vec::from_iter(self.trials.iter().filter_map(Weak::upgrade).filter(counts));
         let most = match crashes {
             ..=1 => {
                 let parked = self.parked.values().map(|counts| counts[1]);
@@ -229,12 +231,13 @@ impl Running {
             }
             2 => 1,
             _ => {
-                self.reserved_until = now + 5 * PAUSE;
-                return usize::from(self.trials.is_empty());
+                let waits_for_job = is_job && trials.iter().any(|trial| trial.is_job);
+                self.reserved_until[usize::from(waits_for_job)..].fill(now + 5 * PAUSE);
+                return usize::from(trials.is_empty());
             }
         };
-        let trials = Vec::from_iter(self.trials.iter().filter_map(Weak::upgrade));
-        if now < self.reserved_until || trials.iter().any(|trial| trial.crashes > 2) {
+        let is_reserved = now < self.reserved_until[usize::from(is_job)];
+        if is_reserved || trials.iter().any(|trial| trial.crashes > 2) {
             return 0;
         }
         let is_rival = |trial: &&Arc<Trial>| trial.crashes == crashes && now - trial.begun < 1_000;
@@ -256,15 +259,17 @@ pub(super) struct Suspect {
 #[derive(Default)]
 pub(super) struct Parked {
     kind: Arc<str>,
+    are_jobs: bool,
     /// By their crashes, and then by the end of the probation and by ID.
     queues: [BTreeMap<(i64, i64), Suspect>; FATAL as usize],
     paused_until: i64,
 }
 
 impl Parked {
-    pub(super) fn new(kind: &Arc<str>) -> Parked {
+    pub(super) fn new(kind: &Arc<str>, are_jobs: bool) -> Parked {
         Parked {
             kind: Arc::clone(kind),
+            are_jobs,
             ..Parked::default()
         }
     }
@@ -295,7 +300,9 @@ impl Parked {
         for (crashes, queue) in self.queues.iter_mut().enumerate().rev() {
             let mut capacity = None;
             while let Some(first) = queue.first_entry().filter(|first| first.get().from <= now) {
-                match capacity.get_or_insert_with(|| trials.capacity(crashes as u32, now)) {
+                match capacity
+                    .get_or_insert_with(|| trials.capacity(crashes as u32, self.are_jobs, now))
+                {
                     0 => break,
                     capacity => *capacity -= 1,
                 }

@@ -150,6 +150,8 @@ where
                         attempt.send(staged, answer);
                         None
                     }
+                    // The actors that it calls may have stopped already.
+                    Err(_) if self.system.is_shutting_down() => return,
                     Err(error) => Some(attempt.fail(staged, &error)),
                 }
             }

@@ -167,7 +167,9 @@ impl Firm {
             };
             let is_true = match (plan, *outcome) {
                 (Plan::Ask(..), Some(REPLIED)) | (Plan::Decline(..), Some(FAILED)) => writes == 1,
-                (Plan::Ask(..) | Plan::Decline(..), Some(GAVE_UP)) => writes == 0,
+                (Plan::Ask(_, _, steps, within), Some(GAVE_UP)) => {
+                    writes == 0 && (steps.len() > 1 || within.is_some())
+                }
                 (Plan::Ask(_, _, steps, None), None) if steps.len() == 1 => writes == 1,
                 (Plan::Job(_, _, End::Reply | End::FailIfBroken, _), Some(REPLIED))
                 | (Plan::Job(_, _, End::Decline, _), Some(FAILED)) => {

@@ -143,6 +143,41 @@ fn shutdown_lets_a_short_job_finish_and_cancels_a_long_one_without_using_an_atte
 }
 
 #[test]
+fn job_that_fails_during_the_shutdown_uses_no_attempt() {
+    in_memory(async |rig| {
+        let office = rig
+            .office_with(&Arc::default(), |it| it.max_attempts(1))
+            .await;
+        office.plan(&[job(1, SECOND, End::FailInShutdown)]).await;
+        rig.sleep(100 * MS).await;
+        rig.stop().await;
+        assert!(office.site.attempts()[0].has_finished);
+        let office = rig.office().await;
+        rig.sleep(2 * SECOND).await;
+        assert_eq!(office.outcomes().await, ["1: 1"]);
+    });
+}
+
+#[test]
+fn thousands_of_running_jobs_leave_the_other_slots_usable() {
+    in_memory_once(async |rig| {
+        let site = Arc::default();
+        let long = vec![Plan::Detach(0, HOUR / 2, End::Reply, None); 3_000];
+        let office = rig.office_with(&site, |it| it.concurrency(5_000)).await;
+        for _ in 0..2 {
+            office.plan(&long).await;
+            rig.sleep(SECOND).await;
+        }
+        assert_eq!(site.running(), 5_000);
+        rig.sleep(HOUR / 2).await;
+        office.plan(&long).await;
+        office.plan(&[job(1, MS, End::Reply)]).await;
+        rig.sleep(15 * SECOND).await;
+        assert_eq!((site.running(), office.outcomes().await.len()), (4_000, 1));
+    });
+}
+
+#[test]
 fn result_of_a_job_outlasts_an_outage_of_the_store() {
     in_memory(async |rig| {
         let office = rig.office().await;
@@ -161,28 +196,26 @@ fn result_of_a_job_outlasts_an_outage_of_the_store() {
 
 #[test]
 fn job_that_ends_its_process_gives_up_and_long_jobs_beside_it_finish() {
-    in_memory_with(5, async |rig| {
-        let site = Arc::default();
-        let mut office = rig.office_with(&site, |it| it).await;
-        let innocent = |tag| job(tag, 5 * MINUTE, End::Reply);
-        office
-            .plan(&[innocent(1), job(2, MS, End::Crash), innocent(3)])
-            .await;
-        for _ in 0..30 * 60 {
-            rig.sleep(SECOND).await;
-            if !rig.node.is_alive() {
-                rig.node.restart();
-                office = rig.office_with(&site, |it| it).await;
+    for time in [MS, 30 * SECOND] {
+        in_memory_with(2, async |rig| {
+            let site = Arc::default();
+            let mut office = rig.office_with(&site, |it| it).await;
+            let mut plans = Vec::from_iter((1..=5).map(|tag| job(tag, 2 * MINUTE, End::Reply)));
+            plans[2] = job(3, time, End::Crash);
+            office.plan(&plans).await;
+            for _ in 0..40 * 60 {
+                rig.sleep(SECOND).await;
+                if !rig.node.is_alive() {
+                    rig.node.restart();
+                    office = rig.office_with(&site, |it| it).await;
+                }
             }
-        }
-        let mut outcomes = office.outcomes().await;
-        outcomes.sort();
-        assert!(
-            outcomes[1].contains("the process has ended"),
-            "{outcomes:?}"
-        );
-        assert_eq!([&outcomes[0], &outcomes[2]], ["1: 1", "3: 3"]);
-    });
+            let mut outcomes = office.outcomes().await;
+            outcomes.sort();
+            assert!(outcomes.remove(2).contains("the process has ended"));
+            assert_eq!(outcomes, ["1: 1", "2: 2", "4: 4", "5: 5"]);
+        });
+    }
 }
 
 #[test]
@@ -286,13 +319,29 @@ fn worker_that_does_not_run_is_reported_and_none_starts_twice_or_without_concurr
 enum Gauge<T> {
     #[reply(u32)]
     Bump(T),
+    #[reply(u32)]
+    Level,
 }
 
 struct GaugeState(Cell<u32>);
 
+trait Level {
+    fn level(&self) -> u32;
+}
+
+impl Level for GaugeState {
+    fn level(&self) -> u32 {
+        self.0.get()
+    }
+}
+
 /// Like a worker's impl, this one has only handlers with `&self`.
 #[handlers]
 impl<T> GaugeActor<T> for GaugeState {
+    fn level(&self) -> u32 {
+        self.level()
+    }
+
     async fn bump(&self, _: T, ctx: &mut Context<Gauge<T>>) -> u32 {
         ctx.system().sleep(MS).await;
         self.0.replace(self.0.get() + 1)
@@ -304,4 +353,5 @@ fn ordinary_actor_that_only_reads_needs_no_sync_state() {
     let sim = zctor::sim::Sim::new(0);
     let gauge = Gauge::spawn(sim.system(), GaugeState(Cell::new(4)));
     assert_eq!(gauge.bump(()).wait().unwrap(), 4);
+    assert_eq!(gauge.level().wait().unwrap(), 5);
 }

@@ -31,6 +31,8 @@ pub enum End {
     Fail,
     FailIfBroken,
     Panic,
+    /// Fails like a call of an actor that has stopped.
+    FailInShutdown,
     /// Ends the process, as a stack overflow would.
     Crash,
 }
@@ -111,8 +113,9 @@ impl WorkshopActor for WorkshopState {
         match end {
             End::Reply => Ok(Ok(tag)),
             End::FailIfBroken if !site.is_broken.load(SeqCst) => Ok(Ok(tag)),
+            End::FailInShutdown if !ctx.system().is_shutting_down() => Ok(Ok(tag)),
             End::Decline => Ok(Err("declined".to_owned())),
-            End::Fail | End::FailIfBroken => Err("the tool is broken".into()),
+            End::Fail | End::FailIfBroken | End::FailInShutdown => Err("the tool is broken".into()),
             End::Panic => panic!("as ordered"),
             End::Crash => {
                 self.node.kill();

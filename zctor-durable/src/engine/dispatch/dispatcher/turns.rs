@@ -244,7 +244,13 @@ impl Dispatcher {
         }
         let is_stale = running.refresh_at <= now;
         if is_stale {
-            running.refresh_at = now + REFRESH;
+            // Many jobs may run for hours, so their records get rarer.
+            let age = if self.is_worker {
+                now - running.begun
+            } else {
+                0
+            };
+            running.refresh_at = now + REFRESH.max(age / 4);
         }
         // A store that is away would else keep the dispatcher busy with reviews.
         let is_young = running.is_brisk && now - running.begun < SLOW_ACTOR;
