@@ -109,6 +109,11 @@ impl OrderActor for OrderState {
     }
 
     fn settled(&mut self, is_paid: bool, ctx: &mut Context<Order>) {
+        if is_paid && self.status == Status::Cancelled {
+            // The charge was still under way when the order expired, so its refund may have come too early.
+            let order = *ctx.key();
+            ctx.job::<Payments>().refund(order).detach();
+        }
         self.end(
             if is_paid {
                 Status::Paid
@@ -129,7 +134,7 @@ impl OrderActor for OrderState {
 }
 
 impl OrderState {
-    /// Ends an order that holds seats. Only the first end counts.
+    /// Ends an order that holds seats. An order that has ended stays as it is.
     fn end(&mut self, status: Status, ctx: &mut Context<Order>) {
         if self.status != Status::Paying {
             return;

@@ -44,7 +44,7 @@ impl Provider {
         Ok(answer.ok_or("the connection to the provider was reset")?)
     }
 
-    /// Returns the money of an order, and declines any later charge for it.
+    /// Returns the money that an order has paid so far.
     pub async fn refund(&self, order: u64) -> zctor::Result<()> {
         Ok(self.payments.get(order).refund().await?)
     }
@@ -73,7 +73,7 @@ struct PaymentState {
     /// The idempotency key of each charge, and true if the charge was accepted.
     charges: BTreeMap<String, bool>,
     cents: u64,
-    is_refunded: bool,
+    refunded_cents: u64,
 }
 
 #[handlers]
@@ -91,21 +91,20 @@ impl PaymentActor for PaymentState {
         let [is_declined, bounces, is_answer_lost] =
             [10, 10, 3].map(|n| ctx.random().is_multiple_of(n));
         let is_accepted = *self.charges.entry(idempotency_key).or_insert_with(|| {
-            let is_accepted = !is_declined && !self.is_refunded;
-            if is_accepted {
+            if !is_declined {
                 self.cents += if bounces { 0 } else { cents };
                 ctx.send_after(
                     Duration::from_millis(300),
                     Payment::Notify { is_paid: !bounces },
                 );
             }
-            is_accepted
+            !is_declined
         });
         (!is_answer_lost).then_some(is_accepted)
     }
 
     fn refund(&mut self) {
-        (self.cents, self.is_refunded) = (0, true);
+        self.refunded_cents += std::mem::take(&mut self.cents);
     }
 
     async fn notify(&mut self, is_paid: bool, ctx: &mut Context<Payment>) -> zctor::Result<()> {

@@ -140,10 +140,18 @@ fn kills_and_freezes_beside_the_last_release_leave_no_order_open() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn orders_that_expire_during_their_charge_are_refunded() {
-    let mut shop = Shop::open(Server::start(), &["--provider-delay=3", "--hold=1"]);
-    shop.order(20, 0..3);
-    shop.restart(1, Node::kill);
-    shop.audit();
+    let mut shop = Shop::open(Server::start(), &["--provider-delay=4", "--hold=2"]);
+    // On a slow machine, a whole round may expire before its charges begin.
+    wait_for("a card was charged and refunded", || {
+        shop.order(20, 0..3);
+        shop.restart(1, Node::kill);
+        shop.audit();
+        let refunds = "SELECT sum((state::json->>'refunded_cents')::int) FROM zctor.zctor_states WHERE kind = 'Payment'";
+        shop.server
+            .sql(refunds)
+            .parse::<std::num::NonZeroU32>()
+            .map_err(|error| error.to_string())
+    });
 }
 
 #[test]
@@ -151,8 +159,8 @@ fn orders_that_expire_during_their_charge_are_refunded() {
 fn rolling_update_with_jobs_of_a_minute_leaves_no_order_open() {
     let mut shop = Shop::open(Server::start(), &["--provider-delay=60"]);
     shop.order(30, 0..3);
-    let jobs = "SELECT count(*) FROM zctor.zctor_messages WHERE kind = 'Payments'";
-    shop.wait_for_sql(jobs, "30");
+    let holding = "SELECT count(*) FROM zctor.zctor_states WHERE state LIKE '%Holding%'";
+    shop.wait_for_sql(holding, "0");
     for node in 0..3 {
         shop.restart(node, Node::terminate);
     }
