@@ -18,14 +18,17 @@ mod network;
 mod nodes;
 mod old_store;
 mod options;
+mod orders;
 mod postgres;
 mod process;
 mod report;
 mod scale;
 mod serve;
 mod servers;
+mod waiting;
 #[path = "../../../zctor-durable/examples/bank/wallet.rs"]
 mod wallet;
+mod workflows;
 
 use tokio::runtime::{Builder, Runtime};
 use zctor_rig::Folder;
@@ -45,6 +48,9 @@ fn main() {
         ["old"] => threads().block_on(old_store::on_sqlite(Folder::new().path(), &options)),
         ["old", "postgres"] => threads().block_on(old_store::on_postgres(&options)),
         ["network"] => client().block_on(network::compare(&options)),
+        ["workflows"] => client().block_on(workflows::compare(Folder::new().path(), &options)),
+        ["waiting"] => client().block_on(waiting::on_sqlite(Folder::new().path(), &options)),
+        ["waiting", "postgres"] => client().block_on(waiting::on_postgres(&options)),
         ["nodes"] => client().block_on(nodes::curve(&options)),
         ["growth"] => client().block_on(growth::watch(&options)),
         ["postgres", ref wanted @ ..] => {

@@ -5,6 +5,8 @@ use std::str::FromStr;
 const USAGE: &str = "usage: zctor-durable-benches [SERVER…] [--quick] [--rounds N]
        zctor-durable-benches postgres [SERVER…] [--quick] [--rounds N] [--pool CONNECTIONS]
        zctor-durable-benches network [--quick] [--rounds N]
+       zctor-durable-benches workflows [--quick] [--rounds N]
+       zctor-durable-benches waiting [postgres] [--quick] [--rounds N]
        zctor-durable-benches nodes [--quick] [--rounds N]
        zctor-durable-benches growth [--minutes N] [--rate PER_SECOND] [--keep-receipts SECONDS]
        zctor-durable-benches old [postgres] [--quick]

@@ -7,10 +7,10 @@ use zctor::prelude::*;
 use zctor_durable::prelude::*;
 
 use crate::baselines::{grouped, pooled, restate, sqlite};
-use crate::http;
 use crate::network::{actors, statements};
 use crate::options::Options;
 use crate::wallet::{Wallet, WalletState};
+use crate::{http, waiting, workflows};
 
 const POOL: usize = 16;
 
@@ -33,6 +33,8 @@ pub async fn serve(name: &str, options: &Options) {
             http::router(wallets.await.unwrap())
         }
         ("actors", _) => actors::router(&system, location).await,
+        ("orders", _) => workflows::service::router(&system, location).await,
+        ("waiting", _) => waiting::service::router(&system, location).await,
         ("statements", _) => statements::router(location, pool).await,
         ("restate", _) => {
             report();

@@ -24,13 +24,18 @@ pub struct Server {
 impl Server {
     /// Starts processes until there are `nodes` of them. The mode `serve` gets the `arguments`.
     pub fn grow(&mut self, nodes: usize, store: &str, arguments: &[&str]) {
+        self.grow_with(&std::env::current_exe().unwrap(), nodes, store, arguments);
+    }
+
+    /// Starts processes of another program, which takes the same arguments.
+    pub fn grow_with(&mut self, program: &Path, nodes: usize, store: &str, arguments: &[&str]) {
         while self.nodes.len() < nodes {
             let mut node = Node::new(&format!("node {}", self.nodes.len()));
             node.argument("serve");
             for argument in arguments {
                 node.argument(*argument);
             }
-            node.start(&std::env::current_exe().unwrap(), store);
+            node.start(program, store);
             self.address.ports.push(node.port());
             self.nodes.push(node);
         }

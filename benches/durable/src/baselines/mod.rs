@@ -1,4 +1,4 @@
-//! The bank without zctor.
+//! The bank and the orders without zctor.
 
 pub mod grouped;
 pub mod pooled;

@@ -1,7 +1,9 @@
-//! The bank as a virtual object of Restate, with its Rust SDK.
+//! The bank as a virtual object of Restate, and the orders as a service, with its Rust SDK.
 
 use restate_sdk::prelude::*;
 use tokio::net::TcpListener;
+
+use crate::workflows::STEPS;
 
 struct Account;
 
@@ -36,7 +38,22 @@ impl Account {
     }
 }
 
+/// A service, because the idempotency key already makes it run once, and it needs no state.
+struct Order;
+
+#[service]
+impl Order {
+    #[handler]
+    async fn place(&self, ctx: Context<'_>) -> Result<u64, TerminalError> {
+        let mut done = 0;
+        while done < STEPS {
+            done = ctx.run(|| async move { Ok(done + 1) }).await?;
+        }
+        Ok(done)
+    }
+}
+
 pub async fn serve(listener: TcpListener) {
-    let endpoint = Endpoint::builder().bind(Account).build();
+    let endpoint = Endpoint::builder().bind(Account).bind(Order).build();
     HttpServer::new(endpoint).serve(listener).await;
 }

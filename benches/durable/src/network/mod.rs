@@ -2,7 +2,6 @@
 //! statement for each request.
 
 pub mod actors;
-mod delay;
 pub mod statements;
 
 use std::sync::Arc;
@@ -14,10 +13,9 @@ use axum::http::HeaderMap;
 use tokio::net::UdpSocket;
 use tokio::task::JoinSet;
 
-use self::delay::Delay;
 use crate::load::{KEYS, mix};
 use crate::options::Options;
-use crate::postgres::{Postgres, Tables, connect};
+use crate::postgres::{Delay, Postgres, Tables, connect};
 use crate::servers::Server;
 
 const TIME: Duration = Duration::from_millis(700);
@@ -58,7 +56,7 @@ const ROWS: [(&str, Work, usize, Option<f64>); 11] = [
     ("step of a workflow", Work::Steps, 1, Some(0.75)),
 ];
 
-fn request_id(headers: &HeaderMap) -> &str {
+pub fn request_id(headers: &HeaderMap) -> &str {
     headers["idempotency-key"].to_str().unwrap()
 }
 
@@ -93,10 +91,7 @@ impl Contender {
             postgres.create_database(&format!("nodes {nodes}")),
             Delay::to(postgres.port()),
         );
-        let far = url.replace(
-            &format!(":{}/", postgres.port()),
-            &format!(":{}/", delay.port()),
-        );
+        let far = delay.url(&url);
         let (mut server, mut tables) = (Server::default(), None);
         if nodes == 0 {
             server.grow(1, &far, &["statements"]);

@@ -16,11 +16,16 @@ impl Tables {
         Tables(connect(url).await)
     }
 
-    /// Waits until all 256 shards are spread evenly over this many nodes.
+    /// Waits until the 256 shards of each enum are spread evenly over this many nodes.
     pub async fn until_balanced(&self, nodes: usize) {
         let is_balanced = format!(
-            "SELECT count(*) = {nodes} AND sum(shards) = 256 AND max(shards) - min(shards) <= 1
-            FROM (SELECT count(*) AS shards FROM zctor.zctor_shards WHERE node <> 0 GROUP BY node) n"
+            "WITH owned AS (
+                SELECT kind, count(*) FILTER (WHERE node <> 0) AS shards
+                FROM zctor.zctor_shards GROUP BY kind, node
+            ), kinds AS (
+                SELECT count(*) = {nodes} AND sum(shards) = 256 AND max(shards) - min(shards) <= 1 AS is_even
+                FROM owned GROUP BY kind
+            ) SELECT coalesce(bool_and(is_even), false) FROM kinds"
         );
         self.until(&is_balanced, Duration::from_millis(100)).await;
     }

@@ -14,6 +14,7 @@ const OVERSLEEP: Duration = Duration::from_micros(50);
 #[derive(Default)]
 pub struct Delay {
     port: u16,
+    target: u16,
     one_way_micros: AtomicU64,
     round_trips: AtomicU64,
 }
@@ -24,6 +25,7 @@ impl Delay {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let delay = Arc::new(Delay {
             port: listener.local_addr().unwrap().port(),
+            target,
             ..Delay::default()
         });
         let shared = Arc::clone(&delay);
@@ -38,8 +40,9 @@ impl Delay {
         delay
     }
 
-    pub fn port(&self) -> u16 {
-        self.port
+    /// Returns the URL that leads to the same database through this proxy.
+    pub fn url(&self, direct: &str) -> String {
+        direct.replace(&format!(":{}/", self.target), &format!(":{}/", self.port))
     }
 
     pub fn set(&self, round_trip: Duration) {
