@@ -168,8 +168,9 @@ use proc_macro::TokenStream;
 /// | `ctx.fail`, `ctx.shut_down` | an undeclared `Err`, `ctx.stop()` or `ctx.delete()` |
 /// | `#[batch]`, `#[latest]`, `#[priority]`, the policies that drop messages | nothing: each message is handled, in order |
 ///
-/// `cargo build` reports the refused functions and methods, but `cargo check` does not. The manual is
-/// in [zctor-durable](https://docs.rs/zctor-durable).
+/// `cargo check` reports a refused method of the context that a handler calls directly. Only
+/// `cargo build` reports the functions in the first row, and calls in a helper function, in a generic
+/// impl, or in and after most macros. The manual is in [zctor-durable](https://docs.rs/zctor-durable).
 ///
 /// # Replication
 ///
@@ -181,7 +182,9 @@ use proc_macro::TokenStream;
 /// All replicas must reach the same state, so the following do not compile: async handlers, hooks,
 /// `deferred`, `#[batch]`, `#[latest]`, `#[priority]`, `#[every]`, `#[internal]`,
 /// `thread = dedicated`, the policies that drop messages, and all methods of the context except
-/// `time`, `random` and `name`. The manual is in [zctor-raft](https://docs.rs/zctor-raft).
+/// `time`, `random` and `name`. `cargo check` reports the same calls as for a durable actor, but only
+/// `cargo build` reports the methods with `&self`, such as `ctx.now()`. The manual is in
+/// [zctor-raft](https://docs.rs/zctor-raft).
 ///
 /// # Circuit breakers
 ///

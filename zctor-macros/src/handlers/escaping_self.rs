@@ -2,8 +2,7 @@
 //! `spawn` or `spawn_blocking`. The compiler would only report that borrowed data escapes, without
 //! a way out.
 //!
-//! This is the only search in function bodies. It reports only code that cannot compile, and skips
-//! bodies that contain a `cfg`.
+//! The search reports only code that cannot compile, and skips bodies that contain a `cfg`.
 
 use proc_macro2::{Delimiter, Group, Span, TokenStream, TokenTree};
 use quote::quote;
@@ -183,7 +182,7 @@ fn word(trees: &[TokenTree]) -> Option<(String, &[TokenTree])> {
     }
 }
 
-fn is_mark(tree: &TokenTree, mark: char) -> bool {
+pub(super) fn is_mark(tree: &TokenTree, mark: char) -> bool {
     matches!(tree, TokenTree::Punct(one) if one.as_char() == mark)
 }
 

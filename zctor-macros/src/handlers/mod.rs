@@ -10,6 +10,7 @@
 //!   the compiler, and missing generic arguments are reported for the trait and for the enum.
 
 mod bounds;
+mod calls;
 mod check;
 mod context;
 mod escaping_self;

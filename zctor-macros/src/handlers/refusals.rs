@@ -8,6 +8,7 @@ use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;
 use syn::Type;
 
+use super::calls::{Call, calls};
 use super::check::conditions;
 use super::hooks::HOOKS;
 use super::model::{Handlers, Item};
@@ -17,6 +18,7 @@ use crate::editor::rust_analyzer;
 use crate::expand::HAS_WORKERS;
 use crate::model::names::{call_site_at, unraw};
 use crate::tokens;
+use crate::wording::calls::{self as say, Group};
 use crate::wording::{durable, replicated, worker};
 
 /// The handlers that one kind of actor refuses, with their messages.
@@ -28,7 +30,11 @@ struct Rules {
     hook: fn(&str) -> Message,
     async_handler: Option<fn() -> Message>,
     mutable_query: fn(&str) -> Message,
+    call: Refusal,
 }
+
+/// Returns the message for a method of the context, if the method is refused.
+type Refusal = fn(&str, Group) -> Option<Message>;
 
 const RULES: [Rules; 2] = [
     Rules {
@@ -37,6 +43,7 @@ const RULES: [Rules; 2] = [
         hook: replicated::hook,
         async_handler: Some(replicated::async_handler),
         mutable_query: replicated::mutable_query,
+        call: say::replicated,
     },
     Rules {
         needed: cfg!(any(test, feature = "durable")),
@@ -44,21 +51,34 @@ const RULES: [Rules; 2] = [
         hook: durable::hook,
         async_handler: None,
         mutable_query: durable::mutable_query,
+        call: say::durable,
     },
 ];
 
-/// Returns an expression that panics for a hook, an async handler, or a query with `&mut self`.
+/// Returns an expression that panics for a hook, an async handler, a query with `&mut self`, or a refused
+/// method of the context.
 pub(super) fn check(handlers: &Handlers) -> Option<TokenStream> {
     let (zp, protocol) = (&handlers.private, &handlers.protocol);
     if matches!(protocol, Type::Verbatim(_)) || rust_analyzer::is_expanding() {
         return None;
     }
     let mut all = Vec::new();
-    if HAS_WORKERS && let Some(check) = check_worker(handlers) {
-        all.push(quote!(if <#protocol as #zp::Table>::WORKER { #check }));
+    // The constant of a generic impl is evaluated as late as the runtime's own refusal, which would
+    // give two errors.
+    let calls = match handlers.concrete && RULES.iter().any(|rules| rules.needed) {
+        true => calls(handlers),
+        false => Vec::new(),
+    };
+    if HAS_WORKERS {
+        let mut checks = check_worker(handlers);
+        checks.extend(check_calls(handlers, &calls, say::worker));
+        if !checks.is_empty() {
+            all.push(quote!(if <#protocol as #zp::Table>::WORKER { #checks }));
+        }
     }
     for rules in RULES.iter().filter(|rules| rules.needed) {
-        let checks = tokens::each(&handlers.items, |item| check_item(handlers, item, rules));
+        let mut checks = tokens::each(&handlers.items, |item| check_item(handlers, item, rules));
+        checks.extend(check_calls(handlers, &calls, rules.call));
         let constant = Ident::new(rules.constant, Span::call_site());
         if !checks.is_empty() {
             all.push(quote!(if <#protocol as #zp::Table>::#constant { #checks }));
@@ -68,7 +88,7 @@ pub(super) fn check(handlers: &Handlers) -> Option<TokenStream> {
 }
 
 /// Returns the panics for hooks and for handlers with `&mut self`, up to the first without a `#[cfg]`.
-fn check_worker(handlers: &Handlers) -> Option<TokenStream> {
+fn check_worker(handlers: &Handlers) -> TokenStream {
     let mut checks = TokenStream::new();
     for item in &handlers.items {
         let (function, reads) = match item {
@@ -91,7 +111,24 @@ fn check_worker(handlers: &Handlers) -> Option<TokenStream> {
             break;
         }
     }
-    (!checks.is_empty()).then_some(checks)
+    checks
+}
+
+/// Returns the panics for refused calls, up to the first without a `#[cfg]`.
+fn check_calls(handlers: &Handlers, calls: &[Call], refusal: Refusal) -> TokenStream {
+    let mut checks = TokenStream::new();
+    for Call { method, group, cfg } in calls {
+        let Some(message) = refusal(&unraw(method), *group) else {
+            continue;
+        };
+        let (message, at) = (message.to_string(), call_site_at(method.span()));
+        let call = call(handlers, at, &quote!(refuse), quote!(#message), at);
+        checks.extend(quote!(#cfg #call;));
+        if cfg.is_empty() {
+            break;
+        }
+    }
+    checks
 }
 
 fn check_item(handlers: &Handlers, item: &Item, rules: &Rules) -> Option<TokenStream> {

@@ -3,6 +3,7 @@
 //! They are in lower case without a full stop, with names in backticks. The problem comes first,
 //! then a fix that can be pasted, then the reason if it is not obvious.
 
+pub(crate) mod calls;
 pub(crate) mod checks;
 pub(crate) mod durable;
 pub(crate) mod flow;
