@@ -28,7 +28,8 @@ pub use crate::actor::context::Context;
 pub use crate::actor::handler::{Counters, HandledBy, Hook, Output, Running};
 pub use crate::actor::running::{OneOf1, OneOf2, OneOf3, OneOf4, OneOf5, OneOf6};
 pub use crate::actor::shared_call::{
-    ReturnedBy, ReturnedResult, ReturnedValue, SharedArguments, SharedHandler,
+    ReturnedBy, ReturnedFuture, ReturnedLocalFuture, ReturnedResult, ReturnedValue,
+    SharedArguments, SharedHandler,
 };
 pub use crate::child_name::ChildName;
 pub use crate::children::arguments::{Arguments, Repeatable};

@@ -30,7 +30,7 @@ pub(super) fn shared(handlers: &Handlers) -> Option<TokenStream> {
         arms.extend(arm(handlers, handler)?);
     }
     let body = quote! {
-        use #zp::{ReturnedResult as _, ReturnedValue as _};
+        use #zp::{ReturnedFuture as _, ReturnedLocalFuture as _, ReturnedResult as _, ReturnedValue as _};
         match __zctor_method { #arms _ => #zp::None }
     };
     (!arms.is_empty()).then(|| shared_method(zp, &protocol.to_token_stream(), &body))
@@ -65,17 +65,24 @@ fn arm(handlers: &Handlers, handler: &Handler) -> Option<TokenStream> {
         takes.extend(quote!(#cfg let #value = __zctor_arguments.take();));
         values.extend(quote!(#cfg #value,));
     }
-    let context = handler.takes_context.then(|| quote!(__zctor_ctx));
-    let (cfg, wait) = (
-        conditions(&function.attrs),
-        sig.asyncness.map(|_| quote!(.await)),
-    );
+    let context = handler
+        .takes_context
+        .then(|| quote!(#zp::SharedArguments::context(__zctor_ctx)));
+    let cfg = conditions(&function.attrs);
+    let mut value = quote!(#path(self, #values #context));
+    if sig.asyncness.is_some() {
+        takes.extend(quote! {
+            let __zctor_future = #value;
+            let __zctor_future = (&&#zp::ReturnedBy::of(&__zctor_future)).zctor_send(__zctor_future);
+        });
+        value = quote!(__zctor_future.await);
+    }
     Some(quote! {
         #cfg #name => {
             #items
             #takes
             #zp::Some(#zp::Box::pin(async move {
-                let __zctor_value = #path(self, #values #context) #wait;
+                let __zctor_value = #value;
                 (&&#zp::ReturnedBy::of(&__zctor_value)).zctor_wrap(__zctor_value)
             }))
         }

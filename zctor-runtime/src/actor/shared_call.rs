@@ -9,8 +9,10 @@ use std::any::Any;
 use std::marker::PhantomData;
 use std::pin::Pin;
 
+use crate::actor::context::Context;
 use crate::actor::handler::HandlerError;
 use crate::failure::Failure;
+use crate::protocol::Protocol;
 
 /// The fields of a message, in order.
 #[derive(Debug)]
@@ -27,6 +29,13 @@ impl SharedArguments {
     pub fn take<T: Any>(&mut self) -> T {
         let field = self.0.next().and_then(|field| field.downcast().ok());
         *field.expect("a handler has the fields of its message")
+    }
+
+    /// Returns the context with the type that the handler has declared, so that a wrong type is
+    /// reported only in the ordinary method.
+    pub fn context<P: Protocol, Q: Protocol>(ctx: &mut Context<P>) -> &mut Context<Q> {
+        let ctx = (ctx as &mut dyn Any).downcast_mut();
+        ctx.expect("a handler has the context of its actor")
     }
 }
 
@@ -93,3 +102,23 @@ impl<O: Any> ReturnedValue<O> for ReturnedBy<O> {
         Returned(Box::new(value), |_| None)
     }
 }
+
+/// The future of an async handler.
+pub trait ReturnedFuture<F> {
+    /// Returns the future.
+    fn zctor_send(&self, future: F) -> F {
+        future
+    }
+}
+
+impl<F: Send> ReturnedFuture<F> for &ReturnedBy<F> {}
+
+/// A future that is not `Send`. The compiler has reported it in the ordinary method.
+pub trait ReturnedLocalFuture<F> {
+    /// Replaces the future by one that causes no second error.
+    fn zctor_send(&self, _: F) -> std::future::Pending<()> {
+        unreachable!("the future of a handler is `Send`")
+    }
+}
+
+impl<F> ReturnedLocalFuture<F> for ReturnedBy<F> {}
