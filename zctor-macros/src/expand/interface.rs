@@ -24,6 +24,11 @@ pub(super) fn interface(actor: &Actor) -> TokenStream {
         label,
         note,
     } = say::handlers(&name.to_string(), text);
+    let notes = match &actor.keyed {
+        _ if actor.is_worker() => say::of_worker(&name.to_string(), text).to_vec(),
+        Some(_) => say::of_factory(&name.to_string(), text, actor.is_durable()).to_vec(),
+        None => vec![note],
+    };
     // An editor completes handlers from these declarations.
     let written = rust_analyzer::is_expanding();
     let future = HandlerFuture::new(zp);
@@ -45,7 +50,7 @@ pub(super) fn interface(actor: &Actor) -> TokenStream {
         #[doc = #doc]
         #cfg
         #allow
-        #[diagnostic::on_unimplemented(message = #message, label = #label, note = #note)]
+        #[diagnostic::on_unimplemented(message = #message, label = #label, #(note = #notes),*)]
         #vis trait #name #declaration: #zp::Sized + #zp::Send + 'static #clause {
             #methods
             #hooks

@@ -36,6 +36,10 @@ pub(super) fn prepare(options: &mut Options, marks: &mut [Marks], report: &mut R
         refuse(take(&mut marks.breaker), say::breaker());
         refuse(take(&mut marks.query), say::query());
         refuse(take(&mut marks.internal), say::internal());
+        refuse(take(&mut marks.latest), say::order("#[latest]"));
+        refuse(take(&mut marks.priority), say::order("#[priority]"));
+        refuse(take(&mut marks.every), say::every());
+        refuse(take(&mut marks.idempotent), say::idempotent());
     }
 }
 

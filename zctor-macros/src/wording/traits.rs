@@ -22,6 +22,26 @@ pub(crate) fn handlers(interface: &str, actor: &str) -> Unimplemented {
     }
 }
 
+/// The notes for the handlers of a keyed actor. `{Self}` may be the future of an async factory, so they
+/// do not advise an impl for it.
+pub(crate) fn of_factory(interface: &str, actor: &str, is_durable: bool) -> [String; 2] {
+    let instead = match is_durable {
+        true => "the factory cannot be async: start with an empty state, and fill it in a handler or with a job".to_owned(),
+        false => format!("for an async factory, write `{actor}::keyed_from(&system, |key| async move {{{{ Ok(state) }}}})`, or use `build_from` of the builder"),
+    };
+    [
+        format!("the factory must return a state that has a `#[handlers] impl {interface}`"),
+        instead,
+    ]
+}
+
+/// The note for the handlers of a worker. `{Self}` may be a factory.
+pub(crate) fn of_worker(interface: &str, actor: &str) -> [String; 1] {
+    [format!(
+        "`{actor}::worker` takes the state itself and no factory; its type needs a `#[handlers] impl {interface}`"
+    )]
+}
+
 /// For the trait of the factories.
 pub(crate) fn factories(factories: &str, supervisor: &str) -> Unimplemented {
     Unimplemented {

@@ -59,6 +59,23 @@ pub(crate) fn internal() -> Message {
         .note("a worker sends itself no messages, so nothing could start this job")
 }
 
+pub(crate) fn order(what: &str) -> Message {
+    refused(what)
+        .help("remove it; jobs that must not wait for the others need a separate worker")
+        .note("each job runs, and jobs have no order")
+}
+
+pub(crate) fn every() -> Message {
+    refused("#[every]")
+        .help("set a timer in a durable actor, and begin the job in the timer's handler")
+}
+
+pub(crate) fn idempotent() -> Message {
+    refused("#[idempotent]")
+        .help("remove it, and pass `ctx.message_id()` to the other service as its idempotency key")
+        .note("any job may run more than once")
+}
+
 pub(crate) fn mutable(method: &str) -> Message {
     Message::new(format!("the job `{method}` must take `&self`"))
         .help("write `&self`, and put what changes behind a `Mutex` or an atomic")
