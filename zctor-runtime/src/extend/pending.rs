@@ -1,6 +1,8 @@
 //! [`Pending`]: the future of a call on a service.
 
 use std::fmt;
+use std::marker::PhantomData;
+use std::ops::Deref;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -95,6 +97,35 @@ impl<T, E> Future for Pending<T, E> {
         }
         self.future.as_mut().poll(cx)
     }
+}
+
+// Gives `orders.get(7)` a message if `.await` is missing after `durable`. A method of `Pending` itself
+// would hide a `get` from a user's trait.
+#[doc(hidden)]
+impl<T, E> Deref for Pending<T, E> {
+    type Target = NotAwaited<T>;
+
+    fn deref(&self) -> &NotAwaited<T> {
+        &NotAwaited(PhantomData)
+    }
+}
+
+#[derive(Debug)]
+pub struct NotAwaited<T>(PhantomData<fn() -> T>);
+
+impl<T> NotAwaited<T> {
+    pub fn get<K: Awaited<T>>(&self, _key: K) -> K::Handle {
+        unreachable!("no type implements the bound")
+    }
+}
+
+#[diagnostic::on_unimplemented(
+    message = "this is a future of `{T}`, which has not been awaited",
+    label = "the future has no method `get`",
+    note = "write `.await?` after the call that returned it, or `.wait()?` outside of async code"
+)]
+pub trait Awaited<T> {
+    type Handle;
 }
 
 impl<T, E> fmt::Debug for Pending<T, E> {
