@@ -3,22 +3,26 @@
 pub use core::default::Default;
 pub use core::primitive::u8;
 
-pub use serde::Serialize;
 pub use serde::de::DeserializeOwned;
+pub use serde::{Deserialize, Deserializer, Serialize, Serializer};
 pub use zctor_codec::__private::*;
 pub use zctor_codec::{CodecError, PortSink, PortSource, Remote, Schema};
 pub use zctor_keyed as keyed;
 
 pub use crate::kind::actor::Stored;
-pub use crate::kind::ask::{Askable, AwaitsStoredRequests, Job, Receiver, StoredAsk};
+pub use crate::kind::ask::{
+    Askable, AwaitsStoredRequests, EncodeKey, Job, Receiver, StoredAsk, key_of_ask,
+};
 pub use crate::kind::worker::{RunBy, RunningJob, answer, answer_or_fail, arguments};
+use crate::{Durable, DurableActor};
 
 /// Type that can be a field of a stored message.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be a field of a durable actor's message",
     label = "messages are stored, so this field must be `Serialize + DeserializeOwned`",
     note = "add `#[derive(serde::Serialize, serde::Deserialize)]` to a type of your own",
-    note = "send the key of a durable actor, not its handle; give a client or another handle to `.resource(…)` of the builder, and read it with `ctx.resource()`"
+    note = "send the key of a durable actor, not its handle; give a client or another handle to `.resource(…)` of the builder, and read it with `ctx.resource()`",
+    note = "a worker keeps its clients and handles in its state"
 )]
 pub trait StoredField: Serialize + DeserializeOwned {}
 
@@ -29,13 +33,47 @@ impl<T: Serialize + DeserializeOwned> StoredField for T {}
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be the reply of a durable actor",
     label = "a reply and its error must be `Serialize + DeserializeOwned`",
-    note = "the reply to a request with an ID is stored, so that a repetition gets the same one",
+    note = "a reply is stored in an `Outcome`, and for the repetition of a request with an ID",
     note = "add `#[derive(serde::Serialize, serde::Deserialize)]` to a type of your own"
 )]
 pub trait StoredReply: Serialize + DeserializeOwned {}
 
 #[diagnostic::do_not_recommend]
 impl<T: Serialize + DeserializeOwned> StoredReply for T {}
+
+/// No enum implements it. It only gives serde's derives a message for a handle in a state.
+#[diagnostic::on_unimplemented(
+    message = "a handle of the durable actor `{Self}` cannot be stored",
+    label = "a handle is valid only in this process",
+    note = "store the key of the actor, and send to it with `ctx.tell(key, message)` or `ctx.ask::<{Self}>(key)`"
+)]
+pub trait StoresHandles<'de>: HasHandle<Stored: Deserialize<'de>> {}
+
+/// Lets the generated `impl Deserialize` prove itself by its bound. Otherwise the compiler could not choose
+/// between that impl and a user's.
+pub trait HasHandle {
+    /// The type of the handle.
+    type Stored;
+}
+
+#[doc(hidden)]
+impl<P: DurableActor + StoresHandles<'static>> Serialize for Durable<P> {
+    fn serialize<S: Serializer>(&self, _: S) -> Result<S::Ok, S::Error> {
+        no_handle()
+    }
+}
+
+#[doc(hidden)]
+impl<'de, P: DurableActor + StoresHandles<'de>> Deserialize<'de> for Durable<P> {
+    fn deserialize<D: Deserializer<'de>>(_: D) -> Result<Self, D::Error> {
+        no_handle()
+    }
+}
+
+/// The body of a function that needs [`StoresHandles`].
+pub fn no_handle() -> ! {
+    unreachable!("no enum implements the bound")
+}
 
 /// Checks the type of a key, with the span of that type.
 pub const fn assert_key<K: crate::DurableKey>() {}

@@ -23,7 +23,8 @@ impl<K: Clone + Eq + Hash + Debug + Send + Sync + 'static> Key for K {}
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a keyed actor",
     label = "this needs an actor for each key",
-    note = "give the enum a key type, for example `#[actor(key = String)]`"
+    note = "give the enum a key type, for example `#[actor(key = String)]`",
+    note = "a worker has no key, so put what a job needs into its message"
 )]
 pub trait KeyedActor: Protocol<Handle: From<Handle<Self>>> {
     /// The type of the key.
@@ -43,6 +44,7 @@ pub trait KeyedActor: Protocol<Handle: From<Handle<Self>>> {
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a key of this actor",
     label = "expected `{K}`, or a reference to it",
+    note = "pass a value of the type in `#[actor(key = …)]` on the enum",
     note = "a key must also be `Clone + Eq + Hash + Debug`"
 )]
 pub trait AsKey<K>: Hash {

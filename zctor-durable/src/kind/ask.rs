@@ -1,15 +1,16 @@
 //! `ctx.ask` and `ctx.job`: requests that are stored, and whose outcomes come back as messages.
 
 use std::fmt;
-use std::future::Ready;
 use std::marker::PhantomData;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{self, Poll};
 use std::time::Duration;
 
 use zctor::{Context, Protocol};
-use zctor_keyed::AsKey;
+use zctor_keyed::{AsKey, KeyedActor};
 
-use super::actor::DurableActor;
+use super::actor::{DurableActor, Never};
 use super::context::send;
 use super::outgoing::{Encoded, Outgoing, Purpose};
 use super::worker::DurableWorker;
@@ -49,8 +50,8 @@ impl<P: Protocol> WorkflowContext<P> for Context<P> {
     where
         P: DurableActor,
     {
-        let key = Purpose::Ask.encode_key::<Q>(&key.into_key());
-        Q::methods(Receiver { ctx: self, key })
+        let key = Q::ENCODE_KEY(&key.into_key());
+        Q::methods(Receiver::new(self, key))
     }
 
     fn job<W: DurableWorker>(&mut self) -> W::Methods<'_, P>
@@ -58,7 +59,7 @@ impl<P: Protocol> WorkflowContext<P> for Context<P> {
         P: DurableActor,
     {
         let key = Ok(Arc::default());
-        W::methods(Receiver { ctx: self, key })
+        W::methods(Receiver::new(self, key))
     }
 }
 
@@ -69,7 +70,10 @@ impl<P: Protocol> WorkflowContext<P> for Context<P> {
     note = "for a worker, write `ctx.job::<{Self}>()`",
     note = "for an ordinary actor, get its handle from `ctx.resource()`, and await the ask in an `async fn` handler or in a job"
 )]
-pub trait Askable: DurableActor {
+pub trait Askable: KeyedActor {
+    /// Is [`key_of_ask`]. With `DurableActor` as a supertrait, a field without serde would be reported twice.
+    const ENCODE_KEY: EncodeKey<Self>;
+
     /// Has a method for each message that is not `#[internal]`.
     type Methods<'a, P: Protocol>;
 
@@ -77,29 +81,61 @@ pub trait Askable: DurableActor {
     fn methods<P: Protocol>(to: Receiver<'_, P>) -> Self::Methods<'_, P>;
 }
 
+/// The type of [`key_of_ask`].
+pub type EncodeKey<Q> = fn(&<Q as KeyedActor>::Key) -> Result<Arc<str>, String>;
+
+/// Encodes the key of an ask.
+///
+/// # Errors
+///
+/// Returns the reason why the key cannot be stored.
+pub fn key_of_ask<Q: DurableActor>(key: &Q::Key) -> Result<Arc<str>, String> {
+    Purpose::Ask.encode_key::<Q>(key)
+}
+
 /// The receiver of a request that has no message yet.
 pub struct Receiver<'a, P: Protocol> {
-    ctx: &'a mut Context<P>,
+    asker: Asker<'a, P>,
     key: Encoded<Arc<str>>,
 }
 
+/// The context of a durable actor. With these functions `then` and `detach` need no bound, so an actor
+/// that is not durable gets one error, at `ctx.ask`.
+struct Asker<'a, P: Protocol> {
+    ctx: &'a mut Context<P>,
+    send: fn(&mut Context<P>, Encoded<Outgoing>),
+    continued_by: fn(Outgoing, u64, P) -> Encoded<Outgoing>,
+}
+
 impl<'a, P: Protocol> Receiver<'a, P> {
+    fn new(ctx: &'a mut Context<P>, key: Encoded<Arc<str>>) -> Self
+    where
+        P: DurableActor,
+    {
+        let asker = Asker {
+            ctx,
+            send,
+            continued_by: Outgoing::continued_by,
+        };
+        Receiver { asker, key }
+    }
+
     /// Encodes the message of an ask.
     pub fn ask<Q: DurableActor, T, E>(self, message: Q) -> StoredAsk<'a, P, T, E> {
         let outgoing = Outgoing::new(Purpose::Ask, Q::KIND.into(), self.key, message);
-        StoredAsk(Request(self.ctx, outgoing), PhantomData)
+        StoredAsk(Request(self.asker, outgoing), PhantomData)
     }
 
     /// Encodes the message of a job.
     pub fn job<W: DurableWorker, T, E>(self, message: W) -> Job<'a, P, T, E> {
         let outgoing = Outgoing::new(Purpose::Job, W::KIND.into(), self.key, message);
-        Job(Request(self.ctx, outgoing), PhantomData)
+        Job(Request(self.asker, outgoing), PhantomData)
     }
 }
 
-struct Request<'a, P: Protocol>(&'a mut Context<P>, Encoded<Outgoing>);
+struct Request<'a, P: Protocol>(Asker<'a, P>, Encoded<Outgoing>);
 
-impl<P: DurableActor> Request<'_, P> {
+impl<P: Protocol> Request<'_, P> {
     fn within(mut self, limit: Duration) -> Self {
         if let Ok(outgoing) = &mut self.1 {
             outgoing.within = Some(limit);
@@ -108,10 +144,11 @@ impl<P: DurableActor> Request<'_, P> {
     }
 
     fn then<T, E>(self, continuation: impl FnOnce(Outcome<T, E>) -> P) {
-        let Request(ctx, outgoing) = self;
-        let mark = ctx.random();
+        let Request(asker, outgoing) = self;
+        let mark = asker.ctx.random();
         let message = continuation(Outcome::empty(mark));
-        send(ctx, outgoing.and_then(|it| it.continued_by(mark, message)));
+        let outgoing = outgoing.and_then(|it| (asker.continued_by)(it, mark, message));
+        (asker.send)(asker.ctx, outgoing);
     }
 }
 
@@ -120,7 +157,7 @@ impl<P: DurableActor> Request<'_, P> {
 #[must_use = "nothing is sent without `.then(…)`; to discard the reply, use `ctx.tell`"]
 pub struct StoredAsk<'a, P: Protocol, T, E = NoError>(Request<'a, P>, PhantomData<fn() -> (T, E)>);
 
-impl<P: DurableActor, T, E> StoredAsk<'_, P, T, E> {
+impl<P: Protocol, T, E> StoredAsk<'_, P, T, E> {
     /// Lets no attempt begin later than `limit` from now. The outcome is then
     /// [`GaveUp`](crate::OutcomeError::GaveUp).
     ///
@@ -135,14 +172,22 @@ impl<P: DurableActor, T, E> StoredAsk<'_, P, T, E> {
     /// Stores the ask with this handler's changes. Later this actor gets exactly one message with the
     /// outcome, unless it calls `ctx.delete()` before.
     ///
-    /// `continuation` is a variant such as `Order::Held`, or a closure that adds further fields. It is
-    /// called now, with an outcome that is still empty, and its message is stored.
+    /// `continuation` is any `FnOnce(Outcome<T, E>) -> P`: a variant such as `Order::Held`, or a closure
+    /// that adds further fields. It is called now, with an outcome that is still empty, and its message is
+    /// stored.
     ///
     /// If the key or one of the messages cannot be encoded, or if the receiver has reached its
     /// [`max_backlog`](crate::DurableBuilder::max_backlog), this handler's transaction fails when the
     /// handler returns.
-    pub fn then(self, continuation: impl FnOnce(Outcome<T, E>) -> P) {
+    pub fn then(self, continuation: impl Continuation<P, T, E>) {
         self.0.then(continuation);
+    }
+
+    #[doc(hidden)]
+    pub fn detach(self)
+    where
+        P: DetachesAsks,
+    {
     }
 }
 
@@ -151,7 +196,7 @@ impl<P: DurableActor, T, E> StoredAsk<'_, P, T, E> {
 #[must_use = "nothing is sent without `.then(…)` or `.detach()`"]
 pub struct Job<'a, P: Protocol, T, E = NoError>(Request<'a, P>, PhantomData<fn() -> (T, E)>);
 
-impl<P: DurableActor, T, E> Job<'_, P, T, E> {
+impl<P: Protocol, T, E> Job<'_, P, T, E> {
     /// Lets no attempt begin later than `limit` from now, like [`StoredAsk::within`]. An attempt that has
     /// begun runs to its end.
     #[doc(alias = "deadline")]
@@ -162,16 +207,47 @@ impl<P: DurableActor, T, E> Job<'_, P, T, E> {
 
     /// Stores the job with this handler's changes, and sends its outcome to this actor, like
     /// [`StoredAsk::then`].
-    pub fn then(self, continuation: impl FnOnce(Outcome<T, E>) -> P) {
+    pub fn then(self, continuation: impl Continuation<P, T, E>) {
         self.0.then(continuation);
     }
 
     /// Stores the job with this handler's changes, and discards its reply or declared error. If it gives
     /// up, it becomes a [dead letter](crate::Store::dead_letters), whose retry has no deadline.
     pub fn detach(self) {
-        send(self.0.0, self.0.1);
+        let Request(asker, outgoing) = self.0;
+        (asker.send)(asker.ctx, outgoing);
     }
 }
+
+/// A function that puts an outcome into a message of `P`.
+#[diagnostic::on_unimplemented(
+    message = "`then` needs a variant of `{P}` whose only field is an `Outcome<{T}, {E}>`",
+    label = "this does not turn that outcome into a message of `{P}`",
+    note = "add `#[internal] Done(Outcome<{T}, {E}>)` to `{P}`, and write `.then({P}::Done)`",
+    note = "the two types are those in the `#[reply]` of the request; `NoError` can be left out",
+    note = "for a variant with more fields, write a closure: `.then(|outcome| {P}::Done(item, outcome))`"
+)]
+pub trait Continuation<P, T, E>: FnOnce(Outcome<T, E>) -> P {}
+
+#[diagnostic::do_not_recommend]
+impl<F: FnOnce(Outcome<T, E>) -> P, P, T, E> Continuation<P, T, E> for F {}
+
+// This impl never applies. With only one impl, the compiler would report a wrong signature in its own
+// words, and advise a closure. `?Sized` keeps the two apart while the compiler checks this one.
+#[diagnostic::do_not_recommend]
+impl<F: ?Sized + FnOnce(Outcome<T, E>) -> P, P, T, E> Continuation<P, T, E> for F where
+    Outcome<T, E>: Never
+{
+}
+
+/// No type implements it. It only gives `.detach()` on an ask a message.
+#[diagnostic::on_unimplemented(
+    message = "a stored ask cannot be detached",
+    label = "only a job has `detach`",
+    note = "to discard the reply, write `ctx.tell(key, message)` in place of `ctx.ask`",
+    note = "to get it, write `.then({Self}::Variant)`"
+)]
+pub trait DetachesAsks {}
 
 /// No type implements it. It only gives `.await` on a request a message.
 #[diagnostic::on_unimplemented(
@@ -183,12 +259,12 @@ pub trait AwaitsStoredRequests {}
 
 macro_rules! common_traits {
     ($($name:ident),*) => {$(
+        // With `IntoFuture`, the compiler would not name the bound that is missing.
         #[doc(hidden)]
-        impl<P: Protocol + AwaitsStoredRequests, T, E> IntoFuture for $name<'_, P, T, E> {
+        impl<P: Protocol + AwaitsStoredRequests, T, E> Future for $name<'_, P, T, E> {
             type Output = Result<T, E>;
-            type IntoFuture = Ready<Result<T, E>>;
 
-            fn into_future(self) -> Self::IntoFuture {
+            fn poll(self: Pin<&mut Self>, _: &mut task::Context<'_>) -> Poll<Self::Output> {
                 unreachable!("no enum implements the bound")
             }
         }

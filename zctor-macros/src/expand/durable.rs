@@ -25,18 +25,45 @@ pub(super) fn durable(actor: &Actor, remote: &Remote, clause: &TokenStream) -> O
             Some(quote!(const _: () = __zctor_cluster::assert_key::<#key>();)),
         ),
     };
+    let handle = unstorable_handle(actor, clause);
     let clause = and(clause.clone(), bound);
     let (asks, items) = asks(actor, &clause, Request::Ask);
     Some(quote! {
         #check
+        #handle
         #asks
         impl #parameters __zctor_cluster::Askable for #protocol #clause {
+            const ENCODE_KEY: __zctor_cluster::EncodeKey<Self> = __zctor_cluster::key_of_ask::<Self>;
             #items
         }
         impl #parameters #durable::DurableActor for #protocol #clause {
             const KIND: &'static #zp::str = #kind;
         }
     })
+}
+
+/// Returns an `impl Deserialize` whose bound never holds, so that a handle in a state is reported with a
+/// remedy. Users can still write that impl themselves. A second `impl Serialize` would be ambiguous,
+/// because that trait has no parameter.
+fn unstorable_handle(actor: &Actor, clause: &TokenStream) -> TokenStream {
+    let (zp, handle, protocol) = (
+        &actor.names.private,
+        &actor.names.handle,
+        &actor.generics.actor,
+    );
+    let (parameters, arguments) = (&actor.generics.bounded, actor.generics.arguments());
+    let never = quote!(for<'__zctor> #protocol: __zctor_cluster::StoresHandles<'__zctor_de, Stored = Self>,);
+    let clause = and(clause.clone(), never);
+    quote! {
+        #[doc(hidden)]
+        impl<'__zctor_de, #(#parameters),*> __zctor_cluster::Deserialize<'__zctor_de> for #handle #arguments #clause {
+            fn deserialize<__ZctorFrom: __zctor_cluster::Deserializer<'__zctor_de>>(_: __ZctorFrom)
+                -> #zp::Result<Self, __ZctorFrom::Error>
+            {
+                __zctor_cluster::no_handle()
+            }
+        }
+    }
 }
 
 /// Returns the bounds of `impl Remote`, which `impl DurableActor` has to prove. Generic types are left

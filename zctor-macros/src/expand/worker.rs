@@ -8,6 +8,7 @@ use quote::quote;
 use super::asks::{Request, asks};
 use super::hidden_fields;
 use super::locals::{bindings, library, local, phantom_arm};
+use super::vouch::and;
 use crate::model::actor::{Actor, Remote, Variant};
 use crate::model::names::unraw;
 use crate::tokens;
@@ -57,21 +58,30 @@ pub(super) fn worker(actor: &Actor, remote: &Remote, clause: &TokenStream) -> Op
     let (jobs, items) = asks(actor, clause, Request::Job);
     let arms = tokens::each(&actor.variants, |variant| arm(actor, variant));
     let phantom = phantom_arm(actor, &quote!(#name));
+    // With this bound on the others, only `impl Stored` reports a type without serde.
+    // It hides the impl of `Protocol`, so it has to name the envelope again.
+    let stored = quote! {
+        for<'__zctor> #protocol: __zctor_cluster::Stored + #zp::Protocol<Envelope = #name #arguments>,
+    };
+    let stored = and(clause.clone(), stored);
     Some(quote! {
         #jobs
-        impl #parameters #durable::DurableWorker for #protocol #clause {
+        impl #parameters #durable::DurableWorker for #protocol #stored {
             const KIND: &'static #zp::str = #kind;
             #items
         }
         impl #parameters __zctor_cluster::Stored for #protocol #clause {}
-        impl<#(#bounded,)* __ZctorState: #interface #arguments + #zp::Sync>
-            __zctor_cluster::RunBy<__ZctorState> for #protocol #clause
+        impl<#(#bounded,)* __ZctorState: #interface #arguments>
+            __zctor_cluster::RunBy<__ZctorState> for #protocol #stored
         {
             fn run<'__zctor_call>(
                 #state: &'__zctor_call __ZctorState,
                 #envelope: #name #arguments,
                 #context: &'__zctor_call mut #zp::Context<Self>,
-            ) -> __zctor_cluster::RunningJob<'__zctor_call> {
+            ) -> __zctor_cluster::RunningJob<'__zctor_call>
+            where
+                __ZctorState: #zp::Sync,
+            {
                 match #envelope { #arms #phantom }
             }
         }

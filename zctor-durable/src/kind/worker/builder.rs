@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use zctor::Protocol;
 
+use super::RunBy;
 use super::runner::Runner;
-use super::{DurableWorker, RunBy};
 use crate::engine::call::Access;
 use crate::engine::dispatch::dispatcher::Limits;
 use crate::error::{Pending, StoreError};
@@ -28,17 +28,14 @@ pub trait SpawnWorker: Protocol {
     /// Fails if the store already has an enum with this stored name, or is closed.
     fn worker<S>(store: &Store, state: S) -> Pending<()>
     where
-        Self: DurableWorker + RunBy<S>,
-        S: Send + Sync + 'static,
+        Self: RunBy<S>,
+        S: Send + Sync + 'static, // Jobs share the state, so put what changes behind a `Mutex`.
     {
         Self::worker_builder().build(store, state)
     }
 
     /// Returns a builder, for the concurrency and the attempts.
-    fn worker_builder() -> WorkerBuilder<Self>
-    where
-        Self: DurableWorker,
-    {
+    fn worker_builder() -> WorkerBuilder<Self> {
         WorkerBuilder {
             concurrency: 16,
             settings: Settings {
@@ -62,7 +59,7 @@ pub struct WorkerBuilder<W> {
     worker: PhantomData<fn() -> W>,
 }
 
-impl<W: DurableWorker> WorkerBuilder<W> {
+impl<W> WorkerBuilder<W> {
     /// Sets how many jobs run at the same time in this process, 16 by default. Further jobs wait in the
     /// store. With 0, [`build`](WorkerBuilder::build) fails.
     pub fn concurrency(mut self, jobs: usize) -> Self {
@@ -88,7 +85,7 @@ impl<W: DurableWorker> WorkerBuilder<W> {
     pub fn build<S>(self, store: &Store, state: S) -> Pending<()>
     where
         W: RunBy<S>,
-        S: Send + Sync + 'static,
+        S: Send + Sync + 'static, // Jobs share the state, so put what changes behind a `Mutex`.
     {
         let (owned, call) = (store.clone(), format!("starting `{}`", W::NAME));
         Pending::named(&store.system, call, async move {

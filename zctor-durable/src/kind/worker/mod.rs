@@ -38,9 +38,17 @@ pub trait DurableWorker: Stored {
 pub type RunningJob<'a> = Pin<Box<dyn Future<Output = Result<(), Failure>> + Send + 'a>>;
 
 /// The enum of a worker whose handlers the state `S` has.
-pub trait RunBy<S>: Protocol {
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a worker",
+    label = "only a worker is started with `worker`",
+    note = "start a durable actor that has a key with `{Self}::durable(&store, factory)`",
+    note = "on another enum, write `#[actor(durable, worker)]`"
+)]
+pub trait RunBy<S>: DurableWorker {
     /// Calls the handler of a job.
-    fn run<'a>(state: &'a S, job: Envelope<Self>, ctx: &'a mut Context<Self>) -> RunningJob<'a>;
+    fn run<'a>(state: &'a S, job: Envelope<Self>, ctx: &'a mut Context<Self>) -> RunningJob<'a>
+    where
+        S: Sync;
 }
 
 /// Collects the fields of a job.
