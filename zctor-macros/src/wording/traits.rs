@@ -27,7 +27,7 @@ pub(crate) fn handlers(interface: &str, actor: &str) -> Unimplemented {
 pub(crate) fn of_factory(interface: &str, actor: &str, is_durable: bool) -> [String; 2] {
     let instead = match is_durable {
         true => "the factory cannot be async: start with an empty state, and fill it in a handler or with a job".to_owned(),
-        false => format!("for an async factory, write `{actor}::keyed_from(&system, |key| async move {{{{ Ok(state) }}}})`, or use `build_from` of the builder"),
+        false => format!("for an async factory, use `{actor}::keyed_from`, or `build_from` of the builder, and let the future return `Ok(state)`"),
     };
     [
         format!("the factory must return a state that has a `#[handlers] impl {interface}`"),
