@@ -122,8 +122,9 @@ pub mod keyed {
 
 /// Durable actors.
 ///
-/// Only a build reports the functions that they refuse, and the cases in `fail/` are not built. So
-/// this program compiles, and each of the others differs from it in one call.
+/// Only a build reports the functions that they refuse, and a refused call outside of a handler. The
+/// cases in `fail/` are not built. So this program compiles, and each of the others differs from it in
+/// one call.
 ///
 /// ```no_run
 /// # use {zctor::prelude::*, zctor_durable::prelude::*, zctor_keyed::prelude::*};
@@ -140,7 +141,8 @@ pub mod keyed {
 /// #[actor(durable, key = u8)]
 /// enum Wallet { Pay }
 /// #[handlers]
-/// impl WalletActor for u8 { fn pay(&mut self, ctx: &mut Context<Wallet>) { ctx.clear_receive_timeout(); } }
+/// impl WalletActor for u8 { fn pay(&mut self, ctx: &mut Context<Wallet>) { clear(ctx); } }
+/// fn clear(ctx: &mut Context<Wallet>) { ctx.clear_receive_timeout(); }
 /// let system = System::new().unwrap();
 /// let _ = Wallet::durable(&Store::memory(&system), |_| 0);
 /// ```
@@ -212,4 +214,160 @@ pub mod durable {
         assert!(matches!(Wallet::MAX_ACTIVE, Some(100_000)));
         assert!(matches!(Entry::<u8, f64>::KIND.as_bytes(), b"Entry"));
     };
+}
+
+/// Workers, and the asks and jobs of a workflow.
+pub mod workflows {
+    use std::time::Duration;
+
+    use zctor::prelude::*;
+    use zctor_durable::__private::{Deserialize, DeserializeOwned, Deserializer};
+    use zctor_durable::prelude::*;
+    use zctor_durable::{DurableActor, DurableState, Outcome, Pending};
+
+    /// A worker with conditional jobs and fields.
+    #[actor(durable, worker)]
+    pub enum Payments {
+        /// Has a declared error.
+        #[reply(u64, error = String)]
+        Charge {
+            /// The amount.
+            cents: u64,
+            /// Exists in no build.
+            #[cfg(any())]
+            absent: Unknown,
+            /// Exists in each build.
+            #[cfg(not(any()))]
+            present: u8,
+        },
+        /// Has no reply.
+        Refund(u64),
+        /// Exists in no build.
+        #[cfg(any())]
+        Absent(Unknown),
+    }
+
+    /// The state of both workers.
+    #[derive(Debug)]
+    pub struct Client(pub u64);
+
+    #[handlers]
+    impl PaymentsActor for Client {
+        async fn charge(
+            &self,
+            cents: u64,
+            #[cfg(any())] absent: Unknown,
+            #[cfg(not(any()))] present: u8,
+            ctx: &mut Context<Payments>,
+        ) -> Result<u64, String> {
+            ctx.system().sleep(Duration::ZERO).await;
+            Ok(self.0 + cents + u64::from(present))
+        }
+        fn refund(&self, _cents: u64) {}
+        #[cfg(any())]
+        fn absent(&self, _absent: Unknown, ctx: &mut Context<Payments>) {
+            ctx.fail("refused, if it existed");
+        }
+    }
+
+    /// A generic worker.
+    #[actor(durable, worker)]
+    pub enum Echo<T> {
+        /// Replies with its field.
+        #[reply(T)]
+        Say(T),
+    }
+
+    #[handlers]
+    impl<T: Send + 'static> EchoActor<T> for Client {
+        fn say(&self, value: T) -> T {
+            value
+        }
+    }
+
+    /// An actor that asks, and begins jobs.
+    #[actor(durable, key = String)]
+    pub enum Order {
+        /// Takes all steps.
+        #[reply(u8)]
+        Place(#[cfg(any())] Unknown),
+        /// Continues an ask or a job.
+        #[internal]
+        Placed(Outcome<u8>),
+        /// Continues a job, with a further field.
+        #[internal]
+        Charged(u8, Outcome<u64, String>),
+    }
+
+    /// Has a method with the name of one that durable actors refuse.
+    #[derive(Debug)]
+    pub struct Attempt(pub u8);
+
+    impl Attempt {
+        const fn fail(&self) -> u8 {
+            self.0
+        }
+    }
+
+    #[handlers]
+    impl OrderActor for u8 {
+        fn place(&mut self, ctx: &mut Context<Order>) -> u8 {
+            ctx.tell("a", Order::Place());
+            ctx.tell::<Order>(String::new(), Order::Place());
+            ctx.ask::<Order>("a").place().then(Order::Placed);
+            ctx.job::<Echo<Self>>().say(1).then(Order::Placed);
+            ctx.job::<Payments>().refund(1).detach();
+            let job = ctx.job::<Payments>().charge(450, 1);
+            // Never run: the method call compiles only if the closure's parameter has a known type.
+            job.within(Duration::from_secs(1))
+                .then(|outcome| Order::Charged(1, outcome.into_result().into()));
+            #[cfg(any())]
+            ctx.fail("refused, if it existed");
+            0
+        }
+        fn placed(&mut self, _outcome: Outcome<u8>, ctx: &mut Context<Order>) {
+            ctx.delete();
+            let ctx = Attempt(1);
+            *self = ctx.fail();
+        }
+        fn charged(&mut self, _item: u8, _outcome: Outcome<u64, String>) {}
+    }
+
+    /// Starts the workers.
+    pub fn start(store: &Store) -> [Pending<()>; 2] {
+        [
+            Payments::worker(store, Client(0)),
+            Echo::<u8>::worker_builder().build(store, Client(0)),
+        ]
+    }
+
+    /// Tells with only the public bounds.
+    pub fn tell<P: DurableActor, Q: DurableActor>(
+        ctx: &mut Context<P>,
+        key: impl zctor_keyed::AsKey<Q::Key>,
+        message: Q,
+    ) {
+        ctx.tell(key, message);
+    }
+
+    /// Starts an actor with only the public bounds.
+    pub fn durable<P: DurableActor + zctor::HandledBy<S>, S: DurableState>(
+        store: &Store,
+        factory: fn(P::Key) -> S,
+    ) -> Pending<Durable<P>> {
+        P::durable(store, factory)
+    }
+
+    // The generated impl, which only refuses a handle in a state, must not conflict with this one.
+    impl<'de> Deserialize<'de> for OrderHandle {
+        fn deserialize<D: Deserializer<'de>>(_: D) -> Result<Self, D::Error> {
+            unimplemented!()
+        }
+    }
+
+    /// Uses the impl above.
+    #[must_use]
+    pub fn readable(order: OrderHandle) -> impl DeserializeOwned {
+        order
+    }
 }
