@@ -137,12 +137,12 @@ fn search(
     let has_closure = || trees.iter().any(|tree| is_mark(tree, '|'));
     let mut at = 0;
     while let Some(tree) = trees.get(at) {
-        match (tree, &trees[at + 1..]) {
+        match (tree, trees.get(at + 1..).unwrap_or_default()) {
             // An attribute may remove or rewrite what follows.
             (TokenTree::Punct(mark), _) if mark.as_char() == '#' => return None,
             (TokenTree::Group(group), _) => {
                 let is_call = group.delimiter() == Delimiter::Parenthesis
-                    && matches!(trees[..at].last(), Some(TokenTree::Ident(_)))
+                    && matches!(trees.get(at.wrapping_sub(1)), Some(TokenTree::Ident(_)))
                     && is_member(at - 1);
                 search(group.stream(), context, is_call, found)?;
             }
@@ -182,6 +182,7 @@ fn is_keyword(word: &str) -> bool {
 }
 
 #[cfg(test)]
+#[allow(clippy::unwrap_used)]
 mod tests {
     use std::fs;
     use std::path::Path;
