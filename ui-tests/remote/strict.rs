@@ -263,7 +263,9 @@ pub mod workflows {
             ctx.system().sleep(Duration::ZERO).await;
             Ok(self.0 + cents + u64::from(present))
         }
-        fn refund(&self, _cents: u64) {}
+        fn refund(&self, cents: u64) {
+            assert!(cents <= self.0);
+        }
         #[cfg(any())]
         fn absent(&self, _absent: Unknown, ctx: &mut Context<Payments>) {
             ctx.fail("refused, if it existed");
@@ -361,7 +363,7 @@ pub mod workflows {
     // The generated impl, which only refuses a handle in a state, must not conflict with this one.
     impl<'de> Deserialize<'de> for OrderHandle {
         fn deserialize<D: Deserializer<'de>>(_: D) -> Result<Self, D::Error> {
-            unimplemented!()
+            unreachable!()
         }
     }
 
