@@ -54,6 +54,30 @@ pub trait AsKey<K>: Hash {
     fn into_key(self) -> K;
 }
 
+/// The key of no actor.
+#[derive(Debug)]
+pub enum NoKey {}
+
+// In `ctx.tell(key, message)` the enum follows the key. If a type has only one impl, the compiler infers
+// the enum's key from it, and reports a wrong key without the message above. An impl for all types would
+// conflict with users' generic ones.
+macro_rules! second_impl {
+    ($($key:ty),*) => {$(
+        #[doc(hidden)]
+        #[diagnostic::do_not_recommend]
+        impl AsKey<NoKey> for $key {
+            fn is(&self, key: &NoKey) -> bool {
+                match *key {}
+            }
+
+            fn into_key(self) -> NoKey {
+                unreachable!("no enum has this key")
+            }
+        }
+    )*};
+}
+second_impl!(i32, i64, u32, u64, usize, String);
+
 #[diagnostic::do_not_recommend]
 impl<K: Key> AsKey<K> for K {
     #[inline]

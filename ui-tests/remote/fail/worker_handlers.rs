@@ -88,3 +88,21 @@ impl PaymentsActor for f32 {
 enum Other { Run }
 
 fn main() {}
+
+#[actor(durable, worker)]
+enum Generated {
+    Run,
+}
+
+macro_rules! run {
+    () => {
+        fn run(&mut self, _: &mut Context<Generated>) -> impl Future<Output = ()> + Send {
+            std::future::ready(())
+        }
+    };
+}
+
+#[handlers]
+impl GeneratedActor for () {
+    run!();
+}

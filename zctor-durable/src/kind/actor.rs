@@ -5,8 +5,6 @@ use serde::de::DeserializeOwned;
 use zctor_codec::Remote;
 use zctor_keyed::KeyedActor;
 
-use crate::outcome::Outcome;
-
 /// The enum of a durable actor. `#[actor(durable, key = …)]` implements this trait, so use it only
 /// as a bound.
 #[diagnostic::on_unimplemented(
@@ -14,44 +12,12 @@ use crate::outcome::Outcome;
     label = "this needs an actor with a key, whose messages and state are stored",
     note = "to make it one, write `#[actor(durable, key = String)]` on the enum, with the type of its key",
     note = "an ordinary actor calls a durable one through its handle: `wallets.get(key).deposit(5).await`",
-    note = "a worker is started with `worker` and keeps its clients in its state; a job only replies, and the actor that has begun it takes the next step"
+    note = "a worker is started with `worker`, and gets its messages from `ctx.job`",
+    note = "a job takes its clients from the worker's state and only replies; the actor that has begun it takes the next step"
 )]
 pub trait DurableActor: KeyedActor<Key: DurableKey> + Remote {
     /// The name under which its rows are stored: that of the enum, or its `#[tag]`.
     const KIND: &'static str;
-}
-
-/// No type implements it.
-pub trait Never {
-    /// A type for an impl that never applies.
-    type Actor: DurableActor;
-}
-
-/// Any [`DurableActor`]. For another enum the type `Actor` stays unknown, so a call of `durable` is one
-/// error, and the uses of its result are none.
-#[diagnostic::on_unimplemented(
-    message = "`{Self}` is not a durable actor with a key",
-    label = "only such an actor is started with `durable`",
-    note = "start a worker with `{Self}::worker(&store, state)`",
-    note = "on another enum, write `#[actor(durable, key = String)]`, with the type of its key"
-)]
-pub trait IfDurable {
-    /// The enum itself.
-    type Actor: DurableActor;
-}
-
-#[diagnostic::do_not_recommend]
-impl<P: DurableActor> IfDurable for P {
-    type Actor = P;
-}
-
-// This impl never applies. With only one impl, the compiler would take its types before it checks the bound.
-#[diagnostic::do_not_recommend]
-impl<P> IfDurable for P
-where
-    Outcome<P>: Never,
-{
-    type Actor = <Outcome<P> as Never>::Actor;
 }
 
 /// The enum of a durable actor or of a worker.

@@ -10,7 +10,7 @@ use std::time::Duration;
 use zctor::{Context, Protocol};
 use zctor_keyed::{AsKey, KeyedActor};
 
-use super::actor::{DurableActor, Never};
+use super::actor::DurableActor;
 use super::context::send;
 use super::outgoing::{Encoded, Outgoing, Purpose};
 use super::worker::DurableWorker;
@@ -231,6 +231,9 @@ pub trait Continuation<P, T, E>: FnOnce(Outcome<T, E>) -> P {}
 
 #[diagnostic::do_not_recommend]
 impl<F: FnOnce(Outcome<T, E>) -> P, P, T, E> Continuation<P, T, E> for F {}
+
+/// No type implements it.
+pub trait Never {}
 
 // This impl never applies. With only one impl, the compiler would report a wrong signature in its own
 // words, and advise a closure. `?Sized` keeps the two apart while the compiler checks this one.

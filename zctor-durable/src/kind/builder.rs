@@ -9,7 +9,7 @@ use serde_json::Value;
 use zctor::{Failure, HandledBy, Protocol};
 use zctor_keyed::{KeyedActor, KeyedBuilder, SpawnKeyed};
 
-use super::actor::{DurableActor, DurableState, IfDurable};
+use super::actor::{DurableActor, DurableState};
 use super::durable::{Durable, Handles};
 use super::entity::{Entity, Factory};
 use super::inbox::KeyedInbox;
@@ -22,9 +22,6 @@ use crate::json;
 use crate::store::Store;
 
 /// The functions of an enum with `#[actor(durable)]` that make its [`Durable`].
-///
-/// In the signature of `durable`, `IfDurable` holds for each [`DurableActor`], and `Self::Actor` is
-/// the enum itself.
 pub trait SpawnDurable: Protocol {
     /// Starts the actors of this enum on a store. `factory` returns the state of a key that has no
     /// stored state. It must not block.
@@ -37,14 +34,13 @@ pub trait SpawnDurable: Protocol {
     /// Fails if the store already has actors with this enum's stored name, or is closed.
     fn durable<S>(
         store: &Store,
-        factory: impl Fn(<Self::Actor as KeyedActor>::Key) -> S + Send + Sync + 'static,
-    ) -> Pending<Durable<Self::Actor>>
+        factory: impl Fn(<Self as KeyedActor>::Key) -> S + Send + Sync + 'static,
+    ) -> Pending<Durable<Self>>
     where
-        Self: IfDurable,
-        Self::Actor: HandledBy<S>,
+        Self: DurableActor + HandledBy<S>,
         S: DurableState,
     {
-        Self::Actor::durable_builder().build(store, factory)
+        Self::durable_builder().build(store, factory)
     }
 
     /// Returns the handles of this enum's actors, without running any of them in this process. Each

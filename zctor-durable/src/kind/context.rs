@@ -26,13 +26,11 @@ pub trait DurableContext<P: Protocol> {
     /// same store. The message is committed with this handler's changes, and is handled exactly
     /// once. The tells from one key to another are handled in order. A reply is discarded.
     ///
-    /// `Q` is a [`DurableActor`], and `key` is its key in any form of [`AsKey`].
-    ///
     /// If the key or the message cannot be encoded and decoded, or if the receiver has reached its
     /// [`max_backlog`](crate::DurableBuilder::max_backlog), this handler's transaction fails when
     /// the handler returns.
     #[doc(alias = "outbox")]
-    fn tell<Q>(&mut self, key: impl KeyOf<Q>, message: Q)
+    fn tell<Q: DurableActor>(&mut self, key: impl AsKey<Q::Key>, message: Q)
     where
         P: DurableActor;
 
@@ -77,11 +75,15 @@ pub trait DurableContext<P: Protocol> {
 }
 
 impl<P: Protocol> DurableContext<P> for Context<P> {
-    fn tell<Q>(&mut self, key: impl KeyOf<Q>, message: Q)
+    fn tell<Q: DurableActor>(&mut self, key: impl AsKey<Q::Key>, message: Q)
     where
         P: DurableActor,
     {
-        key.tell(message, self);
+        let key = Purpose::Tell.encode_key::<Q>(&key.into_key());
+        send(
+            self,
+            Outgoing::new(Purpose::Tell, Q::KIND.into(), key, message),
+        );
     }
 
     fn delete(&mut self)
@@ -145,50 +147,6 @@ impl<P: Protocol> DurableContext<P> for Context<P> {
                 format!("{store}/{kind}/{}/{key}/{id}", key.len())
             }
         })
-    }
-}
-
-/// A [`DurableActor`], with the message for a tell to another enum.
-#[diagnostic::on_unimplemented(
-    message = "`{Self}` is not a durable actor with a key",
-    label = "only such an actor can get a stored tell",
-    note = "for a worker, write `ctx.job::<{Self}>()`, then the method of the message, and `.detach()`",
-    note = "for an ordinary actor, get its handle from `ctx.resource()`, and call it in `ctx.after_commit(…)`"
-)]
-pub trait Told: DurableActor {}
-
-#[diagnostic::do_not_recommend]
-impl<Q: DurableActor> Told for Q {}
-
-/// A key of the durable actor `Q`. As the only bound of a tell, it makes a wrong enum one error.
-#[diagnostic::on_unimplemented(
-    message = "`{Self}` is not a key of `{Q}`",
-    note = "pass a value of the type in `#[actor(durable, key = …)]` on `{Q}`, or a reference to it"
-)]
-pub trait KeyOf<Q> {
-    /// Stages the tell.
-    fn tell<P: DurableActor>(self, message: Q, ctx: &mut Context<P>);
-}
-
-impl<Q: Told, K: AsKey<Q::Key>> KeyOf<Q> for K {
-    fn tell<P: DurableActor>(self, message: Q, ctx: &mut Context<P>) {
-        let key = Purpose::Tell.encode_key::<Q>(&self.into_key());
-        send(
-            ctx,
-            Outgoing::new(Purpose::Tell, Q::KIND.into(), key, message),
-        );
-    }
-}
-
-/// The message of no actor.
-#[derive(Debug)]
-pub enum NoMessage {}
-
-// A second impl makes the compiler wait for the message, which follows the key. Otherwise it would infer
-// `Q::Key` from a wrong key, and report a mismatch without the message of `AsKey`.
-impl<K> KeyOf<NoMessage> for K {
-    fn tell<P: DurableActor>(self, message: NoMessage, _: &mut Context<P>) {
-        match message {}
     }
 }
 

@@ -7,6 +7,7 @@
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;
 use syn::Type;
+use syn::spanned::Spanned;
 
 use super::calls::{Call, calls};
 use super::check::conditions;
@@ -17,6 +18,7 @@ use crate::diag::Message;
 use crate::editor::rust_analyzer;
 use crate::expand::HAS_WORKERS;
 use crate::model::names::{call_site_at, unraw};
+use crate::syntax::ImplItem;
 use crate::tokens;
 use crate::wording::calls::{self as say, Group};
 use crate::wording::{durable, replicated, worker};
@@ -94,6 +96,15 @@ fn check_worker(handlers: &Handlers) -> TokenStream {
         let (function, reads) = match item {
             Item::Handler(handler) => (&handler.function, handler.reads.is_some()),
             Item::Ready(function) => (&**function, true),
+            Item::Other(ImplItem::Verbatim(tokens)) => {
+                let (message, at) = (
+                    worker::macro_call().to_string(),
+                    call_site_at(tokens.span()),
+                );
+                let call = call(handlers, at, &quote!(refuse), quote!(#message), at);
+                checks.extend(quote!(#call;));
+                break;
+            }
             Item::Broken(_) | Item::Other(_) => continue,
         };
         let (name, at) = (unraw(&function.sig.ident), function.sig.ident.span());

@@ -82,6 +82,12 @@ pub(crate) fn mutable(method: &str) -> Message {
         .note("the jobs of a worker run at the same time, on one state")
 }
 
+pub(crate) fn macro_call() -> Message {
+    Message::new("the impl of a worker can have only handlers that are written out")
+        .help("let the macro generate the whole impl, with its `#[handlers]`")
+        .note("`#[handlers]` must see each handler, to let the jobs share the state")
+}
+
 pub(crate) fn hook(name: &str) -> Message {
     refused(name)
         .help("prepare the state before you pass it to `worker(&store, state)`, and clean up in its `Drop`")

@@ -25,7 +25,7 @@ use crate::{Config, Pending, Replica, client, replica};
 /// # fn main() { let _ = Alarm::spawn(&System::new().unwrap(), AlarmState); }
 /// ```
 ///
-/// Any other method is an error of `cargo build`, though not of `cargo check`:
+/// Any other method is an error of `cargo build`, though not always of `cargo check`:
 ///
 /// ```compile_fail,E0080
 /// # use zctor::prelude::*;
