@@ -182,6 +182,10 @@ pub mod durable {
         #[query]
         #[reply(u64, error = String)]
         Balance,
+        /// The method of its stored ask looks like that of a standard trait.
+        Add(u64),
+        /// That method takes `self`, which is unusual for this name.
+        IsOpen,
         /// An internal message is stored too.
         #[internal]
         #[tag("Sleep")]

@@ -24,7 +24,7 @@ impl<K: Clone + Eq + Hash + Debug + Send + Sync + 'static> Key for K {}
     message = "`{Self}` is not a keyed actor",
     label = "this needs an actor for each key",
     note = "give the enum a key type, for example `#[actor(key = String)]`",
-    note = "a worker has no key, so put what a job needs into its message"
+    note = "a worker has no key: it is started with `worker`, and `ctx.job` gives it all that a job needs"
 )]
 pub trait KeyedActor: Protocol<Handle: From<Handle<Self>>> {
     /// The type of the key.

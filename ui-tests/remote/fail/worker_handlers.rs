@@ -96,6 +96,7 @@ enum Generated {
 
 macro_rules! run {
     () => {
+        #[allow(refining_impl_trait)]
         fn run(&mut self, _: &mut Context<Generated>) -> impl Future<Output = ()> + Send {
             std::future::ready(())
         }
