@@ -1,4 +1,4 @@
-//! What waiting orders and their jobs cost, and what the earlier steps of a key cost.
+//! The cost of waiting orders and their jobs, and of the earlier steps of a key.
 
 mod backlog;
 mod long_key;
