@@ -95,13 +95,12 @@ mod store;
 pub use dead_letters::DeadLetter;
 pub use error::{Pending, StoreError};
 pub use kind::actor::{DurableActor, DurableKey, DurableState};
-pub use kind::ask::{Job, StoredAsk, WorkflowContext};
+pub use kind::ask::{DurableWorker, Job, StoredAsk, WorkflowContext};
 pub use kind::builder::{DurableBuilder, SpawnDurable};
 pub use kind::context::DurableContext;
 pub use kind::durable::Durable;
 pub use kind::handled::DurableHandled;
 pub use kind::request_id::DurableAsk;
-pub use kind::worker::DurableWorker;
 pub use kind::worker::builder::{SpawnWorker, WorkerBuilder};
 pub use outcome::{NoError, Outcome, OutcomeError};
 /// The JSON library whose `Value` an [upgrade](DurableBuilder::version) gets.

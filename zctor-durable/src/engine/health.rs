@@ -23,7 +23,7 @@ const WRITES: Check = Check::new(
 const BACKLOG: Check = Check::new(
     "store_backlog",
     "Waiting tells",
-    "an actor has reached its `max_backlog`, a worker cannot keep up, or messages wait because the process has ended during them",
+    "an actor has reached its `max_backlog`, a worker keeps failing or cannot keep up, or messages wait because the process has ended during them",
 );
 const TIMERS: Check = Check::new(
     "store_timers",
@@ -155,8 +155,7 @@ pub(super) struct Status<'a> {
     pub(super) is_starting: bool,
     /// The kinds with messages that several exits have interrupted, and the number of those.
     pub(super) suspects: Vec<(Arc<str>, usize)>,
-    /// The workers whose jobs have been waiting for a free slot, and for how many seconds.
-    pub(super) saturated: Vec<(Arc<str>, i64)>,
+    pub(super) workers: Vec<Problem>,
     pub(super) unreadable: Vec<String>,
     pub(super) ended: Option<&'a StoreError>,
 }
@@ -248,7 +247,9 @@ fn describe_kinds(status: &Status<'_>, report: &mut Report) {
         let is_claimed =
             status.kinds.contains_key(&kind.kind) || status.hosted.contains(&kind.kind);
         if !is_claimed && !status.is_starting {
-            let detail = format!("start its actors, or give a renamed enum `#[tag({name:?})]`");
+            let detail = format!(
+                "start its actors or its worker, or give a renamed enum `#[tag({name:?})]`"
+            );
             let problem = Problem::warning(format!("no enum claims the stored kind {name}"));
             report.problem(ROWS, problem.detail(detail));
         } else if kind.late_timers > 0 {
@@ -272,12 +273,8 @@ fn describe_kinds(status: &Status<'_>, report: &mut Report) {
         let detail = format!("{count} wait to be tried apart from one another; the log names them");
         report.problem(BACKLOG, Problem::warning(text).detail(detail));
     }
-    for (kind, seconds) in &status.saturated {
-        let text = format!("the worker {} cannot keep up with its jobs", plain(kind));
-        let detail = format!(
-            "jobs have been waiting for a free slot for {seconds} s; raise its `concurrency`, or start it on more nodes"
-        );
-        report.problem(BACKLOG, Problem::warning(text).detail(detail));
+    for problem in &status.workers {
+        report.problem(BACKLOG, problem.clone());
     }
     for (actor, tells) in &status.survey.crowded {
         if status

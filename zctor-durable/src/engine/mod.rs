@@ -18,4 +18,5 @@ pub(crate) mod start;
 pub(crate) mod survey;
 pub(crate) mod tenure;
 pub(crate) mod transaction;
+pub(crate) mod workers;
 mod writer;

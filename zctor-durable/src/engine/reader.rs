@@ -74,7 +74,7 @@ fn report_unclaimed(engine: &Engine, survey: &Survey) {
         if !engine.is_claimed(name) && lock(&engine.findings.unclaimed).insert(Arc::clone(name)) {
             engine.warn(format_args!(
                 "no enum claims the stored kind {name:?}, so its tells and timers wait; start its \
-                 actors, or give a renamed enum `#[tag({name:?})]`"
+                 actors or its worker, or give a renamed enum `#[tag({name:?})]`"
             ));
         }
     }

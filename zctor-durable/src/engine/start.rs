@@ -46,9 +46,7 @@ pub(crate) fn start(
             is_starting: engine.owned.sole.is_none()
                 && engine.system.now().saturating_duration_since(engine.opened) < reader::GRACE,
             suspects: engine.trials.parked(),
-            saturated: (lock(&engine.findings.saturated).iter())
-                .map(|(kind, since)| (Arc::clone(kind), (engine.uptime() - since) / 1_000))
-                .collect(),
+            workers: engine.findings.workers.problems(engine.uptime()),
             unreadable: engine.findings.unreadable(),
             ended: engine.ended.get(),
         };

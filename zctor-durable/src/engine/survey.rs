@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 
 use zctor::extend::guard::lock;
 
+use super::workers::Workers;
 use crate::backend::Survey;
 use crate::backend::rows::Address;
 
@@ -23,8 +24,7 @@ pub(crate) struct Findings {
     hosted: Mutex<BTreeSet<Arc<str>>>,
     /// The kinds that were reported because no enum claims them.
     pub(super) unclaimed: Mutex<BTreeSet<Arc<str>>>,
-    /// The workers with jobs that wait for a free slot, and the engine's uptime since which some do.
-    pub(crate) saturated: Mutex<BTreeMap<Arc<str>, i64>>,
+    pub(crate) workers: Workers,
     /// Spares each tell the lock.
     has_crowded: AtomicBool,
     requested_at: AtomicI64,

@@ -10,10 +10,9 @@ use std::time::Duration;
 use zctor::{Context, Protocol};
 use zctor_keyed::{AsKey, KeyedActor};
 
-use super::actor::DurableActor;
+use super::actor::{DurableActor, Stored};
 use super::context::send;
 use super::outgoing::{Encoded, Outgoing, Purpose};
-use super::worker::DurableWorker;
 use crate::outcome::{NoError, Outcome};
 
 /// The methods by which the handler of a durable actor takes a step of a workflow.
@@ -78,6 +77,24 @@ pub trait Askable: KeyedActor {
     type Methods<'a, P: Protocol>;
 
     /// Wraps the receiver.
+    fn methods<P: Protocol>(to: Receiver<'_, P>) -> Self::Methods<'_, P>;
+}
+
+/// The enum of a worker. `#[actor(durable, worker)]` implements this trait, so use it only as a bound.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a worker",
+    label = "this needs an enum whose messages are jobs",
+    note = "write `#[actor(durable, worker)]` on the enum",
+    note = "for a durable actor with a key, use `ctx.ask::<{Self}>(key)`, and start it with `durable`"
+)]
+pub trait DurableWorker: Stored {
+    /// The name under which its jobs are stored: that of the enum, or its `#[tag]`.
+    const KIND: &'static str;
+
+    #[doc(hidden)]
+    type Methods<'a, P: Protocol>;
+
+    #[doc(hidden)]
     fn methods<P: Protocol>(to: Receiver<'_, P>) -> Self::Methods<'_, P>;
 }
 

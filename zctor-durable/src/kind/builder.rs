@@ -221,7 +221,7 @@ impl<P: DurableActor> DurableBuilder<P> {
                 engine: Arc::clone(&engine),
                 queued: Arc::clone(&kind.queued),
             });
-            kind.dispatch(inbox.clone(), limits)?;
+            kind.dispatch(store.system.clone(), inbox.clone(), limits)?;
             let handles = match store.access {
                 Access::Sole(_) => Handles::Direct(actors),
                 Access::Shared(router) => {

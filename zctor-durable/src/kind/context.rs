@@ -7,8 +7,7 @@ use zctor::{Context, Protocol, extend};
 use zctor_keyed::AsKey;
 
 use super::actor::{DurableActor, Stored};
-use super::handled::Deleted;
-use super::outgoing::{Encoded, Outgoing, Purpose, record};
+use super::outgoing::{Deleted, Encoded, Outgoing, Purpose, record};
 use super::staged::{Origin, Staged};
 use crate::backend::rows::Address;
 

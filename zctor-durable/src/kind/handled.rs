@@ -5,13 +5,10 @@ use zctor::extend::guard::lock;
 use zctor_codec::Remote;
 
 use super::actor::DurableActor;
-use super::outgoing::{Outgoing, Purpose};
+use super::ask::DurableWorker;
+use super::outgoing::{Deleted, Outgoing, Purpose};
 use super::ports;
-use super::worker::DurableWorker;
 use crate::json;
-
-/// The record of `ctx.delete()`.
-pub(super) struct Deleted;
 
 /// The methods that `zctor::test::Handled` gains for the handler of a durable actor.
 ///

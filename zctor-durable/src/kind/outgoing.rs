@@ -90,6 +90,9 @@ impl std::fmt::Display for Outgoing {
     }
 }
 
+/// The record of `ctx.delete()`.
+pub(super) struct Deleted;
+
 /// Records an effect of a handler that a test has called directly. In any other handler, returns it.
 pub(super) fn record<P: zctor::Protocol, T: Send + 'static>(
     ctx: &Context<P>,

@@ -6,9 +6,10 @@ use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
 use serde_json::Value;
-use zctor::Failure;
 use zctor::extend::RouteError;
 use zctor::extend::guard::{catch, plain};
+
+use zctor::{Failure, System};
 
 use super::actor::{DurableKey, DurableState};
 use super::queued::QueuedIds;
@@ -89,11 +90,16 @@ impl KindState {
     }
 
     /// Starts the delivery of the kind's stored messages.
-    pub(super) fn dispatch(&self, inbox: Arc<dyn Inbox>, limits: Limits) -> Result<(), StoreError> {
+    pub(super) fn dispatch(
+        &self,
+        actors: System,
+        inbox: Arc<dyn Inbox>,
+        limits: Limits,
+    ) -> Result<(), StoreError> {
         if self.engine.work.is_closed() {
             return Err(self.engine.end());
         }
-        dispatcher::spawn(&self.engine, &self.name, inbox, limits);
+        dispatcher::spawn(&self.engine, &self.name, actors, inbox, limits);
         self.engine.request_survey();
         Ok(())
     }

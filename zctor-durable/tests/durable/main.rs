@@ -18,6 +18,7 @@ mod history;
 mod nodes;
 mod notebook;
 mod outages;
+mod overload;
 mod paused_clock;
 mod plans;
 mod receipts;

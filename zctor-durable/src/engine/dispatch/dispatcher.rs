@@ -9,11 +9,14 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
+use zctor::System;
+
 use self::turns::{MIN_REST, Running};
 use super::event::Event;
 use super::finder::Finder;
 use super::floors::Floors;
 use super::keys::{Class, Keys, Listed};
+use super::lag::Lag;
 use super::load::Load;
 use super::offers::ReadMarks;
 use super::saturation::Saturation;
@@ -79,6 +82,7 @@ struct Dispatcher {
     floors: Floors,
     marks: ReadMarks,
     load: Load,
+    lag: Lag,
     reading: Option<(Vec<Requested>, bool, Answer<Vec<LanePage>>)>,
     running: HashMap<Arc<str>, Running>,
     /// The keys whose turns are looked at if they still run then.
@@ -90,8 +94,14 @@ struct Dispatcher {
     saturation: Saturation,
 }
 
-/// Starts the delivery of a kind's messages, which lasts until the system shuts down.
-pub(crate) fn spawn(engine: &Arc<Engine>, kind: &Arc<str>, inbox: Arc<dyn Inbox>, limits: Limits) {
+/// Starts the delivery of a kind's messages, which lasts until the system of its `actors` shuts down.
+pub(crate) fn spawn(
+    engine: &Arc<Engine>,
+    kind: &Arc<str>,
+    actors: System,
+    inbox: Arc<dyn Inbox>,
+    limits: Limits,
+) {
     let dispatcher = Dispatcher {
         engine: Arc::clone(engine),
         kind: Arc::clone(kind),
@@ -108,6 +118,7 @@ pub(crate) fn spawn(engine: &Arc<Engine>, kind: &Arc<str>, inbox: Arc<dyn Inbox>
         floors: Floors::default(),
         marks: ReadMarks::default(),
         load: Load::new(limits.max_turns),
+        lag: Lag::new(actors),
         reading: None,
         running: HashMap::new(),
         reviews: BTreeSet::new(),

@@ -22,6 +22,7 @@ pub(crate) mod event;
 mod finder;
 mod floors;
 mod keys;
+mod lag;
 mod load;
 pub(crate) mod offers;
 mod plan;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use zctor::extend::guard::{lock, plain};
+use zctor::extend::guard::plain;
 
 use crate::engine::shared::Engine;
 
@@ -26,7 +26,7 @@ impl Saturation {
     ) -> Option<i64> {
         if !has_waiting_jobs {
             if std::mem::take(self).is_reported {
-                lock(&engine.findings.saturated).remove(kind);
+                engine.findings.workers.set_saturated(kind, None);
             }
             return None;
         }
@@ -34,7 +34,7 @@ impl Saturation {
         let since = *self.since.get_or_insert(now);
         if !self.is_reported && now - since >= LONG {
             self.is_reported = true;
-            lock(&engine.findings.saturated).insert(Arc::clone(kind), since);
+            engine.findings.workers.set_saturated(kind, Some(since));
             engine.warn(format_args!(
                 "jobs of the worker {} have been waiting for a free slot for a minute; none is lost, but \
                  if that continues, raise its `concurrency` or start it on more nodes",

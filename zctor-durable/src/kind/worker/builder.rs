@@ -97,8 +97,12 @@ impl<W> WorkerBuilder<W> {
                 )));
             }
             let kind = KindState::claim(&owned, W::KIND, self.settings)?;
-            let runner = Arc::new(Runner::<W, S>::new(&kind, owned.system, state));
-            kind.dispatch(runner.clone(), Limits::of_worker(self.concurrency))?;
+            let runner = Arc::new(Runner::<W, S>::new(&kind, owned.system.clone(), state));
+            kind.dispatch(
+                owned.system,
+                runner.clone(),
+                Limits::of_worker(self.concurrency),
+            )?;
             if let Access::Shared(router) = owned.access {
                 router.host(Arc::clone(&kind.name), runner);
             }

@@ -11,28 +11,9 @@ use std::convert::Infallible;
 use std::pin::Pin;
 
 use zctor::extend::{self, Envelope, Port, SharedArguments, SharedHandler};
-use zctor::{Context, Failure, Protocol};
+use zctor::{Context, Failure};
 
-use super::actor::Stored;
-use super::ask::Receiver;
-
-/// The enum of a worker. `#[actor(durable, worker)]` implements this trait, so use it only as a bound.
-#[diagnostic::on_unimplemented(
-    message = "`{Self}` is not a worker",
-    label = "this needs an enum whose messages are jobs",
-    note = "write `#[actor(durable, worker)]` on the enum",
-    note = "for a durable actor with a key, use `ctx.ask::<{Self}>(key)`, and start it with `durable`"
-)]
-pub trait DurableWorker: Stored {
-    /// The name under which its jobs are stored: that of the enum, or its `#[tag]`.
-    const KIND: &'static str;
-
-    #[doc(hidden)]
-    type Methods<'a, P: Protocol>;
-
-    #[doc(hidden)]
-    fn methods<P: Protocol>(to: Receiver<'_, P>) -> Self::Methods<'_, P>;
-}
+use super::ask::DurableWorker;
 
 /// The handler of a job. It sends its reply to the port in the envelope.
 pub type RunningJob<'a> = Pin<Box<dyn Future<Output = Result<(), Failure>> + Send + 'a>>;

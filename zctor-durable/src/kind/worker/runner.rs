@@ -14,12 +14,13 @@ use zctor::System;
 use zctor::extend::guard::plain;
 use zctor::extend::{self, Applier, Envelope, LogEntry, RouteError, ShutdownHook, ShutdownPhase};
 
-use super::{DurableWorker, RunBy};
+use super::RunBy;
 use crate::backend::rows::Write;
 use crate::engine::call::{Attempt, Inbox, Miss};
 use crate::engine::dispatch::turn::{Fate, Ticket, Verdict};
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::{Chain, Lost, Transaction};
+use crate::kind::ask::DurableWorker;
 use crate::kind::attempts::StoredAttempt;
 use crate::kind::guarded::{guarded, with_timeout};
 use crate::kind::input::Unhandled;
@@ -146,13 +147,21 @@ where
                 let handled = self.call(job.take(), &mut applier, &ticket).await;
                 match handled.and_then(|()| attempt.answer(take_reply)) {
                     Ok(answer) => {
+                        engine.findings.workers.succeeded(&self.kind.name);
                         attempt.consume(staged);
                         attempt.send(staged, answer);
                         None
                     }
                     // The actors that it calls may have stopped already.
                     Err(_) if self.system.is_shutting_down() => return,
-                    Err(error) => Some(attempt.fail(staged, &error)),
+                    Err(error) => {
+                        let (kind, job) = (&self.kind.name, attempt.body.variant());
+                        engine
+                            .findings
+                            .workers
+                            .failed(kind, job, &error, engine.uptime());
+                        Some(attempt.fail(staged, &error))
+                    }
                 }
             }
         };

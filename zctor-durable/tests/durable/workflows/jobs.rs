@@ -57,6 +57,32 @@ fn job_that_keeps_failing_has_one_id_and_gives_up() {
 }
 
 #[test]
+fn worker_that_keeps_failing_is_reported_with_its_error_until_a_job_succeeds() {
+    in_memory_with(3, async |rig| {
+        let office = rig
+            .office_with(&Arc::default(), |it| it.concurrency(1))
+            .await;
+        office.site.is_broken.store(true, SeqCst);
+        office
+            .plan(&vec![job(1, SECOND, End::FailIfBroken); 100])
+            .await;
+        rig.sleep(3 * SECOND).await;
+        assert_eq!(rig.problems().await, [""; 0]);
+        // By then it does not keep up either.
+        rig.sleep(70 * SECOND).await;
+        assert_eq!(
+            rig.problems().await,
+            ["the jobs of the worker Workshop keep failing"]
+        );
+        let problem = format!("{:?}", rig.report().await.problems[0].1);
+        assert!(problem.contains("`Work`: the tool is broken"), "{problem}");
+        office.site.is_broken.store(false, SeqCst);
+        rig.sleep(3 * MINUTE).await;
+        assert_eq!(rig.problems().await, [""; 0]);
+    });
+}
+
+#[test]
 fn attempt_is_cancelled_after_an_hour() {
     in_memory_with(3, async |rig| {
         let office = rig

@@ -238,7 +238,8 @@ impl Dispatcher {
         };
         let is_slow = now - running.begun >= SLOW_ACTOR
             || turn.has_run_for(SLOW_HANDLER, self.engine.system.now());
-        if running.is_brisk && is_slow && !turn.waits_for_store() {
+        let seems_slow = running.is_brisk && is_slow && !turn.waits_for_store();
+        if seems_slow && self.lag.is_low() {
             running.is_brisk = false;
             self.load.end_brisk(running.weight);
         }
@@ -253,7 +254,7 @@ impl Dispatcher {
             running.refresh_at = now + REFRESH.max(age / 4);
         }
         // A store that is away would else keep the dispatcher busy with reviews.
-        let is_young = running.is_brisk && now - running.begun < SLOW_ACTOR;
+        let is_young = running.is_brisk && (seems_slow || now - running.begun < SLOW_ACTOR);
         if running.is_brisk || running.trial.is_some() {
             running.review_at = if is_young {
                 now + REVIEW
