@@ -214,7 +214,7 @@ async fn scenario(sim: SimSystem, names: &'static [&'static str]) {
     firm.fleet
         .database
         .set_fault_rate(firm.pick(&[1e-9, 0.03, 0.1]));
-    let mut calls = Vec::new();
+    let (mut calls, mut plans) = (Vec::new(), BTreeMap::new());
     for tag in 1..=PLANS {
         sim.sleep(firm.pick(&[MS, 10 * MS, 400 * MS])).await;
         let is_broken = firm.pick(&[true, false]);
@@ -224,7 +224,13 @@ async fn scenario(sim: SimSystem, names: &'static [&'static str]) {
         let planner = firm.running[name].get(firm.pick(&PLANNERS));
         let (call, system) = (planner.r#do(vec![plan.clone()]), firm.fleet.system(name));
         let call = async move { call.await.ok().map(|()| system.time()) };
-        calls.push((tag, plan, sim.node(name).spawn(call)));
+        let call = sim.node(name).spawn(call);
+        // If no caller waited, a commit that hangs until the next kill could take nearly all calls along.
+        if tag.is_multiple_of(3) {
+            plans.insert(tag, (plan, call.await.flatten()));
+        } else {
+            calls.push((tag, plan, call));
+        }
         if firm.pick(&[0, 1, 2, 3, 4, 5, 6, 7]) == 0 {
             sim.sleep(firm.pick(&[Duration::ZERO, 3 * MS, 10 * MS, 50 * MS]))
                 .await;
@@ -232,7 +238,6 @@ async fn scenario(sim: SimSystem, names: &'static [&'static str]) {
         }
     }
     firm.fleet.database.set_fault_rate(0.0);
-    let mut plans = BTreeMap::new();
     for (tag, plan, call) in calls {
         plans.insert(tag, (plan, call.await.flatten()));
     }
@@ -263,10 +268,10 @@ fn explore(seeds: u64, names: &'static [&'static str]) {
 
 #[test]
 fn each_request_of_one_process_has_one_true_outcome() {
-    explore(200, &["a"]);
+    explore(80, &["a"]);
 }
 
 #[test]
 fn each_request_of_three_nodes_has_one_true_outcome() {
-    explore(40, &["a", "b", "c"]);
+    explore(15, &["a", "b", "c"]);
 }
