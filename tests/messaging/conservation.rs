@@ -326,8 +326,9 @@ fn round<S: Subject>(system: &System, end: End, seed: u64) {
             // An overflow policy may have dropped the message that crashes the actor.
             if matches!(end, End::Stop | End::Kill | End::Shutdown) {
                 actor.stopped();
-                // Only the senders still own payloads.
-                assert!(ledger.alive() <= SENDERS, "{what}");
+                // Only the senders still own payloads. One that drops the oldest holds it beside its own.
+                let each = if what.contains("Oldest") { 2 } else { 1 };
+                assert!(ledger.alive() <= each * SENDERS, "{what}");
             }
         }
     });
