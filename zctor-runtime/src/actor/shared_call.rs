@@ -62,7 +62,7 @@ impl Returned {
     }
 }
 
-/// Chooses by the type `O` how a value becomes a [`Returned`]: `(&&ReturnedBy::of(&value)).zctor_wrap(value)`
+/// Chooses by the type `O` how a value becomes a `Returned`: `(&&ReturnedBy::of(&value)).zctor_wrap(value)`
 /// finds [`ReturnedResult`] first, and else [`ReturnedValue`].
 #[derive(Debug)]
 pub struct ReturnedBy<O>(PhantomData<O>);
