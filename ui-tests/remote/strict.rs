@@ -182,7 +182,7 @@ pub mod durable {
         #[query]
         #[reply(u64, error = String)]
         Balance,
-        /// The method of its stored ask looks like that of a standard trait.
+        /// The method of its stored ask is named like a standard trait's method.
         Add(u64),
         /// That method takes `self`, which is unusual for this name.
         IsOpen,

@@ -18,7 +18,7 @@ use zctor_codec::{decode_value, encode_value};
 
 const TAG: &[u8] = b"\x0b\xffstored ask";
 
-/// The time of a marker, which is that of a timer with the longest delay.
+/// A marker's due time. A timer with the longest delay has the same one.
 pub(crate) const NEVER: i64 = 1 << 60;
 
 /// Unknown fields are skipped, so a field that a reader must obey needs another tag.

@@ -88,7 +88,7 @@ pub trait Askable: KeyedActor {
     note = "for a durable actor with a key, use `ctx.ask::<{Self}>(key)`, and start it with `durable`"
 )]
 pub trait DurableWorker: Stored {
-    /// The name under which its jobs are stored: that of the enum, or its `#[tag]`.
+    /// The name under which its jobs are stored: the enum's name, or its `#[tag]`.
     const KIND: &'static str;
 
     #[doc(hidden)]

@@ -167,9 +167,9 @@ impl<P: DurableActor> DurableBuilder<P> {
         self
     }
 
-    /// Sets how often the handler of a stored tell or timer may fail before the message becomes a
-    /// [dead letter](Store::dead_letters), and that of a stored ask before the ask gives up. The delay between attempts doubles from 200 ms to 5
-    /// minutes, so the default of 12 attempts takes about 7 minutes. 0 counts as 1.
+    /// Sets how often a handler may fail before a stored tell or timer becomes a
+    /// [dead letter](Store::dead_letters), or a stored ask gives up. The delay between attempts doubles
+    /// from 200 ms to 5 minutes, so the default of 12 attempts takes about 7 minutes. 0 counts as 1.
     ///
     /// A commit whose own rows the database refuses is a failed attempt too. A message that ends its
     /// process is a dead letter after five to seven exits, whatever this setting is.

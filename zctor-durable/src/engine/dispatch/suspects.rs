@@ -54,8 +54,8 @@ const COUNTED_WAIT: i64 = 5_000;
 /// The first trials that may begin in one second, however few suspects wait.
 const MIN_FIRST_TRIALS: usize = 8;
 
-/// The trial of a job keeps those of tells and timers waiting for at most this time, because a job may
-/// run for hours.
+/// A job's trial delays the trials of tells and timers for at most this time, because a job may run
+/// for hours.
 const JOB_ALONE: i64 = 10_000;
 
 const MAX_PROBATION: i64 = 5 * 60 * 1_000;
