@@ -44,7 +44,8 @@ pub(super) fn durable(actor: &Actor, remote: &Remote, clause: &TokenStream) -> O
 
 /// Returns an `impl Deserialize` whose bound never holds, so that a handle in a state is reported with a
 /// remedy. Users can still write that impl themselves. A second `impl Serialize` would be ambiguous,
-/// because that trait has no parameter.
+/// because that trait has no parameter. Rustdoc does not get the impl, because its check of coherence,
+/// unlike the compiler's, finds a conflict with the user's.
 fn unstorable_handle(actor: &Actor, clause: &TokenStream) -> TokenStream {
     let (zp, handle, protocol) = (
         &actor.names.private,
@@ -55,6 +56,7 @@ fn unstorable_handle(actor: &Actor, clause: &TokenStream) -> TokenStream {
     let never = quote!(for<'__zctor> #protocol: __zctor_cluster::StoresHandles<'__zctor_de, Stored = Self>,);
     let clause = and(clause.clone(), never);
     quote! {
+        #[cfg(not(doc))]
         #[doc(hidden)]
         impl<'__zctor_de, #(#parameters),*> __zctor_cluster::Deserialize<'__zctor_de> for #handle #arguments #clause {
             fn deserialize<__ZctorFrom: __zctor_cluster::Deserializer<'__zctor_de>>(_: __ZctorFrom)
