@@ -8,10 +8,10 @@ use zctor::extend::guard::lock;
 
 use super::balance;
 use super::directory::Directory;
+use super::liveness::Liveness;
 use super::node::Node;
 use super::shards::Handovers;
 use super::status::Comparison;
-use super::watch::Watch;
 use crate::backend::roster::{Change, Member, SHARDS};
 
 /// A node that reaches at most half of the hosts leaves free shards to them for this time, because
@@ -21,7 +21,7 @@ const DEFERENCE: Duration = Duration::from_millis(500);
 pub(super) struct Decisions {
     node: Arc<Node>,
     failure_timeout: Duration,
-    pub(super) watch: Watch,
+    pub(super) liveness: Liveness,
     /// For each kind, the time since which this node has had shards to claim.
     free_since: BTreeMap<Arc<str>, Instant>,
 }
@@ -31,7 +31,7 @@ impl Decisions {
         Decisions {
             node,
             failure_timeout,
-            watch: Watch::default(),
+            liveness: Liveness::default(),
             free_since: BTreeMap::new(),
         }
     }
@@ -52,7 +52,7 @@ impl Decisions {
             let is_linked = self.node.reaches(member) || !directory.has_shards(member.node);
             member.node != me
                 && self
-                    .watch
+                    .liveness
                     .is_dead(member.node, is_linked, self.failure_timeout)
         };
         let dead = directory.members.iter().filter(is_dead);
@@ -77,7 +77,7 @@ impl Decisions {
             .for_each(|kind| handovers.close(kind, SHARDS));
         for kind in &hosted {
             let others = directory.hosts(kind).filter(|it| it.node != me);
-            let lively = others.filter(|it| self.watch.is_lively(it.node));
+            let lively = others.filter(|it| self.liveness.is_lively(it.node));
             let (reached, unreached): (Vec<_>, Vec<_>) =
                 lively.partition(|it| self.node.reaches(it));
             if is_leaving {

@@ -2,7 +2,7 @@
 //!
 //! The database decides who owns a shard: see `backend/roster.rs`. Each node has a *shard manager*, a task
 //! that keeps its fence moving, reads the roster, and commits the changes of `decisions.rs`, whose
-//! rules are the pure functions of `watch.rs` and `balance.rs`. `router.rs` takes each call to the
+//! rules are the pure functions of `liveness.rs` and `balance.rs`. `router.rs` takes each call to the
 //! owner of its key, on another node through that node's `gateway.rs`. Begin with `shard_manager.rs`.
 //!
 //! Two more tasks find a node that should not serve. `partitions.rs` finds one that is cut off from the
@@ -16,6 +16,7 @@ mod directory;
 mod gateway;
 mod health;
 mod links;
+mod liveness;
 mod load;
 mod lookout;
 pub(crate) mod loopback;
@@ -33,5 +34,4 @@ mod shard_manager;
 mod shards;
 pub(crate) mod start;
 mod status;
-mod watch;
 mod wire;

@@ -15,10 +15,10 @@ use zctor::extend::guard::{lock, plain};
 use super::decisions::Decisions;
 use super::directory::Directory;
 use super::links::Links;
+use super::liveness::TICK;
 use super::node::Node;
 use super::pace::Pace;
 use super::shards::Handovers;
-use super::watch::TICK;
 use crate::backend::roster::{
     Applicant, Change, Joined, MAX_NODES, Member, Registry, Roster, Timeline,
 };
@@ -262,7 +262,7 @@ impl ShardManager {
         } else {
             Duration::ZERO
         };
-        self.decisions.watch.observe(&roster.members, counted);
+        self.decisions.liveness.observe(&roster.members, counted);
         lock(&self.links).follow(&roster.members);
         let shards = if has_moved {
             Arc::new(roster.shards)
@@ -299,7 +299,7 @@ impl ShardManager {
 
     /// Shows the lookout a read of the roster that has succeeded.
     fn note_read(&self, number: u64, directory: &Directory, timeline: Option<i64>) {
-        let is_committing = |member: &&Member| self.decisions.watch.is_committing(member.node);
+        let is_committing = |member: &&Member| self.decisions.liveness.is_committing(member.node);
         let committing = directory.members.iter().filter(is_committing);
         let mut status = lock(&self.node.status);
         status.last_read = number;

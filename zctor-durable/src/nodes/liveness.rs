@@ -22,9 +22,9 @@ struct Pulse {
 
 /// By member.
 #[derive(Default)]
-pub(super) struct Watch(BTreeMap<i64, Pulse>);
+pub(super) struct Liveness(BTreeMap<i64, Pulse>);
 
-impl Watch {
+impl Liveness {
     /// `elapsed` is the time since the last look, if this node could commit meanwhile, and else zero.
     pub(super) fn observe(&mut self, members: &[Member], elapsed: Duration) {
         // A long gap means that this node or the database was slow, which is not the others' fault.
@@ -84,10 +84,10 @@ mod tests {
 
     #[test]
     fn node_is_dead_sooner_if_its_link_is_broken() {
-        let mut watch = Watch::default();
+        let mut liveness = Liveness::default();
         let mut verdicts = |looks, number| {
-            (0..looks).for_each(|_| watch.observe(&member(number), TICK));
-            [false, true].map(|is_linked| watch.is_dead(7, is_linked, LIMIT))
+            (0..looks).for_each(|_| liveness.observe(&member(number), TICK));
+            [false, true].map(|is_linked| liveness.is_dead(7, is_linked, LIMIT))
         };
         assert_eq!(verdicts(4, 1), [false, false]);
         assert_eq!(verdicts(1, 1), [true, false]);
@@ -97,9 +97,9 @@ mod tests {
 
     #[test]
     fn own_pause_does_not_count_against_others() {
-        let mut watch = Watch::default();
-        watch.observe(&member(1), TICK);
-        watch.observe(&member(1), 100 * LIMIT);
-        assert!(watch.is_lively(7) && !watch.is_dead(7, false, LIMIT));
+        let mut liveness = Liveness::default();
+        liveness.observe(&member(1), TICK);
+        liveness.observe(&member(1), 100 * LIMIT);
+        assert!(liveness.is_lively(7) && !liveness.is_dead(7, false, LIMIT));
     }
 }
