@@ -57,12 +57,13 @@
 //!
 //! [`Store`] is the database, [`Durable`] has the actors of one enum, and [`DurableContext`] has the
 //! methods that handlers gain. The [guide](guide::durable) has the guarantees and the limits. For
-//! [workflows](guide::workflows), [`WorkflowContext`] adds stored asks and jobs.
+//! [workflows](guide::workflows), [`WorkflowContext`] adds stored asks and jobs. A [`Watch`] follows a
+//! key from any node.
 
 // From the lowest layer: `json/`, `body.rs` and `outcome.rs` encode what is stored, `backend/` is the database, `engine/`
-// commits in groups and delivers stored messages, `nodes/` shares a store among processes, and
-// `kind/` runs the handlers of one enum. Begin with `kind/entity.rs`, which turns one message into one
-// transaction.
+// commits in groups and delivers stored messages, `watch/` repeats queries after commits, `nodes/` shares a
+// store among processes, and `kind/` runs the handlers of one enum. Begin with `kind/entity.rs`, which turns
+// one message into one transaction.
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
@@ -91,6 +92,7 @@ mod outcome;
 pub mod postgres;
 pub mod sim;
 mod store;
+mod watch;
 
 pub use dead_letters::DeadLetter;
 pub use error::{Pending, StoreError};
@@ -101,6 +103,7 @@ pub use kind::context::DurableContext;
 pub use kind::durable::Durable;
 pub use kind::handled::DurableHandled;
 pub use kind::request_id::DurableAsk;
+pub use kind::watch::{Until, Watch};
 pub use kind::worker::builder::{SpawnWorker, WorkerBuilder};
 pub use outcome::{NoError, Outcome, OutcomeError};
 /// The JSON library whose `Value` an [upgrade](DurableBuilder::version) gets.

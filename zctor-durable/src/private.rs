@@ -13,6 +13,7 @@ pub use crate::kind::actor::Stored;
 pub use crate::kind::ask::{
     Askable, AwaitsStoredRequests, EncodeKey, Job, Receiver, StoredAsk, key_of_ask,
 };
+pub use crate::kind::watch::{AwaitsWatches, Watch, WatchedKey, WatchesCommands};
 pub use crate::kind::worker::{RunBy, RunningJob, answer, answer_or_fail, arguments};
 use crate::{Durable, DurableActor};
 

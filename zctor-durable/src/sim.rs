@@ -67,8 +67,15 @@ impl Database {
     #[must_use]
     pub fn copy(&self) -> Database {
         let copy = Database::new();
-        lock(&copy.0).rows = lock(&self.0).rows.clone();
+        copy.restore(self);
         copy
+    }
+
+    /// Replaces all rows with the rows of a copy.
+    #[doc(hidden)]
+    pub fn restore(&self, copy: &Database) {
+        let rows = lock(&copy.0).rows.clone();
+        lock(&self.0).rows = rows;
     }
 
     /// Begins a new timeline, as the promotion of a standby does.

@@ -28,6 +28,9 @@ use crate::engine::shared::Engine;
 use crate::engine::start::start;
 use crate::engine::tenure::{Inheritance, OwnedShards, Tenure, Term};
 use crate::error::{Pending, StoreError};
+use crate::watch::client::watcher::Watches;
+use crate::watch::owner::publisher::Publisher;
+use crate::watch::peers::Alone;
 
 /// The database in which durable actors keep their states, tells, timers and receipts.
 ///
@@ -43,6 +46,7 @@ pub struct Store {
     pub(crate) system: System,
     pub(crate) engine: Arc<Engine>,
     pub(crate) access: Access,
+    pub(crate) watches: Arc<Watches>,
     /// The dead letters that are being retried or discarded.
     pub(crate) claimed_letters: Arc<Mutex<BTreeSet<i64>>>,
 }
@@ -123,14 +127,16 @@ impl Store {
         let tenure = Tenure::new(&term, 0, 0, inheritance);
         let owned = OwnedShards::all(&tenure);
         let engine = start(system, backend, session, &term, owned, Clock::Wall);
-        Store::new(system, engine, Access::Sole(tenure))
+        let publisher = Publisher::new(engine, Arc::new(Alone(term)));
+        Store::new(system, publisher, Access::Sole(tenure))
     }
 
-    fn new(system: &System, engine: Arc<Engine>, access: Access) -> Store {
+    fn new(system: &System, publisher: Arc<Publisher>, access: Access) -> Store {
         Store {
             system: system.unowned(),
-            engine,
+            engine: Arc::clone(&publisher.engine),
             access,
+            watches: Watches::new(publisher),
             claimed_letters: Arc::default(),
         }
     }

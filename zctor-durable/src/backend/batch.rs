@@ -78,6 +78,12 @@ impl Batch {
         messages.chain(self.revived.values())
     }
 
+    /// Returns the keys whose states or timers it changes, which is all that a query can see.
+    pub(crate) fn changed_keys(&self) -> impl Iterator<Item = &Address> {
+        let timers = self.messages.keys().filter(|(lane, _)| lane.is_timer);
+        self.states.keys().chain(timers.map(|(lane, _)| &lane.to))
+    }
+
     /// Returns the first new tell of each lane, unless there are very many.
     pub(crate) fn first_tells(&self) -> Vec<&Message> {
         let mut firsts = Vec::<&Message>::new();

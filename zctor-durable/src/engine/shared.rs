@@ -1,6 +1,7 @@
 //! [`Engine`]: the state that the actors and the tasks of one store share.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -55,6 +56,10 @@ pub(crate) struct Engine {
     pub(crate) dispatchers: Dispatchers,
     pub(crate) trials: Trials,
     pub(crate) posted: Queue<Posted>,
+    /// The number of watched queries to this node's keys. Unless it is 0, `changes` gets the keys of each
+    /// commit.
+    pub(crate) watched: AtomicUsize,
+    pub(crate) changes: Queue<Vec<Address>>,
     pub(crate) ids: Ids,
     pub(crate) work: Queue<Work>,
     pub(crate) reads: Queue<Request>,
@@ -89,6 +94,8 @@ impl Engine {
             dispatchers: Dispatchers::default(),
             trials: Trials::default(),
             posted: Queue::default(),
+            watched: AtomicUsize::new(0),
+            changes: Queue::default(),
             counts: Queue::default(),
             ids,
             work: Queue::default(),

@@ -2,6 +2,7 @@
 
 use std::future::poll_fn;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::SeqCst;
 use std::task::Poll;
 
 use zctor::extend::ShutdownHook;
@@ -28,13 +29,24 @@ pub(super) async fn run(engine: Arc<Engine>, term: Arc<Term>, mut shutdown: Shut
                 Work::Close => break 'work,
             }
         }
+        let mut changed = Vec::new();
         let stored = &mut |batch: &Batch, heads: &[Head]| {
             if !batch.is_empty() {
                 announce(&engine, batch, heads);
                 sampler.stored(&engine, batch);
             }
+            if engine.watched.load(SeqCst) > 0 {
+                changed.extend(batch.changed_keys().cloned());
+            }
         };
         committer.commit(&mut transactions, stored).await;
+        // Only now, so that a watched query finds its key's transactions settled, and need not wait.
+        if !changed.is_empty() {
+            let _ = engine.changes.push(changed, 0);
+        }
+        if engine.ended.get().is_some() {
+            drop(engine.changes.close());
+        }
     }
     if engine.owned.sole.is_some() {
         committer.leave().await;
@@ -69,6 +81,7 @@ impl Drop for Closes {
         drop(self.0.reads.close());
         drop(self.0.surveys.close());
         drop(self.0.counts.close());
+        drop(self.0.changes.close());
         self.0.dispatchers.close();
     }
 }

@@ -13,6 +13,7 @@ use zctor_keyed::{AsKey, KeyedActor};
 use super::actor::{DurableActor, Stored};
 use super::context::send;
 use super::outgoing::{Encoded, Outgoing, Purpose};
+use super::watch::WatchedKey;
 use crate::outcome::{NoError, Outcome};
 
 /// The methods by which the handler of a durable actor takes a step of a workflow.
@@ -62,7 +63,7 @@ impl<P: Protocol> WorkflowContext<P> for Context<P> {
     }
 }
 
-/// The enum of a durable actor, with the type that has a method for each of its messages.
+/// The enum of a durable actor, with the types that have a method for each of its messages.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a durable actor with a key",
     label = "only such an actor can get a stored ask",
@@ -78,6 +79,12 @@ pub trait Askable: KeyedActor {
 
     /// Wraps the receiver.
     fn methods<P: Protocol>(to: Receiver<'_, P>) -> Self::Methods<'_, P>;
+
+    /// Has a method for each query, which returns its watch.
+    type Watches;
+
+    /// Wraps the key.
+    fn watches(key: WatchedKey) -> Self::Watches;
 }
 
 /// The enum of a worker. `#[actor(durable, worker)]` implements this trait, so use it only as a bound.

@@ -59,7 +59,7 @@ pub trait SpawnDurable: Protocol {
     {
         let (owned, call) = (store.clone(), format!("the client of `{}`", Self::NAME));
         Pending::named(&store.system, call, async move {
-            let Access::Shared(router) = owned.access else {
+            let Access::Shared(router) = owned.access.clone() else {
                 return Err(StoreError::new(format_args!(
                     "this store has one process, so no other runs the actors of `{0}`; start them \
                      with `{0}::durable`, or open a `postgres://` URL",
@@ -68,13 +68,12 @@ pub trait SpawnDurable: Protocol {
             };
             router.prepare(Self::KIND.into()).await;
             let proxies = Proxies {
-                system: owned.system,
+                system: owned.system.clone(),
                 router,
                 name: Self::KIND.into(),
                 actors: None,
             };
-            let (handles, engine) = (Handles::Proxies(Arc::new(proxies)), owned.engine);
-            Ok(Durable { handles, engine })
+            Ok(Durable::new(owned, Handles::Proxies(Arc::new(proxies))))
         })
     }
 
@@ -211,23 +210,27 @@ impl<P: DurableActor> DurableBuilder<P> {
         let (system, call) = (store.system.clone(), format!("starting `{}`", P::NAME));
         Pending::named(&system, call, async move {
             let kind = KindState::claim(&store, P::KIND, settings)?;
-            let (engine, name) = (store.engine, Arc::clone(&kind.name));
+            let name = Arc::clone(&kind.name);
             let (shared, factory): (_, Factory<P::Key, S>) = (Arc::clone(&kind), Arc::new(factory));
             let entity =
                 move |key| Entity::<P, S>::new(Arc::clone(&shared), key, Arc::clone(&factory));
             let actors = keyed.build_spelled(&store.system, json::spelling(), entity);
             let inbox = Arc::new(KeyedInbox {
                 actors: actors.clone(),
-                engine: Arc::clone(&engine),
+                engine: Arc::clone(&store.engine),
                 queued: Arc::clone(&kind.queued),
             });
             kind.dispatch(store.system.clone(), inbox.clone(), limits)?;
-            let handles = match store.access {
+            store
+                .watches
+                .publisher
+                .host(Arc::clone(&name), Arc::downgrade(&inbox) as _);
+            let handles = match store.access.clone() {
                 Access::Sole(_) => Handles::Direct(actors),
                 Access::Shared(router) => {
                     router.host(Arc::clone(&name), inbox);
                     router.prepare(Arc::clone(&name)).await;
-                    let (system, actors) = (store.system, Some(actors));
+                    let (system, actors) = (store.system.clone(), Some(actors));
                     Handles::Proxies(Arc::new(Proxies {
                         system,
                         router,
@@ -236,7 +239,7 @@ impl<P: DurableActor> DurableBuilder<P> {
                     }))
                 }
             };
-            Ok(Durable { handles, engine })
+            Ok(Durable::new(store, handles))
         })
     }
 }

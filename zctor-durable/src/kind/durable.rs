@@ -4,22 +4,29 @@ use std::fmt;
 use std::sync::Arc;
 
 use zctor::extend::guard::{catch, plain};
+use zctor::{ActorLabel, Handle};
 use zctor_keyed::{AsKey, Keyed};
 
 use super::actor::DurableActor;
+use super::ask::Askable;
 use super::route::Proxies;
-use crate::engine::shared::Engine;
+use super::shared::address;
+use super::watch::{Source, WatchedKey};
 use crate::error::{Pending, StoreError};
 use crate::json;
+use crate::store::Store;
 
 /// The durable actors of the enum `P`, one for each key. [`durable`](crate::SpawnDurable::durable)
 /// returns it.
 ///
 /// Cloning is cheap, so put a clone into the state of your web server. The actors keep handling
 /// their stored tells and timers until the system shuts down, even if you drop this value.
-pub struct Durable<P: DurableActor> {
-    pub(super) handles: Handles<P>,
-    pub(super) engine: Arc<Engine>,
+pub struct Durable<P: DurableActor>(Arc<Shared<P>>);
+
+struct Shared<P: DurableActor> {
+    store: Store,
+    kind: Arc<str>,
+    handles: Handles<P>,
 }
 
 pub(super) enum Handles<P: DurableActor> {
@@ -28,6 +35,15 @@ pub(super) enum Handles<P: DurableActor> {
 }
 
 impl<P: DurableActor> Durable<P> {
+    pub(super) fn new(store: Store, handles: Handles<P>) -> Self {
+        let kind = P::KIND.into();
+        Durable(Arc::new(Shared {
+            store,
+            kind,
+            handles,
+        }))
+    }
+
     /// Returns the handle of a key's actor. This reads and writes nothing: the first message loads
     /// the state. The handle never goes stale. On PostgreSQL it follows its key from node to node.
     ///
@@ -43,10 +59,27 @@ impl<P: DurableActor> Durable<P> {
     /// A key may have 512 bytes when it is encoded. Messages to a longer one fail.
     #[must_use = "the actor starts with its first message"]
     pub fn get(&self, key: impl AsKey<P::Key>) -> P::Handle {
-        match &self.handles {
+        match &self.0.handles {
             Handles::Direct(actors) => actors.get(key),
             Handles::Proxies(proxies) => proxies.get(key.into_key()),
         }
+    }
+
+    /// Begins a [`Watch`](crate::Watch) of a key, on whichever node its actor runs. Call the method of a
+    /// `#[query]` on the result: `events.watch(1).free()` is a stream of that query's replies, and
+    /// `orders.watch(7).status().until(|status| *status != Status::Open).await` waits for one of them.
+    ///
+    /// The [guide](crate::guide::watches) has examples with server-sent events and a WebSocket.
+    #[doc(alias = "subscribe")]
+    #[doc(alias = "observe")]
+    pub fn watch(&self, key: impl AsKey<P::Key>) -> P::Watches
+    where
+        P: Askable,
+    {
+        let key = key.into_key();
+        let to = address(&self.0.kind, &key);
+        let source = Box::new((self.clone(), key));
+        P::watches(WatchedKey { to, source })
     }
 
     /// Returns a page of the keys that have a stored state: at most `limit`, beginning after the
@@ -58,9 +91,12 @@ impl<P: DurableActor> Durable<P> {
     ///
     /// Fails if the store cannot be read, or has a key that is not of this enum's key type.
     pub fn keys(&self, after: Option<&P::Key>, limit: usize) -> Pending<Vec<P::Key>> {
-        let (engine, after) = (Arc::clone(&self.engine), after.map(json::encode_key));
+        let (engine, after) = (
+            Arc::clone(&self.0.store.engine),
+            after.map(json::encode_key),
+        );
         let call = format!("listing the keys of `{}`", P::NAME);
-        Pending::named(&self.engine.system, call, async move {
+        Pending::named(&self.0.store.engine.system, call, async move {
             let after = after.transpose().map_err(StoreError::new)?;
             let keys = engine.backend.keys(P::KIND.into(), after, limit).await?;
             let decode = |key: &Arc<str>| {
@@ -78,19 +114,23 @@ impl<P: DurableActor> Durable<P> {
 
 impl<P: DurableActor> Clone for Durable<P> {
     fn clone(&self) -> Self {
-        Durable {
-            handles: match &self.handles {
-                Handles::Direct(actors) => Handles::Direct(actors.clone()),
-                Handles::Proxies(proxies) => Handles::Proxies(Arc::clone(proxies)),
-            },
-            engine: Arc::clone(&self.engine),
-        }
+        Durable(Arc::clone(&self.0))
+    }
+}
+
+impl<P: DurableActor> Source for (Durable<P>, P::Key) {
+    fn store(&self) -> &Store {
+        &self.0.0.store
+    }
+
+    fn label(&self) -> ActorLabel {
+        Handle::label(&self.0.get(&self.1))
     }
 }
 
 impl<P: DurableActor> fmt::Debug for Durable<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let actors = match &self.handles {
+        let actors = match &self.0.handles {
             Handles::Direct(actors) => Some(actors),
             Handles::Proxies(proxies) => proxies.actors.as_ref(),
         };

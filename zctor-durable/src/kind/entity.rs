@@ -38,6 +38,8 @@ pub(super) struct Entity<P: DurableActor, S> {
     pub(super) loaded: Option<Loaded<S>>,
     /// The queue of transactions was full.
     must_wait: bool,
+    /// False while it has only run the queries of watches.
+    pub(super) is_in_use: bool,
 }
 
 pub(super) struct Loaded<S> {
@@ -60,7 +62,9 @@ where
         mut envelope: Envelope<P>,
         ctx: &mut Context<P>,
     ) -> Result<(), Failure> {
-        match Input::take::<P>(&mut envelope) {
+        let input = Input::take::<P>(&mut envelope);
+        self.is_in_use |= !matches!(input, Input::Watched(..));
+        match input {
             Input::Direct(id) => self.handle_direct(id, envelope, ctx).await,
             Input::Routed(attempt, take_reply, queued) => {
                 drop(queued);
@@ -68,6 +72,9 @@ where
             }
             Input::Stored(ticket, take_reply) => {
                 self.handle_stored(ticket, envelope, take_reply, ctx).await;
+            }
+            Input::Watched(run, take_reply) => {
+                self.handle_watched(run, envelope, take_reply, ctx).await;
             }
         }
         Ok(())
@@ -97,6 +104,7 @@ where
             chain: Arc::default(),
             loaded: None,
             must_wait: false,
+            is_in_use: false,
         }
     }
 
@@ -307,6 +315,15 @@ where
         ctx: &mut Context<P>,
         then: impl FnOnce(Result<(), Lost>) + Send + 'static,
     ) {
+        self.must_wait = !self.kind.engine.submit(self.transaction(ctx, then));
+    }
+
+    /// Takes the staged changes.
+    pub(super) fn transaction(
+        &self,
+        ctx: &mut Context<P>,
+        then: impl FnOnce(Result<(), Lost>) + Send + 'static,
+    ) -> Transaction {
         let Changes {
             writes, callbacks, ..
         } = std::mem::take(&mut staged(ctx).changes);
@@ -314,8 +331,7 @@ where
             run_callbacks(callbacks, stored.is_ok());
             then(stored);
         };
-        let transaction = Transaction::new(Some(&self.chain), writes, then);
-        self.must_wait = !self.kind.engine.submit(transaction);
+        Transaction::new(Some(&self.chain), writes, then)
     }
 
     pub(super) fn report(&self, ctx: &Context<P>, text: fmt::Arguments<'_>) {

@@ -1,4 +1,4 @@
-//! Puts stored messages and the attempts of calls into the mailboxes of their actors.
+//! Puts stored messages, the attempts of calls and the queries of watches into the mailboxes of their actors.
 
 use std::sync::Arc;
 use std::task::{Context, Waker};
@@ -18,6 +18,8 @@ use crate::engine::dispatch::turn::{Fate, Ticket};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::MOVING;
 use crate::json;
+use crate::watch::owner::run::{Run, Runner};
+use crate::watch::protocol::{Content, Query};
 
 pub(super) struct KeyedInbox<P: DurableActor> {
     pub(super) actors: Keyed<P>,
@@ -35,6 +37,25 @@ impl<P: DurableActor> KeyedInbox<P> {
     fn set_aside(&self, ticket: &Ticket, error: &str) {
         ticket.end(Fate::Unreadable);
         self.engine.report_unreadable(&ticket.message.lane, error);
+    }
+
+    /// Calls `queue` when the mailbox has a free slot.
+    fn with_capacity(
+        self: Arc<Self>,
+        actor: P::Handle,
+        queue: impl FnOnce(&Self, &P::Handle) + Send + 'static,
+    ) {
+        let mut capacity = Box::pin(Inlet::of(&actor).credit());
+        let cx = &mut Context::from_waker(Waker::noop());
+        if capacity.as_mut().poll(cx).is_ready() {
+            return queue(&self, &actor);
+        }
+        // It waits in line with the callers, or they could keep the mailbox full for ever.
+        let system = self.engine.system.clone();
+        system.spawn(async move {
+            capacity.await;
+            queue(&self, &actor);
+        });
     }
 
     fn queue(&self, actor: &P::Handle, tickets: Vec<Ticket>) {
@@ -67,17 +88,7 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
                     .for_each(|ticket| self.set_aside(ticket, &error));
             }
         };
-        let mut capacity = Box::pin(Inlet::of(&actor).credit());
-        let cx = &mut Context::from_waker(Waker::noop());
-        if capacity.as_mut().poll(cx).is_ready() {
-            return self.queue(&actor, tickets);
-        }
-        // The turn waits in line with the callers, or they could keep the mailbox full for ever.
-        let system = self.engine.system.clone();
-        system.spawn(async move {
-            capacity.await;
-            self.queue(&actor, tickets);
-        });
+        self.with_capacity(actor, |inbox, actor| inbox.queue(actor, tickets));
     }
 
     fn attempt(&self, key: &str, attempt: Attempt, receiver: Option<&str>) {
@@ -115,6 +126,36 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
                     caller.settle(Err(unreadable(&error, receiver)));
                 }
             }
+        }
+    }
+}
+
+impl<P: DurableActor> Runner for KeyedInbox<P> {
+    fn run(self: Arc<Self>, run: Run) {
+        let Query { to, body } = &*run.due.query;
+        let decoded = self.find(&to.key).and_then(|actor| {
+            match ports::decode_forwarded::<P>(body, Some(Actor::of(&actor)))? {
+                (envelope, Some(take_reply)) if extend::variant::<P>(&envelope).is_query() => {
+                    Ok((actor, envelope, take_reply))
+                }
+                (envelope, _) => {
+                    extend::guard::dispose(envelope);
+                    Err("it is not a `#[query]` there".to_owned())
+                }
+            }
+        });
+        match decoded {
+            Ok((actor, mut envelope, take_reply)) => {
+                Input::Watched(run, take_reply).attach::<P>(&mut envelope);
+                // If the message is refused, the drop of the run tells its watchers.
+                self.with_capacity(actor, |_, actor| {
+                    _ = catch(|| extend::deliver(actor, envelope))
+                });
+            }
+            // After an upgrade, the next owner can read it.
+            Err(error) => run.settle(Content::Lost(format!(
+                "the node of its key has a version that cannot read it: {error}"
+            ))),
         }
     }
 }

@@ -9,6 +9,7 @@ use super::ports::TakeReply;
 use super::queued::Queued;
 use crate::engine::call::Attempt;
 use crate::engine::dispatch::turn::Ticket;
+use crate::watch::owner::run::Run;
 
 pub(super) enum Input {
     /// A call as a handle has sent it, with the caller's port and the value of `.id(…)`.
@@ -17,6 +18,7 @@ pub(super) enum Input {
     Routed(Attempt, Option<TakeReply>, Option<Queued>),
     /// The port of a stored ask holds its reply back too.
     Stored(Ticket, Option<TakeReply>),
+    Watched(Run, TakeReply),
 }
 
 impl Input {

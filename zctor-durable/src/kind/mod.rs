@@ -1,7 +1,8 @@
 //! The actors of one enum: their handles, and the transaction around each handler.
 //!
 //! A durable actor is a keyed actor whose messages go to an `Entity`. Begin with `entity.rs`. `ask.rs` has
-//! the requests of a workflow, and `worker/` runs its jobs.
+//! the requests of a workflow, and `worker/` runs its jobs. `watch.rs` is the stream of a watch, and
+//! `watched.rs` runs its query.
 
 pub(crate) mod actor;
 pub(crate) mod ask;
@@ -24,4 +25,6 @@ mod route;
 mod shared;
 mod staged;
 mod stored;
+pub(crate) mod watch;
+mod watched;
 pub(crate) mod worker;

@@ -52,7 +52,7 @@ impl<P: DurableActor> Route<P> for KeyRoute<P> {
         let timeout = timeout.map(|at| at.saturating_duration_since(system.now()));
         let id = match Input::take::<P>(&mut envelope) {
             Input::Direct(id) => id,
-            Input::Routed(..) | Input::Stored(..) => None,
+            Input::Routed(..) | Input::Stored(..) | Input::Watched(..) => None,
         };
         send::<P>(router, self.to.clone(), id, envelope, timeout).map(|()| None)
     }

@@ -19,10 +19,12 @@ use crate::engine::dispatch::event::{Event, NewTells, Stored};
 use crate::engine::dispatch::offers::Offer;
 use crate::engine::tenure::MOVING;
 use crate::json::shard_of;
+use crate::watch::owner::publisher::Publisher;
+use crate::watch::protocol::{Exchange, Updates};
 
 const MAX_PROBLEMS: usize = 32;
 
-pub(super) struct GatewayState(pub(super) Arc<Node>);
+pub(super) struct GatewayState(pub(super) Arc<Node>, pub(super) Arc<Publisher>);
 
 #[handlers]
 impl GatewayActor for GatewayState {
@@ -132,6 +134,15 @@ impl GatewayActor for GatewayState {
         Listing::from(&*self.0.directory())
     }
 
+    fn watch(&mut self, session: u64, exchange: Exchange, reply: Reply<Option<Updates>>) {
+        let mut reply = WatchReply(Some(reply));
+        self.1.exchange(
+            session,
+            exchange,
+            Box::new(move |updates| reply.send(Some(updates))),
+        );
+    }
+
     fn noticed(&mut self, event: ClusterEvent) {
         let problems = &mut *lock(&self.0.problems);
         match event {
@@ -143,6 +154,23 @@ impl GatewayActor for GatewayState {
             _ => {}
         }
         problems.drain(..problems.len().saturating_sub(MAX_PROBLEMS));
+    }
+}
+
+/// Replies None if it is dropped, because the inspector would report a missing reply.
+struct WatchReply(Option<Reply<Option<Updates>>>);
+
+impl WatchReply {
+    fn send(&mut self, updates: Option<Updates>) {
+        if let Some(reply) = self.0.take() {
+            reply.send(updates);
+        }
+    }
+}
+
+impl Drop for WatchReply {
+    fn drop(&mut self) {
+        self.send(None);
     }
 }
 

@@ -73,9 +73,10 @@ fn describe_status(node: &Node, report: &mut Report) {
     let (text, detail) = if let Some(refusal) = status.refusal() {
         ("this node uses another copy of the store", refusal)
     } else if status.lacks_database {
-        let cause = node.engine.meters.error();
-        let cause = cause.map_or_else(|| "it gets no answer".to_owned(), |error| error.to_string());
-        ("this node is cut off from the database", cause)
+        (
+            "this node is cut off from the database",
+            node.outage_cause(),
+        )
     } else if status.excluded_by.is_some() {
         let detail = "it leaves the shards to them; check its network, address and certificate";
         ("this node is cut off from most nodes", detail.to_owned())

@@ -27,6 +27,7 @@ mod notices;
 mod outage;
 mod pace;
 mod partitions;
+mod peers;
 mod quarantine;
 mod retries;
 mod router;

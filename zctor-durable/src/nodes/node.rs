@@ -18,7 +18,7 @@ use super::wire::GatewayHandle;
 use crate::backend::roster::{Contact, Member};
 use crate::engine::call::Inbox;
 use crate::engine::shared::Engine;
-use crate::engine::tenure::Term;
+use crate::engine::tenure::{MOVING, Term};
 
 /// The longest that the start of a kind waits for its shards. Later, each call waits for its own.
 const START: Duration = Duration::from_secs(1);
@@ -118,6 +118,46 @@ impl Node {
 
     pub(super) fn gateway(&self, member: &Member) -> Option<GatewayHandle> {
         lock(&self.gateways).get(&member.contact.process).cloned()
+    }
+
+    /// Returns the other node that has a shard, the epoch of its claim, and its gateway.
+    ///
+    /// # Errors
+    /// The reason why a message to a key of that shard cannot be forwarded now.
+    pub(super) fn route<'a>(
+        &self,
+        directory: &'a Directory,
+        kind: &str,
+        shard: u8,
+    ) -> Result<(&'a Member, i64, GatewayHandle), String> {
+        if let Some(refusal) = lock(&self.status).refusal() {
+            return Err(refusal);
+        }
+        let owner = directory.owner(kind, shard);
+        let Some((owner, epoch)) = owner.filter(|(owner, _)| !self.is(owner)) else {
+            return Err(match self.engine.meters.error() {
+                Some(error) => error.to_string(),
+                None if self.engine.system.is_shutting_down() => {
+                    "this node is shutting down, and no other has taken its key".to_owned()
+                }
+                None if directory.hosts(kind).next().is_none() => {
+                    format!("no node has started the actors of `{kind}`")
+                }
+                None => MOVING.to_owned(),
+            });
+        };
+        Ok((owner, epoch, self.gateway_of_owner(owner)?))
+    }
+
+    pub(super) fn gateway_of_owner(&self, owner: &Member) -> Result<GatewayHandle, String> {
+        self.gateway(owner)
+            .ok_or_else(|| format!("its key is on {}", self.unreached(owner)))
+    }
+
+    /// Says why this node cannot use the database.
+    pub(super) fn outage_cause(&self) -> String {
+        let error = self.engine.meters.error();
+        error.map_or_else(|| "it gets no answer".to_owned(), |error| error.to_string())
     }
 
     pub(super) fn reaches(&self, member: &Member) -> bool {

@@ -34,7 +34,7 @@ use crate::backend::roster::Member;
 use crate::engine::call::{Attempt, Call, CallId, CallRouter, Doubt, Inbox, Miss, Replier};
 use crate::engine::clock::millis;
 use crate::engine::queue::Queue;
-use crate::engine::tenure::{MOVING, Tenure};
+use crate::engine::tenure::Tenure;
 
 pub(super) struct Router {
     node: Arc<Node>,
@@ -183,25 +183,8 @@ impl Router {
         open: &OpenCall,
         directory: &'a Directory,
     ) -> Result<(&'a Member, GatewayHandle, Request), String> {
-        if let Some(refusal) = lock(&self.node.status).refusal() {
-            return Err(refusal);
-        }
         let to = &open.call.to;
-        let owner = directory.owner(&to.kind, open.shard);
-        let Some((owner, epoch)) = owner.filter(|(owner, _)| !self.node.is(owner)) else {
-            return Err(match self.node.engine.meters.error() {
-                Some(error) => error.to_string(),
-                None if self.node.engine.system.is_shutting_down() => {
-                    "this node is shutting down, and no other has taken its key".to_owned()
-                }
-                None if directory.hosts(&to.kind).next().is_none() => {
-                    format!("no node has started the actors of `{}`", to.kind)
-                }
-                None => MOVING.to_owned(),
-            });
-        };
-        let unreached = || format!("its key is on {}", self.node.unreached(owner));
-        let gateway = self.node.gateway(owner).ok_or_else(unreached)?;
+        let (owner, epoch, gateway) = self.node.route(directory, &to.kind, open.shard)?;
         let id = open.id(true);
         let request = Request {
             kind: to.kind.to_string(),

@@ -26,16 +26,16 @@ use crate::backend::Backend;
 use crate::backend::roster::{Applicant, Contact, Joined, Member, Registry, Roster};
 use crate::engine::call::CallRouter;
 use crate::engine::clock::{Clock, wall_time};
-use crate::engine::shared::Engine;
 use crate::engine::start::start;
 use crate::engine::tenure::{OwnedShards, Term};
 use crate::error::StoreError;
+use crate::watch::owner::publisher::Publisher;
 
 pub(crate) async fn join(
     cluster: &Cluster,
     host: String,
     backend: impl Backend + Registry + Clone,
-) -> Result<(Arc<Engine>, Arc<dyn CallRouter>), StoreError> {
+) -> Result<(Arc<Publisher>, Arc<dyn CallRouter>), StoreError> {
     let (system, registry) = (cluster.system(), Arc::new(backend.clone()));
     let contact = Contact {
         process: new_id(system),
@@ -61,7 +61,9 @@ pub(crate) async fn join(
     let status = Status::new(term, session.clock, system.now());
     let node = Arc::new(Node::new(Arc::clone(&engine), contact, place, status));
 
-    let gateway = spawn_service::<Gateway, _>(system, GatewayState(Arc::clone(&node)));
+    let publisher = Publisher::new(Arc::clone(&engine), node.clone());
+    let gateway = GatewayState(Arc::clone(&node), Arc::clone(&publisher));
+    let gateway = spawn_service::<Gateway, _>(system, gateway);
     let registered = cluster.register(&gateway_name(node.contact.process), &gateway);
     let (router, health) = (
         Arc::new(Router::new(Arc::clone(&node))),
@@ -82,8 +84,8 @@ pub(crate) async fn join(
     engine.system.spawn(async move {
         let _health = health;
         let partitions = partitions::watch(&watched.0, &*watched.1, failure_timeout);
-        let watches = future::join(lookout.run(&gateway), partitions);
-        select(pin!(manager.run(pace)), pin!(watches)).await;
+        let checks = future::join(lookout.run(&gateway), partitions);
+        select(pin!(manager.run(pace)), pin!(checks)).await;
         gateway.stop();
     });
 
@@ -96,7 +98,7 @@ pub(crate) async fn join(
     let _ = opened.send(());
     engine.system.spawn(Arc::clone(&router).run());
     engine.system.spawn(notices::send(node));
-    Ok((engine, router))
+    Ok((publisher, router))
 }
 
 /// Adds this process's first fence row.

@@ -14,6 +14,7 @@ use super::directory::Directory;
 use crate::backend::roster::{Contact, Member, ShardRow};
 use crate::backend::seen::Mark;
 use crate::engine::call::Miss;
+use crate::watch::protocol::{Exchange, Updates};
 
 #[actor(remote, evolvable)]
 #[tag("zctor-durable")]
@@ -33,6 +34,9 @@ pub(super) enum Gateway {
     Standing { asker: i64 },
     #[reply(Listing)]
     Directory,
+    /// None if the receiver does not have the session. Earlier releases do not know this variant.
+    #[reply(Option<Updates>, deferred)]
+    Watch { session: u64, exchange: Exchange },
     #[internal]
     Noticed(ClusterEvent),
 }

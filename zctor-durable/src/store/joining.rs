@@ -83,7 +83,11 @@ impl Store {
         host: String,
         backend: impl Backend + Registry + Clone,
     ) -> Result<Store, StoreError> {
-        let (engine, router) = start::join(cluster, host, backend).await?;
-        Ok(Store::new(cluster.system(), engine, Access::Shared(router)))
+        let (publisher, router) = start::join(cluster, host, backend).await?;
+        Ok(Store::new(
+            cluster.system(),
+            publisher,
+            Access::Shared(router),
+        ))
     }
 }

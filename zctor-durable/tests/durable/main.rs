@@ -33,6 +33,7 @@ mod transactions;
 mod upgrades;
 mod values;
 mod wallet;
+mod watches;
 mod workflows;
 
 use std::time::Duration;

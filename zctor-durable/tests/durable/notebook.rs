@@ -116,6 +116,28 @@ pub enum Notebook {
     #[query]
     #[reply(Vec<u32>)]
     Lines,
+    /// Fails with the number of lines if there is no such line.
+    #[query]
+    #[reply(String, error = usize)]
+    Look {
+        at: Sight,
+    },
+    #[query]
+    #[reply(usize)]
+    CountSlowly {
+        time: Duration,
+    },
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum Sight {
+    Line(usize),
+    /// Panics if the number of lines is odd.
+    EvenCount,
+    Random,
+    /// So many bytes for each line.
+    Bytes(usize),
+    Timer(String),
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -209,6 +231,28 @@ impl NotebookActor for NotebookState {
 
     fn lines(&self) -> Vec<u32> {
         self.lines.clone()
+    }
+
+    fn look(&self, at: Sight, ctx: &mut Context<Notebook>) -> Result<String, usize> {
+        ctx.resource::<Arc<World>>().note("look");
+        let count = self.lines.len();
+        Ok(match at {
+            Sight::Line(index) => self.lines.get(index).ok_or(count)?.to_string(),
+            Sight::EvenCount if count % 2 == 1 => panic!("as ordered"),
+            Sight::EvenCount => count.to_string(),
+            Sight::Random => ctx.random().to_string(),
+            Sight::Bytes(bytes) => self
+                .lines
+                .iter()
+                .map(|line| line.to_string().repeat(bytes))
+                .collect(),
+            Sight::Timer(name) => ctx.timer(name).is_set().to_string(),
+        })
+    }
+
+    async fn count_slowly(&self, time: Duration, ctx: &mut Context<Notebook>) -> usize {
+        ctx.system().sleep(time).await;
+        self.lines.len()
     }
 }
 

@@ -53,27 +53,32 @@ pub(super) fn asks(
 
 fn method(actor: &Actor, variant: &Variant, request: Request) -> Option<TokenStream> {
     let ask = variant.ask.as_ref().filter(|_| variant.on_handle)?;
-    let (vis, cfg, docs, deprecated) =
-        (&actor.vis, &variant.cfg, &variant.docs, &variant.deprecated);
-    let (method, answer) = (&variant.method, &ask.answer);
-    let error = ask.error.iter();
+    let (protocol, answer, error) = (&actor.generics.actor, &ask.answer, ask.error.iter());
     let (ty, make) = match request {
         Request::Ask => (quote!(StoredAsk), quote!(ask)),
         Request::Job => (quote!(Job), quote!(job)),
     };
+    let (signature, message) = signature_and_message(actor, variant);
+    Some(quote! {
+        #signature -> __zctor_cluster::#ty<'__zctor_ctx, __ZctorSender, #answer #(, #error)*> {
+            self.0.#make::<#protocol, _, _>(#message)
+        }
+    })
+}
+
+/// Returns the method of a variant up to its return type, and an expression that makes its message.
+pub(super) fn signature_and_message(
+    actor: &Actor,
+    variant: &Variant,
+) -> (TokenStream, TokenStream) {
+    let (vis, cfg, docs, deprecated) =
+        (&actor.vis, &variant.cfg, &variant.docs, &variant.deprecated);
     let slots = tokens::each(&variant.fields, |field| {
         let (cfg, slot, parameter) = (&field.cfg, &field.slot, &field.parameter);
         quote!(#cfg let #slot = #parameter;)
     });
     let (parameters, message) = (parameters(variant), message(actor, variant));
-    let (protocol, allow, list) = (&actor.generics.actor, allow_many(variant), list(variant));
-    Some(quote! {
-        #cfg #docs #list #deprecated #allow
-        #vis fn #method(self, #parameters)
-            -> __zctor_cluster::#ty<'__zctor_ctx, __ZctorSender, #answer #(, #error)*>
-        {
-            #slots
-            self.0.#make::<#protocol, _, _>(#message)
-        }
-    })
+    let (method, allow, list) = (&variant.method, allow_many(variant), list(variant));
+    let signature = quote!(#cfg #docs #list #deprecated #allow #vis fn #method(self, #parameters));
+    (signature, quote!({ #slots #message }))
 }

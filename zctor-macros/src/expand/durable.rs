@@ -10,6 +10,7 @@ use syn::Type;
 
 use super::asks::{Request, asks};
 use super::vouch::{and, names_any};
+use super::watches::watches;
 use crate::model::actor::{Actor, Remote};
 
 pub(super) fn durable(actor: &Actor, remote: &Remote, clause: &TokenStream) -> Option<TokenStream> {
@@ -28,13 +29,16 @@ pub(super) fn durable(actor: &Actor, remote: &Remote, clause: &TokenStream) -> O
     let handle = unstorable_handle(actor, clause);
     let clause = and(clause.clone(), bound);
     let (asks, items) = asks(actor, &clause, Request::Ask);
+    let (watches, watch_items) = watches(actor, &clause);
     Some(quote! {
         #check
         #handle
         #asks
+        #watches
         impl #parameters __zctor_cluster::Askable for #protocol #clause {
             const ENCODE_KEY: __zctor_cluster::EncodeKey<Self> = __zctor_cluster::key_of_ask::<Self>;
             #items
+            #watch_items
         }
         impl #parameters #durable::DurableActor for #protocol #clause {
             const KIND: &'static #zp::str = #kind;

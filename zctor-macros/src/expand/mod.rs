@@ -29,6 +29,7 @@ mod replicated;
 mod seal;
 mod supervisor;
 mod vouch;
+mod watches;
 mod worker;
 
 pub(crate) use documented::documented;

@@ -137,7 +137,9 @@ pub use crate::extend::handler::{Handler, call_handler, inspect, is_async};
 pub use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
 pub use crate::extend::pending::{CallError, Pending};
 pub use crate::extend::proxy::{Route, Routed, proxy};
-pub use crate::extend::replies::{Outcome, PendingReply, is_awaited, no_caller, settle, waits_for};
+pub use crate::extend::replies::{
+    Outcome, PendingReply, ask_error, is_awaited, no_caller, settle, waits_for,
+};
 pub use crate::extend::service::spawn_service;
 pub use crate::mailbox::route_error::RouteError;
 pub use crate::messaging::reply_channel::{Port, TypedPort};

@@ -10,7 +10,10 @@ use crate::executor::deadline::Deadline;
 use crate::exit::crash::truncate;
 use crate::exit::{Crash, ExitReason};
 use crate::extend::remote::actor::Actor;
+use crate::id::ActorLabel;
 use crate::mailbox::refused::Refused;
+use crate::mailbox::route_error::RouteError;
+use crate::messaging::ask_error::AskError;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
 use crate::messaging::reply_future::CRASH_REASON_LIMIT;
 use crate::protocol::Fault;
@@ -52,6 +55,13 @@ pub fn waits_for<T: TypedPort>(port: &T, actor: Option<&Actor>) {
     if let Some(sender) = port.port().sender() {
         sender.pass_to(actor.map(|actor| Arc::downgrade(&actor.0) as _));
     }
+}
+
+/// Returns the error that an ask would get for `error`, for a request that has no port.
+#[doc(hidden)]
+#[must_use]
+pub fn ask_error<E>(error: RouteError, actor: ActorLabel, message: &'static str) -> AskError<E> {
+    AskError::of_route(error, actor, message)
 }
 
 /// The receiving end of a reply channel, which holds a handler's reply back from the caller.

@@ -82,7 +82,7 @@ async fn call_through_troubles(bank: &Arc<Bank>, troubles: &[Trouble]) -> Vec<Ca
 }
 
 /// Waits until the nodes have shared the shards and handled all stored messages, without a request.
-async fn settle(bank: &Bank) {
+pub async fn settle(bank: &Bank) {
     let (fleet, processes) = (&bank.fleet, bank.processes());
     // Delayed commits and packets arrive.
     fleet.sleep(3 * SECOND).await;
@@ -118,23 +118,30 @@ async fn scenario(sim: SimSystem, troubles: &[Trouble]) {
 }
 
 /// Does not use `Explorer`, whose search for a shorter run would take minutes.
-fn run(seed: u64, troubles: &[Trouble]) {
+fn run<F: Future<Output = ()>>(seed: u64, scenario: impl Fn(SimSystem) -> F) {
     let schedule = [Schedule::Random, Schedule::pct(3, 10_000)][seed as usize % 2];
     let builder = Sim::builder(seed).schedule(schedule).quiet();
     let sim = builder.time_limit(10 * MINUTE).build();
-    let run = || sim.run(|sim| scenario(sim, troubles)).unwrap();
+    let run = || sim.run(scenario).unwrap();
     if catch_unwind(AssertUnwindSafe(run)).is_err() {
         let steps = sim.steps();
         panic!("seed {seed} fails after {steps} steps; ZCTOR_SIM_SEED={seed} repeats it");
     }
 }
 
-fn explore(troubles: &'static [Trouble]) {
+/// Runs four seeds, and `more` in a long run.
+pub fn explore_scenario<F: Future<Output = ()>>(
+    more: u64,
+    scenario: impl Fn(SimSystem) -> F + Send + 'static,
+) {
     within(30, move || match std::env::var("ZCTOR_SIM_SEED") {
-        Ok(seed) => run(seed.trim().parse().expect("a number"), troubles),
-        // A long run has three times as many seeds.
-        Err(_) => (0..4 + rounds(14)).for_each(|seed| run(seed, troubles)),
+        Ok(seed) => run(seed.trim().parse().expect("a number"), scenario),
+        Err(_) => (0..4 + rounds(more)).for_each(|seed| run(seed, &scenario)),
     });
+}
+
+fn explore(troubles: &'static [Trouble]) {
+    explore_scenario(14, move |sim| scenario(sim, troubles));
 }
 
 #[test]

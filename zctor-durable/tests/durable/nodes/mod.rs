@@ -1,13 +1,13 @@
 //! A store that many nodes share. Heartbeats never rest, so these tests keep simulated time short.
 
 mod balance;
-mod bank;
+pub mod bank;
 mod callers;
 mod calls;
 mod copies;
 mod deadlocks;
 mod failover;
-mod faults;
+pub mod faults;
 pub mod fleet;
 mod health;
 mod joining;
@@ -17,5 +17,5 @@ mod offers;
 mod outages;
 mod progress;
 mod readiness;
-mod troubles;
+pub mod troubles;
 mod upgrades;

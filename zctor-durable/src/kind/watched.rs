@@ -1,0 +1,80 @@
+//! The handling of one run of a watched query.
+
+use std::sync::Arc;
+
+use zctor::extend::{self, Envelope};
+use zctor::{Context, HandledBy};
+
+use super::actor::{DurableActor, DurableState};
+use super::entity::{Entity, staged};
+use super::input::Unhandled;
+use super::ports::TakeReply;
+use super::staged::Refusal;
+use crate::engine::transaction::Lost;
+use crate::watch::owner::run::Run;
+use crate::watch::protocol::Content;
+
+impl<P, S> Entity<P, S>
+where
+    P: DurableActor + HandledBy<S>,
+    S: DurableState,
+{
+    pub(super) async fn handle_watched(
+        &mut self,
+        mut run: Run,
+        envelope: Envelope<P>,
+        take_reply: TakeReply,
+        ctx: &mut Context<P>,
+    ) {
+        let variant = extend::variant::<P>(&envelope);
+        let mut message = Unhandled(Some(envelope));
+        // Otherwise the watches of idle keys would fill the memory after each takeover, and evict the keys
+        // that are in use.
+        if run.due.is_last && !self.is_in_use {
+            ctx.stop();
+        }
+        let (tenure, chain) = (Arc::clone(&run.due.tenure), Arc::clone(&self.chain));
+        let _stay = match tenure.enter() {
+            Ok(stay) => stay,
+            Err(reason) => return run.settle(Content::Lost(reason)),
+        };
+        let mut begun = self.kind.engine.system.now();
+        if let Err(miss) = self.prepare(variant, &tenure, None, ctx).await {
+            return run.settle(miss.into());
+        }
+        let has_loaded = !Arc::ptr_eq(&chain, &self.chain);
+        // The query's cost includes the commit that only an async handler waits for.
+        if has_loaded || !extend::is_async::<P, S>(variant) {
+            begun = self.kind.engine.system.now();
+        }
+        staged(ctx).origin = None;
+        let result = match self.transact(message.take(), ctx, take_reply).await {
+            Ok(reply) => Content::Reply(reply.into_boxed_slice().into()),
+            Err(Refusal::Invalid(error) | Refusal::Backlog(error)) => Content::Rejected(error),
+        };
+        run.ran(
+            self.kind
+                .engine
+                .system
+                .now()
+                .saturating_duration_since(begun),
+        );
+        // Only the fence shows that no other node has a newer state. A later value need not be the newest,
+        // so it saves that round trip.
+        let needs_fence = run.due.is_read || has_loaded;
+        let is_committed = !self.chain.has_open() && !self.chain.is_broken();
+        let mut transaction = self.transaction(ctx, move |stored| {
+            run.settle(match stored {
+                Ok(()) => result,
+                Err(Lost::Aborted(error) | Lost::Refused(error) | Lost::Unknown(error)) => {
+                    Content::Lost(error.to_string())
+                }
+            });
+        });
+        if is_committed && !needs_fence {
+            return transaction.settle(Ok(()));
+        }
+        transaction.needs_fence = needs_fence;
+        self.kind.engine.submit(transaction);
+    }
+}

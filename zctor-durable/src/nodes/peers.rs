@@ -1,0 +1,112 @@
+//! The way of watches to the other nodes. They bypass the router, so they use none of its open calls.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::AskError;
+use zctor::extend::guard::{lock, plain};
+
+use super::node::Node;
+use super::wire::{GatewayHandle, Request};
+use crate::backend::rows::Address;
+use crate::engine::tenure::Term;
+use crate::json::shard_of;
+use crate::watch::peers::{Broken, Call, Peers};
+use crate::watch::protocol::{Content, Exchange, Query, Updates};
+
+/// A node that has had no database for this time may soon be taken over without noticing.
+const OUTAGE: Duration = Duration::from_secs(3);
+
+const UNREACHABLE: &str = "the node of its key cannot be reached";
+
+impl Node {
+    fn gateway_of(&self, node: i64) -> Result<GatewayHandle, String> {
+        let directory = self.directory();
+        let member = directory
+            .member(node)
+            .ok_or("the node of its key was taken over")?;
+        self.gateway_of_owner(member)
+    }
+}
+
+impl Peers for Node {
+    fn term(&self) -> Arc<Term> {
+        Node::term(self)
+    }
+
+    fn doubt(&self) -> Option<String> {
+        let status = lock(&self.status);
+        status.refusal().or_else(|| {
+            status
+                .outage(self.engine.system.now())
+                .filter(|time| *time >= OUTAGE)?;
+            let (name, cause) = (plain(&self.contact.name), self.outage_cause());
+            Some(format!(
+                "its key is on the node `{name}`, whose database fails: {cause}"
+            ))
+        })
+    }
+
+    fn owner(&self, to: &Address) -> Result<i64, String> {
+        let (owned, shard) = (self.engine.owned.of(&to.kind), shard_of(&to.key));
+        match owned.tenure(shard) {
+            Some(tenure) if tenure.term.end.get().is_none() => Ok(tenure.term.node),
+            _ => Ok(self.route(&self.directory(), &to.kind, shard)?.0.node),
+        }
+    }
+
+    fn check(&self, node: i64) -> Result<(), String> {
+        lock(&self.status).refusal().map_or(Ok(()), Err)?;
+        if Node::term(self).node == node {
+            return Ok(());
+        }
+        self.gateway_of(node).map(drop)
+    }
+
+    fn exchange(
+        &self,
+        node: i64,
+        session: u64,
+        exchange: Exchange,
+    ) -> Call<Result<Updates, Broken>> {
+        let gateway = self.gateway_of(node).map_err(Broken::Failed);
+        Box::pin(async move {
+            match gateway?.watch(session, exchange).await {
+                Ok(updates) => updates.ok_or_else(Broken::unknown_session),
+                Err(AskError::Encoding { .. }) => Err(Broken::Unsupported),
+                Err(_) => Err(Broken::Failed(UNREACHABLE.to_owned())),
+            }
+        })
+    }
+
+    fn query(&self, Query { to, body }: &Query) -> Call<Content> {
+        let directory = self.directory();
+        let route = self.route(&directory, &to.kind, shard_of(&to.key));
+        let call = route.map(|(owner, epoch, gateway)| {
+            let request = Request {
+                kind: to.kind.to_string(),
+                key: to.key.to_string(),
+                node: owner.node,
+                epoch,
+                id: None,
+                is_id_automatic: false,
+                doubt: None,
+                body: body.clone(),
+            };
+            (gateway, request)
+        });
+        Box::pin(async move {
+            let (gateway, request) = match call {
+                Ok(call) => call,
+                Err(reason) => return Content::Lost(reason),
+            };
+            match gateway.call(request).await {
+                Ok(answer) => answer
+                    .into_result()
+                    .map_or_else(Content::from, Content::Reply),
+                Err(error @ AskError::Encoding { .. }) => Content::Lost(error.to_string()),
+                Err(_) => Content::Lost(UNREACHABLE.to_owned()),
+            }
+        })
+    }
+}

@@ -1,0 +1,51 @@
+//! The watches of this node, for the inspector and Prometheus.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::System;
+use zctor::extend::guard::{lock, plain};
+use zctor_health::{Check, Problem, Registration, Series};
+
+use super::registry::Registry;
+use crate::body::Body;
+
+/// A refusal is reported for this time.
+const RECENT: Duration = Duration::from_secs(10);
+
+const CHECK: Check = Check::new(
+    "store_watches",
+    "Watches",
+    "a watch has an error instead of a value, or new watches are refused",
+);
+const WATCHES: Series = Series::gauge("zctor_durable_watches", "The open watches of this node.");
+
+pub(super) fn register(system: &System, registry: Arc<Registry>) -> Registration {
+    let clock = system.clone();
+    zctor_health::register(system, move |report| {
+        let counts = registry.counts();
+        report.check(CHECK);
+        report.sample(WATCHES, &[], counts.watches as f64);
+        if counts
+            .refused_at
+            .is_some_and(|at| clock.now() < at + RECENT)
+        {
+            let detail = format!(
+                "{} are open; drop the watches of clients that have gone, or add nodes",
+                counts.watches
+            );
+            let problem = Problem::warning("new watches are refused at this node's limit");
+            report.problem(CHECK, problem.detail(detail));
+        }
+        let failing = lock(&registry.failing);
+        if let Some((query, error)) = failing
+            .values()
+            .find_map(|feed| Some((&feed.query, feed.error()?)))
+        {
+            let (to, name) = (&query.to, plain(Body::parse(&query.body).variant()));
+            let problem = Problem::warning(format!("watches of {}::{name} fail", plain(&to.kind)));
+            let detail = format!("{to}: {error} ({} in all)", failing.len());
+            report.problem(CHECK, problem.detail(detail));
+        }
+    })
+}

@@ -1,0 +1,15 @@
+//! Watches: queries that run again after each commit of their key, as bytes and without types.
+//!
+//! `client/` is the side of the watchers, and `owner/` the side of the key. Each is one task, which starts
+//! with the first watch. They exchange the messages of `protocol.rs`, even within one process. Begin there.
+//!
+//! Nothing is stored. The owner may forget a subscription at any time, because its client then subscribes
+//! again, and each subscription begins with a linearizable read. That read also keeps the values in order
+//! from one owner to the next.
+
+pub(crate) mod client;
+pub(crate) mod owner;
+pub(crate) mod peers;
+pub(crate) mod protocol;
+mod round_robin;
+mod task;

@@ -1,0 +1,7 @@
+//! The owner's side of watches. `table.rs` decides, and `publisher.rs` is its task.
+
+pub(crate) mod publisher;
+pub(crate) mod run;
+mod sessions;
+mod table;
+mod turns;

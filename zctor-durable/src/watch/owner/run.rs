@@ -1,0 +1,65 @@
+//! [`Run`]: one run of a watched query, on its way through the mailbox of its key.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::sessions::Answer;
+use super::table::Due;
+use crate::backend::rows::Address;
+use crate::engine::call::Miss;
+use crate::engine::queue::Queue;
+use crate::watch::protocol::{Content, Exchange, Query};
+
+/// The actors of one kind.
+pub(crate) trait Runner: Send + Sync {
+    fn run(self: Arc<Self>, run: Run);
+}
+
+/// The input of the owner's task.
+pub(super) enum Event {
+    Exchange(u64, Exchange, Answer),
+    /// A query has left its actor, which it has occupied for this time.
+    Ran(Address, Duration),
+    /// The run with this number has a result from a committed state.
+    Settled(Arc<Query>, u64, Content),
+}
+
+pub(crate) struct Run {
+    pub(crate) due: Due,
+    events: Arc<Queue<Event>>,
+    has_run: bool,
+    result: Option<Content>,
+}
+
+impl Run {
+    pub(super) fn new(due: Due, events: Arc<Queue<Event>>) -> Run {
+        Run {
+            due,
+            events,
+            has_run: false,
+            result: None,
+        }
+    }
+
+    /// Lets the key's next query run, while this one waits for a commit.
+    pub(crate) fn ran(&mut self, took: Duration) {
+        if !std::mem::replace(&mut self.has_run, true) {
+            let _ = self
+                .events
+                .push(Event::Ran(self.due.query.to.clone(), took), 0);
+        }
+    }
+
+    pub(crate) fn settle(mut self, result: Content) {
+        self.result = Some(result);
+    }
+}
+
+impl Drop for Run {
+    fn drop(&mut self) {
+        self.ran(Duration::ZERO);
+        let result = self.result.take().unwrap_or_else(|| Miss::dropped().into());
+        let settled = Event::Settled(Arc::clone(&self.due.query), self.due.number, result);
+        let _ = self.events.push(settled, 0);
+    }
+}

@@ -1,0 +1,79 @@
+//! [`Peers`]: the nodes of a store, as watches see them.
+
+use std::future::ready;
+use std::pin::Pin;
+use std::sync::Arc;
+
+use super::protocol::{Content, Exchange, Query, Updates};
+use crate::backend::rows::Address;
+use crate::engine::tenure::Term;
+
+pub(crate) type Call<T> = Pin<Box<dyn Future<Output = T> + Send>>;
+
+/// The reason why an exchange has no answer.
+pub(crate) enum Broken {
+    /// The other node's release has no watches.
+    Unsupported,
+    Failed(String),
+}
+
+impl Broken {
+    pub(crate) fn unknown_session() -> Broken {
+        Broken::Failed("the node of its key has dropped its watches".to_owned())
+    }
+}
+
+/// A node is named by its fence row, and each error is a reason that a watcher can be shown.
+pub(crate) trait Peers: Send + Sync {
+    fn term(&self) -> Arc<Term>;
+
+    /// Returns the reason why this node cannot be sure that it still has its shards.
+    fn doubt(&self) -> Option<String>;
+
+    fn owner(&self, to: &Address) -> Result<i64, String>;
+
+    /// Fails if a node can no longer be the owner of any key.
+    fn check(&self, node: i64) -> Result<(), String>;
+
+    /// Sends a message to another node.
+    fn exchange(
+        &self,
+        node: i64,
+        session: u64,
+        exchange: Exchange,
+    ) -> Call<Result<Updates, Broken>>;
+
+    /// Sends an ordinary query to the owner of its key, which is another node.
+    fn query(&self, query: &Query) -> Call<Content>;
+}
+
+/// The only process of a store. No other can change a state, so its values are never in doubt.
+pub(crate) struct Alone(pub(crate) Arc<Term>);
+
+const NO_PEER: &str = "this store has no other node";
+
+impl Peers for Alone {
+    fn term(&self) -> Arc<Term> {
+        Arc::clone(&self.0)
+    }
+
+    fn doubt(&self) -> Option<String> {
+        None
+    }
+
+    fn owner(&self, _: &Address) -> Result<i64, String> {
+        Ok(self.0.node)
+    }
+
+    fn check(&self, _: i64) -> Result<(), String> {
+        Ok(())
+    }
+
+    fn exchange(&self, _: i64, _: u64, _: Exchange) -> Call<Result<Updates, Broken>> {
+        Box::pin(ready(Err(Broken::Failed(NO_PEER.to_owned()))))
+    }
+
+    fn query(&self, _: &Query) -> Call<Content> {
+        Box::pin(ready(Content::Lost(NO_PEER.to_owned())))
+    }
+}

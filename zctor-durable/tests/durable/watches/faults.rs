@@ -1,0 +1,189 @@
+//! Explorations: watchers on all nodes, while the nodes, the network and the database fail.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use zctor::sim::SimSystem;
+use zctor::{AskError, System};
+
+use crate::account::{AccountState, Entry, Order};
+use crate::nodes::bank::{Bank, Role};
+use crate::nodes::faults::{explore_scenario, settle};
+use crate::nodes::troubles::Trouble::{self, *};
+use crate::{MS, SECOND};
+
+const ROUNDS: u32 = 4;
+const CALLS: u32 = 10;
+
+/// The time in which each watcher has the latest value, once the shards and the stored messages have settled.
+const BOUND: Duration = Duration::from_secs(3);
+
+type Log = Vec<Entry>;
+
+struct Watcher {
+    /// An index into the keys of the bank.
+    key: usize,
+    system: System,
+    /// The stored log at its start, and then each item. None is an error.
+    seen: Arc<Mutex<Vec<Option<Log>>>>,
+}
+
+impl Watcher {
+    async fn start(bank: &Bank, key: usize) -> Watcher {
+        let process = bank.any_process().await;
+        let seen = Arc::new(Mutex::new(vec![Some(
+            bank.stored_states()[key].log.clone(),
+        )]));
+        let mut watch = process.accounts.watch(bank.keys[key]).read();
+        let (items, pause) = (
+            bank.pick(&[1, 3, u32::MAX, u32::MAX]),
+            bank.pick(&[0, 0, 300]) * MS,
+        );
+        let (noted, system) = (Arc::clone(&seen), process.system.clone());
+        process.node.spawn(async move {
+            for _ in 0..items {
+                let item = match watch.next().await {
+                    Some(Ok(state)) => Some(state.log),
+                    Some(Err(AskError::Unavailable { .. })) => None,
+                    Some(Err(error)) => panic!("{error}"),
+                    None => return assert!(system.is_shutting_down() || system.has_ended()),
+                };
+                noted.lock().unwrap().push(item);
+                system.sleep(pause).await;
+            }
+        });
+        Watcher {
+            key,
+            system: process.system,
+            seen,
+        }
+    }
+
+    fn is_current(&self, states: &[AccountState]) -> bool {
+        let has_left = self.system.has_ended() || Arc::strong_count(&self.seen) == 1;
+        let seen = self.seen.lock().unwrap();
+        has_left || matches!(&seen[..], [_, .., Some(log)] if *log == states[self.key].log)
+    }
+
+    /// Checks that its values were committed in this order, and none before its start.
+    fn check(&self, mut committed: &[Log]) {
+        let seen = self.seen.lock().unwrap();
+        assert!(
+            seen[1..].windows(2).all(|pair| pair[0] != pair[1]),
+            "an item is repeated: {seen:?}"
+        );
+        for log in seen.iter().flatten() {
+            let position = committed.iter().position(|other| other == log);
+            committed =
+                &committed[position.unwrap_or_else(|| panic!("old or not committed: {log:?}"))..];
+        }
+    }
+}
+
+/// Returns each log that a key has had, across its deletions.
+fn history(states: &[AccountState], key: usize) -> Vec<Log> {
+    let inherited = states.last().unwrap().inherited.get(&states[key].key);
+    let mut logs = vec![Log::new()];
+    for entry in inherited.into_iter().flatten().chain(&states[key].log) {
+        logs.push(match entry {
+            Entry::Call(_, Order::Close) => Log::new(),
+            entry => [&logs[logs.len() - 1], std::slice::from_ref(entry)].concat(),
+        });
+    }
+    logs
+}
+
+/// Makes calls, watchers and trouble. Then no call follows, so a missed change stays visible.
+async fn round(bank: &Arc<Bank>, round: u32, troubles: &[Trouble], watchers: &mut Vec<Watcher>) {
+    let (fleet, mut made) = (&bank.fleet, Vec::new());
+    // The lowest rate only delays.
+    fleet
+        .database
+        .set_fault_rate(bank.pick(&[1e-9, 1e-9, 0.05, 0.2]));
+    let (hot, longest) = (bank.pick(&[0, 1, 2]), bank.pick(&[3 * MS, 1_500 * MS]));
+    for number in round * CALLS..(round + 1) * CALLS {
+        let key = bank.pick(&[0, 1, 2, hot, hot, hot]);
+        if let Some(order) = Order::random(&fleet.sim, bank.keys) {
+            let process = bank.any_process().await;
+            let call = process
+                .accounts
+                .get(bank.keys[key])
+                .carry(number, order)
+                .timeout(3 * SECOND);
+            made.push(process.node.spawn(async { drop(call.await) }));
+        }
+        bank.pause(bank.pick(&[3 * MS, longest])).await;
+        watchers.push(Watcher::start(bank, key).await);
+        if fleet.sim.random().is_multiple_of(7) {
+            let (bank, trouble) = (Arc::clone(bank), bank.pick(troubles));
+            let trouble = async move { drop(bank.make_trouble(trouble, bank.keys[key]).await) };
+            made.push(fleet.sim.node("clients").spawn(trouble));
+        }
+    }
+    for task in made {
+        // A call ends with its node.
+        let _ = task.await;
+    }
+    fleet.database.set_fault_rate(0.0);
+    until_current(bank, watchers).await;
+}
+
+async fn until_current(bank: &Bank, watchers: &[Watcher]) {
+    settle(bank).await;
+    let are_current = || {
+        let states = bank.stored_states();
+        watchers.iter().all(|watcher| watcher.is_current(&states))
+    };
+    bank.fleet
+        .until("each watcher has the latest value", BOUND, are_current)
+        .await;
+}
+
+async fn scenario(sim: SimSystem, troubles: &[Trouble]) {
+    let (bank, mut watchers) = (Arc::new(Bank::new(&sim)), Vec::new());
+    for role in [Role::Host, Role::Host, Role::Host, Role::Caller] {
+        bank.start(&bank.new_machine(), role).await;
+    }
+    let mut backups = Vec::new();
+    for number in 0..ROUNDS {
+        if number == ROUNDS - 1 {
+            bank.fleet.database.restore(&bank.pick(&backups));
+            until_current(&bank, &watchers).await;
+            for watcher in &watchers {
+                // Its values are in order again from here on.
+                let restored = Some(bank.stored_states()[watcher.key].log.clone());
+                *watcher.seen.lock().unwrap() = vec![restored; 2];
+            }
+        }
+        backups.push(bank.fleet.database.copy());
+        round(&bank, number, troubles, &mut watchers).await;
+        let states = bank.stored_states();
+        watchers
+            .iter()
+            .for_each(|watcher| watcher.check(&history(&states, watcher.key)));
+    }
+}
+
+fn explore(troubles: &'static [Trouble]) {
+    explore_scenario(10, move |sim| scenario(sim, troubles));
+}
+
+#[test]
+fn watchers_get_committed_values_in_order_while_nodes_come_and_go() {
+    explore(&[Kill, Shutdown, Visit, EndActor]);
+}
+
+#[test]
+fn watchers_get_committed_values_in_order_through_freezes_and_partitions() {
+    explore(&[
+        Freeze,
+        Freeze,
+        CutOff,
+        CutOff,
+        Unplug,
+        Separate,
+        Isolate,
+        BreakConnections,
+        Outage,
+    ]);
+}
