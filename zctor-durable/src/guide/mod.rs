@@ -12,6 +12,10 @@ pub mod durable {}
 pub mod workflows {}
 
 #[doc = include_str!("links.md")]
+#[doc = include_str!("recipes.md")]
+pub mod recipes {}
+
+#[doc = include_str!("links.md")]
 #[doc = include_str!("durable-nodes.md")]
 pub mod durable_nodes {}
 
