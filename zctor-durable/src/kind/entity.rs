@@ -37,7 +37,7 @@ pub(super) struct Entity<P: DurableActor, S> {
     /// None before the first message, and after a failure that has left the state unknown.
     pub(super) loaded: Option<Loaded<S>>,
     /// The queue of transactions was full.
-    must_wait: bool,
+    pub(super) must_wait: bool,
     /// False while it has only run the queries of watches.
     pub(super) is_in_use: bool,
 }

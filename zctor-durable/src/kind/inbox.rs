@@ -132,18 +132,22 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
 
 impl<P: DurableActor> Runner for KeyedInbox<P> {
     fn run(self: Arc<Self>, run: Run) {
+        let decode = match self.engine.owned.sole {
+            Some(_) => ports::decode::<P>,
+            None => ports::decode_forwarded::<P>,
+        };
         let Query { to, body } = &*run.due.query;
-        let decoded = self.find(&to.key).and_then(|actor| {
-            match ports::decode_forwarded::<P>(body, Some(Actor::of(&actor)))? {
-                (envelope, Some(take_reply)) if extend::variant::<P>(&envelope).is_query() => {
-                    Ok((actor, envelope, take_reply))
-                }
-                (envelope, _) => {
-                    extend::guard::dispose(envelope);
-                    Err("it is not a `#[query]` there".to_owned())
-                }
-            }
-        });
+        let decoded =
+            self.find(&to.key)
+                .and_then(|actor| match decode(body, Some(Actor::of(&actor)))? {
+                    (envelope, Some(take_reply)) if extend::variant::<P>(&envelope).is_query() => {
+                        Ok((actor, envelope, take_reply))
+                    }
+                    (envelope, _) => {
+                        extend::guard::dispose(envelope);
+                        Err("it is not a `#[query]` there".to_owned())
+                    }
+                });
         match decoded {
             Ok((actor, mut envelope, take_reply)) => {
                 Input::Watched(run, take_reply).attach::<P>(&mut envelope);

@@ -72,22 +72,24 @@ impl<T: 'static, E: 'static> PortSink for Decoder<T, E> {
 /// A stream of the replies to a query: the current one, and then each that differs.
 /// [`Durable::watch`](crate::Durable::watch) begins it, and the [guide](crate::guide::watches) has examples.
 ///
-/// Each value is from a committed state, and is newer than the one before. Values may be skipped, but the
-/// latest always arrives. The stream follows its key from node to node, and ends when the system begins to
-/// shut down. Drop it to stop watching.
+/// Each value is from a committed state, and is not older than the one before, unless the database was
+/// restored. Values may be skipped, but the latest always arrives. The stream follows its key from node to
+/// node. It ends when the system begins to shut down, or when another process has taken its SQLite file over.
+/// Drop it to stop watching.
 ///
 /// # Errors
 ///
-/// The stream continues after these errors:
+/// The stream continues after these errors, and later yields a value, changed or not:
 ///
 /// | error | meaning |
 /// |---|---|
-/// | `Unavailable` | the last value has been unconfirmed for some seconds. The next value follows, changed or not |
+/// | `Unavailable` | an *outage*: the last value has been unconfirmed for some seconds |
+/// | `Unavailable` | the state cannot be read, or a [limit](crate::guide::watches#limits) is reached |
 /// | `Failed` | the query has replied with its declared error |
-/// | `Rejected` | the query has panicked or failed, or its reply is too large. It runs again after the next change |
+/// | `Rejected` | the query has panicked or failed, or its reply is too large |
 /// | `Encoding` | this program cannot decode the reply |
 ///
-/// A watch that cannot begin yields one error, and ends: `Unavailable` if this process has 250,000 watches,
+/// A watch that cannot begin yields one error, and ends: `Unavailable` if this process has too many watches,
 /// and `Encoding` if the key or the query is too large.
 #[must_use = "it does nothing unless it is polled; call `.next().await` or `.until(…).await`"]
 #[doc(alias = "subscription")]
@@ -137,6 +139,23 @@ impl<T, E> Watch<T, E> {
         }
     }
 
+    fn poll_content(&mut self, cx: &Context<'_>) -> Poll<Option<Result<Content, AskError<E>>>> {
+        if let Stage::Open(watcher) = &mut self.stage {
+            return watcher.poll(cx).map(|content| content.map(Ok));
+        }
+        match std::mem::replace(&mut self.stage, Stage::Ended) {
+            Stage::New(query) => {
+                let watcher = query.and_then(|query| self.source.store().watches.watch(query));
+                self.stage = watcher.map_or_else(Stage::Refused, Stage::Open);
+                // A loop that tries again after a refusal or a shutdown must not keep its thread.
+                cx.waker().wake_by_ref();
+                Poll::Pending
+            }
+            Stage::Refused(error) => Poll::Ready(Some(Err(self.error(error)))),
+            Stage::Open(_) | Stage::Ended => Poll::Ready(None),
+        }
+    }
+
     fn error(&self, error: RouteError) -> AskError<E> {
         extend::ask_error(error, self.source.label(), self.message)
     }
@@ -152,7 +171,7 @@ impl<T, E> Watch<T, E> {
                 }
             }
             Content::Rejected(error) => RouteError::Rejected(error),
-            Content::Lost(reason) => RouteError::Unavailable(reason),
+            Content::Lost(reason) | Content::Refused(reason) => RouteError::Unavailable(reason),
         };
         Err(self.error(error))
     }
@@ -162,26 +181,7 @@ impl<T, E> Stream for Watch<T, E> {
     type Item = Result<T, AskError<E>>;
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        self.stage = match std::mem::replace(&mut self.stage, Stage::Ended) {
-            Stage::New(query) => {
-                match query.and_then(|query| self.source.store().watches.watch(query)) {
-                    Ok(watcher) => Stage::Open(watcher),
-                    Err(error) => Stage::Refused(error),
-                }
-            }
-            Stage::Refused(error) => return Poll::Ready(Some(Err(self.error(error)))),
-            stage => stage,
-        };
-        let content = match &mut self.stage {
-            Stage::Open(watcher) => ready!(watcher.poll(cx)),
-            Stage::Ended => None,
-            // A loop that tries again after a refusal must not keep its thread.
-            Stage::New(_) | Stage::Refused(_) => {
-                cx.waker().wake_by_ref();
-                return Poll::Pending;
-            }
-        };
-        Poll::Ready(content.map(|content| self.item(content)))
+        Poll::Ready(ready!(self.poll_content(cx)).map(|content| self.item(content?)))
     }
 }
 
@@ -216,12 +216,13 @@ impl<T, E, F: FnMut(&T) -> bool> Future for Until<T, E, F> {
             limit,
             timer,
         } = self.get_mut();
-        if let Poll::Ready(item) = Pin::new(&mut *watch).poll_next(cx) {
-            match item {
-                Some(Ok(value)) if !condition(&value) => {}
-                Some(Err(AskError::Unavailable { .. }))
-                    if matches!(watch.stage, Stage::Open(_)) => {}
-                Some(result) => return Poll::Ready(result),
+        if let Poll::Ready(content) = watch.poll_content(cx)? {
+            match content {
+                Some(Content::Lost(_)) => {}
+                Some(content) => match watch.item(content)? {
+                    value if condition(&value) => return Poll::Ready(Ok(value)),
+                    _ => {}
+                },
                 None => {
                     let reason = watch.source.store().engine.end().to_string();
                     return Poll::Ready(Err(watch.error(RouteError::Unavailable(reason))));
@@ -244,7 +245,7 @@ impl<T, E, F: FnMut(&T) -> bool> Future for Until<T, E, F> {
     }
 }
 
-/// No type implements it. It only gives the watch of a command a message.
+/// No type implements it. It only explains the compile error for a watch of a command.
 #[diagnostic::on_unimplemented(
     message = "only a `#[query]` of `{Self}` can be watched",
     label = "this message is a command",
@@ -253,7 +254,7 @@ impl<T, E, F: FnMut(&T) -> bool> Future for Until<T, E, F> {
 )]
 pub trait WatchesCommands<'a> {}
 
-/// No type implements it. It only gives `.await` on a watch a message.
+/// No type implements it. It only explains the compile error for `.await` on a watch.
 #[diagnostic::on_unimplemented(
     message = "a watch is a stream, and cannot be awaited",
     label = "this yields many values of `{Self}`",

@@ -1,6 +1,7 @@
 //! The handling of one run of a watched query.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use zctor::extend::{self, Envelope};
 use zctor::{Context, HandledBy};
@@ -13,6 +14,9 @@ use super::staged::Refusal;
 use crate::engine::transaction::Lost;
 use crate::watch::owner::run::Run;
 use crate::watch::protocol::Content;
+
+/// The wait of an async query for a commit is a part of its cost, but an outage is not.
+const LONGEST_COMMIT: Duration = Duration::from_millis(50);
 
 impl<P, S> Entity<P, S>
 where
@@ -38,27 +42,20 @@ where
             Ok(stay) => stay,
             Err(reason) => return run.settle(Content::Lost(reason)),
         };
-        let mut begun = self.kind.engine.system.now();
+        let arrived = self.kind.engine.system.now();
         if let Err(miss) = self.prepare(variant, &tenure, None, ctx).await {
             return run.settle(miss.into());
         }
         let has_loaded = !Arc::ptr_eq(&chain, &self.chain);
-        // The query's cost includes the commit that only an async handler waits for.
-        if has_loaded || !extend::is_async::<P, S>(variant) {
-            begun = self.kind.engine.system.now();
-        }
+        let begun = self.kind.engine.system.now();
+        let has_waited = !has_loaded && extend::is_async::<P, S>(variant);
+        let wait = has_waited.then(|| LONGEST_COMMIT.min(begun - arrived));
         staged(ctx).origin = None;
         let result = match self.transact(message.take(), ctx, take_reply).await {
             Ok(reply) => Content::Reply(reply.into_boxed_slice().into()),
             Err(Refusal::Invalid(error) | Refusal::Backlog(error)) => Content::Rejected(error),
         };
-        run.ran(
-            self.kind
-                .engine
-                .system
-                .now()
-                .saturating_duration_since(begun),
-        );
+        run.ran(self.kind.engine.system.now() - begun + wait.unwrap_or_default());
         // Only the fence shows that no other node has a newer state. A later value need not be the newest,
         // so it saves that round trip.
         let needs_fence = run.due.is_read || has_loaded;
@@ -75,6 +72,6 @@ where
             return transaction.settle(Ok(()));
         }
         transaction.needs_fence = needs_fence;
-        self.kind.engine.submit(transaction);
+        self.must_wait = !self.kind.engine.submit(transaction);
     }
 }

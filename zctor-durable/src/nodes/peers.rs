@@ -1,4 +1,4 @@
-//! The way of watches to the other nodes. They bypass the router, so they use none of its open calls.
+//! Connects watches to the other nodes. They bypass the router, so they use none of its open calls.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -104,7 +104,7 @@ impl Peers for Node {
                 Ok(answer) => answer
                     .into_result()
                     .map_or_else(Content::from, Content::Reply),
-                Err(error @ AskError::Encoding { .. }) => Content::Lost(error.to_string()),
+                Err(error @ AskError::Encoding { .. }) => Content::Refused(error.to_string()),
                 Err(_) => Content::Lost(UNREACHABLE.to_owned()),
             }
         })

@@ -87,19 +87,21 @@ pub(super) struct Update {
 pub(crate) enum Content {
     /// A reply, or its last part.
     Reply(Bytes),
-    /// The session's next update continues this reply.
+    /// The next update with this ID continues this reply.
     Part(Bytes),
     /// The query has failed on this state. It runs again after the next change.
     Rejected(String),
     /// The subscription has ended for this reason, and the client should begin another.
     Lost(String),
+    /// Like `Lost`, but the reason will last, so the watchers get it immediately.
+    Refused(String),
 }
 
 impl Content {
     pub(super) fn bytes(&self) -> usize {
         match self {
             Content::Reply(bytes) | Content::Part(bytes) => bytes.len(),
-            Content::Rejected(text) | Content::Lost(text) => text.len(),
+            Content::Rejected(text) | Content::Lost(text) | Content::Refused(text) => text.len(),
         }
     }
 
@@ -112,12 +114,11 @@ impl Content {
 
 impl From<Miss> for Content {
     fn from(miss: Miss) -> Content {
-        match RouteError::from(miss) {
-            RouteError::Rejected(error) => Content::Rejected(error),
-            RouteError::Unavailable(reason) | RouteError::OutcomeUnknown(reason) => {
-                Content::Lost(reason)
-            }
-            other => Content::Lost(other.to_string()),
+        match miss {
+            Miss::Retryable(reason) | Miss::Unknown(reason) => Content::Lost(reason),
+            Miss::Final(RouteError::Rejected(error)) => Content::Rejected(error),
+            Miss::Final(RouteError::Unavailable(reason)) => Content::Refused(reason),
+            Miss::Final(other) => Content::Refused(other.to_string()),
         }
     }
 }

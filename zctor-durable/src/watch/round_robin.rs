@@ -25,8 +25,8 @@ impl<T> RoundRobin<T> {
         self.items.insert(id, item);
     }
 
-    pub(super) fn remove(&mut self, id: u64) {
-        self.items.remove(&id);
+    pub(super) fn remove(&mut self, id: u64) -> Option<T> {
+        self.items.remove(&id)
     }
 
     pub(super) fn pop(&mut self) -> Option<(u64, T)> {

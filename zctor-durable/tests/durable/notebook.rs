@@ -252,6 +252,7 @@ impl NotebookActor for NotebookState {
 
     async fn count_slowly(&self, time: Duration, ctx: &mut Context<Notebook>) -> usize {
         ctx.system().sleep(time).await;
+        assert!(!ctx.resource::<Arc<World>>().is_broken(), "as ordered");
         self.lines.len()
     }
 }

@@ -13,6 +13,9 @@ use crate::watch::protocol::{Content, Query};
 /// The memory of a feed without its query and reply, roughly.
 const FIXED: usize = 1 << 10;
 
+/// The most memory of all feeds.
+pub(super) const MAX_BYTES: usize = 1 << 30;
+
 /// The digest of each doubt, so that an outage yields one error even if its cause changes.
 const DOUBT: u64 = 0;
 
@@ -109,6 +112,20 @@ impl Feed {
         state.requested = state.joined;
     }
 
+    /// Replaces a reply with a refusal, if it would exceed the memory of all feeds.
+    pub(super) fn admit(&self, content: Content) -> Content {
+        let growth = content
+            .bytes()
+            .saturating_sub(lock(&self.state).bytes().max(FIXED));
+        if growth == 0 || self.memory.load(Relaxed) + growth <= MAX_BYTES {
+            return content;
+        }
+        let mib = MAX_BYTES >> 20;
+        Content::Refused(format!(
+            "the watches of this node would exceed their limit of {mib} MiB; watch smaller replies"
+        ))
+    }
+
     /// Sets the value, and wakes the watchers whose read it answers. Returns true if it has changed.
     pub(super) fn publish(&self, content: Content, answers_read: bool) -> bool {
         let digest = content.digest();
@@ -144,6 +161,7 @@ impl Feed {
             (None, Some((Content::Rejected(error), _))) => {
                 Some(format!("its handler failed: {error}"))
             }
+            (None, Some((Content::Refused(reason), _))) => Some(reason.clone()),
             _ => None,
         }
     }

@@ -1,5 +1,6 @@
 //! [`Link`]: the client's end of a session with one owner.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
@@ -14,7 +15,7 @@ use crate::watch::round_robin::RoundRobin;
 /// The values of an owner that has sent nothing for this time are in doubt.
 const SILENCE: Duration = HEARTBEAT.saturating_mul(3);
 
-/// An owner without watches gets at most so many queries at a time, and in each `QUERY_PAUSE`.
+/// An owner of an earlier release gets at most so many queries at a time, and in each `QUERY_PAUSE`.
 const MAX_QUERIES: usize = 64;
 const QUERY_PAUSE: Duration = Duration::from_millis(20);
 
@@ -34,8 +35,8 @@ pub(super) struct Link {
     session: Session,
     mode: Mode,
     unsent: Unsent,
-    /// The parts of a large reply that have arrived.
-    parts: Vec<u8>,
+    /// The parts of a large reply that have arrived, by the ID of its feed.
+    parts: BTreeMap<u64, Vec<u8>>,
     heard_at: Instant,
     /// The reason why the values from this owner may be out of date.
     pub(super) doubt: Option<Arc<str>>,
@@ -92,7 +93,7 @@ impl Link {
             mode: Mode::Opening(session.exchange(Exchange::Open { node })),
             session,
             unsent: Unsent::default(),
-            parts: Vec::new(),
+            parts: BTreeMap::new(),
             heard_at: now,
             doubt: None,
         }
@@ -115,17 +116,17 @@ impl Link {
         }
     }
 
-    /// Sends requests, and returns the updates that have arrived. If it `ticks`, it also checks the owner.
+    /// Sends requests, and returns the updates that have arrived. At a tick it also checks the owner.
     ///
     /// # Errors
     /// The reason why the session has ended.
     pub(super) fn poll(
         &mut self,
-        ticks: bool,
+        is_tick: bool,
         now: Instant,
         cx: &mut Context<'_>,
     ) -> Result<Vec<Update>, String> {
-        if ticks {
+        if is_tick {
             self.session.publisher.peers.check(self.session.node)?;
             if self.pushes() && now >= self.heard_at + SILENCE {
                 self.doubt
@@ -145,7 +146,7 @@ impl Link {
         // The next exchange is sent by its first poll.
         cx.waker().wake_by_ref();
         (self.heard_at, self.doubt) = (now, doubt.map(Arc::from));
-        updates.retain_mut(|update| join_parts(&mut self.parts, &mut update.content));
+        updates.retain_mut(|update| join_parts(&mut self.parts, update));
         Ok(updates)
     }
 
@@ -227,18 +228,14 @@ fn next_batch(unsent: &mut Unsent) -> Vec<Request> {
     requests
 }
 
-/// Returns true if `content` is whole now.
-fn join_parts(parts: &mut Vec<u8>, content: &mut Content) -> bool {
-    match content {
-        Content::Part(part) => {
-            parts.extend_from_slice(part);
-            return false;
-        }
-        Content::Reply(last) if !parts.is_empty() => {
-            parts.extend_from_slice(last);
-            *last = std::mem::take(parts).into_boxed_slice().into();
-        }
-        _ => {}
+/// Returns true if the update is whole now.
+fn join_parts(parts: &mut BTreeMap<u64, Vec<u8>>, Update { id, content, .. }: &mut Update) -> bool {
+    if let Content::Part(part) = content {
+        parts.entry(*id).or_default().extend_from_slice(part);
+        return false;
+    }
+    if let (Some(first), Content::Reply(last)) = (parts.remove(id), content) {
+        *last = [&first[..], last].concat().into();
     }
     true
 }

@@ -8,12 +8,11 @@ use std::time::Instant;
 
 use zctor::extend::guard::lock;
 
-use super::feed::Feed;
+use super::feed::{Feed, MAX_BYTES};
 use crate::engine::queue::Queue;
 use crate::watch::protocol::Query;
 
 const MAX_WATCHES: usize = 250_000;
-const MAX_BYTES: usize = 1 << 30;
 
 /// The input of the subscriber's task.
 pub(super) enum Event {

@@ -21,13 +21,16 @@ use crate::watch::task::{Alarm, SLICE, next_slice};
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// The pause before the next read doubles from `MIN_PAUSE`. It stays short during a takeover, and reaches
-/// `MAX_PAUSE` only in a longer outage, or if an owner without watches keeps sending the same reply.
+/// `MAX_PAUSE` only in a longer outage, or if an owner of an earlier release keeps sending the same reply.
 const MIN_PAUSE: Duration = Duration::from_millis(20);
 const SHORT_PAUSE: Duration = Duration::from_millis(320);
 const MAX_PAUSE: Duration = Duration::from_secs(2);
 
-/// After a feed has woken its watchers, it pauses this long for each of them. Otherwise the watchers of a
-/// hot key would take all processors from its commands.
+/// A query that has failed or was refused is tried again after this time, even without a change.
+const RETRY: Duration = Duration::from_secs(10);
+
+/// After a feed has woken its watchers, it pauses this long for each of them, up to `MAX_PAUSE`. Otherwise
+/// the watchers of a hot key would take all processors from its commands.
 const PAUSE_PER_WATCHER: Duration = Duration::from_micros(50);
 
 /// Fewer watchers are woken without a pause.
@@ -52,6 +55,7 @@ struct Entry {
     /// The reason why the last attempt has failed.
     cause: Option<Arc<str>>,
     pause: Duration,
+    subscribe_at: Option<Instant>,
     wake_at: Instant,
 }
 
@@ -112,9 +116,9 @@ impl Subscriber {
                 Timer::Wake => self.show(id, true),
             }
         }
-        let ticks = self.alarm.ticks(self.now);
+        let is_tick = self.alarm.ticks(self.now);
         for node in Vec::from_iter(self.links.keys().copied()) {
-            self.poll_link(node, ticks, cx);
+            self.poll_link(node, is_tick, cx);
         }
         self.alarm.set(self.timers.first().map(|(at, ..)| *at), cx);
         Poll::Pending
@@ -122,8 +126,13 @@ impl Subscriber {
 
     fn joined(&mut self, feed: Arc<Feed>) {
         let id = feed.id;
-        if self.entries.contains_key(&id) {
-            return self.read(id);
+        match self.entries.get(&id) {
+            // The feed pauses after an answer, which the new watcher must not get.
+            Some(entry) if entry.subscription.is_none() && entry.doubt_at.is_none() => {
+                return self.subscribe(id);
+            }
+            Some(_) => return self.read(id),
+            None => {}
         }
         let entry = Entry {
             feed,
@@ -133,6 +142,7 @@ impl Subscriber {
             doubt_at: None,
             cause: None,
             pause: MIN_PAUSE,
+            subscribe_at: None,
             wake_at: self.now,
         };
         self.entries.insert(id, Box::new(entry));
@@ -148,6 +158,7 @@ impl Subscriber {
     }
 
     fn subscribe(&mut self, id: u64) {
+        self.unsubscribe(id);
         let Some(entry) = self.entries.get_mut(&id) else {
             return;
         };
@@ -164,7 +175,19 @@ impl Subscriber {
         self.read(id);
     }
 
+    /// Sets the time until the feed's next subscription, or cancels it.
+    fn subscribe_in(&mut self, id: u64, pause: Option<Duration>) {
+        if let Some(entry) = self.entries.get_mut(&id) {
+            let at = pause.map(|pause| self.now + pause);
+            if let Some(before) = std::mem::replace(&mut entry.subscribe_at, at) {
+                self.timers.remove(&(before, id, Timer::Subscribe));
+            }
+            self.timers.extend(at.map(|at| (at, id, Timer::Subscribe)));
+        }
+    }
+
     fn unsubscribe(&mut self, id: u64) {
+        self.subscribe_in(id, None);
         if let Some(entry) = self.entries.get_mut(&id)
             && let Some((node, _)) = entry.subscription.take()
         {
@@ -184,54 +207,52 @@ impl Subscriber {
             (entry.serial, entry.is_reading) = (entry.serial + 1, true);
             entry.feed.begin_read();
             link.read(id, entry.serial, Arc::clone(&entry.feed.query));
-            self.await_read(id);
+            self.await_read(id, PATIENCE);
         }
     }
 
-    fn await_read(&mut self, id: u64) {
-        if let Some(entry) = self
-            .entries
-            .get_mut(&id)
-            .filter(|entry| entry.doubt_at.is_none())
+    /// Lets a doubt begin after `patience` at the latest, unless a read is answered before.
+    fn await_read(&mut self, id: u64, patience: Duration) {
+        let at = self.now + patience;
+        if let Some(entry) = self.entries.get_mut(&id)
+            && entry.doubt_at.is_none_or(|before| at < before)
         {
-            // A doubt of the link that was lost continues until the next owner has answered.
-            let patience = if entry.feed.is_in_doubt() {
-                Duration::ZERO
-            } else {
-                PATIENCE
-            };
-            let at = *entry.doubt_at.insert(self.now + patience);
+            entry.doubt_at = Some(at);
             self.timers.insert((at, id, Timer::Doubt));
         }
     }
 
     fn lost(&mut self, id: u64, cause: Arc<str>) {
-        self.await_read(id);
-        if let Some(entry) = self.entries.get_mut(&id) {
-            entry.cause = Some(cause);
-            if entry.doubt_at > Some(self.now) {
-                entry.pause = entry.pause.min(SHORT_PAUSE);
-            }
-        }
-        self.subscribe_later(id);
+        let Some(entry) = self.entries.get_mut(&id) else {
+            return;
+        };
+        entry.cause = Some(cause);
+        // A doubt of the link that was lost continues until the next owner has answered.
+        let (patience, longest) = if entry.feed.is_in_doubt() {
+            (Duration::ZERO, MAX_PAUSE)
+        } else {
+            (PATIENCE, SHORT_PAUSE)
+        };
+        self.await_read(id, patience);
+        self.subscribe_later(id, longest);
         self.show(id, false);
     }
 
-    fn subscribe_later(&mut self, id: u64) {
+    fn subscribe_later(&mut self, id: u64, longest: Duration) {
         self.unsubscribe(id);
         if let Some(entry) = self.entries.get_mut(&id) {
-            self.timers
-                .insert((self.now + entry.pause, id, Timer::Subscribe));
-            entry.pause = MAX_PAUSE.min(2 * entry.pause);
+            let pause = entry.pause.min(longest);
+            entry.pause = 2 * pause;
+            self.subscribe_in(id, Some(pause));
         }
     }
 
-    fn poll_link(&mut self, node: i64, ticks: bool, cx: &mut Context<'_>) {
+    fn poll_link(&mut self, node: i64, is_tick: bool, cx: &mut Context<'_>) {
         let Some(link) = self.links.get_mut(&node) else {
             return;
         };
         let was_in_doubt = link.doubt.is_some();
-        match link.poll(ticks, self.now, cx) {
+        match link.poll(is_tick, self.now, cx) {
             Ok(updates) => {
                 let (is_in_doubt, pushes) = (link.doubt.is_some(), link.pushes());
                 updates
@@ -283,7 +304,12 @@ impl Subscriber {
         if let Content::Lost(cause) = content {
             return self.lost(id, cause.into());
         }
-        let answers_read = entry.is_reading && serial == entry.serial;
+        let content = entry.feed.admit(content);
+        let (is_reply, is_refused) = (
+            matches!(content, Content::Reply(_)),
+            matches!(content, Content::Refused(_)),
+        );
+        let answers_read = entry.is_reading && (serial == entry.serial || is_refused);
         if answers_read && let Some(at) = entry.doubt_at.take() {
             (entry.is_reading, entry.cause) = (false, None);
             self.timers.remove(&(at, id, Timer::Doubt));
@@ -292,11 +318,16 @@ impl Subscriber {
         if has_changed || pushes {
             entry.pause = MIN_PAUSE;
         }
+        let has_newcomers = entry.feed.needs_read();
         self.show(id, has_changed);
-        if pushes {
+        if pushes && !is_refused {
+            self.subscribe_in(id, (!is_reply).then_some(RETRY));
             self.read(id);
+        } else if is_refused && !has_newcomers {
+            self.unsubscribe(id);
+            self.subscribe_in(id, Some(RETRY));
         } else {
-            self.subscribe_later(id);
+            self.subscribe_later(id, if has_newcomers { MIN_PAUSE } else { MAX_PAUSE });
         }
     }
 
@@ -322,7 +353,7 @@ impl Subscriber {
         if has_changed && entry.wake_at > self.now {
             self.timers.insert((entry.wake_at, id, Timer::Wake));
         } else if has_changed && let woken @ CROWD.. = entry.feed.wake_all() {
-            entry.wake_at = self.now + PAUSE_PER_WATCHER * woken as u32;
+            entry.wake_at = self.now + MAX_PAUSE.min(PAUSE_PER_WATCHER * woken as u32);
         }
     }
 }

@@ -122,9 +122,9 @@ impl Task {
                 }
             }
         }
-        let ticks = self.alarm.ticks(now);
+        let is_tick = self.alarm.ticks(now);
         let is_gone = |tenure: &Tenure| tenure.is_closed() || tenure.term.end.get().is_some();
-        if ticks
+        if is_tick
             && self
                 .tenures
                 .extract_if(.., |_, tenure| is_gone(tenure))
@@ -133,11 +133,11 @@ impl Task {
         {
             self.table.drop_closed();
         }
-        self.flush(ticks, now);
+        self.flush(is_tick, now);
         // Before the runs, so that the writer reports each commit that a run has not seen.
         engine.watched.store(self.table.len(), SeqCst);
-        let due = std::iter::from_fn(|| self.table.next(now)).take(SLICE);
-        if due.map(|due| run(&shared, due)).count() == SLICE {
+        let turns = std::iter::from_fn(|| self.table.next(now)).take(SLICE);
+        if turns.flatten().map(|due| run(&shared, due)).count() >= SLICE {
             cx.waker().wake_by_ref();
         }
         self.alarm.set(self.table.wake_at(), cx);
@@ -197,7 +197,7 @@ impl Task {
         Some(Arc::clone(known.or_insert_with(|| Arc::clone(tenure))))
     }
 
-    fn flush(&mut self, beats: bool, now: Instant) {
+    fn flush(&mut self, is_tick: bool, now: Instant) {
         for (number, _) in self
             .sessions
             .extract_if(.., |_, session| session.has_ended(now))
@@ -210,7 +210,7 @@ impl Task {
                 .and_modify(|session| session.post(update));
         }
         for session in self.sessions.values_mut() {
-            session.flush(beats, now, || self.shared.peers.doubt());
+            session.flush(is_tick, now, || self.shared.peers.doubt());
         }
     }
 }

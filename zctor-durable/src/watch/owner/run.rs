@@ -21,13 +21,13 @@ pub(super) enum Event {
     /// A query has left its actor, which it has occupied for this time.
     Ran(Address, Duration),
     /// The run with this number has a result from a committed state.
-    Settled(Arc<Query>, u64, Content),
+    Settled(Arc<Query>, u64, (Content, Duration)),
 }
 
 pub(crate) struct Run {
     pub(crate) due: Due,
     events: Arc<Queue<Event>>,
-    has_run: bool,
+    took: Option<Duration>,
     result: Option<Content>,
 }
 
@@ -36,14 +36,15 @@ impl Run {
         Run {
             due,
             events,
-            has_run: false,
+            took: None,
             result: None,
         }
     }
 
     /// Lets the key's next query run, while this one waits for a commit.
     pub(crate) fn ran(&mut self, took: Duration) {
-        if !std::mem::replace(&mut self.has_run, true) {
+        if self.took.is_none() {
+            self.took = Some(took);
             let _ = self
                 .events
                 .push(Event::Ran(self.due.query.to.clone(), took), 0);
@@ -59,6 +60,7 @@ impl Drop for Run {
     fn drop(&mut self) {
         self.ran(Duration::ZERO);
         let result = self.result.take().unwrap_or_else(|| Miss::dropped().into());
+        let result = (result, self.took.unwrap_or_default());
         let settled = Event::Settled(Arc::clone(&self.due.query), self.due.number, result);
         let _ = self.events.push(settled, 0);
     }

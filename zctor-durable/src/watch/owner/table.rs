@@ -43,8 +43,8 @@ enum Phase {
 struct Entry {
     tenure: Arc<Tenure>,
     phase: Phase,
-    /// Of the last result.
-    digest: Option<u64>,
+    /// The digest of the last result, and the time that its run took.
+    last: Option<(u64, Duration)>,
     /// One for each node at most.
     subscriptions: Vec<Subscription>,
 }
@@ -63,7 +63,7 @@ pub(crate) struct Due {
     pub(crate) tenure: Arc<Tenure>,
     /// True if it must be linearizable. Any other run needs only a committed state.
     pub(crate) is_read: bool,
-    /// True if no other query waits for the key.
+    /// True if no other run is expected soon, so the key need not stay in memory.
     pub(crate) is_last: bool,
     pub(super) number: u64,
 }
@@ -102,7 +102,7 @@ impl Table {
             self.cancel(id);
         }
         let Some(tenure) = tenure else {
-            return self.refuse(id, serial, MOVING.to_owned());
+            return self.refuse(id, serial, Content::Lost(MOVING.to_owned()));
         };
         let (count, mib) = (self.subscribed.len(), self.bytes >> 20);
         if (count >= MAX_SUBSCRIPTIONS || self.bytes >= MAX_BYTES)
@@ -111,7 +111,7 @@ impl Table {
             let reason = format!(
                 "the node of its key serves {count} watches with {mib} MiB, which is the limit"
             );
-            return self.refuse(id, serial, reason);
+            return self.refuse(id, serial, Content::Refused(reason));
         }
         let entry = self.entries.entry(Arc::new(query));
         let query = Arc::clone(entry.key());
@@ -120,7 +120,7 @@ impl Table {
             Entry {
                 tenure,
                 phase: Phase::Parked,
-                digest: None,
+                last: None,
                 subscriptions: Vec::with_capacity(1),
             }
         });
@@ -137,9 +137,8 @@ impl Table {
         self.subscribed.insert(id, query);
     }
 
-    fn refuse(&mut self, (session, id): SubscriptionId, serial: u64, reason: String) {
+    fn refuse(&mut self, (session, id): SubscriptionId, serial: u64, content: Content) {
         self.cancel((session, id));
-        let content = Content::Lost(reason);
         self.updates.push((
             session,
             Update {
@@ -185,17 +184,17 @@ impl Table {
             .iter()
             .filter(|(_, entry)| entry.tenure.is_closed());
         for query in Vec::from_iter(closed.map(|(query, _)| Arc::clone(query))) {
-            self.lose(&query, MOVING);
+            self.lose(&query, &Content::Lost(MOVING.to_owned()));
         }
     }
 
-    fn lose(&mut self, query: &Query, reason: &str) {
+    fn lose(&mut self, query: &Query, reason: &Content) {
         while let Some(&Subscription { id, asked, .. }) = self
             .entries
             .get(query)
             .and_then(|entry| entry.subscriptions.last())
         {
-            self.refuse(id, asked, reason.to_owned());
+            self.refuse(id, asked, reason.clone());
         }
     }
 
@@ -222,12 +221,13 @@ impl Table {
             && entry.phase == Phase::Parked
             && (entry.has_reads() || !self.current.contains(query))
         {
-            let is_new = entry.digest.is_none();
-            entry.phase = Phase::Due(self.turns.add(&query.to, Arc::clone(query), is_new));
+            let cost = entry.last.map(|(_, cost)| cost);
+            entry.phase = Phase::Due(self.turns.add(&query.to, Arc::clone(query), cost));
         }
     }
 
-    pub(super) fn next(&mut self, now: Instant) -> Option<Due> {
+    /// Returns the runs of the next turn.
+    pub(super) fn next(&mut self, now: Instant) -> Option<Vec<Due>> {
         while let Some((_, query, number)) = self.resting.pop_front_if(|(end, ..)| *end <= now) {
             let entry = self.entries.get_mut(&query);
             if let Some(entry) = entry.filter(|entry| entry.phase == Phase::Resting(number)) {
@@ -235,7 +235,16 @@ impl Table {
                 self.schedule(&query);
             }
         }
-        let (query, is_last) = self.turns.next(now)?;
+        let (turn, is_last_turn) = self.turns.next(now)?;
+        let left = (0..turn.len()).rev();
+        Some(
+            left.zip(turn)
+                .map(|(left, query)| self.begin(query, is_last_turn && left == 0))
+                .collect(),
+        )
+    }
+
+    fn begin(&mut self, query: Arc<Query>, is_last: bool) -> Due {
         let Some(
             entry @ &mut Entry {
                 phase: Phase::Due(number),
@@ -251,20 +260,25 @@ impl Table {
         }
         self.current.insert(Arc::clone(&query));
         let (tenure, is_read) = (Arc::clone(&entry.tenure), entry.has_reads());
-        Some(Due {
+        // Watchers keep coming to a popular page.
+        let is_popular = entry
+            .subscriptions
+            .iter()
+            .any(|own| (1..own.asked).contains(&own.answered));
+        Due {
             query,
             tenure,
             number,
             is_read,
-            is_last,
-        })
+            is_last: is_last && !is_popular,
+        }
     }
 
     pub(super) fn settled(
         &mut self,
         query: &Arc<Query>,
         number: u64,
-        result: &Content,
+        (result, took): &(Content, Duration),
         now: Instant,
     ) {
         let entry = self.entries.get_mut(query);
@@ -273,7 +287,7 @@ impl Table {
             return;
         };
         entry.phase = match result {
-            Content::Lost(reason) => return self.lose(query, reason),
+            Content::Lost(_) | Content::Refused(_) => return self.lose(query, result),
             Content::Rejected(_) => {
                 self.resting
                     .push_back((now + REST, Arc::clone(query), number));
@@ -282,7 +296,10 @@ impl Table {
             Content::Reply(_) | Content::Part(_) => Phase::Parked,
         };
         let digest = result.digest();
-        let has_changed = entry.digest.replace(digest) != Some(digest);
+        let has_changed = entry
+            .last
+            .replace((digest, *took))
+            .is_none_or(|(last, _)| last != digest);
         for subscription in &mut entry.subscriptions {
             let ((session, id), serial) = (subscription.id, subscription.running);
             // A subscription that has come during the run waits for the next one.

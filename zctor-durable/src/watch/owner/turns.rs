@@ -1,7 +1,7 @@
 //! [`Turns`]: decides when watched queries enter the mailboxes, so that commands keep most of the time.
 //!
-//! A key has at most one query in its mailbox, and pauses after each in proportion to its cost. A key whose
-//! query is new is *cold*, because its state may have to be loaded. After a takeover all watches arrive
+//! In its *turn*, a key gets one query, or several cheap ones, and then pauses in proportion to their cost. A key
+//! whose query is new is *cold*, because its state may have to be loaded. After a takeover all watches arrive
 //! together, so only a few cold keys have their turns at a time.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -15,6 +15,13 @@ const PAUSE_FACTOR: u32 = 4;
 /// A shorter pause is not worth a timer. It is added to the next one, if the key has further queries.
 const MIN_PAUSE: Duration = Duration::from_millis(1);
 
+/// A run also seems long if its process was frozen, which must not leave the values stale for minutes.
+const MAX_PAUSE: Duration = Duration::from_secs(4);
+
+/// Each turn waits behind all queued commands, so it has as many queries as are expected to fit into this time.
+const TURN: Duration = Duration::from_millis(2);
+const MAX_PER_TURN: usize = 64;
+
 const MAX_LOADING: usize = 512;
 
 /// After this time a cold key is considered busy with a handler, and makes way for another.
@@ -22,8 +29,11 @@ const SLOW_LOAD: Duration = Duration::from_secs(1);
 
 /// A key that is in line, has a query in its mailbox, or pauses.
 struct Key<Q> {
-    /// By their tickets.
-    due: BTreeMap<u64, Q>,
+    /// By their tickets, with the cost of their last runs.
+    due: BTreeMap<u64, (Q, Option<Duration>)>,
+    running: usize,
+    /// The cost of its last run, which is the estimate for a new query.
+    cost: Duration,
     /// Its entry in `cold`, and later in `loading`.
     ticket: u64,
     pause: Duration,
@@ -53,17 +63,23 @@ impl<Q> Default for Turns<Q> {
 }
 
 impl<Q> Turns<Q> {
-    /// Puts a query in line, and returns its ticket.
-    pub(super) fn add(&mut self, to: &Address, query: Q, is_new: bool) -> u64 {
+    /// Puts a query in line, and returns its ticket. A new query has no `cost` yet.
+    pub(super) fn add(&mut self, to: &Address, query: Q, cost: Option<Duration>) -> u64 {
         self.tickets += 1;
         let ticket = self.tickets;
         let key = self.keys.entry(to.clone()).or_insert_with(|| {
             self.cold.insert(ticket, to.clone());
             let (due, pause) = (BTreeMap::new(), Duration::ZERO);
-            Key { due, ticket, pause }
+            Key {
+                due,
+                running: 0,
+                cost: TURN,
+                ticket,
+                pause,
+            }
         });
-        key.due.insert(ticket, query);
-        if !is_new {
+        key.due.insert(ticket, (query, cost));
+        if cost.is_some() {
             self.warm(to);
         }
         ticket
@@ -85,16 +101,25 @@ impl<Q> Turns<Q> {
         }
     }
 
-    /// Returns a query that may run now, and true if it is the last of its key. Call [`ran`](Turns::ran)
-    /// afterwards.
-    pub(super) fn next(&mut self, now: Instant) -> Option<(Q, bool)> {
+    /// Returns the queries of a turn that may begin now, and true if their key has no others. Call
+    /// [`ran`](Turns::ran) for each.
+    pub(super) fn next(&mut self, now: Instant) -> Option<(Vec<Q>, bool)> {
         loop {
             let to = self.next_key(now)?;
-            let due = &mut self.keys.get_mut(&to)?.due;
-            match due.pop_first() {
-                Some((_, query)) => return Some((query, due.is_empty())),
-                None => drop(self.keys.remove(&to)),
+            let (key, mut turn, mut expected) =
+                (self.keys.get_mut(&to)?, Vec::new(), Duration::ZERO);
+            while expected < TURN
+                && turn.len() < MAX_PER_TURN
+                && let Some((_, (query, cost))) = key.due.pop_first()
+            {
+                expected += cost.unwrap_or(key.cost);
+                turn.push(query);
             }
+            key.running = turn.len();
+            if !turn.is_empty() {
+                return Some((turn, key.due.is_empty()));
+            }
+            self.keys.remove(&to);
         }
     }
 
@@ -121,7 +146,11 @@ impl<Q> Turns<Q> {
             return;
         };
         self.loading.remove(&key.ticket);
-        key.pause += took * PAUSE_FACTOR;
+        key.pause = MAX_PAUSE.min(key.pause + took * PAUSE_FACTOR);
+        (key.running, key.cost) = (key.running - 1, took);
+        if key.running > 0 {
+            return;
+        }
         if key.pause < MIN_PAUSE {
             self.ready.push_back(to);
         } else {

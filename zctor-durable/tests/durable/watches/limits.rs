@@ -7,7 +7,7 @@ use super::{assert_silent, item, value};
 use crate::health::sample;
 use crate::notebook::Step::*;
 use crate::notebook::{Sight, run};
-use crate::rig::{fails_with, in_memory, in_memory_once};
+use crate::rig::{fails_with, in_memory, in_memory_once, on_file};
 use crate::{HOUR, MS, SECOND};
 
 #[test]
@@ -147,5 +147,78 @@ fn watch_beyond_the_limit_is_refused_until_others_are_dropped() {
         assert!(report.problems.is_empty());
         assert_eq!(sample(&report, "zctor_durable_watches"), 0.0);
         assert_eq!(sample(&report, "zctor_durable_watched_queries"), 0.0);
+    });
+}
+
+#[test]
+fn query_that_fails_for_a_while_is_tried_again_without_a_change() {
+    in_memory_once(async |rig| {
+        let mut counts = rig.start().await.watch("a").count_slowly(MS);
+        rig.world.set_broken(true);
+        fails_with(item(&mut counts).await, &["as ordered"]);
+        assert_silent(&rig.sim, &mut counts, 25 * SECOND).await;
+        rig.world.set_broken(false);
+        assert_eq!(value(&mut counts).await, 0);
+    });
+}
+
+#[test]
+fn unreadable_state_fails_until_immediately_and_the_stream_recovers() {
+    on_file(async |rig| {
+        let notebooks = rig.start().await;
+        let store = |state| {
+            rig.sql()
+                .execute(
+                    "REPLACE INTO zctor_states VALUES ('Notebook', 'a', 1, ?)",
+                    [state],
+                )
+                .unwrap()
+        };
+        store("7");
+        let mut lines = notebooks.watch("a").lines();
+        fails_with(item(&mut lines).await, &["cannot be read"]);
+        fails_with(
+            notebooks
+                .watch("a")
+                .lines()
+                .until(|_| true)
+                .timeout(SECOND)
+                .await,
+            &["cannot be read"],
+        );
+        store(r#"{"lines":[1]}"#);
+        assert_eq!(value(&mut lines).await, [1]);
+    });
+}
+
+#[test]
+fn very_slow_run_delays_the_other_watches_of_its_key_only_briefly() {
+    in_memory_once(async |rig| {
+        let notebooks = rig.start().await;
+        notebooks
+            .watch("a")
+            .count_slowly(19 * SECOND)
+            .until(|_| true)
+            .await
+            .unwrap();
+        assert!(value(&mut notebooks.watch("a").lines()).await.is_empty());
+    });
+}
+
+#[test]
+fn many_cheap_queries_of_a_busy_key_share_their_turns() {
+    in_memory_once(async |rig| {
+        let notebooks = rig.start().await;
+        for busy in [(); 2].map(|()| notebooks.get("a")) {
+            rig.node
+                .spawn(async move { while busy.linger(vec![Write(1)], 50 * MS).await.is_ok() {} });
+        }
+        let watches = (1..500).map(|bytes| {
+            let text = notebooks.watch("a").look(Sight::Bytes(bytes));
+            text.until(move |text| text.len() > 40 * bytes)
+                .timeout(5 * SECOND)
+        });
+        futures_util::future::try_join_all(watches).await.unwrap();
+        rig.stop().await;
     });
 }

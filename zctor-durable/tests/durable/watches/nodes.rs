@@ -167,3 +167,18 @@ fn large_replies_arrive_whole() {
         }
     });
 }
+
+#[test]
+fn doubt_outlasts_its_link_even_if_a_new_watcher_had_begun_a_read() {
+    on_fleet_once(async |fleet| {
+        let (owner, web) = (fleet.host("a").await, fleet.caller("web").await);
+        let mut first = web.watch("k").lines();
+        value(&mut first).await;
+        owner.node.freeze();
+        fleet.sleep(2 * SECOND).await;
+        item(&mut web.watch("k").lines()).await.unwrap_err();
+        item(&mut first).await.unwrap_err();
+        owner.node.kill();
+        assert_silent(&fleet.sim, &mut first, 10 * SECOND).await;
+    });
+}
