@@ -37,6 +37,8 @@ pub struct Bank {
     pub fleet: Fleet,
     pub keys: &'static [&'static str],
     pub whereabouts: Whereabouts,
+    /// True while nodes may still have states from before a restore.
+    pub is_restoring: AtomicBool,
     processes: Mutex<Vec<Process>>,
     names: AtomicU32,
     /// The numbers of states in memory, and their idle time.
@@ -53,6 +55,7 @@ impl Bank {
             },
             keys: pick(sim, &Vec::from_iter(KEYS.windows(3))),
             whereabouts: Whereabouts::default(),
+            is_restoring: AtomicBool::new(false),
             processes: Mutex::default(),
             names: AtomicU32::new(0),
             limits: pick(sim, &[(100, HOUR), (100, HOUR), (100, 20 * MS), (1, HOUR)]),

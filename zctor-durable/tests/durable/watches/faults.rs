@@ -1,5 +1,6 @@
 //! Explorations: watchers on all nodes, while the nodes, the network and the database fail.
 
+use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -29,7 +30,7 @@ struct Watcher {
 }
 
 impl Watcher {
-    async fn start(bank: &Bank, key: usize) -> Watcher {
+    async fn start(bank: &Arc<Bank>, key: usize) -> Watcher {
         let process = bank.any_process().await;
         let seen = Arc::new(Mutex::new(vec![Some(
             bank.stored_states()[key].log.clone(),
@@ -40,6 +41,7 @@ impl Watcher {
             bank.pick(&[0, 0, 300]) * MS,
         );
         let (noted, system) = (Arc::clone(&seen), process.system.clone());
+        let bank = Arc::downgrade(bank);
         process.node.spawn(async move {
             for _ in 0..items {
                 let item = match watch.next().await {
@@ -48,6 +50,16 @@ impl Watcher {
                     Some(Err(error)) => panic!("{error}"),
                     None => return assert!(system.is_shutting_down() || system.has_ended()),
                 };
+                if let (Some(log), Some(bank)) = (&item, bank.upgrade()) {
+                    // The history would not show a value that has come early, and is committed later.
+                    let stored = &bank.stored_states()[key].log;
+                    let is_early =
+                        !stored.is_empty() && log.len() > stored.len() && log.starts_with(stored);
+                    assert!(
+                        !is_early || bank.is_restoring.load(SeqCst),
+                        "not committed yet: {log:?}"
+                    );
+                }
                 noted.lock().unwrap().push(item);
                 system.sleep(pause).await;
             }
@@ -147,8 +159,10 @@ async fn scenario(sim: SimSystem, troubles: &[Trouble]) {
     let mut backups = Vec::new();
     for number in 0..ROUNDS {
         if number == ROUNDS - 1 {
+            bank.is_restoring.store(true, SeqCst);
             bank.fleet.database.restore(&bank.pick(&backups));
             until_current(&bank, &watchers).await;
+            bank.is_restoring.store(false, SeqCst);
             for watcher in &watchers {
                 // Its values are in order again from here on.
                 let restored = Some(bank.stored_states()[watcher.key].log.clone());
