@@ -319,7 +319,7 @@ pub mod guide {
 #[doc(hidden)]
 pub use guide::common_mistakes;
 
-/// The programs in README.md, as doc tests. One of them needs the feature `tokio`.
+/// The program in README.md, as a doc test. It needs the feature `tokio`.
 #[cfg(all(doctest, feature = "tokio"))]
 #[doc = include_str!("../README.md")]
 struct Readme;

@@ -12,6 +12,10 @@ pub mod durable {}
 pub mod workflows {}
 
 #[doc = include_str!("links.md")]
+#[doc = include_str!("watches.md")]
+pub mod watches {}
+
+#[doc = include_str!("links.md")]
 #[doc = include_str!("recipes.md")]
 pub mod recipes {}
 
