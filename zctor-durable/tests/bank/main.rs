@@ -1,7 +1,7 @@
 //! Processes of the examples `bank` and `tickets` under faults, and beside those of the last release.
 //!
 //! The tests need Linux, the packages `postgresql`, `pgbouncer`, `pgpool2` and `procps`, and the Git
-//! history. `faults::full_disk` needs root:
+//! history. The page of `tickets` needs `chromium` and `npm`, and `faults::full_disk` needs root:
 //!
 //!     cargo test -p zctor-durable --test bank -- --ignored
 //!
@@ -19,3 +19,4 @@ mod releases;
 mod row_security;
 mod setup;
 mod tickets;
+mod watches;
