@@ -4,8 +4,8 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use crate::patience;
 use crate::port::loopback;
+use crate::{patience, wait_for};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Response {
@@ -101,6 +101,17 @@ impl Request {
 pub struct Call(Result<TcpStream, Response>);
 
 impl Call {
+    /// Waits until the first 4 KiB of a response that may still be open contain `text`.
+    #[track_caller]
+    pub fn wait_for_text(&self, text: &str) {
+        let (stream, mut bytes) = (self.0.as_ref().unwrap(), [0; 4096]);
+        wait_for(&format!("the response has {text:?}"), || {
+            let length = stream.peek(&mut bytes).map_err(|error| error.to_string())?;
+            let found = String::from_utf8_lossy(&bytes[..length]).into_owned();
+            found.contains(text).then_some(()).ok_or(found)
+        });
+    }
+
     pub fn response(self) -> Response {
         let mut text = String::new();
         match self.0.map(|mut stream| stream.read_to_string(&mut text)) {

@@ -1,11 +1,17 @@
-//! The routes. Each command can be repeated without harm, so a client retries after status 503.
+//! The routes. Each command can be repeated without harm, so a client retries after status 202 or 503.
 
+use std::convert::Infallible;
 use std::fmt::Debug;
+use std::time::Duration;
 
 use axum::Router;
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
+use axum::response::sse::{self, KeepAlive, Sse};
+use axum::response::{Html, IntoResponse};
 use axum::routing::{get, post};
+use futures_util::StreamExt;
+use futures_util::future::{BoxFuture, Shared};
 use zctor::prelude::*;
 use zctor_durable::prelude::*;
 
@@ -16,13 +22,24 @@ use crate::order::{Cart, Order, Status};
 pub struct Shop {
     pub events: Durable<Event>,
     pub orders: Durable<Order>,
+    /// The timeout of a request that awaits its checkout.
+    pub wait: Duration,
+    /// Completes at SIGTERM. axum then waits for all open responses, so each long one must end itself.
+    pub closing: Shared<BoxFuture<'static, ()>>,
 }
 
-type Response = Result<String, (StatusCode, String)>;
+type Response<T = String> = Result<T, (StatusCode, String)>;
 
 pub fn router(shop: Shop) -> Router {
+    let script = (
+        [("content-type", "text/javascript")],
+        include_str!("page.js"),
+    );
     Router::new()
+        .route("/", get(Html(include_str!("page.html"))))
+        .route("/page.js", get(script))
         .route("/events/{event}", get(seats))
+        .route("/events/{event}/live", get(live_seats))
         .route("/events/{event}/open/{seats}", post(open))
         .route("/orders/{order}", get(status).post(place))
         .route("/webhooks/payment/{order}/{is_paid}", post(webhook))
@@ -35,22 +52,46 @@ async fn open(State(shop): State<Shop>, Path((event, seats)): Path<(u64, u32)>) 
 }
 
 async fn seats(State(shop): State<Shop>, Path(event): Path<u64>) -> Response {
-    let EventState { free, held, sold } = shop.events.get(event).seats().await.map_err(failure)?;
-    Ok(format!("{free} free, {held} held, {sold} sold\n"))
+    let seats = shop.events.get(event).seats().await.map_err(failure)?;
+    Ok(describe(seats) + "\n")
 }
 
-/// Returns when the first step is stored.
+/// Sends the seats now and after each change, as server-sent events.
+async fn live_seats(State(shop): State<Shop>, Path(event): Path<u64>) -> impl IntoResponse {
+    let updates = shop.events.watch(event).seats().map(|seats| {
+        // A watch continues after an outage, so an error must not end the response.
+        let text = seats.map_or_else(|_| "Reconnecting…".to_owned(), describe);
+        Ok::<_, Infallible>(sse::Event::default().data(text))
+    });
+    Sse::new(updates.take_until(shop.closing)).keep_alive(KeepAlive::default())
+}
+
+fn describe(EventState { free, held, sold }: EventState) -> String {
+    format!("{free} free, {held} held, {sold} sold")
+}
+
+/// Starts the checkout, and awaits its end. After status 202 the checkout continues without the request.
 async fn place(
     State(shop): State<Shop>,
     Path(order): Path<u64>,
     Query(cart): Query<Cart>,
-) -> Response {
+) -> Response<(StatusCode, String)> {
     if cart.seats == 0 || !cart.customer.contains('@') {
         let rule = "an order needs a seat or more, and an e-mail address as `customer`\n";
         return Err((StatusCode::BAD_REQUEST, rule.to_owned()));
     }
-    let status = shop.orders.get(order).place(cart).await.map_err(failure)?;
-    Ok(format!("{status:?}\n"))
+    let placed = shop.orders.get(order).place(cart).await.map_err(failure)?;
+    let ended = shop.orders.watch(order).status().until(Status::has_ended);
+    let status = tokio::select! {
+        // The order is stored, so it stays accepted even if the watch fails.
+        ended = ended.timeout(shop.wait) => ended.unwrap_or(placed),
+        () = shop.closing => placed,
+    };
+    if status.has_ended() {
+        Ok((StatusCode::OK, format!("{status:?}\n")))
+    } else {
+        Ok((StatusCode::ACCEPTED, "Pending\n".to_owned()))
+    }
 }
 
 async fn status(State(shop): State<Shop>, Path(order): Path<u64>) -> Response {

@@ -9,11 +9,14 @@
 //! curl http://127.0.0.1:3000/events/1
 //! ```
 //!
+//! Open <http://127.0.0.1:3000/?event=1> in two tabs to see the seats being sold.
+//!
 //! With `--store postgres://…` and a `--listen` address for each, start as many copies as you like. The
 //! example `bank` shows the settings for copies on several machines.
 //!
 //! Begin with `order.rs`, which has the checkout. It asks `event.rs` for seats, and gives jobs to
 //! `workers.rs`. `calendar.rs` has a nightly job, and `provider.rs` stands for a payment provider.
+//! `http.rs` watches orders and events, on whichever node they run.
 
 mod calendar;
 mod event;
@@ -25,6 +28,7 @@ mod workers;
 use std::time::Duration;
 
 use clap::Parser;
+use futures_util::FutureExt;
 use tokio::net::TcpListener;
 use zctor::prelude::*;
 use zctor_durable::prelude::*;
@@ -50,6 +54,9 @@ struct Options {
     /// For how long an order holds its seats without being paid.
     #[arg(long, value_name = "SECONDS", default_value_t = 600)]
     hold: u64,
+    /// For how long a request waits for the end of its checkout, before it is answered with status 202.
+    #[arg(long, value_name = "SECONDS", default_value_t = 20)]
+    wait: u64,
     /// How long the payment provider takes for a charge.
     #[arg(long, value_name = "SECONDS", default_value_t = 2)]
     provider_delay: u64,
@@ -91,10 +98,18 @@ async fn serve(system: &System, options: Options) -> zctor::Result<()> {
   curl -X POST http://{address}/events/1/open/100
   curl -X POST 'http://{address}/orders/7?event=1&seats=2&customer=ann@example.org'
   curl http://{address}/orders/7
-  curl http://{address}/events/1"
+  curl http://{address}/events/1
+or buy seats in a browser, at http://{address}/?event=1"
     );
-    let server = axum::serve(listener, http::router(http::Shop { events, orders }));
-    Ok(server.with_graceful_shutdown(signal).await?)
+    let closing = signal.boxed().shared();
+    let shop = http::Shop {
+        events,
+        orders,
+        wait: Duration::from_secs(options.wait),
+        closing: closing.clone(),
+    };
+    let server = axum::serve(listener, http::router(shop));
+    Ok(server.with_graceful_shutdown(closing).await?)
 }
 
 /// Returns a future that waits for Ctrl-C, or for SIGTERM where it exists.

@@ -62,6 +62,12 @@ pub enum Status {
     Cancelled,
 }
 
+impl Status {
+    pub fn has_ended(&self) -> bool {
+        !matches!(self, Status::Unknown | Status::Holding | Status::Paying)
+    }
+}
+
 #[derive(Default, Serialize, Deserialize)]
 pub struct OrderState {
     cart: Cart,

@@ -3,16 +3,19 @@
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::LazyLock;
 
 use zctor_rig::bank::Node;
 use zctor_rig::examples::Example;
-use zctor_rig::http::Request;
-use zctor_rig::{Server, wait_for};
+use zctor_rig::http::{Request, Response};
+use zctor_rig::{Server, run, wait_for};
 
 use crate::setup::{deposit, released, start_all};
 
 const SEATS: u32 = 150;
+/// The shard of the key `1`, which the format of the store fixes.
+const EVENT_SHARD: u8 = 70;
 
 fn program() -> &'static Path {
     const TICKETS: Example = Example {
@@ -62,7 +65,7 @@ impl Shop {
         });
     }
 
-    /// Places orders through these nodes, and does not wait for their ends.
+    /// Places orders through these nodes, which need `--wait=0` so that the orders are open at the next fault.
     fn order(&mut self, count: u32, nodes: Range<usize>) {
         for (order, node) in (self.orders..self.orders + count).zip(nodes.cycle()) {
             let cart = format!(
@@ -70,9 +73,28 @@ impl Shop {
                 1 + order % 3
             );
             let placed = self.nodes[node].answer(&Request::post(format!("/orders/{order}?{cart}")));
-            assert_eq!(placed.status(), Some(200), "{placed:?}");
+            let has_ended = ["Paid", "SoldOut", "Declined", "Cancelled"].contains(&placed.body());
+            let status = if has_ended { 200 } else { 202 };
+            assert_eq!(placed.status(), Some(status), "{placed:?}");
         }
         self.orders += count;
+    }
+
+    /// Waits until no shard of the events has to move, and returns the node that has event 1.
+    fn owner_of_event(&self) -> usize {
+        let shards = "FROM zctor.zctor_shards s JOIN zctor.zctor_nodes n ON n.id = s.node WHERE s.kind = 'Event' AND NOT n.revoked";
+        self.wait_for_sql(
+            &format!("SELECT count(*) {shards} GROUP BY n.id ORDER BY 1"),
+            "85\n85\n86",
+        );
+        wait_for("a node owns the event", || {
+            let name = self.server.sql(&format!(
+                "SELECT n.name {shards} AND s.shard = {EVENT_SHARD}"
+            ));
+            // `Store::open` names a node HOST-PID-RANDOM.
+            let is_named = |node: &Node| name.rsplit('-').nth(1) == Some(&node.pid().to_string());
+            self.nodes.iter().position(is_named).ok_or(name)
+        })
     }
 
     fn restart(&mut self, node: usize, end: fn(&Node)) {
@@ -120,7 +142,7 @@ fn kills_and_freezes_beside_the_last_release_leave_no_order_open() {
     // It creates the store, and stays while the others come and go.
     let (server, mut bank) = (Server::start(), Node::new("bank"));
     bank.start(released(), &server.url());
-    let mut shop = Shop::open(server, &["--provider-delay=1"]);
+    let mut shop = Shop::open(server, &["--wait=0", "--provider-delay=1"]);
     for victim in [0, 2] {
         let others = if victim == 0 { 1..3 } else { 0..2 };
         shop.order(20, 0..3);
@@ -140,7 +162,10 @@ fn kills_and_freezes_beside_the_last_release_leave_no_order_open() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn orders_that_expire_during_their_charge_are_refunded() {
-    let mut shop = Shop::open(Server::start(), &["--provider-delay=4", "--hold=2"]);
+    let mut shop = Shop::open(
+        Server::start(),
+        &["--wait=0", "--provider-delay=4", "--hold=2"],
+    );
     // On a slow machine, a whole round may expire before its charges begin.
     wait_for("a card was charged and refunded", || {
         shop.order(20, 0..3);
@@ -157,7 +182,7 @@ fn orders_that_expire_during_their_charge_are_refunded() {
 #[test]
 #[ignore = "needs PostgreSQL, and takes more than a minute"]
 fn rolling_update_with_jobs_of_a_minute_leaves_no_order_open() {
-    let mut shop = Shop::open(Server::start(), &["--provider-delay=60"]);
+    let mut shop = Shop::open(Server::start(), &["--wait=0", "--provider-delay=60"]);
     shop.order(30, 0..3);
     let holding = "SELECT count(*) FROM zctor.zctor_states WHERE state LIKE '%Holding%'";
     shop.wait_for_sql(holding, "0");
@@ -166,4 +191,64 @@ fn rolling_update_with_jobs_of_a_minute_leaves_no_order_open() {
     }
     // The simulation shows that the update does not wait, because no test here may depend on speed.
     assert!(shop.audit() > 10);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL, Chromium and npm"]
+fn two_tabs_in_chromium_show_true_seats_after_owner_is_killed() {
+    let package = Path::new(env!("CARGO_MANIFEST_DIR"));
+    run(&mut Command::new(
+        package.join("../scripts/install-browser-tools"),
+    ));
+    // No request times out, so only a watch can tell a tab that its order has ended.
+    let mut shop = Shop::open(Server::start(), &["--wait=3600", "--provider-delay=1"]);
+    let owner = shop.owner_of_event();
+    shop.nodes.swap(owner, 2);
+    let [others @ .., owner] = &shop.nodes;
+    let output = run(Command::new("node")
+        .arg(package.join("tests/bank/two-tabs.mjs"))
+        .arg(owner.pid().to_string())
+        .args(
+            others
+                .iter()
+                .map(|node| format!("http://127.0.0.1:{}/", node.port())),
+        ));
+    let lines = Vec::from_iter(output.lines());
+    shop.orders = lines[0].parse().unwrap();
+    assert_eq!(shop.audit(), 3);
+    let seats = shop.nodes[0].answer(&Request::get("/events/1"));
+    assert_eq!(lines[1..], [seats.body(); 2]);
+}
+
+/// Starts a node on SQLite whose provider never answers.
+fn stalled_shop(wait: &str) -> Node {
+    let mut node = Node::new("tickets");
+    node.argument(wait);
+    node.argument("--provider-delay=3600");
+    node.start(program(), "tickets.db");
+    node.answer(&Request::post("/events/1/open/10"));
+    node
+}
+
+fn order(number: u64, seats: u32) -> Request {
+    Request::post(format!(
+        "/orders/{number}?event=1&seats={seats}&customer=ann@example.org"
+    ))
+}
+
+#[test]
+#[ignore = "slow"]
+fn sigterm_on_sqlite_ends_open_streams_and_waiting_checkouts() {
+    let node = stalled_shop("--wait=3600");
+    assert_eq!(
+        node.answer(&order(1, 11)),
+        Response::Http(200, "SoldOut".into())
+    );
+    let stream = Request::get("/events/1/live").send(node.port());
+    stream.wait_for_text("data: 10 free, 0 held, 0 sold");
+    let checkout = order(2, 3).send(node.port());
+    stream.wait_for_text("data: 7 free, 3 held, 0 sold");
+    node.terminate();
+    assert_eq!(stream.response().status(), Some(200));
+    assert_eq!(checkout.response(), Response::Http(202, "Pending".into()));
 }
