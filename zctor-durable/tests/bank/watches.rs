@@ -44,7 +44,7 @@ async fn watches_follow_keys_from_last_release_to_current_node_and_back() {
     nodes[0].start(released(), &server.url());
     // The system has dedicated threads, because the rig blocks this one.
     let system = System::new().unwrap();
-    let store = Store::open(&system, &server.url()).await.unwrap();
+    let store = Store::open(&system, server.url()).await.unwrap();
     let wallets = Wallet::durable_client(&store).await.unwrap();
     let mut watches = Vec::from_iter(keys().map(|key| wallets.watch(key).balance()));
     for watch in &mut watches {
