@@ -10,6 +10,8 @@ mod address;
 mod baselines;
 mod client;
 mod compare;
+mod crowd;
+mod gauges;
 mod growth;
 #[path = "../../../zctor-durable/examples/bank/http.rs"]
 mod http;
@@ -28,6 +30,7 @@ mod servers;
 mod waiting;
 #[path = "../../../zctor-durable/examples/bank/wallet.rs"]
 mod wallet;
+mod watches;
 mod workflows;
 
 use tokio::runtime::{Builder, Runtime};
@@ -51,6 +54,7 @@ fn main() {
         ["workflows"] => client().block_on(workflows::compare(Folder::new().path(), &options)),
         ["waiting"] => client().block_on(waiting::on_sqlite(Folder::new().path(), &options)),
         ["waiting", "postgres"] => client().block_on(waiting::on_postgres(&options)),
+        ["watches", ..] => client().block_on(watches::measure(&options)),
         ["nodes"] => client().block_on(nodes::curve(&options)),
         ["growth"] => client().block_on(growth::watch(&options)),
         ["postgres", ref wanted @ ..] => {

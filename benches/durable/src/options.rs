@@ -7,6 +7,7 @@ const USAGE: &str = "usage: zctor-durable-benches [SERVER…] [--quick] [--round
        zctor-durable-benches network [--quick] [--rounds N]
        zctor-durable-benches workflows [--quick] [--rounds N]
        zctor-durable-benches waiting [postgres] [--quick] [--rounds N]
+       zctor-durable-benches watches [latency] [hot] [idle] [kill] [--quick] [--rounds N] [--keys N]
        zctor-durable-benches nodes [--quick] [--rounds N]
        zctor-durable-benches growth [--minutes N] [--rate PER_SECOND] [--keep-receipts SECONDS]
        zctor-durable-benches old [postgres] [--quick]
@@ -19,6 +20,7 @@ pub struct Options {
     pub is_quick: bool,
     rounds: Option<usize>,
     pub pool: Option<usize>,
+    pub keys: Option<u64>,
     pub minutes: Option<f64>,
     pub rate: Option<u32>,
     pub keep_receipts: Option<u64>,
@@ -36,6 +38,7 @@ impl Options {
                 "--quick" => options.is_quick = true,
                 "--rounds" => options.rounds = Some(positive(&word, arguments.next())),
                 "--pool" => options.pool = Some(positive(&word, arguments.next())),
+                "--keys" => options.keys = Some(positive(&word, arguments.next())),
                 "--minutes" => options.minutes = Some(positive(&word, arguments.next())),
                 "--rate" => options.rate = Some(positive(&word, arguments.next())),
                 "--keep-receipts" => {
@@ -52,6 +55,33 @@ impl Options {
             }
         }
         options
+    }
+
+    /// Returns the parts that are named after the mode, or else the `usual` ones.
+    pub fn parts<'a>(&'a self, usual: &[&'a str], others: &[&str]) -> Vec<&'a str> {
+        let named = Vec::from_iter(self.words[1..].iter().map(String::as_str));
+        for part in &named {
+            if !usual.contains(part) && !others.contains(part) {
+                refuse(&format!("`{part}` is not a part of `{}`", self.words[0]));
+            }
+        }
+        if named.is_empty() {
+            usual.to_vec()
+        } else {
+            named
+        }
+    }
+
+    /// Returns `first` and each tenfold of it, and last the value of `--keys`, or else `largest`.
+    pub fn sizes(&self, first: u64, largest: u64) -> Vec<u64> {
+        let last = self
+            .keys
+            .unwrap_or(if self.is_quick { largest / 10 } else { largest });
+        let sizes = std::iter::successors(Some(first), |size| size.checked_mul(10));
+        sizes
+            .take_while(|size| *size < last)
+            .chain([last])
+            .collect()
     }
 
     pub fn rounds_or(&self, default: usize) -> usize {

@@ -7,10 +7,14 @@ use std::time::Duration;
 const TICK: Duration = Duration::from_millis(10);
 
 pub fn resident_mib(process: u32) -> u64 {
+    resident_kib(process) >> 10
+}
+
+pub fn resident_kib(process: u32) -> u64 {
     let status = fs::read_to_string(format!("/proc/{process}/status")).unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
     let kib = line.and_then(|line| line.split_whitespace().next()?.parse().ok());
-    kib.unwrap_or(0) >> 10
+    kib.unwrap_or(0)
 }
 
 /// Returns the user and system time of a process, with its threads and its exited children.

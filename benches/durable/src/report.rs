@@ -15,6 +15,19 @@ pub struct Column {
     pub cells: Vec<Figures>,
 }
 
+/// Returns the mark that follows a figure with a target.
+pub fn flag(is_met: bool) -> &'static str {
+    if is_met { "" } else { " MISSED" }
+}
+
+/// Returns NaN if there are no values.
+pub fn percentile(values: impl IntoIterator<Item = f64>, percent: usize) -> f64 {
+    let mut values = Vec::from_iter(values);
+    values.sort_by(f64::total_cmp);
+    let value = values.get(values.len() * percent / 100).or(values.last());
+    value.copied().unwrap_or(f64::NAN)
+}
+
 pub fn rates(rows: &[Row], columns: &[Column]) {
     let names = Vec::from_iter(columns.iter().map(|column| column.name));
     println!("\nrequests/s (the first server's divided by it); p50, p99 in ms\n");

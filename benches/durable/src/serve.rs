@@ -10,7 +10,7 @@ use crate::baselines::{grouped, pooled, restate, sqlite};
 use crate::network::{actors, statements};
 use crate::options::Options;
 use crate::wallet::{Wallet, WalletState};
-use crate::{http, waiting, workflows};
+use crate::{http, waiting, watches, workflows};
 
 const POOL: usize = 16;
 
@@ -35,6 +35,10 @@ pub async fn serve(name: &str, options: &Options) {
         ("actors", _) => actors::router(&system, location).await,
         ("orders", _) => workflows::service::router(&system, location).await,
         ("waiting", _) => waiting::service::router(&system, location).await,
+        ("watched" | "watching", _) => {
+            watches::service::router(&system, location, name == "watched").await
+        }
+        ("notify", _) => watches::notify::router(location).await,
         ("statements", _) => statements::router(location, pool).await,
         ("restate", _) => {
             report();

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use zctor_rig::bank::Node;
 
@@ -41,6 +41,46 @@ impl Server {
         }
     }
 
+    /// Kills the newest node, and returns the ID of its process.
+    pub fn kill_last(&mut self) -> u32 {
+        self.address.ports.pop();
+        self.nodes.pop().unwrap().pid()
+    }
+
+    /// Sends a request to one node, and returns the numbers of its answer.
+    pub async fn ask(&self, node: usize, line: &str) -> Vec<f64> {
+        let mut client = self.address.connect(node).await;
+        let answer = client.request(line, "", None).await;
+        let answer = answer.unwrap_or_else(|error| panic!("`{line}` has failed: {error}"));
+        answer
+            .split_whitespace()
+            .map(|word| word.parse().unwrap())
+            .collect()
+    }
+
+    /// Sends a request to each node, and adds up their answers.
+    pub async fn sum(&self, line: &str) -> f64 {
+        let mut sum = 0.0;
+        for node in 0..self.nodes.len() {
+            sum += self.ask(node, line).await.iter().sum::<f64>();
+        }
+        sum
+    }
+
+    /// Waits until the answers of the nodes add up to `wanted`.
+    pub async fn until_sum(&self, line: &str, wanted: u64) {
+        let end = Instant::now() + zctor_rig::patience();
+        while let sum = self.sum(line).await
+            && sum != wanted as f64
+        {
+            assert!(
+                Instant::now() < end,
+                "`{line}` stays at {sum}, and not {wanted}"
+            );
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    }
+
     /// Puts Restate in front of the one process, which has its handlers.
     pub async fn start_restate(&mut self, program: &str, folder: &Path) {
         let mut command = Command::new(program);
@@ -69,7 +109,7 @@ impl Server {
         self.processes().map(cpu_time).sum()
     }
 
-    fn processes(&self) -> impl Iterator<Item = u32> {
+    pub fn processes(&self) -> impl Iterator<Item = u32> {
         let nodes = self.nodes.iter().map(Node::pid);
         nodes.chain(self.restate.as_ref().map(Child::id))
     }

@@ -59,6 +59,23 @@ impl Tables {
         self.number(sum).await
     }
 
+    /// Stores the keys `0..keys` of an enum, each with one cent.
+    pub async fn seed(&self, kind: &str, keys: u64) {
+        let states = format!(
+            r#"INSERT INTO zctor.zctor_states
+            SELECT '{kind}', n::text, 1, '{{"cents":1}}' FROM generate_series(0, {keys} - 1) n"#
+        );
+        for statement in [&states, "VACUUM ANALYZE zctor.zctor_states", "CHECKPOINT"] {
+            self.0.batch_execute(statement).await.unwrap();
+        }
+    }
+
+    /// Returns the node of each shard, or 0 for a shard without an owner.
+    pub async fn owners(&self) -> Vec<i64> {
+        let owners = "SELECT array_agg(node ORDER BY kind, shard) FROM zctor.zctor_shards";
+        self.0.query_one(owners, &[]).await.unwrap().get(0)
+    }
+
     pub async fn receipts(&self) -> u64 {
         let count = "SELECT count(*) FROM zctor.zctor_receipts";
         self.number(count).await
