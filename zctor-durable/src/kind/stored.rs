@@ -12,6 +12,7 @@ use super::input::Unhandled;
 use super::ports::TakeReply;
 use super::staged::{Origin, Refusal};
 use crate::body::marker;
+use crate::engine::call::Miss;
 use crate::engine::dispatch::turn::{Fate, Ticket, Verdict};
 
 impl<P, S> Entity<P, S>
@@ -38,14 +39,19 @@ where
             return;
         };
         let mut attempt = StoredAttempt::of(&ticket, engine.now());
-        // It may be the state's `Deserialize` or its upgrade that ends the process. And a request must
-        // give up even if the state cannot be read.
-        let needs_no_state = matches!(ticket.verdict, Some(Verdict::Fatal(_)))
-            || self.loaded.is_none() && attempt.is_overdue(engine.now());
-        let prepared = match needs_no_state {
-            true => Box::pin(self.prepare_without_state(&tenure, ctx)).await,
-            false => self.prepare(variant, &tenure, None, ctx).await,
-        };
+        // It may be the state's `Deserialize` or its upgrade that ends the process.
+        let mut needs_no_state = matches!(ticket.verdict, Some(Verdict::Fatal(_)));
+        let mut prepared = Ok(());
+        if !needs_no_state {
+            prepared = self.prepare(variant, &tenure, None, ctx).await;
+            // A request must give up even if the state cannot be read. That is the last resort, because
+            // it takes a read and a commit for each request, so later ones would expire behind them.
+            needs_no_state =
+                matches!(prepared, Err(Miss::Final(_))) && attempt.is_overdue(engine.now());
+        }
+        if needs_no_state {
+            prepared = Box::pin(self.prepare_without_state(&tenure, ctx)).await;
+        }
         if prepared.is_err() || !ticket.begin(engine.system.now()) {
             return;
         }

@@ -123,7 +123,10 @@ impl Finder {
             }
         }
         for NewTells { lane, first, offer } in stored.tells {
-            if self.listed_jobs(keys) >= Some(LISTED_JOBS / 2) {
+            // A dead letter that is retried has an old key, and must not wait for the end of the backlog.
+            if self.listed_jobs(keys) >= Some(LISTED_JOBS / 2)
+                && !self.sweep.has_passed(&lane.to.key)
+            {
                 self.sweep.plan(self.engine.now());
             } else if receivers
                 .get(&lane.name)

@@ -4,6 +4,8 @@
 //! store tells. Beside nodes of an earlier release, which announce no lanes, it sweeps for each of
 //! their tells.
 
+use std::sync::Arc;
+
 use crate::backend::delivery::{Page, Position};
 
 /// A sweep may take so many milliseconds and be repeated immediately. For the time beyond that, it
@@ -13,6 +15,8 @@ const FREE_TIME: i64 = 20;
 pub(super) struct Sweep {
     /// The next page of the sweep that is under way.
     next: Option<Position>,
+    /// The key at which its last page has ended.
+    passed: Option<Arc<str>>,
     /// The time of the next sweep.
     due: Option<i64>,
     /// The milliseconds that its scans have taken.
@@ -23,6 +27,7 @@ impl Default for Sweep {
     fn default() -> Sweep {
         Sweep {
             next: None,
+            passed: None,
             due: Some(i64::MIN),
             spent: 0,
         }
@@ -33,6 +38,11 @@ impl Sweep {
     /// Plans a sweep that begins at this time, or immediately after the present one.
     pub(super) fn plan(&mut self, at: i64) {
         self.due = Some(self.due.unwrap_or(at).min(at));
+    }
+
+    /// Returns true if the sweep that is under way will not find a new tell to this key.
+    pub(super) fn has_passed(&self, key: &str) -> bool {
+        self.passed.as_deref().is_some_and(|passed| key < passed)
     }
 
     pub(super) fn wake_at(&self) -> Option<i64> {
@@ -57,6 +67,7 @@ impl Sweep {
                 self.next.clone_from(&page.next);
             }
         }
+        self.passed = self.next.as_ref().map(|next| Arc::clone(&next.key));
         match self.next {
             Some(_) => 0,
             None => (4 * (self.spent - FREE_TIME)).clamp(0, 10_000),

@@ -258,3 +258,16 @@ fn answer_that_this_version_cannot_read_is_reported_and_waits() {
         assert_eq!(office.outcomes().await, ["1: [5]"]);
     });
 }
+
+#[test]
+fn expired_asks_to_an_inactive_key_share_their_commits() {
+    crate::rig::in_memory_once(async |rig| {
+        let office = rig.office().await;
+        rig.database.set_fault_rate(1e-12);
+        let mut plans = Vec::from_iter((0..1_000).map(|_| ask_within(&[], Duration::ZERO)));
+        plans.push(ask_within(&[NoteId], SECOND));
+        office.plan(&plans).await;
+        rig.sleep(SECOND).await;
+        assert_eq!(rig.world.take().len(), 1);
+    });
+}

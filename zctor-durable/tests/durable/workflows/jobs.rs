@@ -381,3 +381,29 @@ fn ordinary_actor_that_only_reads_needs_no_sync_state() {
     assert_eq!(gauge.bump(()).wait().unwrap(), 4);
     assert_eq!(gauge.level().wait().unwrap(), 5);
 }
+
+#[test]
+fn retried_dead_letter_does_not_wait_for_the_end_of_a_backlog() {
+    in_memory_once(async |rig| {
+        let office = rig
+            .office_with(&Arc::default(), |it| it.max_attempts(1).concurrency(100))
+            .await;
+        office.site.is_broken.store(true, SeqCst);
+        office
+            .plan(&[Plan::Detach(0, MS, End::FailIfBroken, None)])
+            .await;
+        rig.sleep(SECOND).await;
+        office
+            .plan(&Vec::from_iter(
+                (0..8_000).map(|_| Plan::Detach(1, SECOND, End::Reply, None)),
+            ))
+            .await;
+        rig.sleep(15 * SECOND).await;
+        let letter = office.dead_letters().await.remove(0);
+        assert!(office.store.retry_dead_letter(letter.id).await.unwrap());
+        rig.sleep(30 * SECOND).await;
+        // It has run, and has failed again.
+        assert_eq!(office.dead_letters().await.len(), 1);
+        assert!(rig.database.waiting_tells() > 3_000);
+    });
+}
