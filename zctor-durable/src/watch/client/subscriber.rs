@@ -17,8 +17,11 @@ use crate::watch::owner::publisher::Publisher;
 use crate::watch::protocol::{Content, Update};
 use crate::watch::task::{Alarm, SLICE, next_slice};
 
-/// A feed that has waited this long for a read is in doubt. A takeover after a kill takes less.
+/// A feed that has had no subscription for this time is in doubt. A takeover after a kill takes less.
 const PATIENCE: Duration = Duration::from_secs(5);
+
+/// An owner that answers its polls has as long for a read as for an ask, because the key may be busy.
+const READ_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The pause before the next read doubles from `MIN_PAUSE`. It stays short during a takeover, and reaches
 /// `MAX_PAUSE` only in a longer outage, or if an owner of an earlier release keeps sending the same reply.
@@ -207,7 +210,12 @@ impl Subscriber {
             (entry.serial, entry.is_reading) = (entry.serial + 1, true);
             entry.feed.begin_read();
             link.read(id, entry.serial, Arc::clone(&entry.feed.query));
-            self.await_read(id, PATIENCE);
+            let patience = if link.pushes() {
+                READ_TIMEOUT
+            } else {
+                PATIENCE
+            };
+            self.await_read(id, patience);
         }
     }
 
@@ -340,7 +348,7 @@ impl Subscriber {
             .subscription
             .and_then(|(node, _)| self.links.get(&node));
         let doubt = link.and_then(|link| link.doubt.clone()).or_else(|| {
-            let unanswered = || format!("its key has not answered for {PATIENCE:?}").into();
+            let unanswered = || "its key has not answered in time".into();
             let is_late = entry.doubt_at.is_some_and(|at| at <= self.now);
             is_late.then(|| entry.cause.clone().unwrap_or_else(unanswered))
         });

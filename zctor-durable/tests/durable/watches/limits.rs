@@ -222,3 +222,18 @@ fn many_cheap_queries_of_a_busy_key_share_their_turns() {
         rig.stop().await;
     });
 }
+
+#[test]
+fn first_read_behind_a_slow_handler_is_no_outage() {
+    in_memory_once(async |rig| {
+        let notebooks = rig.start().await;
+        rig.node.spawn(
+            notebooks
+                .get("a")
+                .linger(vec![Write(1)], 15 * SECOND)
+                .into_future(),
+        );
+        rig.sleep(MS).await;
+        assert_eq!(value(&mut notebooks.watch("a").lines()).await, [1]);
+    });
+}
