@@ -377,3 +377,172 @@ pub mod workflows {
         order
     }
 }
+
+/// Rows and views.
+pub mod rows {
+    use std::time::SystemTime;
+
+    use zctor::prelude::*;
+    use zctor_durable::__private::{Deserialize, Deserializer, Serialize, Serializer};
+    use zctor_durable::Row;
+    use zctor_durable::prelude::*;
+
+    /// Not the one of the standard library.
+    pub struct Ok;
+
+    enum Private {
+        Paid,
+    }
+
+    /// An index on a private type, keywords as names, and a conditional field.
+    #[derive(Row)]
+    #[row(table = "order", index(r#type, placed))]
+    pub struct Listing {
+        r#type: Private,
+        placed: Option<SystemTime>,
+        #[cfg(any())]
+        absent: Unknown,
+    }
+
+    /// A row without fields.
+    #[derive(Row)]
+    #[row(crate = ::zctor_durable, table = "lines")]
+    pub struct Line {}
+
+    /// This crate has no dependency on serde, which its derives would need.
+    macro_rules! serde_stubs {
+        ($($name:ident),*) => {$(
+            impl Serialize for $name {
+                fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+                    to.serialize_unit()
+                }
+            }
+
+            impl<'de> Deserialize<'de> for $name {
+                fn deserialize<D: Deserializer<'de>>(_: D) -> Result<Self, D::Error> {
+                    unreachable!("this crate is only compiled")
+                }
+            }
+        )*};
+    }
+
+    serde_stubs!(Private, Listing, Line);
+
+    /// A private row of a public enum, with an unused index.
+    #[derive(Row)]
+    #[row(table = "steps", index(at))]
+    struct Step {
+        at: SystemTime,
+    }
+
+    /// An actor with each kind of table.
+    #[actor(durable, key = u64, appends(Step), double)]
+    pub enum Order {
+        /// Appends a row.
+        Pay,
+        /// A view that can be called.
+        #[view]
+        #[reply(Option<Listing>)]
+        Listing,
+        /// A view that only fills its table.
+        #[view(version = 2)]
+        #[internal]
+        #[reply(Vec<Line>)]
+        Lines,
+        /// Exists in no build.
+        #[cfg(any())]
+        #[view]
+        #[reply(Vec<Unknown>)]
+        Absent,
+    }
+
+    #[handlers]
+    impl OrderActor for Option<SystemTime> {
+        fn pay(&mut self, ctx: &mut Context<Order>) {
+            *self = Some(ctx.time());
+            ctx.append(Step { at: ctx.time() });
+        }
+
+        fn listing(&self) -> Option<Listing> {
+            self.map(|placed| Listing {
+                r#type: Private::Paid,
+                placed: Some(placed),
+            })
+        }
+
+        fn lines(&self) -> Vec<Line> {
+            self.iter().map(|_| Line {}).collect()
+        }
+    }
+
+    /// Watches a view.
+    pub fn watch(orders: &Durable<Order>) -> zctor_durable::Watch<Option<Listing>> {
+        orders.watch(1).listing()
+    }
+
+    /// Parameters in the key and as the row.
+    #[actor(durable, key = K, appends(R))]
+    pub enum Log<K, R: Row> {
+        /// Appends a row.
+        Write(K, R),
+    }
+}
+
+/// Watches of queries.
+pub mod watches {
+    use std::time::Duration;
+
+    use zctor::prelude::*;
+    use zctor_durable::Watch;
+    use zctor_durable::prelude::*;
+
+    use crate::durable::Wallet;
+
+    /// Parameters in the key, in a field, in a reply and in an error.
+    #[actor(durable, key = K)]
+    pub enum Log<K, V> {
+        /// A command, whose refused method must not be an error by itself.
+        Append(K, V),
+        /// Has named fields.
+        #[query]
+        #[reply(Vec<V>)]
+        Since {
+            /// The last entry that the reader has.
+            number: u64,
+            /// Exists in no build.
+            #[cfg(any())]
+            absent: Unknown,
+        },
+        /// Its method takes `self`, which is unusual for this name.
+        #[query]
+        #[reply(bool, error = K)]
+        IsLast(V),
+        /// Exists in no build.
+        #[cfg(any())]
+        #[query]
+        #[reply(Unknown)]
+        Absent,
+    }
+
+    /// Watches by each form of key.
+    pub fn balances(wallets: &Durable<Wallet>, name: String) -> [Watch<u64, String>; 3] {
+        [
+            wallets.watch("ann").balance(),
+            wallets.watch(&name).balance(),
+            wallets.watch(name).balance(),
+        ]
+    }
+
+    /// Watches a generic actor.
+    pub fn is_last(logs: &Durable<Log<u8, char>>) -> Watch<bool, u8> {
+        logs.watch(7).is_last('a')
+    }
+
+    /// Returns a future that can be spawned, because it does not borrow `logs`.
+    pub fn first_entries(
+        logs: &Durable<Log<u8, char>>,
+    ) -> impl Future<Output = Result<Vec<char>, AskError>> + Send + use<> {
+        let entries = logs.watch(7).since(0).until(|entries| !entries.is_empty());
+        entries.timeout(Duration::from_secs(1))
+    }
+}

@@ -21,15 +21,31 @@ pub struct StoreError {
     source: Option<Arc<dyn Error + Send + Sync>>,
     /// True if the database works, but this node has lost its fence and must join again.
     pub(crate) is_lost_fence: bool,
+    is_invalid_input: bool,
 }
 
 impl StoreError {
+    /// Returns true if a read of [`Rows`](crate::Rows) has an invalid cursor, limit or condition. A retry would
+    /// not help, so answer the client with status 400.
+    #[must_use]
+    pub fn is_invalid_input(&self) -> bool {
+        self.is_invalid_input
+    }
+
+    pub(crate) fn invalid_input(text: impl fmt::Display) -> StoreError {
+        StoreError {
+            is_invalid_input: true,
+            ..StoreError::new(text)
+        }
+    }
+
     pub(crate) fn new(text: impl fmt::Display) -> StoreError {
         let (text, source) = (text.to_string().into(), None);
         StoreError {
             text,
             source,
             is_lost_fence: false,
+            is_invalid_input: false,
         }
     }
 
@@ -42,6 +58,7 @@ impl StoreError {
             text: format!("{text}: {cause}").into(),
             source: Some(Arc::new(cause)),
             is_lost_fence: false,
+            is_invalid_input: false,
         }
     }
 

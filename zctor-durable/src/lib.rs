@@ -58,9 +58,9 @@
 //! [`Store`] is the database, [`Durable`] has the actors of one enum, and [`DurableContext`] has the
 //! methods that handlers gain. The [guide](guide::durable) has the guarantees and the limits. For
 //! [workflows](guide::workflows), [`WorkflowContext`] adds stored asks and jobs. A [`Watch`] follows a
-//! key from any node.
+//! key from any node, and [rows](guide::rows) put lists and histories into real tables.
 
-// From the lowest layer: `json/`, `body.rs` and `outcome.rs` encode what is stored, `backend/` is the database, `engine/`
+// From the lowest layer: `json/`, `table/`, `body.rs` and `outcome.rs` encode what is stored, `backend/` is the database, `engine/`
 // commits in groups and delivers stored messages, `watch/` repeats queries after commits, `nodes/` shares a
 // store among processes, and `kind/` runs the handlers of one enum. Begin with `kind/entity.rs`, which turns
 // one message into one transaction.
@@ -92,6 +92,7 @@ mod outcome;
 pub mod postgres;
 pub mod sim;
 mod store;
+mod table;
 mod watch;
 
 pub use dead_letters::DeadLetter;
@@ -103,6 +104,8 @@ pub use kind::context::DurableContext;
 pub use kind::durable::Durable;
 pub use kind::handled::DurableHandled;
 pub use kind::request_id::DurableAsk;
+pub use kind::rows::append::RowContext;
+pub use kind::rows::read::{Page, Rows, StoredRow};
 pub use kind::watch::{Until, Watch};
 pub use kind::worker::builder::{SpawnWorker, WorkerBuilder};
 pub use outcome::{NoError, Outcome, OutcomeError};
@@ -111,12 +114,14 @@ pub use serde_json;
 pub use store::Store;
 #[cfg(feature = "postgres")]
 pub use store::StoreBuilder;
+pub use table::row::{Index, Row};
 pub use zctor_keyed::{AsKey, KeyedActor, KeyedContext};
+pub use zctor_macros::Row;
 
 /// The names that a program with durable actors imports.
 pub mod prelude {
     pub use crate::{
         Durable, DurableAsk as _, DurableContext as _, DurableHandled as _, KeyedContext as _,
-        SpawnDurable as _, SpawnWorker as _, Store, WorkflowContext as _,
+        RowContext as _, SpawnDurable as _, SpawnWorker as _, Store, WorkflowContext as _,
     };
 }

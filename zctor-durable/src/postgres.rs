@@ -14,8 +14,11 @@ use std::ffi::OsStr;
 use zctor::System;
 
 use crate::backend::location::Location;
+use crate::backend::postgres::tables::ddl::{self, Indexed};
 use crate::backend::postgres::{self, check_schema, naming, schema};
 use crate::error::{Pending, StoreError};
+use crate::kind::actor::DurableActor;
+use crate::kind::rows::tables::Tables;
 
 /// Returns the SQL that creates a store in a schema. The default schema of a store is `zctor`.
 ///
@@ -39,10 +42,29 @@ pub fn schema_sql(schema: &str) -> Result<String, StoreError> {
     Ok(schema::sql(schema))
 }
 
+/// Returns the SQL that creates the [tables](crate::guide::rows) of an enum, or adds the optional columns and
+/// the indexes that they lack.
+///
+/// A service does that itself when it starts the enum. If its role may not, print this SQL into a migration
+/// whenever a row's type has changed, and run it after the SQL of [`schema_sql`]. While it builds an index,
+/// the commands of this enum wait.
+///
+/// # Errors
+///
+/// Fails like [`schema_sql`], and if a type of a row cannot have its table.
+pub fn tables_sql<P: DurableActor>(schema: &str) -> Result<String, StoreError> {
+    check_schema(schema).map_err(StoreError::new)?;
+    Ok(ddl::sql(
+        schema,
+        Tables::of::<P>()?.all().map(|table| &**table),
+        Indexed::All,
+    ))
+}
+
 /// Copies a SQLite store into PostgreSQL, and returns the name and the number of rows of each table.
 ///
 /// Stop the service, copy, and start the service with `url` as its store. The copy has all states,
-/// pending tells, timers, receipts and dead letters, and
+/// pending tells, timers, receipts, dead letters and rows, which it counts together as "your tables", and
 /// [`ctx.message_id()`](crate::DurableContext::message_id) stays the same. It creates the tables if
 /// they are missing, and needs only a few megabytes of memory beyond the largest row.
 ///

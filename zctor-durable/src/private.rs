@@ -13,9 +13,22 @@ pub use crate::kind::actor::Stored;
 pub use crate::kind::ask::{
     Askable, AwaitsStoredRequests, EncodeKey, Job, Receiver, StoredAsk, key_of_ask,
 };
+pub use crate::kind::rows::declared::{AppendedBy, Appends, Declared, HasTable, ViewReply, Views};
 pub use crate::kind::watch::{AwaitsWatches, Watch, WatchedKey, WatchesCommands};
 pub use crate::kind::worker::{RunBy, RunningJob, answer, answer_or_fail, arguments};
 use crate::{Durable, DurableActor};
+
+/// The names that `#[derive(Row)]` uses.
+pub mod row {
+    pub use core::marker::Send;
+    pub use core::primitive::str;
+
+    pub use crate::table::fields::{Description, Field, Reader, RowField, Writer, field};
+    pub use crate::table::row::index;
+
+    /// The result of a conversion.
+    pub type Result<T> = core::result::Result<T, String>;
+}
 
 /// Type that can be a field of a stored message.
 #[diagnostic::on_unimplemented(

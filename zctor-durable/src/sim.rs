@@ -8,6 +8,7 @@ use zctor::extend::guard::lock;
 
 use crate::backend::memory::Tables;
 use crate::store::Store;
+use crate::table::value::Value;
 
 /// A database in memory that several systems can open in turn, as processes open a file, or share,
 /// as nodes share PostgreSQL.
@@ -76,6 +77,30 @@ impl Database {
     pub fn restore(&self, copy: &Database) {
         let rows = lock(&copy.0).rows.clone();
         lock(&self.0).rows = rows;
+    }
+
+    /// Makes each write to a table of rows fail, as another program's lock does, or ends that.
+    #[doc(hidden)]
+    pub fn set_locked(&self, table: &str, is_locked: bool) {
+        let locked = &mut lock(&self.0).rows.locked;
+        locked.remove(table);
+        locked.extend(is_locked.then(|| table.to_owned()));
+    }
+
+    /// Returns true if a table is a complete view, and the integers of each of its rows.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn table(&self, name: &str) -> (bool, Vec<Vec<i64>>) {
+        let rows = &lock(&self.0).rows;
+        let integer = |value: &Value| match value {
+            Value::Integer(number) => Some(*number),
+            _ => None,
+        };
+        let integers = rows
+            .tables
+            .rows(name)
+            .map(|row| row.iter().filter_map(integer).collect());
+        (rows.is_complete(name), integers.collect())
     }
 
     /// Begins a new timeline, as the promotion of a standby does.

@@ -28,6 +28,7 @@ use crate::engine::shared::Engine;
 use crate::engine::start::start;
 use crate::engine::tenure::{Inheritance, OwnedShards, Tenure, Term};
 use crate::error::{Pending, StoreError};
+use crate::table::layout::Table;
 use crate::watch::client::watcher::Watches;
 use crate::watch::owner::publisher::Publisher;
 use crate::watch::peers::Alone;
@@ -139,6 +140,28 @@ impl Store {
             watches: Watches::new(publisher),
             claimed_letters: Arc::default(),
         }
+    }
+
+    /// Creates the tables of an enum that is about to start, or checks them.
+    pub(crate) async fn prepare_tables(
+        &self,
+        kind: &str,
+        tables: Vec<Arc<Table>>,
+    ) -> Result<(), StoreError> {
+        // A second start of a kind fails later. It must not carry the marks of a view that the first lacks.
+        if lock(&self.engine.kinds).contains_key(kind) {
+            return Ok(());
+        }
+        let node = self
+            .engine
+            .owned
+            .sole
+            .as_ref()
+            .map_or(0, |tenure| tenure.term.node);
+        for table in tables {
+            self.engine.backend.prepare_table(table, node).await?;
+        }
+        Ok(())
     }
 
     /// Writes a copy of the store to a new file, while the actors go on. The copy has one moment of

@@ -32,6 +32,8 @@ mod manifest;
 mod model;
 mod parse;
 mod pipeline;
+#[cfg(any(test, feature = "durable"))]
+mod row;
 mod syntax;
 #[cfg(test)]
 mod tests;
@@ -91,6 +93,7 @@ use proc_macro::TokenStream;
 /// | `idle = "2m"` | with `key`: an actor stops after this time without a message. By default it keeps running |
 /// | `max_active = 10_000` | with `key`: the most keys that have a state at the same time: a number or a constant expression, not zero. By default there is no limit |
 /// | `durable` | with `key`: the state survives the process, through the crate `zctor-durable`: see [below](#durable-actors). `durable(crate = path)` gives the path to that crate, if it is re-exported |
+/// | `appends(Step, …)` | with `durable` and `key`: the types with `#[derive(Row)]` that handlers write with `ctx.append(row)` |
 /// | `durable, worker` | without `key`: each message is a stored job, and the handlers take `&self` and run at the same time: see [below](#durable-actors) |
 /// | `remote` | other nodes can reach the actor, through the crate `zctor-cluster`. Fields and replies are serde types. `remote(crate = path)` gives the path to that crate, if it is re-exported |
 /// | `remote, evolvable` | fields are sent with their names, so that old and new nodes understand each other. A field that was not sent is `None`, or the value of its `#[default]` or `#[default(value)]` |
@@ -115,6 +118,8 @@ use proc_macro::TokenStream;
 /// | `#[method(name)]` | another name for the variant's handler and handle method |
 /// | `#[query]` | with `durable` or `replicated`: an ask that reads the latest state, and writes nothing. Its handler takes `&self` |
 /// | `#[query(stale)]` | with `replicated`: a query that the local replica answers, even without a quorum. It may see an old state |
+/// | `#[view]` | with `durable` and `key`: a query without fields whose reply is kept in a table: see [below](#durable-actors) |
+/// | `#[view(version = 2)]` | a view whose handler has changed, so that its rows are computed again. The default is 1 |
 /// | `#[tag("Name")]` | with `remote` or `durable`: the name by which other nodes or the store know the variant, so that you can rename it. Also allowed on fields and on the enum |
 ///
 /// High-priority messages have a separate queue. They are handled before all ordinary messages and
@@ -154,6 +159,12 @@ use proc_macro::TokenStream;
 ///
 /// A handler gets the reply of another durable actor with `ctx.ask::<Wallet>(key)`, and has slow work done
 /// by an `#[actor(durable, worker)]` with `ctx.job::<Payments>()`. Both have a method for each message.
+///
+/// Rows of tables are committed with the state. For a history, declare `appends(Step)`, and call
+/// `ctx.append(step)`. For a list across keys, add a `#[view]` with `#[reply(Option<R>)]` or
+/// `#[reply(Vec<R>)]`, where `R` derives `Row` and, like each reply, serde's traits. Its handler is a plain
+/// `fn(&self)` without a context, because it also runs on stored states. A view can be called and watched
+/// like any query, unless it is `#[internal]`.
 ///
 /// Work that cannot be part of a transaction does not compile:
 ///
@@ -499,4 +510,27 @@ pub fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
 #[proc_macro_attribute]
 pub fn on_unimplemented(_: TokenStream, item: TokenStream) -> TokenStream {
     item
+}
+
+/// Describes a table of durable actors, with a column for each field of a struct.
+///
+/// The fields are serde types, and the trait `Row` lists their columns. An enum writes the table with
+/// `appends(…)` or with a `#[view]`.
+///
+/// | option of `#[row(…)]` | meaning |
+/// |---|---|
+/// | `table = "orders"` | the name of the table; required. It cannot begin with `zctor_`, `sqlite_` or `pg_` |
+/// | `index(customer, placed)` | an index on up to 8 fields, and the constant `BY_CUSTOMER_PLACED` for typed reads. Repeat it for each index |
+/// | `crate = path` | the path to zctor-durable, if it is re-exported |
+///
+/// The names of the table and its fields have at most 63 lowercase ASCII letters, digits and `_`, and may be
+/// keywords of SQL. A row has at most 200 fields. Each table also has the columns `key` and `seq`, so no field
+/// can have those names, or the name of a system column of PostgreSQL, such as `xmin`.
+///
+/// If two indexes share a field, add `#[allow(clippy::duplicated_attributes)]` to the struct, because Clippy
+/// takes the repeated name for a mistake.
+#[cfg(any(test, feature = "durable"))]
+#[proc_macro_derive(Row, attributes(row))]
+pub fn row(item: TokenStream) -> TokenStream {
+    row::derive(item.into()).into()
 }

@@ -78,3 +78,40 @@ fn handlers_are_listed_only_if_one_can_await() {
     );
     assert!(handlers(quote!(more!();)).contains("Except(&[\"pay\",])"));
 }
+
+#[test]
+fn view_attribute_of_another_derive_stays_in_a_local_actor() {
+    let item = quote! { #[derive(Render)] enum Page { #[view(wide)] Show } };
+    let output = text(pipeline::actor(quote!(), item));
+    assert!(
+        output.contains("#[view(wide)]") && !output.contains("compile_error"),
+        "{output}"
+    );
+}
+
+#[test]
+fn view_has_version_1_unless_it_names_another() {
+    let item = quote! { enum Order { #[view] #[reply(Vec<A>)] Old, #[view(version = 2)] #[reply(Vec<B>)] New } };
+    let output = text(pipeline::actor(
+        quote!(durable(crate = stored), key = u8),
+        item,
+    ));
+    assert!(
+        output.contains("Old{},1u32") && output.contains("New{},2u32"),
+        "{output}"
+    );
+}
+
+#[test]
+fn row_with_more_than_200_fields_is_one_error() {
+    for (count, errors) in [(200_u32, 0), (201, 1), (300, 1)] {
+        let names = (0..count).map(|at| quote::format_ident!("field_{at}"));
+        let item = quote! { #[row(table = "wide")] struct Wide { #(#names: u8),* } };
+        assert_eq!(
+            text(crate::row::derive(item))
+                .matches("compile_error")
+                .count(),
+            errors
+        );
+    }
+}

@@ -300,7 +300,7 @@ fn all_valid_words_are_completed() {
     assert_eq!(names(ACTOR), of(&wording::options::names()));
     assert_eq!(
         names(MARKS),
-        of(&[wording::marks::MARKS, &["tag", "query"]].concat())
+        of(&[wording::marks::MARKS, &["tag", "query", "view"]].concat())
     );
     let mut options = of(wording::supervisor::OPTIONS);
     options.extend(of(wording::options::OPTIONS));

@@ -58,7 +58,7 @@ pub use crate::messaging::tell_error::TellError;
 pub use crate::protocol::any_reply::{PortBy, PortMaker, PortTaker, SoundPort, UnsoundPort};
 pub use crate::protocol::content::{Field, Hidden};
 pub use crate::protocol::parameter_names::{
-    Checked, check_names, compare_names, refuse, refuse_query, replies_itself,
+    Checked, check_names, compare_names, refuse, refuse_query, refuse_view, replies_itself,
 };
 pub use crate::protocol::type_checks::{
     Again, Answer, AnswerOfAnAsk, KeyField, LatestKey, MessageField, Payload, RepeatedField, Sound,

@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use super::roster::Change;
 use super::rows::{Address, Dead, Failure, KEYS_OF_A_ROW, Message, Receipt, Slot, StateRow, Write};
+use super::tables::{MarkChange, TableBatch, ViewRows};
+use crate::table::layout::Table;
 
 /// A batch with more new lanes than this is a fan-out, whose tells would wait in memory for their turns.
 const MAX_FIRST_TELLS: usize = 1_024;
@@ -22,8 +24,14 @@ pub(crate) struct Batch {
     pub(crate) dead: BTreeMap<i64, Option<Dead>>,
     /// By their IDs. They are applied before the messages and the dead letters.
     pub(crate) revived: BTreeMap<i64, Message>,
-    /// Applied after all other writes. No two concern the same row.
+    /// Applied after all rows. No two concern the same row.
     pub(crate) changes: Vec<Change>,
+    /// In the order of their names, so that two nodes lock them in the same order.
+    pub(crate) tables: Vec<TableBatch>,
+    /// The committer moves them to `tables`, or drops them, before a database gets the batch.
+    pub(crate) fills: Vec<(Address, Arc<Table>, ViewRows)>,
+    /// Applied in their order, after the `changes`.
+    pub(crate) marks: Vec<(Arc<Table>, MarkChange)>,
     /// The present time, by which receipts expire.
     pub(crate) now: i64,
 }
@@ -46,14 +54,29 @@ impl Batch {
                 Write::Dead(id, dead) => _ = batch.dead.insert(id, dead),
                 Write::Revive(message) => _ = batch.revived.insert(message.id, message),
                 Write::Change(change) => batch.changes.push(change),
+                Write::Table(table, write) => batch.table(table).add(write),
+                Write::Fill(address, view, rows) => batch.fills.push((address, view, rows)),
+                Write::Marks(view, change) => batch.marks.push((view, change)),
             }
         }
         batch
     }
 
+    pub(crate) fn table(&mut self, table: Arc<Table>) -> &mut TableBatch {
+        let at = self
+            .tables
+            .binary_search_by(|known| known.table.name.cmp(&table.name));
+        let at = at.unwrap_or_else(|at| {
+            self.tables.insert(at, TableBatch::new(table));
+            at
+        });
+        &mut self.tables[at]
+    }
+
     pub(crate) fn rows(&self) -> usize {
         let messages = self.messages.len() + self.dead.len() + self.revived.len();
-        self.states.len() + messages + self.failures.len() + self.receipts.len()
+        let tables = self.tables.iter().map(TableBatch::rows).sum::<usize>();
+        self.states.len() + tables + messages + self.failures.len() + self.receipts.len()
     }
 
     /// Returns roughly the size of its statement.
@@ -65,11 +88,12 @@ impl Batch {
         let dead = self.dead.values().flatten();
         let dead = dead.map(|dead| dead.message.body.len() + dead.error.len());
         let values = states.chain(messages).chain(replies).chain(errors);
-        values.chain(dead).sum::<usize>() + self.rows() * KEYS_OF_A_ROW
+        let tables = self.tables.iter().map(TableBatch::bytes);
+        values.chain(dead).chain(tables).sum::<usize>() + self.rows() * KEYS_OF_A_ROW
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.rows() == 0 && self.changes.is_empty()
+        self.rows() == 0 && self.changes.is_empty() && self.marks.is_empty()
     }
 
     /// Returns the tells and timers that it adds or changes.

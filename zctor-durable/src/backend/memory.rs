@@ -4,6 +4,7 @@ mod audit;
 mod delivery;
 mod nodes;
 mod rows;
+mod tables;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
@@ -18,11 +19,14 @@ use self::audit::Audit;
 use self::rows::Rows;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Page, Scan};
-use super::roster::{Applicant, Joined, Registry, Roster, Unreached};
+use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
 use super::rows::{Address, Dead};
 use super::seen::Seen;
+use super::tables::MarkChange;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
 use crate::error::StoreError;
+use crate::table::layout::{Cells, Table};
+use crate::table::selection::Selection;
 
 /// The rows and the faults, which outlive the processes of a simulation.
 #[derive(Default)]
@@ -272,6 +276,27 @@ impl Backend for Memory {
 
     fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>> {
         self.query(move |rows| rows.dead_letters(from, limit))
+    }
+
+    /// This meets no fault, because simulations expect the start of an enum to succeed.
+    fn prepare_table(&self, table: Arc<Table>, node: i64) -> Answer<()> {
+        let Rows { tables, nodes, .. } = &mut lock(&self.tables).rows;
+        let prepared = tables.prepare(&table);
+        if prepared.is_ok() && !nodes.is_shared() {
+            tables.change_marks(nodes, node, &table, &MarkChange::Carry);
+        }
+        Box::pin(ready(prepared))
+    }
+
+    fn select(&self, selection: Selection) -> Answer<Vec<Cells>> {
+        let rows = self.query_on(false, move |rows| rows.tables.select(&selection));
+        Box::pin(async { rows.await? })
+    }
+
+    fn filled_shards(&self, view: Arc<Table>) -> Answer<Shards> {
+        self.query_on(false, move |rows| {
+            rows.tables.filled_shards(&rows.nodes, &view)
+        })
     }
 
     fn backup(&self, _: PathBuf) -> Answer<()> {

@@ -17,6 +17,7 @@ pub(crate) mod roster;
 pub(crate) mod rows;
 pub(crate) mod seen;
 pub(crate) mod sqlite;
+pub(crate) mod tables;
 #[cfg(test)]
 mod tests;
 
@@ -27,8 +28,11 @@ use std::time::Duration;
 
 use self::batch::Batch;
 use self::delivery::{LanePage, LaneRead, Page, Scan};
+use self::roster::Shards;
 use self::rows::{Address, Dead, Receipt, StateRow};
 use crate::error::StoreError;
+use crate::table::layout::{Cells, Table};
+use crate::table::selection::Selection;
 
 /// The survey counts timers as late after this many milliseconds, and counts at most so many.
 pub(crate) const LATE: i64 = 5_000;
@@ -64,6 +68,14 @@ pub(crate) trait Backend: Send + Sync + 'static {
     fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>>;
     /// Returns dead letters in the order of their IDs.
     fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>>;
+    /// Creates a user's table, or adds what `migration::plan` finds missing. Deletes the marks of a view if
+    /// it creates its table or adds a column. A store with one process then carries the marks over to
+    /// the fence `node`, which a shared store does with each claim.
+    fn prepare_table(&self, table: Arc<Table>, node: i64) -> Answer<()>;
+    /// Returns rows of a user's table from one moment, which has all commits that any node has had answered.
+    fn select(&self, selection: Selection) -> Answer<Vec<Cells>>;
+    /// Returns the shards whose marks are filled, and have their present epochs and this view's signature.
+    fn filled_shards(&self, view: Arc<Table>) -> Answer<Shards>;
     fn backup(&self, path: PathBuf) -> Answer<()>;
     fn close(&self) -> Answer<()>;
 
@@ -160,6 +172,8 @@ pub(crate) enum Failed {
     Refused(StoreError),
     /// This attempt was not applied, because it needed too much time or memory. A smaller one may pass.
     Exhausted(StoreError),
+    /// This attempt was not applied, because the user's table with this name is locked, missing or changed.
+    Table(String, StoreError),
     /// This attempt may have been applied, or may still be.
     Unknown(StoreError),
 }
@@ -169,6 +183,7 @@ impl Failed {
         let (Failed::Unavailable(error)
         | Failed::Refused(error)
         | Failed::Exhausted(error)
+        | Failed::Table(_, error)
         | Failed::Unknown(error)) = self;
         error
     }

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use zctor::extend::guard::plain;
 
 use super::roster::Change;
+use super::tables::{self, MarkChange, TableWrite, ViewRows};
+use crate::table::layout::Table;
 
 /// One actor: the stored name of its enum, and its encoded key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -138,6 +140,10 @@ pub(crate) enum Write {
     /// letter that two nodes retry at once is handled once.
     Revive(Message),
     Change(Change),
+    Table(Arc<Table>, TableWrite),
+    /// A view's rows for a state that was read beside its actor: see `engine/filling.rs`.
+    Fill(Address, Arc<Table>, ViewRows),
+    Marks(Arc<Table>, MarkChange),
 }
 
 /// The bytes that each row is assumed to have beside its value.
@@ -152,6 +158,8 @@ impl Write {
             Write::Receipt(_, _, receipt) => receipt.reply.len(),
             Write::Dead(_, Some(dead)) => dead.message.body.len() + dead.error.len(),
             Write::Failure(_, Some(failure)) => failure.error.len(),
+            Write::Table(_, write) => write.bytes(),
+            Write::Fill(.., view) => view.rows.iter().map(tables::bytes).sum(),
             _ => 0,
         };
         KEYS_OF_A_ROW + value

@@ -47,6 +47,8 @@ enum Outcome {
     Refused(StoreError),
     /// It needs too much time or memory.
     Exhausted(StoreError),
+    /// The user's table with this name cannot be written.
+    Blocked(String, StoreError),
     Lost(Lost),
 }
 
@@ -103,9 +105,10 @@ impl Committer {
         while !rest.is_empty() {
             size = fitting(&rest[..size.min(rest.len())]);
             rest[..size].iter().for_each(Transaction::check_term);
-            let (batch, needs_fence) = gather(&rest[..size], self.engine.now());
+            let (batch, needs_fence) = gather(&rest[..size], &self.engine);
             let outcome = match self.store(&batch, needs_fence).await {
                 Outcome::Stored(heads) => {
+                    self.engine.tables.stored(&batch);
                     stored(&batch, &heads);
                     Ok(())
                 }
@@ -122,6 +125,14 @@ impl Committer {
                 Outcome::Refused(error) | Outcome::Exhausted(error) => {
                     self.engine.note_failure(&error, false);
                     Err(Lost::Refused(error))
+                }
+                Outcome::Blocked(name, error) => {
+                    if self.block(&batch, &name, &error) {
+                        rest.iter_mut()
+                            .for_each(|transaction| transaction.block(&name, &error));
+                        continue;
+                    }
+                    Err(Lost::Aborted(error))
                 }
                 Outcome::Lost(lost) => Err(lost),
             };
@@ -143,12 +154,27 @@ impl Committer {
                     }
                 }
                 // After an unknown outcome, a later transaction of the same state is as unknown.
-                let cause = transaction.doomed_by().filter(|_| outcome.is_ok());
-                transaction
-                    .settle(cause.map_or_else(|| outcome.clone(), |cause| Err(doomed(cause))));
+                let doom = transaction.doom().filter(|_| outcome.is_ok());
+                transaction.settle(doom.map_or_else(|| outcome.clone(), Err));
             }
             (rest, size) = (later, size.saturating_mul(2));
         }
+    }
+
+    /// Blocks the enum of a table. Returns false if the batch would be the same without that table.
+    fn block(&self, batch: &Batch, name: &str, error: &StoreError) -> bool {
+        let Engine { tables, system, .. } = &*self.engine;
+        let Some(rows) = batch.tables.iter().find(|rows| rows.table.name == name) else {
+            self.engine.note_failure(error, false);
+            return false;
+        };
+        if tables.block(&rows.table, error.clone(), system.now()) {
+            self.engine.warn(format_args!(
+                "the commands of `{}` wait: {error}",
+                rows.table.kind
+            ));
+        }
+        true
     }
 
     async fn store(&mut self, batch: &Arc<Batch>, needs_fence: bool) -> Outcome {
@@ -173,7 +199,10 @@ impl Committer {
                 }
             }
             Outcome::Lost(Lost::Aborted(error)) => engine.note_failure(error, batch.rows() == 0),
-            Outcome::Refused(_) | Outcome::Exhausted(_) | Outcome::Lost(_) => {}
+            Outcome::Refused(_)
+            | Outcome::Exhausted(_)
+            | Outcome::Blocked(..)
+            | Outcome::Lost(_) => {}
         }
         outcome
     }
@@ -222,11 +251,19 @@ impl Committer {
                 }
                 Err(Failed::Refused(error)) if !is_in_doubt => return Outcome::Refused(error),
                 Err(Failed::Exhausted(error)) if !is_in_doubt => return Outcome::Exhausted(error),
+                Err(Failed::Table(name, error)) if !is_in_doubt => {
+                    return Outcome::Blocked(name, error);
+                }
                 // This batch may never pass, but an earlier attempt might still land. An empty batch
                 // with another number either shuts that attempt out, or finds it.
                 Err(Failed::Refused(error)) if refusal.is_none() => {
                     (batch, step.to) = (Arc::default(), step.to + 1);
                     refusal = Some(Outcome::Refused(error));
+                    continue;
+                }
+                Err(Failed::Table(name, error)) if refusal.is_none() => {
+                    (batch, step.to) = (Arc::default(), step.to + 1);
+                    refusal = Some(Outcome::Blocked(name, error));
                     continue;
                 }
                 Err(failed @ (Failed::Exhausted(_) | Failed::Unknown(_)))
@@ -344,20 +381,17 @@ fn fitting(transactions: &[Transaction]) -> usize {
 }
 
 /// Returns the batch of the transactions that may still be stored, and whether one needs the fence.
-fn gather(transactions: &[Transaction], now: i64) -> (Arc<Batch>, bool) {
+fn gather(transactions: &[Transaction], engine: &Engine) -> (Arc<Batch>, bool) {
     let alive = || {
         transactions
             .iter()
             .filter(|transaction| !transaction.is_doomed())
     };
-    let batch = Batch::new(alive().flat_map(|transaction| &transaction.writes), now);
+    let writes = alive().flat_map(|transaction| &transaction.writes);
+    let mut batch = Batch::new(writes, engine.now());
+    engine.tables.complete(&mut batch);
     (
         Arc::new(batch),
         alive().any(|transaction| transaction.needs_fence),
     )
-}
-
-fn doomed(cause: &StoreError) -> Lost {
-    let earlier = "an earlier change of the same key was not stored";
-    Lost::Aborted(StoreError::caused(earlier, cause.clone()))
 }

@@ -16,9 +16,10 @@ use super::health::Meters;
 use super::ids::Ids;
 use super::queue::Queue;
 use super::survey::Findings;
+use super::tables::OpenTables;
 use super::tenure::{OwnedShards, Term};
-use super::transaction::{Lost, Transaction};
-use crate::backend::rows::{Address, Lane, Message};
+use super::transaction::{Chain, Lost, Transaction};
+use crate::backend::rows::{Address, Lane, Message, Write};
 use crate::backend::{Backend, Found, Read, Session};
 use crate::body::Body;
 use crate::error::StoreError;
@@ -68,6 +69,7 @@ pub(crate) struct Engine {
     pub(crate) counts: Queue<(Address, Option<oneshot::Sender<u64>>)>,
     /// The stored names of the kinds that run here, with their limits of waiting tells.
     pub(crate) kinds: Mutex<BTreeMap<Arc<str>, u64>>,
+    pub(crate) tables: OpenTables,
     pub(crate) findings: Findings,
     pub(crate) meters: Meters,
     /// Set when the store takes no more work.
@@ -102,6 +104,7 @@ impl Engine {
             reads: Queue::default(),
             surveys: Queue::default(),
             kinds: Mutex::default(),
+            tables: OpenTables::default(),
             findings: Findings::default(),
             meters: Meters::default(),
             ended: OnceLock::new(),
@@ -139,6 +142,19 @@ impl Engine {
             Err(_) => {}
         }
         true
+    }
+
+    /// Queues a transaction immediately, and returns the future of its outcome.
+    pub(crate) fn commit(
+        &self,
+        chain: Option<&Arc<Chain>>,
+        writes: Vec<Write>,
+    ) -> impl Future<Output = Result<(), Lost>> + use<'_> {
+        let (done, outcome) = oneshot::async_channel();
+        self.submit(Transaction::new(chain, writes, |stored| {
+            drop(done.send(stored))
+        }));
+        async { outcome.await.map_err(|_| Lost::Aborted(self.end()))? }
     }
 
     /// Waits until all transactions that are queued now have their outcomes.

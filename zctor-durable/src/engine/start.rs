@@ -51,6 +51,7 @@ pub(crate) fn start(
             ended: engine.ended.get(),
         };
         describe(&status, report);
+        engine.tables.describe(engine.system.now(), report);
     });
     let writer = writer::run(Arc::clone(&engine), Arc::clone(term), shutdown);
     engine.system.spawn(async move {

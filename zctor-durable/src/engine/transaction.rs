@@ -20,6 +20,13 @@ pub(crate) enum Lost {
     Unknown(StoreError),
 }
 
+impl From<Lost> for StoreError {
+    fn from(lost: Lost) -> StoreError {
+        let (Lost::Aborted(error) | Lost::Refused(error) | Lost::Unknown(error)) = lost;
+        error
+    }
+}
+
 /// The transactions of one state in memory. Each builds on those before it, so they stand or fall
 /// together: after one has failed, all later ones fail, and the actor loads its state again.
 #[derive(Default)]
@@ -68,6 +75,8 @@ pub(crate) struct Transaction {
     /// the store, even if nothing is written.
     pub(crate) needs_fence: bool,
     chain: Option<Arc<Chain>>,
+    /// True if it is doomed by one of its own writes.
+    is_blocked: bool,
     then: Option<Then>,
 }
 
@@ -85,6 +94,7 @@ impl Transaction {
             needs_fence: chain.is_some() || !writes.is_empty(),
             writes,
             chain: chain.cloned(),
+            is_blocked: false,
             then: Some(Box::new(then)),
         }
     }
@@ -102,14 +112,32 @@ impl Transaction {
         }
     }
 
-    /// Returns true if an earlier transaction of its state has failed.
-    pub(crate) fn is_doomed(&self) -> bool {
-        self.doomed_by().is_some()
+    /// Dooms it, with the rest of its chain, if it writes this table.
+    pub(crate) fn block(&mut self, name: &str, error: &StoreError) {
+        let writes_it = |write: &Write| matches!(write, Write::Table(table, _) | Write::Fill(_, table, _) if table.name == name);
+        if self.writes.iter().any(writes_it) {
+            self.is_blocked = true;
+            self.chain
+                .get_or_insert_default()
+                .broken_by
+                .get_or_init(|| error.clone());
+        }
     }
 
-    /// Returns the error of that earlier transaction.
-    pub(crate) fn doomed_by(&self) -> Option<&StoreError> {
-        self.chain.as_ref()?.broken_by.get()
+    /// Returns true if an earlier transaction of its state has failed.
+    pub(crate) fn is_doomed(&self) -> bool {
+        self.chain.as_ref().is_some_and(|chain| chain.is_broken())
+    }
+
+    /// Returns its outcome if it is doomed.
+    pub(crate) fn doom(&self) -> Option<Lost> {
+        let cause = self.chain.as_ref()?.broken_by.get()?.clone();
+        let earlier = "an earlier change of the same key was not stored";
+        Some(Lost::Aborted(if self.is_blocked {
+            cause
+        } else {
+            StoreError::caused(earlier, cause)
+        }))
     }
 
     pub(crate) fn settle(&mut self, outcome: Result<(), Lost>) {

@@ -16,6 +16,10 @@ pub mod workflows {}
 pub mod watches {}
 
 #[doc = include_str!("links.md")]
+#[doc = include_str!("rows.md")]
+pub mod rows {}
+
+#[doc = include_str!("links.md")]
 #[doc = include_str!("recipes.md")]
 pub mod recipes {}
 

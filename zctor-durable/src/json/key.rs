@@ -105,10 +105,15 @@ fn survey<K: Serialize>(key: &K) -> Result<(String, KeySurvey), String> {
 /// Returns one of 256 shards: the highest byte of the text's 64-bit FNV-1a after the finalizer of
 /// SplitMix64. Without a finalizer, keys that differ in their last byte would share few shards.
 pub(crate) fn shard_of(key: &str) -> u8 {
-    let hash = key.bytes().fold(0xcbf2_9ce4_8422_2325, |hash: u64, byte| {
-        (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3)
-    });
+    let hash = fnv(key.bytes());
     let hash = (hash ^ (hash >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     let hash = (hash ^ (hash >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
     (hash >> 56) as u8
+}
+
+/// Returns the 64-bit FNV-1a, a hash that is the same in each build.
+pub(crate) fn fnv(bytes: impl Iterator<Item = u8>) -> u64 {
+    bytes.fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
+        (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3)
+    })
 }

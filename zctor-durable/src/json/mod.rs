@@ -28,6 +28,6 @@ mod state;
 mod tests;
 mod upgrade;
 
-pub(crate) use key::{decode_key, encode_key, shard_of, spelling};
-pub(crate) use state::{encode_state, load_state};
+pub(crate) use key::{decode_key, encode_key, fnv, shard_of, spelling};
+pub(crate) use state::{encode_state, encode_value, load_state};
 pub(crate) use upgrade::upgrade_state;

@@ -37,6 +37,12 @@ pub(crate) fn encode_state<S: Serialize + DeserializeOwned>(state: &S) -> Result
     Ok(json)
 }
 
+/// Returns the JSON of a value, unless it has something that JSON cannot keep.
+pub(crate) fn encode_value<T: Serialize>(value: &T) -> Result<String, String> {
+    shape::of_state(value)?;
+    serde_json::to_string(value).map_err(|error| plain(&error))
+}
+
 /// Decodes a state, and refuses unknown fields of plain structs.
 pub(crate) fn decode_state<S: DeserializeOwned>(json: &str) -> Result<S, String> {
     decode(json).map_err(|failure| match failure {

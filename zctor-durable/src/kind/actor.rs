@@ -5,6 +5,8 @@ use serde::de::DeserializeOwned;
 use zctor_codec::Remote;
 use zctor_keyed::KeyedActor;
 
+use super::rows::declared::Declared;
+
 /// The enum of a durable actor. `#[actor(durable, key = …)]` implements this trait, so use it only
 /// as a bound.
 #[diagnostic::on_unimplemented(
@@ -18,6 +20,9 @@ use zctor_keyed::KeyedActor;
 pub trait DurableActor: KeyedActor<Key: DurableKey> + Remote {
     /// The name under which its rows are stored: that of the enum, or its `#[tag]`.
     const KIND: &'static str;
+
+    #[doc(hidden)]
+    fn zctor_tables(_: &mut Declared<Self, Self::Key>) {}
 }
 
 /// The enum of a durable actor or of a worker.

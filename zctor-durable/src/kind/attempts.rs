@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use zctor::extend::guard::plain;
 
+use super::limits::check_size;
 use super::ports::TakeReply;
-use super::shared::check_size;
 use super::staged::Staged;
 use crate::backend::rows::{Address, Dead, Failure, Message, Write};
 use crate::body::{Body, Header};

@@ -14,6 +14,8 @@ use super::durable::{Durable, Handles};
 use super::entity::{Entity, Factory};
 use super::inbox::KeyedInbox;
 use super::route::Proxies;
+use super::rows::fill;
+use super::rows::tables::Tables;
 use super::shared::{KindState, Settings};
 use crate::engine::call::Access;
 use crate::engine::dispatch::dispatcher::Limits;
@@ -31,7 +33,8 @@ pub trait SpawnDurable: Protocol {
     ///
     /// # Errors
     ///
-    /// Fails if the store already has actors with this enum's stored name, or is closed.
+    /// Fails if the store already has actors with this enum's stored name, or is closed. Also fails if one of
+    /// the enum's [tables](crate::guide::rows) cannot be created, or differs from its type.
     fn durable<S>(
         store: &Store,
         factory: impl Fn(<Self as KeyedActor>::Key) -> S + Send + Sync + 'static,
@@ -66,6 +69,7 @@ pub trait SpawnDurable: Protocol {
                     Self::NAME
                 )));
             };
+            let tables = Arc::new(Tables::of::<Self>()?);
             router.prepare(Self::KIND.into()).await;
             let proxies = Proxies {
                 system: owned.system.clone(),
@@ -73,7 +77,11 @@ pub trait SpawnDurable: Protocol {
                 name: Self::KIND.into(),
                 actors: None,
             };
-            Ok(Durable::new(owned, Handles::Proxies(Arc::new(proxies))))
+            Ok(Durable::new(
+                owned,
+                tables,
+                Handles::Proxies(Arc::new(proxies)),
+            ))
         })
     }
 
@@ -209,7 +217,11 @@ impl<P: DurableActor> DurableBuilder<P> {
         let (keyed, settings) = (self.keyed, self.settings);
         let (system, call) = (store.system.clone(), format!("starting `{}`", P::NAME));
         Pending::named(&system, call, async move {
-            let kind = KindState::claim(&store, P::KIND, settings)?;
+            let tables = Arc::new(Tables::of::<P>()?);
+            store
+                .prepare_tables(P::KIND, tables.all().cloned().collect())
+                .await?;
+            let kind = KindState::claim(&store, P::KIND, settings, Arc::clone(&tables))?;
             let name = Arc::clone(&kind.name);
             let (shared, factory): (_, Factory<P::Key, S>) = (Arc::clone(&kind), Arc::new(factory));
             let entity =
@@ -239,7 +251,8 @@ impl<P: DurableActor> DurableBuilder<P> {
                     }))
                 }
             };
-            Ok(Durable::new(store, handles))
+            fill::spawn::<P, S>(&store.system, &kind);
+            Ok(Durable::new(store, tables, handles))
         })
     }
 }

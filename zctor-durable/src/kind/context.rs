@@ -164,7 +164,7 @@ pub(super) fn send<P: DurableActor>(ctx: &mut Context<P>, outgoing: Encoded<Outg
 }
 
 #[track_caller]
-fn staged<P: Stored>(ctx: &mut Context<P>) -> &mut Staged {
+pub(super) fn staged<P: Stored>(ctx: &mut Context<P>) -> &mut Staged {
     let Some(staged) = extend::effects(ctx) else {
         let name = P::NAME;
         panic!(

@@ -10,11 +10,15 @@ use zctor_keyed::{AsKey, Keyed};
 use super::actor::DurableActor;
 use super::ask::Askable;
 use super::route::Proxies;
+use super::rows::declared::HasTable;
+use super::rows::read::Rows;
+use super::rows::tables::Tables;
 use super::shared::address;
 use super::watch::{Source, WatchedKey};
 use crate::error::{Pending, StoreError};
 use crate::json;
 use crate::store::Store;
+use crate::table::row::Row;
 
 /// The durable actors of the enum `P`, one for each key. [`durable`](crate::SpawnDurable::durable)
 /// returns it.
@@ -26,6 +30,7 @@ pub struct Durable<P: DurableActor>(Arc<Shared<P>>);
 struct Shared<P: DurableActor> {
     store: Store,
     kind: Arc<str>,
+    tables: Arc<Tables>,
     handles: Handles<P>,
 }
 
@@ -35,11 +40,12 @@ pub(super) enum Handles<P: DurableActor> {
 }
 
 impl<P: DurableActor> Durable<P> {
-    pub(super) fn new(store: Store, handles: Handles<P>) -> Self {
+    pub(super) fn new(store: Store, tables: Arc<Tables>, handles: Handles<P>) -> Self {
         let kind = P::KIND.into();
         Durable(Arc::new(Shared {
             store,
             kind,
+            tables,
             handles,
         }))
     }
@@ -80,6 +86,18 @@ impl<P: DurableActor> Durable<P> {
         let to = address(&self.0.kind, &key);
         let source = Box::new((self.clone(), key));
         P::watches(WatchedKey { to, source })
+    }
+
+    /// Begins a read of one of this enum's tables: `orders.rows::<Step>().of(7).page(20).await?`.
+    ///
+    /// It works on each store. For joins, sums and other searches, read the table with SQL.
+    #[doc(alias = "list")]
+    #[doc(alias = "select")]
+    pub fn rows<R: Row>(&self) -> Rows<P, R>
+    where
+        P: HasTable<R>,
+    {
+        Rows::new(Arc::clone(&self.0.store.engine), self.0.tables.get::<R>())
     }
 
     /// Returns a page of the keys that have a stored state: at most `limit`, beginning after the

@@ -18,6 +18,7 @@ use super::actor::{DurableActor, DurableState};
 use super::guarded::{guarded, with_timeout};
 use super::input::Input;
 use super::receipts::Receipts;
+use super::rows::view::Digest;
 use super::shared::{KindState, address};
 use super::staged::{Callback, Changes, Refusal, Staged};
 use crate::backend::rows::{Address, StateRow, Write};
@@ -49,6 +50,8 @@ pub(super) struct Loaded<S> {
     state: S,
     /// The state before the current message, or None if the key has no row.
     row: Option<StateRow>,
+    /// The rows of each view after the last change of the state. Empty before the first.
+    views: Vec<Digest>,
     pub(super) receipts: Receipts,
 }
 
@@ -117,6 +120,18 @@ where
         id: Option<&Arc<str>>,
         ctx: &mut Context<P>,
     ) -> Result<(), Miss> {
+        let KindState {
+            engine,
+            name,
+            tables,
+            ..
+        } = &*self.kind;
+        if !tables.is_empty()
+            && !variant.is_query()
+            && let Some(error) = engine.tables.blocked(name, || engine.system.now())
+        {
+            return Err(Miss::Retryable(error.to_string()));
+        }
         // An async handler acts on the world, so it must see no change that may be taken back.
         let is_async = extend::is_async::<P, S>(variant);
         if std::mem::take(&mut self.must_wait) || is_async && self.chain.has_open() {
@@ -199,6 +214,7 @@ where
             address,
             state,
             row,
+            views: Vec::new(),
             receipts,
         })
     }
@@ -248,12 +264,13 @@ where
                 .err();
         }
         let result = handled.map_err(Refusal::Invalid).and_then(|()| {
+            let changes = &mut staged(ctx).changes;
             changes.refusal.take().map_or(Ok(()), Err)?;
             let reply = reply().map_err(Refusal::Invalid)?;
             if !variant.is_query() {
-                self.stage_state(&mut loaded, changes).map_err(Refusal::Invalid)?;
+                self.stage_state(&mut loaded, ctx).map_err(Refusal::Invalid)?;
             } else if changes.writes.len() > before || changes.is_deleted {
-                let error = "a query cannot tell, set a timer or delete, nor store an ask or a job; remove `#[query]` from its variant";
+                let error = "a query cannot tell, set a timer or delete, nor store an ask or a job, nor append a row; remove `#[query]` from its variant";
                 return Err(Refusal::Invalid(error.to_owned()));
             }
             Ok(reply)
@@ -290,8 +307,8 @@ where
         }
     }
 
-    fn stage_state(&self, loaded: &mut Loaded<S>, changes: &mut Changes) -> Result<(), String> {
-        let row = if changes.is_deleted {
+    fn stage_state(&self, loaded: &mut Loaded<S>, ctx: &mut Context<P>) -> Result<(), String> {
+        let row = if staged(ctx).changes.is_deleted {
             let fresh = self
                 .restore(None)
                 .map_err(|error| format!("its factory {error}"))?;
@@ -300,12 +317,20 @@ where
         } else {
             Some(self.kind.encode(&loaded.state)?)
         };
-        if row != loaded.row {
-            changes
-                .writes
-                .push(Write::State(loaded.address.clone(), row.clone()));
-            loaded.row = row;
+        if row == loaded.row {
+            return Ok(());
         }
+        let mut views = Vec::with_capacity(self.kind.tables.views.len());
+        for (at, view) in self.kind.tables.views.iter().enumerate() {
+            let state = row.is_some().then_some(&mut loaded.state);
+            let (write, digest) =
+                view.update(&loaded.address.key, state, loaded.views.get(at), ctx)?;
+            staged(ctx).changes.writes.extend(write);
+            views.push(digest);
+        }
+        let write = Write::State(loaded.address.clone(), row.clone());
+        staged(ctx).changes.writes.push(write);
+        (loaded.row, loaded.views) = (row, views);
         Ok(())
     }
 

@@ -9,6 +9,7 @@ use super::ask::DurableWorker;
 use super::outgoing::{Deleted, Outgoing, Purpose};
 use super::ports;
 use crate::json;
+use crate::table::row::Row;
 
 /// The methods that `zctor::test::Handled` gains for the handler of a durable actor.
 ///
@@ -32,6 +33,15 @@ pub trait DurableHandled: AsRef<DirectCall> {
     fn take_jobs<W: DurableWorker>(&mut self) -> Vec<W> {
         let jobs = take(self.as_ref(), Purpose::Job, W::KIND);
         jobs.iter().map(message).collect()
+    }
+
+    /// Takes the rows of this type that the handler has appended, in order.
+    fn take_rows<R: Row>(&mut self) -> Vec<R> {
+        let mut records = lock(&self.as_ref().records);
+        let taken = records.extract_if(.., |record| record.is::<R>());
+        taken
+            .filter_map(|row| Some(*row.downcast().ok()?))
+            .collect()
     }
 
     /// Returns true if the handler has called `ctx.delete()`.

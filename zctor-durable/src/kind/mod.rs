@@ -2,7 +2,7 @@
 //!
 //! A durable actor is a keyed actor whose messages go to an `Entity`. Begin with `entity.rs`. `ask.rs` has
 //! the requests of a workflow, and `worker/` runs its jobs. `watch.rs` is the stream of a watch, and
-//! `watched.rs` runs its query.
+//! `watched.rs` runs its query. `rows/` has the enum's tables.
 
 pub(crate) mod actor;
 pub(crate) mod ask;
@@ -16,12 +16,14 @@ mod guarded;
 pub(crate) mod handled;
 mod inbox;
 mod input;
+mod limits;
 mod outgoing;
 mod ports;
 mod queued;
 mod receipts;
 pub(crate) mod request_id;
 mod route;
+pub(crate) mod rows;
 mod shared;
 mod staged;
 mod stored;

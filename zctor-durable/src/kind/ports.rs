@@ -7,7 +7,7 @@ use zctor::extend::remote::Actor;
 use zctor::extend::{self, Envelope};
 use zctor_codec::{CodecError, HeldReply, Remote, TypeNames, record_type_names};
 
-use super::shared::check_size;
+use super::limits::check_size;
 use crate::body::Body;
 
 /// Takes the reply that a handler has given, and encodes it.

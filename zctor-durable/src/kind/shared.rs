@@ -12,8 +12,10 @@ use zctor::extend::guard::{catch, plain};
 use zctor::{Failure, System};
 
 use super::actor::{DurableKey, DurableState};
+use super::limits::check_size;
 use super::queued::QueuedIds;
 use super::receipts;
+use super::rows::tables::Tables;
 use crate::backend::rows::{Address, StateRow};
 use crate::engine::call::{Access, Inbox};
 use crate::engine::dispatch::dispatcher::{self, Limits};
@@ -21,11 +23,6 @@ use crate::engine::shared::Engine;
 use crate::error::StoreError;
 use crate::json;
 use crate::store::Store;
-
-/// The most bytes of an encoded state, message or reply.
-pub(super) const MAX_BYTES: usize = 16 << 20;
-/// The most bytes of a request's ID, and of a timer's name.
-pub(super) const MAX_NAME: usize = 255;
 
 pub(super) type Upgrade = Box<dyn Fn(u32, Value) -> Result<Value, Failure> + Send + Sync>;
 
@@ -58,6 +55,7 @@ pub(super) struct KindState {
     pub(super) engine: Arc<Engine>,
     pub(super) name: Arc<str>,
     pub(super) settings: Settings,
+    pub(super) tables: Arc<Tables>,
     /// The number of activations that have ended while a transaction of theirs was open.
     pub(super) orphans: AtomicUsize,
     pub(super) queued: Arc<QueuedIds>,
@@ -70,6 +68,7 @@ impl KindState {
         store: &Store,
         name: &str,
         settings: Settings,
+        tables: Arc<Tables>,
     ) -> Result<Arc<KindState>, StoreError> {
         let (engine, name) = (Arc::clone(&store.engine), Arc::from(name));
         if !engine.claim(&name, settings.max_backlog) {
@@ -78,11 +77,17 @@ impl KindState {
                  another enum of that name a `#[tag(\"…\")]`"
             )));
         }
+        if !tables.is_empty() {
+            engine
+                .tables
+                .open(tables.views.iter().map(|view| Arc::clone(&view.filling)));
+        }
         Ok(Arc::new(KindState {
             access: store.access.clone(),
             engine,
             name,
             settings,
+            tables,
             orphans: AtomicUsize::new(0),
             queued: Arc::default(),
             hashes: Arc::default(),
@@ -140,30 +145,4 @@ pub(super) fn address<K: DurableKey + Eq>(kind: &Arc<str>, key: &K) -> Result<Ad
         kind: Arc::clone(kind),
         key: catch(|| json::encode_key(key)).flatten().map_err(refuse)?,
     })
-}
-
-pub(super) fn check_size(what: &str, bytes: usize) -> Result<(), String> {
-    if bytes <= MAX_BYTES {
-        return Ok(());
-    }
-    Err(format!(
-        "{what} has {bytes} bytes, and the limit is {MAX_BYTES}; keep large values elsewhere, or \
-         divide them among several keys"
-    ))
-}
-
-/// PostgreSQL stores no NUL in a text, and indexes only short ones.
-pub(super) fn check_name(what: &str, name: &str) -> Result<(), String> {
-    if name.len() > MAX_NAME {
-        return Err(format!(
-            "{what} has {} bytes, and the limit is {MAX_NAME}",
-            name.len()
-        ));
-    }
-    if name.contains('\0') {
-        return Err(format!(
-            "{what} has a NUL character, which cannot be stored"
-        ));
-    }
-    Ok(())
 }

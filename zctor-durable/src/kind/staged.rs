@@ -7,9 +7,10 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use zctor::extend::{self, Effects, Timer};
 
 use super::actor::Stored;
+use super::limits::check_name;
 use super::outgoing::{Encoded, Outgoing, Purpose};
 use super::ports;
-use super::shared::{KindState, check_name};
+use super::shared::KindState;
 use crate::backend::rows::{Address, Lane, Message, Write};
 use crate::body::{Asker, Body, Header, NEVER, job_key, marker};
 use crate::engine::clock::{millis, millis_up};
@@ -123,8 +124,8 @@ impl Staged {
             self.changes.writes.push(write);
         } else if before <= limit {
             self.refuse(format!(
-                "its tells and timers have more than {} MiB, which is the limit of a transaction; \
-                 send them in portions, and let the handler tell its own key to continue",
+                "its tells and timers have more than {} MiB, which is the limit of a transaction, \
+                 and includes its rows; send them in portions, and let the handler tell its own key to continue",
                 limit >> 20
             ));
         }

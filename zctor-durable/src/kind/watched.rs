@@ -11,7 +11,7 @@ use super::entity::{Entity, staged};
 use super::input::Unhandled;
 use super::ports::TakeReply;
 use super::staged::Refusal;
-use crate::engine::transaction::Lost;
+use crate::error::StoreError;
 use crate::watch::owner::run::Run;
 use crate::watch::protocol::Content;
 
@@ -61,12 +61,8 @@ where
         let needs_fence = run.due.is_read || has_loaded;
         let is_committed = !self.chain.has_open() && !self.chain.is_broken();
         let mut transaction = self.transaction(ctx, move |stored| {
-            run.settle(match stored {
-                Ok(()) => result,
-                Err(Lost::Aborted(error) | Lost::Refused(error) | Lost::Unknown(error)) => {
-                    Content::Lost(error.to_string())
-                }
-            });
+            let lost = |lost| Content::Lost(StoreError::from(lost).to_string());
+            run.settle(stored.map_or_else(lost, |()| result));
         });
         if is_committed && !needs_fence {
             return transaction.settle(Ok(()));

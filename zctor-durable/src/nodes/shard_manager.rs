@@ -26,7 +26,7 @@ use crate::backend::rows::Write;
 use crate::backend::seen::Mark;
 use crate::engine::shared::Work;
 use crate::engine::tenure::Term;
-use crate::engine::transaction::{Chain, Transaction};
+use crate::engine::transaction::Chain;
 use crate::error::StoreError;
 
 enum Round {
@@ -208,11 +208,8 @@ impl ShardManager {
     /// Returns true if the changes are stored. The committer has reported a failure.
     async fn commit(&self, changes: &[Change]) -> bool {
         let writes = changes.iter().cloned().map(Write::Change).collect();
-        let (done, outcome) = oneshot::async_channel();
-        let then = move |stored: Result<_, _>| drop(done.send(stored.is_ok()));
-        let transaction = Transaction::new(Some(&Chain::of(&self.term)), writes, then);
-        self.node.engine.submit(transaction);
-        outcome.await == Ok(true)
+        let chain = Chain::of(&self.term);
+        self.node.engine.commit(Some(&chain), writes).await.is_ok()
     }
 
     /// Reads the roster, with the shards only if one of them may have moved.

@@ -14,6 +14,7 @@ use super::directory::Directory;
 use crate::backend::roster::{Contact, Member, ShardRow};
 use crate::backend::seen::Mark;
 use crate::engine::call::Miss;
+use crate::json::fnv;
 use crate::watch::protocol::{Exchange, Updates};
 
 #[actor(remote, evolvable)]
@@ -48,11 +49,8 @@ pub(super) fn gateway_name(process: i64) -> String {
 
 /// Returns a second name of a node's gateway, which needs no row of that node to be found.
 pub(super) fn witness_name(store_id: &str, node: &str) -> String {
-    // FNV-1a, because a node's name can be as long as the longest name of an actor.
-    let bytes = store_id.bytes().chain([0]).chain(node.bytes());
-    let hash = bytes.fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
-        (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
-    });
+    // A hash, because a node's name can be as long as the longest name of an actor.
+    let hash = fnv(store_id.bytes().chain([0]).chain(node.bytes()));
     format!("zctor-durable/witness/{hash:x}")
 }
 

@@ -67,7 +67,8 @@ const PLANS: &[(&str, &[&str])] = &[
 
 /// Returns the string literals that are statements, each on one line and with a semicolon.
 fn statements_in(path: &Path) -> Vec<String> {
-    if path.is_dir() {
+    // The statements of the users' tables are generated, and have a test of their plans beside them.
+    if path.is_dir() && !path.ends_with("tables") {
         let entries = fs::read_dir(path).unwrap();
         return Vec::from_iter(entries.flat_map(|entry| statements_in(&entry.unwrap().path())));
     }

@@ -118,6 +118,10 @@ pub(crate) const ACTOR: &[Word] = &[
         "With `durable`: the messages are stored jobs, which have no key and run at the same time.",
     ),
     word(
+        "appends",
+        "With `durable`: the row types that handlers write with `ctx.append`: `appends(Step)`.",
+    ),
+    word(
         "remote",
         "Other nodes can reach the actor, through zctor-cluster. Fields and replies are serde types.",
     ),
@@ -213,6 +217,9 @@ pub(crate) const MARKS: &[Word] = &[
     word("internal", "A message that the actor sends to itself: the handle has no method for it."),
     word("query", "An ask of a durable or replicated actor that reads the latest state, and writes nothing.").options(&[
         word("stale", "The local replica answers, also without a quorum. Its state may be behind."),
+    ]),
+    word("view", "A query of a durable actor whose reply, an `Option` or a `Vec` of rows, is kept in a table.").options(&[
+        word("version", "Raise it when the handler changes, so that all rows are computed again: `version = 2`. The default is 1."),
     ]),
     word("tag", "The name of a variant for other nodes or in the store, to keep it after a rename: `#[tag(\"Add\")]`."),
     word("child", "A child of the supervisor: its first field is the enum of an actor or of another supervisor.").options(&[

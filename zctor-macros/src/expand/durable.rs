@@ -9,6 +9,7 @@ use quote::{ToTokens, quote};
 use syn::Type;
 
 use super::asks::{Request, asks};
+use super::tables;
 use super::vouch::{and, names_any};
 use super::watches::watches;
 use crate::model::actor::{Actor, Remote};
@@ -30,11 +31,13 @@ pub(super) fn durable(actor: &Actor, remote: &Remote, clause: &TokenStream) -> O
     let clause = and(clause.clone(), bound);
     let (asks, items) = asks(actor, &clause, Request::Ask);
     let (watches, watch_items) = watches(actor, &clause);
+    let (markers, tables) = (tables::markers(actor), tables::list(actor, key));
     Some(quote! {
         #check
         #handle
         #asks
         #watches
+        #markers
         impl #parameters __zctor_cluster::Askable for #protocol #clause {
             const ENCODE_KEY: __zctor_cluster::EncodeKey<Self> = __zctor_cluster::key_of_ask::<Self>;
             #items
@@ -42,6 +45,7 @@ pub(super) fn durable(actor: &Actor, remote: &Remote, clause: &TokenStream) -> O
         }
         impl #parameters #durable::DurableActor for #protocol #clause {
             const KIND: &'static #zp::str = #kind;
+            #tables
         }
     })
 }

@@ -28,6 +28,7 @@ mod remote;
 mod replicated;
 mod seal;
 mod supervisor;
+mod tables;
 mod vouch;
 mod watches;
 mod worker;

@@ -294,6 +294,10 @@ fn row(actor: &Actor, number: usize, variant: &Variant) -> TokenStream {
         Some(stale) => quote!(#zp::Variant::query(#row, #stale)),
         None => row,
     };
+    let row = match variant.is_view {
+        true => quote!(#zp::Variant::view(#row)),
+        false => row,
+    };
     let row = super::flow::row(&actor.names.private, number, variant, row);
     quote!(#cfg #row)
 }

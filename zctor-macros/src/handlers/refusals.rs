@@ -12,7 +12,7 @@ use syn::spanned::Spanned;
 use super::calls::{Call, calls};
 use super::check::conditions;
 use super::hooks::HOOKS;
-use super::model::{Handlers, Item};
+use super::model::{Handler, Handlers, Item};
 use super::panics::call;
 use crate::diag::Message;
 use crate::editor::rust_analyzer;
@@ -21,7 +21,7 @@ use crate::model::names::{call_site_at, unraw};
 use crate::syntax::ImplItem;
 use crate::tokens;
 use crate::wording::calls::{self as say, Group};
-use crate::wording::{durable, replicated, worker};
+use crate::wording::{durable, replicated, tables, worker};
 
 /// The handlers that one kind of actor refuses, with their messages.
 struct Rules {
@@ -32,6 +32,7 @@ struct Rules {
     hook: fn(&str) -> Message,
     async_handler: Option<fn() -> Message>,
     mutable_query: fn(&str) -> Message,
+    has_views: bool,
     call: Refusal,
 }
 
@@ -45,6 +46,7 @@ const RULES: [Rules; 2] = [
         hook: replicated::hook,
         async_handler: Some(replicated::async_handler),
         mutable_query: replicated::mutable_query,
+        has_views: false,
         call: say::replicated,
     },
     Rules {
@@ -53,12 +55,13 @@ const RULES: [Rules; 2] = [
         hook: durable::hook,
         async_handler: None,
         mutable_query: durable::mutable_query,
+        has_views: true,
         call: say::durable,
     },
 ];
 
-/// Returns an expression that panics for a hook, an async handler, a query with `&mut self`, or a refused
-/// method of the context.
+/// Returns an expression that panics for a hook, an async handler, a query with `&mut self`, a view that
+/// is no plain `fn(&self)`, or a refused method of the context.
 pub(super) fn check(handlers: &Handlers) -> Option<TokenStream> {
     let (zp, protocol) = (&handlers.private, &handlers.protocol);
     if matches!(protocol, Type::Verbatim(_)) || rust_analyzer::is_expanding() {
@@ -156,6 +159,16 @@ fn check_item(handlers: &Handlers, item: &Item, rules: &Rules) -> Option<TokenSt
     ) {
         (None, _) => (quote!(refuse), None, (rules.hook)(&name), at),
         (Some(_), Some((word, say))) => (quote!(refuse), None, say(), word.span),
+        (Some(handler), None) if rules.has_views && !can_be_view(handler) => {
+            let (zp, place, protocol) = (&handlers.private, handler.place, &handlers.protocol);
+            let mutable = (rules.mutable_query)(&name).to_string();
+            let arguments = match handler.reads {
+                Some(_) => quote!(#place, #name, #zp::None,),
+                None => quote!(#place, #name, #zp::Some(#mutable),),
+            };
+            let check = quote!(refuse_view::<#protocol>);
+            (check, Some(arguments), tables::view_handler(&name), at)
+        }
         (Some(handler), None) if handler.reads.is_none() => {
             let (place, protocol) = (handler.place, &handlers.protocol);
             let (check, arguments) = (quote!(refuse_query::<#protocol>), quote!(#place, #name,));
@@ -167,4 +180,8 @@ fn check_item(handlers: &Handlers, item: &Item, rules: &Rules) -> Option<TokenSt
     let call = call(handlers, at, &check, quote!(#arguments #message), at);
     let cfg = conditions(&function.attrs);
     Some(quote!(#cfg #call;))
+}
+
+fn can_be_view(handler: &Handler) -> bool {
+    handler.reads.is_some() && !handler.takes_context && handler.function.sig.asyncness.is_none()
 }

@@ -36,6 +36,8 @@ pub(crate) struct Actor {
     pub(crate) remote: Option<Remote>,
     /// Set for a keyed actor.
     pub(crate) keyed: Option<Keyed>,
+    /// The tables of a durable actor.
+    pub(crate) tables: Vec<Table>,
     /// The fields of a hidden variant that uses all type parameters, if no message does.
     pub(crate) phantom: Option<TokenStream>,
     /// The variants that generated items mirror.
@@ -91,6 +93,20 @@ pub(crate) struct Keyed {
     pub(crate) max_active: Option<TokenStream>,
 }
 
+pub(crate) struct Table {
+    pub(crate) row: Type,
+    pub(crate) cfg: Attributes,
+    /// `None` if its rows are appended.
+    pub(crate) view: Option<View>,
+}
+
+pub(crate) struct View {
+    /// `None` if it has fields, which were reported.
+    pub(crate) variant: Option<Ident>,
+    pub(crate) reply: Type,
+    pub(crate) version: u32,
+}
+
 /// Names of generated items, and the paths to the library.
 pub(crate) struct Names {
     /// `::zctor`, for signatures that users read. All other code uses `private`.
@@ -134,6 +150,7 @@ pub(crate) struct Variant {
     pub(crate) idempotent: bool,
     /// Set if the message only reads a replicated or durable state.
     pub(crate) query: Option<Query>,
+    pub(crate) is_view: bool,
     /// True if the handle has a method for it.
     pub(crate) on_handle: bool,
     pub(crate) cfg: Attributes,

@@ -45,6 +45,8 @@ pub(crate) struct Options {
     pub(crate) durable: Option<Given<Path>>,
     /// Set for a durable actor without keys, whose messages are jobs.
     pub(crate) worker: Option<Given<()>>,
+    /// The row types of `appends(…)`.
+    pub(crate) appends: Option<Given<Vec<Type>>>,
     /// The `#[tag]` of the enum.
     pub(crate) tag: Option<Given<LitStr>>,
     pub(crate) keying: Keying,
@@ -127,6 +129,8 @@ pub(crate) struct Marks {
     pub(crate) internal: Option<Given<()>>,
     pub(crate) idempotent: Option<Given<()>>,
     pub(crate) query: Option<Given<Query>>,
+    /// The version of a view.
+    pub(crate) view: Option<Given<u32>>,
     /// True for `high`.
     pub(crate) priority: Option<Given<bool>>,
     /// The period of the ticks.

@@ -39,7 +39,7 @@ pub(super) fn assigned(
 }
 
 /// Reads the value of an option into its place. Reports an option that is given twice.
-pub(super) fn set<T>(
+pub(crate) fn set<T>(
     place: &mut Option<Given<T>>,
     key: &Ident,
     tokens: Option<TokenStream>,

@@ -5,7 +5,7 @@
 //! The folder uses `syntax`, `model` and `wording`.
 
 mod argument;
-mod assignment;
+pub(crate) mod assignment;
 mod child;
 mod duration;
 mod flow;
@@ -13,11 +13,12 @@ mod item;
 mod keyed;
 pub(crate) mod list;
 mod marks;
-mod options;
+pub(crate) mod options;
 mod query;
 mod remote;
 mod settings;
 mod supervisor;
+mod tables;
 mod unfinished;
 pub(crate) mod value;
 

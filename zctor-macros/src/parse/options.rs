@@ -20,7 +20,7 @@ pub(crate) fn options(tokens: TokenStream, report: &mut Report) -> Options {
 }
 
 /// Calls `read` for each option. Missing commas between options are reported.
-pub(super) fn each_option(
+pub(crate) fn each_option(
     tokens: TokenStream,
     report: &mut Report,
     mut read: impl FnMut(Entry, &mut Report),
@@ -73,6 +73,10 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
             report.on(&entry.tokens, worker::with_value());
         }
         return set(&mut options.worker, &key, None, report, |_, _| None);
+    }
+    if key == "appends" {
+        let read = |whole: &_, report: &mut _| super::tables::appends(entry.form, whole, report);
+        return set(&mut options.appends, &key, Some(entry.tokens), report, read);
     }
     if key == "evolvable" {
         if !matches!(entry.form, Form::Word) {

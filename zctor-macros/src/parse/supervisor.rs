@@ -38,7 +38,7 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
         report.at(key.span(), crate::wording::replicated::supervisor());
         return;
     }
-    if name == "durable" || name == "worker" {
+    if crate::wording::durable::OPTIONS.contains(&name.as_str()) {
         report.at(key.span(), crate::wording::durable::supervisor());
         return;
     }

@@ -211,6 +211,7 @@ fn useless_marks(name: &str, marks: &Marks, report: &mut Report) {
     let marks = [
         ("reply", marks.reply.as_ref().map(|given| given.at)),
         ("timeout", marks.timeout.as_ref().map(|given| given.at)),
+        ("view", marks.view.as_ref().map(|given| given.at)),
         ("internal", marks.internal.as_ref().map(|given| given.at)),
         ("priority", marks.priority.as_ref().map(|given| given.at)),
         ("every", marks.every.as_ref().map(|given| given.at)),

@@ -36,7 +36,7 @@ pub(super) fn limits(options: &Options, marks: &[Marks], item: &ItemEnum, report
             report.at(priority.at, say::internal_with_priority(&name));
         }
         match (&marks.reply, &marks.timeout, &marks.internal) {
-            (Some(reply), _, Some(internal)) => {
+            (Some(reply), _, Some(internal)) if marks.view.is_none() => {
                 report.at(internal.at, say::internal_here(&name));
                 report.at(reply.at, say::internal_with_reply(&name));
             }

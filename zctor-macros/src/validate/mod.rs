@@ -14,10 +14,13 @@ mod mail;
 mod methods;
 mod remote;
 mod replicated;
+mod tables;
 mod variants;
 mod worker;
 
 pub(crate) use generics::borrows_answer;
+#[cfg(any(test, feature = "durable"))]
+pub(crate) use remote::references;
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{format_ident, quote};
@@ -134,6 +137,7 @@ fn messages(declaration: Declaration, report: &mut Report) -> Actor {
         mut marks,
     } = declaration;
     worker::prepare(&mut options, &mut marks, report);
+    let tables = tables::prepare(&item, &mut options, &mut marks, report);
     durable::prepare(&item, &mut options, &mut marks, report);
     let names = names(&item, &options);
     generics::check(&item.generics, report);
@@ -173,6 +177,7 @@ fn messages(declaration: Declaration, report: &mut Report) -> Actor {
         supervisor: None,
         remote,
         keyed,
+        tables,
         phantom: None,
         variants,
         left_out,

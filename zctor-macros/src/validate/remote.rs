@@ -61,9 +61,7 @@ pub(super) fn remote(
             .chain(variant.answers())
         {
             parameters.visit_type_mut(&mut ty.clone());
-            let mut references = References(Vec::new());
-            references.visit_type_mut(&mut ty.clone());
-            for reference in references.0 {
+            for reference in references(ty) {
                 has_references = true;
                 report.on(
                     reference,
@@ -101,6 +99,13 @@ pub(super) fn remote(
         conditional_errors,
         has_references,
     })
+}
+
+/// Returns the references in a type.
+pub(crate) fn references(ty: &Type) -> Vec<TokenStream> {
+    let mut references = References(Vec::new());
+    references.visit_type_mut(&mut ty.clone());
+    references.0
 }
 
 /// Returns the path to a package. It has the span of the option, for a dependency that is off.

@@ -54,6 +54,7 @@ pub(super) fn variant(
         latest: flow::latest(variant, marks),
         idempotent: marks.idempotent.is_some() && marks.reply.is_some(),
         query: marks.query.as_ref().and_then(|given| given.value),
+        is_view: marks.view.is_some(),
         every: flow::period(variant, marks),
         on_handle: method.on_handle,
         cfg: attributes::cfg(&variant.attrs),
@@ -64,7 +65,7 @@ pub(super) fn variant(
 }
 
 fn ask(marks: &Marks, options: &Options, generics: &Generics, fields: &[Field]) -> Option<Ask> {
-    // An internal ask is an error, but its handler keeps its signature.
+    // An internal ask is an error unless it is a view, but its handler keeps its signature.
     let reply = marks.reply.as_ref()?.value.as_ref()?;
     let own = marks.timeout.as_ref().map(|given| given.value);
     let common = options.timeout.as_ref().and_then(|given| given.value);

@@ -3,7 +3,7 @@
 use crate::diag::Message;
 
 /// The options of `#[actor]` for durable actors.
-pub(crate) const OPTIONS: &[&str] = &["durable", "worker"];
+pub(crate) const OPTIONS: &[&str] = &["durable", "worker", "appends"];
 
 pub(crate) fn with_value() -> Message {
     Message::new("`durable` takes no value")

@@ -15,8 +15,11 @@ mod near;
 pub(crate) mod options;
 pub(crate) mod remote;
 pub(crate) mod replicated;
+#[cfg(any(test, feature = "durable"))]
+pub(crate) mod row;
 pub(crate) mod shared;
 pub(crate) mod supervisor;
+pub(crate) mod tables;
 pub(crate) mod traits;
 pub(crate) mod values;
 pub(crate) mod worker;

@@ -138,6 +138,22 @@ pub const fn refuse_query<P: Table>(place: usize, method: &str, message: &str) {
     }
 }
 
+/// Panics with `of_a_view` for the handler of a view, and with any `of_a_query` for another query's.
+#[doc(hidden)]
+#[track_caller]
+pub const fn refuse_view<P: Table>(
+    place: usize,
+    method: &str,
+    of_a_query: Option<&str>,
+    of_a_view: &str,
+) {
+    match (variant_of(P::ROWS, place, method), of_a_query) {
+        (Some(variant), _) if variant.view => refuse(of_a_view),
+        (Some(variant), Some(message)) if variant.is_query() => refuse(message),
+        _ => {}
+    }
+}
+
 /// Panics with `message`.
 #[doc(hidden)]
 #[track_caller]

@@ -39,6 +39,7 @@ pub struct Variant {
     idempotent: bool,
     query: bool,
     stale: bool,
+    pub(super) view: bool,
     error_text: Option<ErrorText>,
 }
 
@@ -80,6 +81,7 @@ impl Variant {
             idempotent: false,
             query: false,
             stale: false,
+            view: false,
             error_text: None,
         }
     }
@@ -123,6 +125,11 @@ impl Variant {
     pub const fn query(mut self, stale: bool) -> Variant {
         self.query = true;
         self.stale = stale;
+        self
+    }
+
+    pub const fn view(mut self) -> Variant {
+        self.view = true;
         self
     }
 

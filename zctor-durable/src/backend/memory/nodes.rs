@@ -194,6 +194,23 @@ impl Nodes {
         })
     }
 
+    pub(super) fn is_shared(&self) -> bool {
+        self.store_id.is_some()
+    }
+
+    /// Returns each shard of a kind. The one process of a store has them all, with its ID as their epoch.
+    pub(super) fn shards_of(&self, kind: &str) -> impl Iterator<Item = (u8, ShardRow)> {
+        let (rows, sole) = (self.shards.get(kind), self.rows.len() as i64);
+        let node = if self.is_shared() { 0 } else { sole };
+        let unlisted = ShardRow { node, epoch: node };
+        (0..=u8::MAX).map(move |shard| {
+            (
+                shard,
+                rows.map_or(unlisted, |rows| rows[usize::from(shard)]),
+            )
+        })
+    }
+
     fn holder(&mut self, kind: &Arc<str>, shard: u8) -> &mut ShardRow {
         let holders = self.shards.entry(Arc::clone(kind));
         &mut holders.or_insert_with(|| vec![ShardRow::default(); SHARDS])[usize::from(shard)]

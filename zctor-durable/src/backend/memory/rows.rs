@@ -5,6 +5,7 @@ use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::sync::Arc;
 
 use super::nodes::Nodes;
+use super::tables::UserTables;
 use crate::backend::batch::Batch;
 use crate::backend::rows::{Address, Dead, Failure, Lane, Message, Receipt, Slot, StateRow};
 use crate::backend::{
@@ -29,6 +30,9 @@ pub(crate) struct Rows {
     receipts: BTreeMap<(Address, Arc<str>), Receipt>,
     expiries: BTreeSet<(i64, Address, Arc<str>)>,
     dead: BTreeMap<i64, Dead>,
+    pub(crate) tables: UserTables,
+    /// The names of the tables that another program has locked.
+    pub(crate) locked: BTreeSet<String>,
 }
 
 pub(super) fn lane(to: &Address, is_timer: bool, name: &Arc<str>) -> Lane {
@@ -47,6 +51,18 @@ impl Rows {
         if step.begins_at(fence) && batch.handled.iter().any(is_missing) {
             let error = StoreError::new("a tell that was handled is not stored");
             return Err(Failed::Refused(error));
+        }
+        for rows in batch.tables.iter().filter(|_| step.begins_at(fence)) {
+            let name = &rows.table.name;
+            let locked = || StoreError::new(format_args!("the simulated table `{name}` is locked"));
+            if let Some(error) = self
+                .locked
+                .contains(name)
+                .then(locked)
+                .or(self.tables.check(&rows.table).err())
+            {
+                return Err(Failed::Table(name.clone(), error));
+            }
         }
         if !self.nodes.raise(step) {
             return Ok(Commit::Fenced(fence));
@@ -101,7 +117,16 @@ impl Rows {
         for change in &batch.changes {
             self.nodes.change(step, change);
         }
+        batch.tables.iter().for_each(|rows| self.tables.write(rows));
+        for (view, change) in &batch.marks {
+            self.tables
+                .change_marks(&self.nodes, step.node, view, change);
+        }
         Ok(Commit::Applied)
+    }
+
+    pub(crate) fn is_complete(&self, view: &str) -> bool {
+        self.tables.is_complete(&self.nodes, view)
     }
 
     pub(super) fn heads(&self, batch: &Batch) -> Heads {

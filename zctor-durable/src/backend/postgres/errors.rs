@@ -28,6 +28,7 @@ const MISSING_TELL: &str = "ZC004";
 const OTHER_DATABASE: &str = "ZC005";
 
 const READ_ONLY: &str = "25006";
+const NO_FUNCTION: &str = "42883";
 const NO_RIGHT: &str = "42501";
 const OUT_OF_MEMORY: &str = "53200";
 const LOCKED: &str = "55P03";
@@ -38,6 +39,8 @@ pub(super) enum Fault {
     Unsent(StoreError),
     /// The database cannot do what was asked, and is unchanged.
     Unfit(String),
+    /// Like `Unfit`, because of the user's table with this name.
+    Table(String, String),
     Driver(Error),
     /// The server has sent nothing for so long.
     Silent(Duration),
@@ -59,13 +62,17 @@ pub(super) fn is_about_cancelled_wait(notice: &DbError) -> bool {
 }
 
 impl Fault {
+    fn of_server(&self) -> Option<&DbError> {
+        match self {
+            Fault::Driver(error) => error.as_db_error(),
+            _ => None,
+        }
+    }
+
     /// Returns the code of an error after which the server has certainly rolled back. A pooler that
     /// has lost its server reports that as an error of class 08, or without a parsed severity.
     fn rollback_code(&self) -> Option<&str> {
-        let Fault::Driver(error) = self else {
-            return None;
-        };
-        let error = error.as_db_error()?;
+        let error = self.of_server()?;
         let code = error.code().code();
         let is_in_doubt = code.starts_with("08") || code == "40003";
         (error.parsed_severity() == Some(Severity::Error) && !is_in_doubt).then_some(code)
@@ -82,10 +89,7 @@ impl Fault {
     /// Returns true if the statement was waiting for another transaction's row. The error's context may
     /// be translated, so this looks for the row's position, such as `(0,1)`.
     pub(super) fn has_waited_for_a_row(&self) -> bool {
-        let Fault::Driver(error) = self else {
-            return false;
-        };
-        let context = error.as_db_error().and_then(DbError::where_);
+        let context = self.of_server().and_then(DbError::where_);
         let first = context.and_then(|context| context.lines().next());
         let is_position = |rest: &str| {
             let inside = rest
@@ -96,6 +100,34 @@ impl Fault {
             })
         };
         first.is_some_and(|line| line.split('(').any(is_position))
+    }
+
+    /// Returns true if the error was raised in this function, or is about it.
+    pub(super) fn mentions(&self, function: &str) -> bool {
+        let texts = self
+            .of_server()
+            .map(|error| [error.message(), error.where_().unwrap_or_default()]);
+        texts
+            .into_iter()
+            .flatten()
+            .any(|text| text.contains(function))
+    }
+
+    /// Returns the message if a table's locks, definition or rights have caused the error. That includes a
+    /// violated NOT NULL, because this program fills all required columns that it knows.
+    pub(super) fn about_a_table(&self) -> Option<String> {
+        let (code, classes) = (
+            self.rollback_code()?,
+            ["0A", "23502", "40P01", "42", "55", HIDDEN_ROWS],
+        );
+        let error = self
+            .of_server()
+            .filter(|_| classes.iter().any(|class| code.starts_with(class)))?;
+        Some(plain(error.message()))
+    }
+
+    pub(super) fn is_missing_function(&self) -> bool {
+        self.rollback_code() == Some(NO_FUNCTION)
     }
 
     pub(super) fn is_missing_right(&self) -> bool {
@@ -114,7 +146,7 @@ impl Fault {
     /// corrected settings.
     pub(super) fn needs_new_connection(&self) -> bool {
         match self {
-            Fault::Unsent(_) | Fault::Unfit(_) | Fault::Unreplicated => false,
+            Fault::Unsent(_) | Fault::Unfit(_) | Fault::Table(..) | Fault::Unreplicated => false,
             Fault::Driver(_) | Fault::Silent(_) => matches!(
                 self.rollback_code(),
                 None | Some(READ_ONLY | BEHIND | OTHER_DATABASE | WRONG_ISOLATION)
@@ -125,6 +157,9 @@ impl Fault {
     /// Returns the outcome of a commit that has met this fault.
     pub(super) fn into_failed(self, target: &Target) -> Failed {
         let outcome = match (&self, self.rollback_code()) {
+            (Fault::Table(name, _), _) => {
+                return Failed::Table(name.clone(), self.explain("write to", target));
+            }
             (Fault::Unsent(_) | Fault::Unfit(_), _) => Failed::Unavailable,
             (_, Some(code)) if is_about_a_row(code) => Failed::Refused,
             (_, Some(code)) if is_about_size(code) => Failed::Exhausted,
@@ -140,7 +175,7 @@ impl Fault {
         };
         match self {
             Fault::Unsent(error) => error,
-            Fault::Unfit(cause) => failed(&cause),
+            Fault::Unfit(cause) | Fault::Table(_, cause) => failed(&cause),
             Fault::Silent(time) => failed(&format!("the server has not answered for {time:?}"))
                 .with_remedy("check the network, the server's load and its synchronous standbys"),
             Fault::Unreplicated => failed("the wait for a synchronous standby was cancelled")
@@ -196,7 +231,7 @@ fn remedy(code: &str) -> Option<&'static str> {
             "the role lacks a right: `zctor-durable schema` prints the SQL that creates the tables, \
              and in its first comment the GRANTs for this role; have an administrator run both"
         }
-        "3F000" | "42P01" | "42883" | "42703" => {
+        "3F000" | "42P01" | NO_FUNCTION | "42703" => {
             "the store's tables or functions are missing or changed; if a backup of an earlier \
              release was restored, restart this node, and otherwise restore them"
         }

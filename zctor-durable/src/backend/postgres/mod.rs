@@ -19,6 +19,7 @@ mod reads;
 pub(crate) mod schema;
 mod slots;
 mod statement;
+pub(crate) mod tables;
 mod writes;
 
 use std::future::ready;
@@ -41,11 +42,13 @@ use self::pool::{Pool, Purpose};
 use self::statement::Scope;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Page, Scan};
-use super::roster::{Applicant, Joined, Registry, Roster, Unreached};
+use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
 use super::rows::{Address, Dead};
 use super::seen::Seen;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Step, Survey};
 use crate::error::StoreError;
+use crate::table::layout::{Cells, Table};
+use crate::table::selection::Selection;
 
 #[derive(Clone)]
 pub(crate) struct Postgres {
@@ -56,10 +59,26 @@ pub(crate) struct Postgres {
 /// The state of the tasks on the thread. They must not keep the thread itself alive.
 struct Shared {
     pool: Pool,
+    /// For the users' tables, whose reads must not delay a load or a heartbeat. Without tables it stays empty.
+    table_pool: Pool,
     /// Quoted for SQL.
     schema: String,
     seen: Seen,
     cursors: Mutex<Cursors>,
+}
+
+/// The connection that a call takes.
+enum Via {
+    Own(Purpose),
+    /// Any that is free while a commit has its own.
+    Spare,
+    Tables,
+}
+
+impl From<Purpose> for Via {
+    fn from(purpose: Purpose) -> Via {
+        Via::Own(purpose)
+    }
 }
 
 /// The statements of one call.
@@ -68,9 +87,11 @@ type Work<'a, T> = BoxFuture<'a, Result<T, Fault>>;
 impl Postgres {
     /// Connects, checks the database, and creates the store if the schema has none.
     pub(crate) async fn connect(system: &System, target: Target) -> Result<Postgres, StoreError> {
+        let target = target.reporting_to(system);
         let shared = Arc::new(Shared {
             schema: schema::identifier(target.schema()),
-            pool: Pool::new(target.reporting_to(system)),
+            pool: Pool::new(target.clone()),
+            table_pool: Pool::new(target),
             seen: Seen::default(),
             cursors: Mutex::default(),
         });
@@ -101,11 +122,10 @@ impl Postgres {
         Ok(postgres)
     }
 
-    /// Runs `work` on the thread, when its connection is free, or without a purpose beside a commit.
-    /// The outer error is a panic.
+    /// Runs `work` on the thread, when its connection is free. The outer error is a panic.
     fn run<T: Send + 'static>(
         &self,
-        purpose: Option<Purpose>,
+        via: Via,
         work: impl for<'a> FnOnce(&'a Connection, &'a Shared) -> Work<'a, T> + Send + 'static,
     ) -> Answer<Result<T, Fault>> {
         let shared = Arc::clone(&self.shared);
@@ -113,9 +133,10 @@ impl Postgres {
         let done = self.thread.run(async move {
             // While the server is away, calls that were given up must not pile up.
             let mut turn = {
-                let turn = match purpose {
-                    Some(purpose) => shared.pool.turn(purpose).boxed(),
-                    None => shared.pool.spare_turn().boxed(),
+                let turn = match via {
+                    Via::Own(purpose) => shared.pool.turn(purpose).boxed(),
+                    Via::Spare => shared.pool.spare_turn().boxed(),
+                    Via::Tables => shared.table_pool.spare_turn().boxed(),
                 };
                 match select(wanted.closed().boxed(), turn).await {
                     Either::Left(_) => {
@@ -136,11 +157,11 @@ impl Postgres {
 
     fn ask<T: Send + 'static>(
         &self,
-        purpose: impl Into<Option<Purpose>>,
+        via: impl Into<Via>,
         verb: &'static str,
         work: impl for<'a> FnOnce(&'a Connection, &'a Shared) -> Work<'a, T> + Send + 'static,
     ) -> Answer<T> {
-        let (done, shared) = (self.run(purpose.into(), work), Arc::clone(&self.shared));
+        let (done, shared) = (self.run(via.into(), work), Arc::clone(&self.shared));
         Box::pin(async move {
             let result = done.await?;
             result.map_err(|fault| fault.explain(verb, &shared.pool.target))
@@ -175,7 +196,7 @@ impl Backend for Postgres {
             let error = fault.explain("write to", &shared.pool.target);
             return Box::pin(ready(Err(Failed::Refused(error))));
         }
-        let done = self.run(Some(Purpose::Write), move |connection, shared| {
+        let done = self.run(Via::Own(Purpose::Write), move |connection, shared| {
             shared.commit(connection, step, batch).boxed()
         });
         Box::pin(async move {
@@ -185,7 +206,7 @@ impl Backend for Postgres {
     }
 
     fn beat(&self, step: Step) -> Answer<bool> {
-        self.ask(None, "write to", move |connection, shared| {
+        self.ask(Via::Spare, "write to", move |connection, shared| {
             nodes::beat(connection, &shared.schema, step).boxed()
         })
     }
@@ -246,6 +267,32 @@ impl Backend for Postgres {
         })
     }
 
+    fn prepare_table(&self, table: Arc<Table>, _: i64) -> Answer<()> {
+        self.ask(
+            Via::Tables,
+            "prepare a table in",
+            move |connection, shared| {
+                tables::prepare::prepare(connection, &shared.pool.target, table).boxed()
+            },
+        )
+    }
+
+    fn select(&self, selection: Selection) -> Answer<Vec<Cells>> {
+        self.ask(Via::Tables, "read", move |connection, shared| {
+            Box::pin(async move {
+                tables::statements::select(connection, shared.scope(), &selection).await
+            })
+        })
+    }
+
+    fn filled_shards(&self, view: Arc<Table>) -> Answer<Shards> {
+        self.ask(Via::Tables, "read", move |connection, shared| {
+            Box::pin(async move {
+                tables::statements::filled_shards(connection, shared.scope(), &view).await
+            })
+        })
+    }
+
     fn backup(&self, _: PathBuf) -> Answer<()> {
         let fault = Fault::Unfit("use `pg_dump`, or the backups of the server".into());
         let error = fault.explain("back up", &self.shared.pool.target);
@@ -254,7 +301,10 @@ impl Backend for Postgres {
 
     fn close(&self) -> Answer<()> {
         let shared = Arc::clone(&self.shared);
-        Box::pin(self.thread.run(async move { shared.pool.close().await }))
+        Box::pin(self.thread.run(async move {
+            shared.table_pool.close().await;
+            shared.pool.close().await
+        }))
     }
 
     /// The server takes no message and no array of 1 GiB.
@@ -286,6 +336,7 @@ impl Registry for Postgres {
 
     fn leave_server(&self) {
         self.shared.pool.leave_server();
+        self.shared.table_pool.leave_server();
     }
 
     fn roster(&self, with_shards: bool) -> Answer<Roster> {

@@ -16,13 +16,12 @@ const FORMAT: i32 = 1;
 const OLDEST_SERVER: i32 = 130_000;
 
 /// The wait for the nodes that are ahead in the creation.
-const CREATION: Duration = Duration::from_secs(60);
+pub(super) const CREATION: Duration = Duration::from_secs(60);
 
-/// The settings of a function whose plans must use an index, whatever the statistics say. The lock
-/// timeout is below the client's, so that the server has no queue of abandoned statements.
-const SETTINGS: &str = "\
+/// The settings of a function whose plans must use an index, whatever the statistics say.
+pub(super) const PLAN_SETTINGS: &str = "\
 SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off
-SET plan_cache_mode = force_generic_plan SET lock_timeout = '3s'";
+SET plan_cache_mode = force_generic_plan";
 
 /// The tables whose rows a node must see completely, without their prefix `zctor_`.
 const TABLES: [&str; 10] = [
@@ -63,7 +62,7 @@ pub(crate) fn sql(schema: &str) -> String {
     // A constant of the type regclass is looked up once, with the plan.
     let secured =
         (tables.each_ref()).map(|table| format!("row_security_active({table}::regclass)"));
-    include_str!("sql/create.sql")
+    let sql = include_str!("sql/create.sql")
         .replace("{first_tables}", include_str!("sql/tables.sql"))
         .replace("{first_functions}", &first_functions.join("\n"))
         .replace("{additions}", &additions.join("\n"))
@@ -71,13 +70,26 @@ pub(crate) fn sql(schema: &str) -> String {
         .replace("{has_additions}", &has(schema, LATEST_FUNCTION))
         .replace("{tables}", &format!("ARRAY[{}]", tables.join(", ")))
         .replace("{has_row_security}", &secured.join("\n        OR "))
-        .replace("{settings}", SETTINGS)
-        .replace("{schema_text}", &literal(schema))
-        .replace("{schema}", &identifier(schema))
+        .replace(
+            "{added_tables}",
+            "'{zctor_sightings, zctor_links, zctor_failures}'",
+        );
+    fill_in(&sql, schema)
+}
+
+/// Replaces the placeholders that all files in `sql/` have.
+pub(super) fn fill_in(sql: &str, schema: &str) -> String {
+    // The lock timeout is below the client's, so that the server has no queue of abandoned statements.
+    sql.replace(
+        "{settings}",
+        &format!("{PLAN_SETTINGS} SET lock_timeout = '3s'"),
+    )
+    .replace("{schema_text}", &literal(schema))
+    .replace("{schema}", &identifier(schema))
 }
 
 /// Returns the condition that the schema has this function, and that it uses the schema's own tables.
-fn has(schema: &str, function: &str) -> String {
+pub(super) fn has(schema: &str, function: &str) -> String {
     let (name, prefix) = (literal(schema), literal(&identifier(schema)));
     format!(
         "EXISTS (
@@ -96,7 +108,7 @@ pub(super) fn identifier(name: &str) -> String {
     }
 }
 
-fn literal(text: &str) -> String {
+pub(super) fn literal(text: &str) -> String {
     match escape(text, "\\U", 8) {
         escaped if escaped == text => format!("'{text}'"),
         escaped => format!("E'{escaped}'"),

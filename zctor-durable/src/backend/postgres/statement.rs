@@ -67,6 +67,10 @@ pub(super) struct Statement<'a> {
     /// The arguments since the last check: the number of a parameter, or None for a null.
     arguments: Vec<Option<usize>>,
     is_scalar: bool,
+    /// The calls that follow the function, as further columns of its result.
+    followers: String,
+    /// The columns of a function that returns records, in parentheses.
+    record: String,
     parameters: Vec<(Box<dyn ToSql + Send + Sync + 'a>, Type)>,
     /// Limits each wait for the server, not the whole statement.
     pub(super) timeout: Duration,
@@ -79,6 +83,8 @@ impl<'a> Statement<'a> {
             checks: Vec::new(),
             arguments: Vec::new(),
             is_scalar: false,
+            followers: String::new(),
+            record: String::new(),
             parameters: Vec::new(),
             timeout: TIMEOUT,
         }
@@ -107,7 +113,36 @@ impl<'a> Statement<'a> {
         self.checks.push(check);
     }
 
-    fn push(&mut self, value: impl ToSql + Send + Sync + 'a, of: Type) -> &mut Self {
+    /// Names the columns and types of a function that returns records.
+    pub(super) fn returning(mut self, columns: &str) -> Self {
+        self.record = format!("({columns})");
+        self
+    }
+
+    /// Calls another function afterwards, if the result `c` meets a condition. `bind` gives it its parameters.
+    pub(super) fn follow_with(
+        &mut self,
+        scope: Scope<'_>,
+        function: &str,
+        condition: &str,
+        bind: impl FnOnce(&mut Self),
+    ) {
+        let own = std::mem::take(&mut self.arguments);
+        bind(self);
+        let _ = write!(
+            self.followers,
+            ", CASE WHEN {condition} THEN {}.{function}(",
+            scope.schema
+        );
+        write_arguments(
+            &mut self.followers,
+            &std::mem::replace(&mut self.arguments, own),
+            &[],
+        );
+        self.followers.push_str(" END");
+    }
+
+    pub(super) fn push(&mut self, value: impl ToSql + Send + Sync + 'a, of: Type) -> &mut Self {
         self.parameters.push((Box::new(value), of));
         self.arguments.push(Some(self.parameters.len()));
         self
@@ -140,10 +175,17 @@ impl<'a> Statement<'a> {
         if self.checks.is_empty() {
             return format!("{ON_PRIMARY} {}", self.text);
         }
-        let from = if self.is_scalar { "" } else { "* FROM " };
-        let mut sql = format!("{ON_PRIMARY} SELECT {from}{}(", self.text);
+        let is_scalar = self.is_scalar && self.followers.is_empty();
+        let mut sql = if is_scalar {
+            format!("{ON_PRIMARY} SELECT {}(", self.text)
+        } else {
+            format!(
+                "{ON_PRIMARY} SELECT *{} FROM {}(",
+                self.followers, self.text
+            )
+        };
         write_arguments(&mut sql, &self.arguments, &self.checks);
-        sql
+        sql + " c" + &self.record
     }
 
     pub(super) fn parameters(&self) -> Vec<(&(dyn ToSql + Sync), Type)> {

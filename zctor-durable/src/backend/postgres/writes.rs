@@ -14,6 +14,7 @@ use super::connection::Connection;
 use super::cursors::{Cursors, Purge};
 use super::errors::{Fault, LOCK_REMEDY};
 use super::statement::{Scope, Statement, bigint, escape};
+use super::tables::statements::{add_to_commit, blame_in};
 use crate::backend::batch::Batch;
 use crate::backend::roster::Change;
 use crate::backend::rows::Lane;
@@ -96,6 +97,7 @@ fn plain_call<'a>(
         .column(floors, |(lane, _)| &*lane.to.key)
         .column(floors, |(lane, _)| escape(&lane.name))
         .column(floors, |(_, floor)| *floor);
+    add_to_commit(&mut call, scope, "c IS NOT NULL", step.node, batch);
     call
 }
 
@@ -126,6 +128,7 @@ fn full_call<'a>(scope: Scope<'_>, step: Step, batch: &'a Batch, purge: Purge) -
     receipts(&mut call, batch, purge);
     dead_letters(&mut call, batch);
     changes(&mut call, &batch.changes);
+    add_to_commit(&mut call, scope, "c.is_applied", step.node, batch);
     call
 }
 
@@ -138,7 +141,11 @@ async fn send(
 ) -> Result<Row, Fault> {
     // The server is silent while it receives and writes the rows.
     call.timeout += Duration::from_secs(batch.bytes() as u64 >> 20);
-    match connection.query_one(&call).await {
+    let row = match connection.query_one(&call).await {
+        Err(fault) => Err(blame_in(connection, schema, batch, fault).await),
+        row => row,
+    };
+    match row {
         Err(fault) if fault.is_lock_timeout() => {
             end_stalled_attempt(connection, schema, step.node).await?;
             Err(fault)

@@ -79,7 +79,7 @@ pub(super) fn connect(path: &Path, may_create: bool) -> rusqlite::Result<Connect
     flags.set(OpenFlags::SQLITE_OPEN_CREATE, may_create);
     let connection = Connection::open_with_flags(path, flags)?;
     connection.busy_timeout(BUSY)?;
-    connection.set_prepared_statement_cache_capacity(32);
+    connection.set_prepared_statement_cache_capacity(128);
     Ok(connection)
 }
 
@@ -127,13 +127,7 @@ pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
     }
     let is_new = is_new(&writer, &path)?;
     let session = join(&mut writer, is_new, now).map_err(failed)?;
-    let reader = connect(&path, false).map_err(failed)?;
-    let surveyor = connect(&path, false).map_err(failed)?;
-    for connection in [&reader, &surveyor] {
-        set(connection, "PRAGMA query_only = ON").map_err(failed)?;
-        // A connection opens the log by its name at its first read, when it may have been moved.
-        self::is_new(connection, &path)?;
-    }
+    let (reader, surveyor) = (connect_reader(&path)?, connect_reader(&path)?);
     Ok(Opened {
         path,
         writer,
@@ -142,6 +136,15 @@ pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
         lock,
         session,
     })
+}
+
+pub(super) fn connect_reader(path: &Path) -> Result<Connection, StoreError> {
+    let failed = |error| explain(path, "open", error);
+    let connection = connect(path, false).map_err(failed)?;
+    set(&connection, "PRAGMA query_only = ON").map_err(failed)?;
+    // A connection opens the log by its name at its first read, when it may have been moved.
+    is_new(&connection, path)?;
+    Ok(connection)
 }
 
 /// Runs a pragma. Some return a row, which `execute_batch` refuses if the program has turned on the

@@ -1,14 +1,14 @@
 //! A store in a SQLite file, for one process.
 //!
 //! One connection commits. A second one loads states and messages, so that a load does not wait for a
-//! sync, and a third one serves the reads that may take long. Each call runs on a thread for blocking
-//! work.
+//! sync, and a third one serves the reads that may take long. A fourth reads the users' tables, if there are
+//! any. Each call runs on a thread for blocking work.
 //!
 //! Only the first connection may write or checkpoint. The program chooses the version of SQLite, and
 //! before 3.51.3 a checkpoint that races with another connection's commit can corrupt the file. The
 //! checkpoint of the last connection that closes is safe, because it has an exclusive lock.
 //!
-//! Write each statement as one string literal, so that `tests/durable/plans.rs` finds it.
+//! Outside of `tables/`, write each statement as one string literal, so that `tests/durable/plans.rs` finds it.
 
 mod delivery;
 mod file;
@@ -17,6 +17,7 @@ mod mistakes;
 mod reads;
 #[cfg(feature = "postgres")]
 pub(crate) mod source;
+pub(super) mod tables;
 mod writes;
 
 use std::fs::File;
@@ -25,15 +26,19 @@ use std::sync::{Arc, Mutex};
 
 use rusqlite::{Connection, ErrorCode, TransactionBehavior};
 use zctor::System;
-use zctor::extend::guard::lock;
+use zctor::extend::guard::{lock, plain};
 
 use self::file::explain;
 use self::mistakes::OpenFiles;
 use super::batch::Batch;
 use super::delivery::{Index, LanePage, LaneRead, Page, Scan};
+use super::roster::Shards;
 use super::rows::{Address, Dead};
+use super::tables::altered;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
 use crate::error::StoreError;
+use crate::table::layout::{Cells, Table};
+use crate::table::selection::Selection;
 
 /// None after the store is closed.
 type Shared = Arc<Mutex<Option<Connection>>>;
@@ -45,6 +50,7 @@ pub(crate) struct Sqlite {
     writer: Shared,
     reader: Shared,
     surveyor: Shared,
+    lister: Shared,
     lock: Mutex<Option<File>>,
 }
 
@@ -64,6 +70,7 @@ impl Sqlite {
             writer: Arc::new(Mutex::new(Some(opened.writer))),
             reader: Arc::new(Mutex::new(Some(opened.reader))),
             surveyor: Arc::new(Mutex::new(Some(opened.surveyor))),
+            lister: Shared::default(),
             lock: Mutex::new(Some(opened.lock)),
         };
         Ok((sqlite, opened.session))
@@ -93,6 +100,25 @@ impl Sqlite {
             query(connection, path).map_err(|error| explain(path, "read", error))
         })
     }
+
+    /// Runs a query of the users' tables, on a connection that opens at its first use.
+    fn list<T: Send + 'static>(
+        &self,
+        query: impl FnOnce(&Connection) -> rusqlite::Result<T> + Send + 'static,
+    ) -> Answer<T> {
+        let (lister, reader) = (Arc::clone(&self.lister), Arc::clone(&self.reader));
+        let files = Arc::clone(&self.files);
+        self.blocking(move |path| {
+            let mut lister = lock(&lister);
+            // `close` takes the reader before the lister, so no connection outlasts it.
+            if lister.is_none() && lock(&reader).is_some() {
+                files.check()?;
+                *lister = Some(file::connect_reader(path)?);
+            }
+            let connection = lister.as_ref().ok_or_else(|| closed(path))?;
+            query(connection).map_err(|error| explain(path, "read", error))
+        })
+    }
 }
 
 fn closed(path: &Path) -> StoreError {
@@ -111,7 +137,7 @@ fn commit(
     // A transaction that begins as a read could not wait for the write lock later.
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate);
     let transaction = transaction.map_err(|error| Failed::Unavailable(write(error)))?;
-    let commit = writes::apply(&transaction, step, batch).map_err(|error| {
+    let failed = |error: rusqlite::Error| {
         match error.sqlite_error_code() {
             // A damaged page fails only the rows on it.
             Some(
@@ -119,13 +145,32 @@ fn commit(
             ) => Failed::Refused(write(error)),
             _ => Failed::Unavailable(write(error)),
         }
-    })?;
+    };
+    let commit = writes::apply(&transaction, step, batch).map_err(failed)?;
+    if commit.0 == Commit::Applied {
+        for rows in &batch.tables {
+            tables::rows::write(&transaction, rows).map_err(|error| {
+                match blame(&rows.table, &error) {
+                    Some(error) => Failed::Table(rows.table.name.clone(), error),
+                    None => failed(error),
+                }
+            })?;
+        }
+        for (view, change) in &batch.marks {
+            tables::marks::change(&transaction, step.node, view, change).map_err(failed)?;
+        }
+    }
     match transaction.commit() {
         Ok(()) => Ok(commit),
         // The frame that commits was not written. After a failed sync it may have been.
         Err(error) if is_unwritten(&error) => Err(Failed::Unavailable(write(error))),
         Err(error) => Err(Failed::Unknown(write(error))),
     }
+}
+
+/// Names the table if that is why a statement has failed.
+fn blame(table: &Table, error: &rusqlite::Error) -> Option<StoreError> {
+    tables::rows::is_altered(error).then(|| StoreError::new(altered(table, &plain(error))))
 }
 
 fn is_unwritten(error: &rusqlite::Error) -> bool {
@@ -211,17 +256,51 @@ impl Backend for Sqlite {
         })
     }
 
+    fn prepare_table(&self, table: Arc<Table>, node: i64) -> Answer<()> {
+        let writer = Arc::clone(&self.writer);
+        self.blocking(move |path| {
+            let mut writer = lock(&writer);
+            let writer = writer.as_mut().ok_or_else(|| closed(path))?;
+            let failed = |error| {
+                explain(
+                    path,
+                    &format!("create the table `{}` in", table.name),
+                    error,
+                )
+            };
+            tables::schema::prepare(writer, &table, node)
+                .map_err(failed)?
+                .map_err(StoreError::new)
+        })
+    }
+
+    fn select(&self, selection: Selection) -> Answer<Vec<Cells>> {
+        let rows =
+            self.list(
+                move |connection| match tables::rows::select(connection, &selection) {
+                    Ok(rows) => Ok(Ok(rows)),
+                    Err(error) => blame(&selection.table, &error).map(Err).ok_or(error),
+                },
+            );
+        Box::pin(async { rows.await? })
+    }
+
+    fn filled_shards(&self, view: Arc<Table>) -> Answer<Shards> {
+        self.list(move |connection| tables::marks::filled_shards(connection, &view))
+    }
+
     fn backup(&self, target: PathBuf) -> Answer<()> {
         self.blocking(move |path| file::backup(path, &target))
     }
 
     fn close(&self) -> Answer<()> {
         let (reader, writer) = (Arc::clone(&self.reader), Arc::clone(&self.writer));
-        let surveyor = Arc::clone(&self.surveyor);
+        let (surveyor, lister) = (Arc::clone(&self.surveyor), Arc::clone(&self.lister));
         let file_lock = lock(&self.lock).take();
         self.blocking(move |path| {
             drop(lock(&reader).take());
             drop(lock(&surveyor).take());
+            drop(lock(&lister).take());
             // The last connection moves the write-ahead log into the file.
             let closed = lock(&writer).take().map_or(Ok(()), Connection::close);
             drop(file_lock);

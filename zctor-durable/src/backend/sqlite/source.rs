@@ -8,7 +8,9 @@ use rusqlite::{Connection, OpenFlags, Row};
 
 use super::file::{beside, check_version, explain, is_new};
 use super::mistakes::check_owner_of_log;
+use super::tables::schema;
 use crate::error::StoreError;
+use crate::table::layout::Table;
 
 /// One moment of a store. No service can open the file while this exists.
 pub(crate) struct Source {
@@ -62,6 +64,15 @@ impl Source {
             .prepare("SELECT 1 FROM sqlite_schema WHERE name = ?");
         let found = found.and_then(|mut select| select.exists([name]));
         found.map_err(|error| explain(&self.path, "read", error))
+    }
+
+    /// Returns the tables of `#[derive(Row)]`.
+    pub(crate) fn user_tables(&self) -> Result<Vec<Table>, StoreError> {
+        let tables =
+            schema::all(&self.connection).map_err(|error| explain(&self.path, "read", error))?;
+        tables.into_iter().collect::<Result<_, _>>().map_err(|name| {
+            StoreError::new(format_args!("someone has altered the file's table {name:?}; give its columns plain lowercase names, beginning with `key` and `seq`"))
+        })
     }
 
     /// Calls `visit` for each row of a query, until it fails. This blocks.

@@ -21,8 +21,11 @@ macro_rules! suite {
 }
 
 mod delivery;
+mod marks;
+mod orders;
 #[cfg(all(unix, feature = "postgres"))]
 mod postgres;
 mod rig;
 mod rows;
 mod shared;
+pub(super) mod tables;

@@ -20,9 +20,10 @@ use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Row};
 use zctor::extend::guard::plain;
 
-use self::tables::{FAILURES, TABLES, Table};
+use self::tables::{Copied, FAILURES, TABLES};
 use super::errors::{Fault, is_about_cancelled_wait};
 use super::io_thread::IoThread;
+use super::tables::ddl::{self, Indexed};
 use super::{Target, schema};
 use crate::backend::sqlite::source::Source;
 use crate::error::StoreError;
@@ -93,19 +94,39 @@ impl Transfer {
         self.client.batch_execute(BEGIN).await?;
         self.create_and_lock(name).await?;
         self.revoke_dead_nodes().await?;
-        self.check_empty(&source.store_id).await?;
+        let user_tables = source
+            .user_tables()
+            .map_err(|error| Fault::Unfit(error.to_string()))?;
+        if !user_tables.is_empty() {
+            self.client
+                .batch_execute(&ddl::sql(name, &user_tables, Indexed::All))
+                .await?;
+        }
+        let mut names = Vec::from_iter(TABLES.iter().map(|table| table.name));
+        names.extend(user_tables.iter().map(Copied::name));
+        self.check_empty(&source.store_id, names).await?;
         let mut counts = Counts::new();
         for table in TABLES {
             let rows;
             (source, rows) = self.fill(table, source).await?;
             counts.push((table.name, rows));
         }
+        let mut total = None;
+        for table in user_tables {
+            let rows;
+            (source, rows) = self.fill(table, source).await?;
+            *total.get_or_insert(0) += rows;
+        }
+        counts.extend(total.map(|rows| ("your tables", rows)));
         let has_failures = source.has_table(FAILURES.name);
         if has_failures.map_err(|error| Fault::Unfit(error.to_string()))? {
             let clear = format!("DELETE FROM {}.{}", self.schema, FAILURES.name);
             self.client.batch_execute(&clear).await?;
             (source, _) = self.fill(&FAILURES, source).await?;
         }
+        // A node may have filled its views while the store was empty. Their marks must not cover these states.
+        let outdate = format!("UPDATE {}.zctor_shards SET epoch = epoch + 1", self.schema);
+        self.client.batch_execute(&outdate).await?;
         self.adopt_identity(&source.store_id, source.clock).await?;
         self.client.batch_execute("COMMIT").await?;
         Ok(counts)
@@ -156,11 +177,11 @@ impl Transfer {
         Ok(self.client.batch_execute(&revoke).await?)
     }
 
-    async fn check_empty(&self, store_id: &str) -> Result<(), Fault> {
+    async fn check_empty(&self, store_id: &str, tables: Vec<&str>) -> Result<(), Fault> {
         let schema = &self.schema;
-        for Table { name, .. } in TABLES {
+        for name in tables {
             let select = format!(
-                "SELECT id FROM {schema}.zctor_store WHERE EXISTS (SELECT FROM {schema}.{name})"
+                "SELECT id FROM {schema}.zctor_store WHERE EXISTS (SELECT FROM {schema}.\"{name}\")"
             );
             if let Some(row) = self.rows(&select).await?.first() {
                 let why = match row.try_get::<_, &str>(0)? == store_id {
@@ -176,8 +197,8 @@ impl Transfer {
     }
 
     /// Reads on another thread while this one sends, with a few chunks between them.
-    async fn fill(&self, table: &'static Table, source: Source) -> Result<(Source, u64), Fault> {
-        let name = format!("{}.{}", self.schema, table.name);
+    async fn fill(&self, table: impl Copied, source: Source) -> Result<(Source, u64), Fault> {
+        let name = format!("{}.\"{}\"", self.schema, table.name());
         let copy = format!("COPY {name} ({}) FROM STDIN BINARY", table.column_list());
         let mut sink = pin!(self.client.copy_in(&copy).await?);
         let (sender, mut chunks) = mpsc::channel(4);

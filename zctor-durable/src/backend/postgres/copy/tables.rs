@@ -6,12 +6,17 @@ use bytes::{BufMut, Bytes, BytesMut};
 use rusqlite::Row;
 use rusqlite::types::ValueRef;
 use tokio::sync::mpsc::Sender;
+use tokio_postgres::types::IsNull;
 use zctor::extend::guard::plain;
 
 use self::Type::*;
 use crate::backend::postgres::statement::escape;
+use crate::backend::postgres::tables::cells::Cell;
 use crate::backend::sqlite::source::Source;
+use crate::backend::sqlite::tables::cells::cells;
 use crate::error::StoreError;
+use crate::table::layout;
+use crate::table::sql::list;
 
 /// The signature, no flags, and no extension.
 const HEADER: &[u8] = b"PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0";
@@ -77,26 +82,26 @@ pub(super) const FAILURES: Table = Table {
     ],
 };
 
-impl Table {
-    pub(super) fn column_list(&self) -> String {
-        let names: Vec<_> = self.columns.iter().map(|(name, _)| *name).collect();
-        names.join(", ")
-    }
+/// A table that can be copied.
+pub(super) trait Copied: Send + 'static {
+    fn name(&self) -> &str;
+
+    fn column_list(&self) -> String;
+
+    /// Appends the fields of a row.
+    fn put_row(&self, row: &Row<'_>, chunk: &mut BytesMut) -> Result<(), StoreError>;
 
     /// Sends all rows, as fast as the channel takes them. This blocks.
-    pub(super) fn send(&self, source: &Source, chunks: &Sender<Bytes>) -> Result<(), StoreError> {
+    fn send(&self, source: &Source, chunks: &Sender<Bytes>) -> Result<(), StoreError> {
         let send = |chunk: &mut BytesMut| {
             let sent = chunks.blocking_send(chunk.split().freeze());
             sent.map_err(|_| StoreError::new("the copy was interrupted"))
         };
         let mut chunk = BytesMut::from(HEADER);
-        let query = format!("SELECT {} FROM {}", self.column_list(), self.name);
+        let query = format!("SELECT {} FROM \"{}\"", self.column_list(), self.name());
         source.each_row(&query, |row| {
-            chunk.put_i16(self.columns.len() as i16);
-            for (at, (column, of)) in self.columns.iter().enumerate() {
-                let written = row.get_ref(at).ok().and_then(|v| put(&mut chunk, *of, v));
-                written.ok_or_else(|| self.bad_value(row, column))?;
-            }
+            chunk.put_i16(row.as_ref().column_count() as i16);
+            self.put_row(row, &mut chunk)?;
             if chunk.len() >= CHUNK {
                 send(&mut chunk)?;
             }
@@ -105,7 +110,62 @@ impl Table {
         chunk.put_i16(-1);
         send(&mut chunk)
     }
+}
 
+impl Copied for layout::Table {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn column_list(&self) -> String {
+        list(&self.columns, layout::Column::quoted)
+    }
+
+    fn put_row(&self, row: &Row<'_>, chunk: &mut BytesMut) -> Result<(), StoreError> {
+        let values = cells(&self.columns, row).map_err(|error| {
+            StoreError::caused(
+                format_args!(
+                    "the file's table `{}` has a value that no commit writes",
+                    self.name
+                ),
+                error,
+            )
+            .with_remedy("correct or delete that row with `sqlite3`")
+        })?;
+        for (column, value) in self.columns.iter().zip(values.iter()) {
+            chunk.put_i32(-1);
+            let start = chunk.len();
+            if let IsNull::No = Cell(column.of, value).write(chunk) {
+                let length = (chunk.len() - start) as i32;
+                chunk[start - 4..start].copy_from_slice(&length.to_be_bytes());
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Copied for &'static Table {
+    fn name(&self) -> &str {
+        self.name
+    }
+
+    fn column_list(&self) -> String {
+        list(self.columns, |(name, _)| (*name).to_owned())
+    }
+
+    fn put_row(&self, row: &Row<'_>, chunk: &mut BytesMut) -> Result<(), StoreError> {
+        for (at, (column, of)) in self.columns.iter().enumerate() {
+            let written = row
+                .get_ref(at)
+                .ok()
+                .and_then(|value| put(chunk, *of, value));
+            written.ok_or_else(|| self.bad_value(row, column))?;
+        }
+        Ok(())
+    }
+}
+
+impl Table {
     fn bad_value(&self, row: &Row<'_>, column: &str) -> StoreError {
         let text = |at| {
             let bytes = row.get_ref(at).ok().and_then(|value| value.as_bytes().ok());

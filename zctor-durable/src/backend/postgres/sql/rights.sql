@@ -9,7 +9,7 @@ BEGIN
             coalesce(model.relacl, acldefault('r', model.relowner)) AS rights
         FROM pg_class model JOIN pg_class c ON c.relnamespace = model.relnamespace
         WHERE model.oid = format('%I.zctor_nodes', {schema_text})::regclass
-            AND c.relname IN ('zctor_sightings', 'zctor_links', 'zctor_failures')
+            AND c.relname = ANY ({added_tables})
             AND pg_get_userbyid(c.relowner) = current_user
         UNION ALL
         SELECT 'FUNCTION ' || p.oid::regprocedure, model.proowner,

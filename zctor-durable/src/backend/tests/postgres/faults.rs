@@ -77,6 +77,7 @@ fn errors_of_the_server_are_told_apart() {
             Failed::Unavailable(error) => ("unavailable", error),
             Failed::Refused(error) => ("refused", error),
             Failed::Exhausted(error) => ("exhausted", error),
+            Failed::Table(_, error) => ("table", error),
             Failed::Unknown(error) => ("unknown", error),
         }
     };

@@ -8,6 +8,9 @@ mod locks;
 mod opening;
 mod plans;
 pub(super) mod rig;
+mod table_locks;
+mod table_plans;
+mod table_starts;
 mod upgrades;
 
 use zctor_rig as support;

@@ -47,7 +47,10 @@ pub(super) fn refusal(url: &str) -> StoreError {
 /// Creates a role without rights, and returns its URL for the schema of the same name.
 pub(super) fn url_of_new_role(name: &str) -> String {
     let password = SERVER.password();
-    SERVER.sql(&format!("CREATE ROLE {name} LOGIN PASSWORD '{password}'"));
+    // PostgreSQL 13 would store an MD5 hash, which the server's SCRAM login cannot use.
+    SERVER.sql(&format!(
+        "SET password_encryption = 'scram-sha-256'; CREATE ROLE {name} LOGIN PASSWORD '{password}'"
+    ));
     let url = SERVER.url().replace("//postgres:", &format!("//{name}:"));
     format!("{url}?schema={name}")
 }

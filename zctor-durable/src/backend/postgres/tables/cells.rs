@@ -1,0 +1,124 @@
+//! The values of a row in PostgreSQL's formats.
+
+use std::error::Error;
+
+use bytes::{BufMut, BytesMut};
+use tokio_postgres::types::{FromSql, IsNull, ToSql, Type as Sql, to_sql_checked};
+
+use crate::table::text::{DAY, format_time, format_uuid, hex};
+use crate::table::value::{Float, Type, Value};
+
+/// The server counts from this time.
+const YEAR_2000: i64 = 10_957 * DAY;
+
+const JSONB_VERSION: u8 = 1;
+
+type Converted<T> = Result<T, Box<dyn Error + Send + Sync>>;
+
+pub(super) fn array_of(of: Type) -> Sql {
+    match of {
+        Type::Boolean => Sql::BOOL_ARRAY,
+        Type::Smallint => Sql::INT2_ARRAY,
+        Type::Integer => Sql::INT4_ARRAY,
+        Type::Bigint => Sql::INT8_ARRAY,
+        Type::Real => Sql::FLOAT4_ARRAY,
+        Type::Double => Sql::FLOAT8_ARRAY,
+        Type::Text => Sql::TEXT_ARRAY,
+        Type::Bytea => Sql::BYTEA_ARRAY,
+        Type::Uuid => Sql::UUID_ARRAY,
+        Type::Timestamptz => Sql::TIMESTAMPTZ_ARRAY,
+        Type::Timestamp => Sql::TIMESTAMP_ARRAY,
+        Type::Date => Sql::DATE_ARRAY,
+        Type::Jsonb => Sql::JSONB_ARRAY,
+    }
+}
+
+/// A value that its type [holds](Type::holds), or null.
+#[derive(Debug)]
+pub(crate) struct Cell<'a>(pub(crate) Type, pub(crate) &'a Value);
+
+impl Cell<'_> {
+    /// Appends its binary format.
+    pub(crate) fn write(&self, out: &mut BytesMut) -> IsNull {
+        match (self.0, self.1) {
+            (_, Value::Null) => return IsNull::Yes,
+            (_, Value::Boolean(is_true)) => out.put_u8(u8::from(*is_true)),
+            (Type::Smallint, Value::Integer(number)) => out.put_i16(*number as i16),
+            (Type::Integer, Value::Integer(number)) => out.put_i32(*number as i32),
+            (_, Value::Integer(number)) => out.put_i64(*number),
+            (Type::Real, Value::Float(number)) => out.put_f32(number.0 as f32),
+            (_, Value::Float(number)) => out.put_f64(number.0),
+            (of, Value::Text(text)) => {
+                out.extend((of == Type::Jsonb).then_some(JSONB_VERSION));
+                out.put_slice(text.as_bytes());
+            }
+            (_, Value::Bytes(bytes)) => out.put_slice(bytes),
+            (_, Value::Uuid(uuid)) => out.put_slice(uuid),
+            (Type::Date, Value::Time(micros)) => {
+                out.put_i32((micros - YEAR_2000).div_euclid(DAY) as i32)
+            }
+            (_, Value::Time(micros)) => out.put_i64(micros - YEAR_2000),
+        }
+        IsNull::No
+    }
+
+    /// Returns a string that the server casts to this value, whatever its settings are.
+    pub(super) fn text(&self) -> Option<String> {
+        Some(match self.1 {
+            Value::Null => return None,
+            Value::Boolean(is_true) => is_true.to_string(),
+            Value::Integer(number) => number.to_string(),
+            Value::Float(number) => format!("{:e}", number.0),
+            Value::Text(text) => text.clone(),
+            Value::Bytes(bytes) => format!("\\x{}", hex(bytes)),
+            Value::Uuid(uuid) => format_uuid(uuid),
+            Value::Time(micros) => format_time(self.0, *micros),
+        })
+    }
+}
+
+impl ToSql for Cell<'_> {
+    fn to_sql(&self, _: &Sql, out: &mut BytesMut) -> Converted<IsNull> {
+        Ok(self.write(out))
+    }
+
+    fn accepts(_: &Sql) -> bool {
+        true
+    }
+
+    to_sql_checked!();
+}
+
+impl FromSql<'_> for Value {
+    fn from_sql(of: &Sql, raw: &[u8]) -> Converted<Value> {
+        Ok(match *of {
+            Sql::BOOL => Value::Boolean(bool::from_sql(of, raw)?),
+            Sql::INT2 => Value::Integer(i16::from_sql(of, raw)?.into()),
+            Sql::INT4 => Value::Integer(i32::from_sql(of, raw)?.into()),
+            Sql::INT8 => Value::Integer(i64::from_sql(of, raw)?),
+            Sql::FLOAT4 => Value::Float(Float(f32::from_sql(of, raw)?.into())),
+            Sql::FLOAT8 => Value::Float(Float(f64::from_sql(of, raw)?)),
+            Sql::BYTEA => Value::Bytes(raw.to_vec()),
+            Sql::UUID => Value::Uuid(raw.try_into()?),
+            Sql::TIMESTAMPTZ | Sql::TIMESTAMP => {
+                Value::Time(i64::from_sql(of, raw)?.saturating_add(YEAR_2000))
+            }
+            Sql::DATE => Value::Time(
+                (i64::from(i32::from_sql(of, raw)?) + YEAR_2000 / DAY).saturating_mul(DAY),
+            ),
+            Sql::JSONB => Value::Text(String::from_sql(
+                of,
+                raw.strip_prefix(&[JSONB_VERSION]).ok_or("unknown jsonb")?,
+            )?),
+            _ => Value::Text(String::from_sql(of, raw)?),
+        })
+    }
+
+    fn from_sql_null(_: &Sql) -> Converted<Value> {
+        Ok(Value::Null)
+    }
+
+    fn accepts(_: &Sql) -> bool {
+        true
+    }
+}

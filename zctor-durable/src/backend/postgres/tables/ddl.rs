@@ -1,0 +1,160 @@
+//! The SQL that creates the users' tables, or adds what they lack.
+
+use std::fmt::Write;
+
+use crate::backend::postgres::schema::{PLAN_SETTINGS, fill_in, has, identifier, literal};
+use crate::json::fnv;
+use crate::table::layout::{Column, KEY, Table};
+use crate::table::sql::list;
+use crate::table::value::Type;
+
+/// The last function of `sql/catalogue.sql`.
+pub(super) const LATEST_FUNCTION: &str = "zctor_select_1";
+
+/// The tables whose missing indexes the SQL builds, which blocks their writes meanwhile.
+#[derive(Clone, Copy)]
+pub(crate) enum Indexed {
+    New,
+    All,
+}
+
+/// Returns the name of the function that writes this layout. Raise its number when its body changes.
+pub(super) fn function(table: &Table) -> String {
+    let columns = table
+        .columns
+        .iter()
+        .flat_map(|column| [&*column.name, column.of.name()]);
+    let parts = [&*table.name, table.view.map_or("", |_| "view")]
+        .into_iter()
+        .chain(columns);
+    format!(
+        "zctor_write_1_{:016x}",
+        fnv(parts.flat_map(|part| part.bytes().chain([0])))
+    )
+}
+
+/// Returns the name of a table or an index as `to_regclass` reads it, which is only with plain quotes.
+pub(super) fn qualified(schema: &str, name: &str) -> String {
+    format!("\"{}\".\"{name}\"", schema.replace('"', "\"\""))
+}
+
+/// Returns the end of a `CREATE INDEX`.
+pub(super) fn index(schema: &str, table: &Table, index: &[usize]) -> String {
+    let columns = list(table.columns_at(index), |column| {
+        column.quoted() + column.nulls(false)
+    });
+    format!(
+        "\"{}\" ON {}.\"{}\" ({columns})",
+        table.index_name(index),
+        identifier(schema),
+        table.name
+    )
+}
+
+pub(crate) fn sql<'a>(
+    schema: &str,
+    tables: impl IntoIterator<Item = &'a Table>,
+    indexed: Indexed,
+) -> String {
+    let catalogue = include_str!("../sql/catalogue.sql")
+        .replace("{has_catalogue}", &exists(schema, "zctor_tables"))
+        .replace("{has_functions}", &has(schema, LATEST_FUNCTION));
+    let tables = String::from_iter(
+        tables
+            .into_iter()
+            .map(|table| table_sql(schema, table, indexed)),
+    );
+    let rights = include_str!("../sql/rights.sql").replace("{added_tables}", "created");
+    let sql = format!(
+        "-- The tables of rows in a zctor-durable store, which must exist already. This is one statement. It
+-- only adds what is missing, with the rights of the store's tables, and nodes can keep running meanwhile.
+
+DO $tables$
+DECLARE
+    created name[] := ARRAY[]::name[];
+    altered name[] := ARRAY[]::name[];
+    patience text := current_setting('lock_timeout');
+BEGIN
+
+-- Nodes that start together take turns.
+PERFORM pg_advisory_xact_lock(525654585202);
+-- A statement that waits for a table keeps all others out of it.
+PERFORM set_config('lock_timeout', '2s', true);
+
+{catalogue}\n{tables}\n{rights}
+-- Last, because running nodes cannot change these rows until the commit.
+DELETE FROM {{schema}}.zctor_view_marks WHERE name = ANY (created || altered);
+PERFORM set_config('lock_timeout', patience, true);
+END
+$tables$;\n"
+    );
+    // A commit waits only briefly for a row, because all enums share it.
+    let settings = format!("{PLAN_SETTINGS} SET lock_timeout = '50ms' SET row_security = on");
+    fill_in(&sql.replace("{table_settings}", &settings), schema)
+}
+
+/// Returns the condition that the schema has a table or an index. Unlike `to_regclass`, it has no cache that
+/// could miss what another node has just created.
+pub(super) fn exists(schema: &str, name: &str) -> String {
+    format!(
+        "EXISTS (SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = {} AND c.relname = '{name}')",
+        literal(schema)
+    )
+}
+
+fn table_sql(schema: &str, table: &Table, indexed: Indexed) -> String {
+    let (name, columns, function) = (&table.name, &table.columns, function(table));
+    include_str!("../sql/user_table.sql")
+        .replace("{additions}", &additions(schema, table, indexed))
+        .replace("{has_table}", &exists(schema, name))
+        .replace("{table_text}", &literal(&qualified(schema, name)))
+        .replace("{table}", &format!("{{schema}}.\"{name}\""))
+        .replace(
+            "{definitions}",
+            &list(columns, |column| column.definition(Type::name)),
+        )
+        .replace("{name}", name)
+        .replace("{kind}", &literal(&table.kind))
+        .replace("{is_view}", &table.view.is_some().to_string())
+        .replace("{has_function}", &has(schema, &function))
+        .replace("{function}", &function)
+        .replace("{key_type}", columns[KEY].of.name())
+        .replace(
+            "{arrays}",
+            &list(columns, |column| format!("{}[]", column.of.name())),
+        )
+        .replace("{columns}", &list(columns, Column::quoted))
+        .replace(
+            "{unnested}",
+            &list(4..4 + columns.len(), |number| format!("unnest(${number})")),
+        )
+        .replace("{on_conflict}", &table.on_conflict("IS DISTINCT FROM"))
+}
+
+/// `IF NOT EXISTS` in these statements would lock the table even if nothing is missing.
+fn additions(schema: &str, table: &Table, indexed: Indexed) -> String {
+    let mut sql = String::new();
+    for column in table.columns.iter().filter(|column| column.is_nullable) {
+        let (name, definition) = (&column.name, column.definition(Type::name));
+        let _ = writeln!(
+            sql,
+            "IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass({{table_text}}) AND attname = '{name}') THEN
+    PERFORM {{schema}}.zctor_lock_table_1({{table_text}});
+    ALTER TABLE {{table}} ADD COLUMN {definition};
+    altered := altered || '{{name}}'::name;
+END IF;"
+        );
+    }
+    for columns in &table.indexes {
+        let is_wanted = match indexed {
+            Indexed::New => "'{name}' = ANY (created)".to_owned(),
+            Indexed::All => format!("NOT {}", exists(schema, &table.index_name(columns))),
+        };
+        let _ = writeln!(
+            sql,
+            "IF {is_wanted} THEN\n    CREATE INDEX {};\nEND IF;",
+            index(schema, table, columns)
+        );
+    }
+    sql
+}

@@ -1,0 +1,229 @@
+//! Checks a user's table at the start of its enum, and adds what it lacks.
+//!
+//! The check reads only the catalogues. So it needs no right to create anything, and waits for no lock
+//! unless the table has row-level security.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::sleep;
+use zctor::extend::LogEntry;
+use zctor::extend::guard::plain;
+
+use super::ddl::{self, Indexed, LATEST_FUNCTION, qualified};
+use crate::backend::postgres::Target;
+use crate::backend::postgres::connection::Connection;
+use crate::backend::postgres::errors::Fault;
+use crate::backend::postgres::schema::{CREATION, has, identifier};
+use crate::backend::postgres::statement::Statement;
+use crate::table::layout::Table;
+use crate::table::migration::{Existing, ExistingColumn, plan};
+
+/// A statement that has met a lock is tried this many times, with this pause, in which the running nodes continue.
+const ATTEMPTS: u32 = 5;
+const PAUSE: Duration = Duration::from_secs(2);
+
+const LONGEST_BUILD: Duration = Duration::from_secs(24 * 60 * 60);
+
+struct Found {
+    existing: Existing,
+    has_functions: bool,
+    is_owner: bool,
+    /// True if a session is building one of its indexes.
+    is_building: bool,
+    has_row_security: bool,
+}
+
+pub(in crate::backend::postgres) async fn prepare(
+    connection: &Connection,
+    target: &Target,
+    table: Arc<Table>,
+) -> Result<(), Fault> {
+    let (schema, name) = (target.schema(), &table.name);
+    for _ in 0..=ATTEMPTS {
+        if let Some(found) = inspect(connection, schema, &table).await? {
+            let additions = plan(&table, &found.existing).map_err(Fault::Unfit)?;
+            if found.has_row_security {
+                check_policies(connection, schema, name).await?;
+            }
+            if !additions.indexes.is_empty() && !found.is_owner {
+                return Err(no_right(schema, &table));
+            }
+            if additions.columns.is_empty() && found.has_functions {
+                if !additions.indexes.is_empty() {
+                    tokio::spawn(build_indexes(target.clone(), table));
+                }
+                return Ok(());
+            }
+        }
+        match connection
+            .run_script(&ddl::sql(schema, [&*table], Indexed::New), CREATION)
+            .await
+        {
+            Err(fault) if fault.is_missing_right() => return Err(no_right(schema, &table)),
+            Err(fault) if fault.is_lock_timeout() => sleep(PAUSE).await,
+            result => result?,
+        }
+    }
+    Err(Fault::Unfit(format!(
+        "the table `{name}` needs another column, and another session keeps using it; see `pg_stat_activity`, \
+         and start again when that transaction has ended"
+    )))
+}
+
+/// Fails if row-level security can hide rows of the table.
+async fn check_policies(connection: &Connection, schema: &str, name: &str) -> Result<(), Fault> {
+    let table = qualified(schema, name);
+    let mut check = Statement::new(format!(
+        "SELECT {}.zctor_check_policies_1(ARRAY[$1])",
+        identifier(schema)
+    ));
+    match connection.query(check.bind(&*table)).await {
+        // Each read and write repeats the check.
+        Err(fault) if fault.is_lock_timeout() => Ok(()),
+        result => result.map(drop),
+    }
+}
+
+fn no_right(schema: &str, Table { name, kind, .. }: &Table) -> Fault {
+    Fault::Unfit(format!(
+        "the table `{name}` is missing or lacks something, and this role may not add it; have an administrator run \
+         the SQL that `zctor_durable::postgres::tables_sql::<{kind}>({schema:?})` returns, which includes the grants"
+    ))
+}
+
+/// Returns None if the schema has nothing with the table's name.
+async fn inspect(
+    connection: &Connection,
+    schema: &str,
+    table: &Table,
+) -> Result<Option<Found>, Fault> {
+    let mut select = Statement::new(format!(
+        "SELECT {} AND t.relkind = 'r', {} AND {}, pg_has_role(t.relowner, 'USAGE'),
+            EXISTS (SELECT FROM pg_stat_progress_create_index WHERE relid = t.oid),
+            coalesce(a.names, '{{}}'), coalesce(a.types, '{{}}'), coalesce(a.are_nullable, '{{}}'),
+            ARRAY(SELECT k.attname::text FROM pg_index i JOIN pg_attribute k ON k.attrelid = i.indexrelid
+                WHERE i.indrelid = t.oid AND i.indisprimary ORDER BY k.attnum),
+            ARRAY(SELECT c.relname::text FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid
+                WHERE i.indrelid = t.oid AND i.indisvalid),
+            ARRAY(SELECT format('the trigger `%s`', tgname) FROM pg_trigger WHERE tgrelid = t.oid AND NOT tgisinternal
+                UNION ALL SELECT format('the rule `%s`', rulename) FROM pg_rewrite WHERE ev_class = t.oid
+                UNION ALL SELECT format('the constraint `%s`', conname) FROM pg_constraint
+                    WHERE t.oid IN (conrelid, confrelid) AND contype IN ('c', 'f', 'x')
+                UNION ALL SELECT format('the unique index `%s`', indexrelid::regclass) FROM pg_index
+                    WHERE indrelid = t.oid AND indisunique AND NOT indisprimary),
+            row_security_active(t.oid)
+        FROM pg_class t, LATERAL (
+            SELECT array_agg(attname::text) AS names, array_agg(format_type(atttypid, atttypmod)) AS types,
+                array_agg(NOT attnotnull) AS are_nullable
+            FROM pg_attribute WHERE attrelid = t.oid AND attnum > 0 AND NOT attisdropped
+        ) a WHERE t.oid = to_regclass($1)",
+        ddl::exists(schema, "zctor_tables"),
+        has(schema, LATEST_FUNCTION),
+        has(schema, &ddl::function(table)),
+    ));
+    select.bind(std::borrow::Cow::from(qualified(schema, &table.name)));
+    let Some(row) = connection.query(&select).await?.pop() else {
+        return Ok(None);
+    };
+    let strings = |at| row.try_get::<_, Vec<String>>(at);
+    let columns = strings(4)?
+        .into_iter()
+        .zip(strings(5)?)
+        .zip(row.try_get::<_, Vec<bool>>(6)?);
+    let columns = columns.map(|((name, of), is_nullable)| {
+        let of = of
+            .replace(" with time zone", "tz")
+            .replace(" without time zone", "");
+        ExistingColumn {
+            name,
+            of,
+            is_nullable,
+        }
+    });
+    let existing = Existing {
+        columns: columns.collect(),
+        owner: if row.try_get(0)? {
+            owner(connection, schema, table).await?
+        } else {
+            None
+        },
+        primary_key: strings(7)?,
+        indexes: table.indexes_among(&strings(8)?),
+        obstacles: strings(9)?.iter().map(plain).collect(),
+    };
+    Ok(Some(Found {
+        existing,
+        has_functions: row.try_get(1)?,
+        is_owner: row.try_get(2)?,
+        is_building: row.try_get(3)?,
+        has_row_security: row.try_get(10)?,
+    }))
+}
+
+async fn owner(
+    connection: &Connection,
+    schema: &str,
+    table: &Table,
+) -> Result<Option<(String, bool)>, Fault> {
+    let mut select = Statement::new(format!(
+        "SELECT kind, is_view FROM {}.zctor_tables WHERE name = $1",
+        identifier(schema)
+    ));
+    let row = connection.query(select.bind(&*table.name)).await?.pop();
+    row.map(|row| Ok((row.try_get(0)?, row.try_get(1)?)))
+        .transpose()
+}
+
+/// Builds the missing indexes beside all reads and writes, because a start must not take minutes.
+async fn build_indexes(target: Target, table: Arc<Table>) {
+    for attempt in 1..=ATTEMPTS {
+        match try_to_build(&target, &table).await {
+            Ok(()) => return,
+            // Nodes that start together can deadlock, and one of them continues.
+            Err(_) if attempt < ATTEMPTS => sleep(PAUSE * attempt).await,
+            Err(fault) => {
+                let (name, error) = (&table.name, fault.explain("build an index in", &target));
+                let text = format_args!(
+                    "reads of the table `{name}` are slow until a later start builds its index: {error}"
+                );
+                target.report(LogEntry::warn("durable"), text);
+            }
+        }
+    }
+}
+
+async fn try_to_build(target: &Target, table: &Table) -> Result<(), Fault> {
+    let (connection, schema) = (
+        Connection::open(target).await.map_err(Fault::Unsent)?,
+        target.schema(),
+    );
+    while let Some(found) = inspect(&connection, schema, table).await?
+        && let Some(at) = plan(table, &found.existing)
+            .map_err(Fault::Unfit)?
+            .indexes
+            .pop()
+    {
+        if found.is_building {
+            sleep(PAUSE).await;
+            continue;
+        }
+        // A build that was interrupted has left an invalid index.
+        let index = &table.indexes[at];
+        let drop = format!(
+            "DROP INDEX CONCURRENTLY IF EXISTS {}.\"{}\"",
+            identifier(schema),
+            table.index_name(index)
+        );
+        for sql in [
+            drop,
+            format!(
+                "CREATE INDEX CONCURRENTLY {}",
+                ddl::index(schema, table, index)
+            ),
+        ] {
+            connection.run_script(&sql, LONGEST_BUILD).await?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,171 @@
+//! The calls that write and read the users' tables, and their errors.
+
+use std::borrow::Cow;
+
+use zctor::extend::guard::plain;
+
+use super::cells::{Cell, array_of};
+use super::ddl::function;
+use crate::backend::batch::Batch;
+use crate::backend::postgres::connection::Connection;
+use crate::backend::postgres::errors::Fault;
+use crate::backend::postgres::statement::{Scope, Statement, bigint};
+use crate::backend::roster::Shards;
+use crate::backend::tables::{MarkChange, altered};
+use crate::table::layout::{Cells, KEY, Table};
+use crate::table::selection::Selection;
+use crate::table::sql::list;
+use crate::table::value::{Type, Value};
+
+/// Lets the batch's rows and marks follow the call of a commit, if its result `c` meets `is_applied`.
+pub(in crate::backend::postgres) fn add_to_commit<'a>(
+    call: &mut Statement<'a>,
+    scope: Scope<'_>,
+    is_applied: &str,
+    node: i64,
+    batch: &'a Batch,
+) {
+    for rows in &batch.tables {
+        let (columns, deleted) = (&rows.table.columns, Vec::from_iter(rows.deleted_ranges()));
+        call.follow_with(scope, &function(&rows.table), is_applied, |call| {
+            bind_cells(call, columns[KEY].of, deleted.iter().map(|(key, ..)| *key));
+            call.column(&deleted, |(_, first, _)| *first)
+                .column(&deleted, |(.., last)| *last);
+            for (at, column) in columns.iter().enumerate() {
+                bind_cells(call, column.of, rows.put.values().map(|cells| &cells[at]));
+            }
+        });
+    }
+    for (view, change) in &batch.marks {
+        let (step, shards) = match change {
+            MarkChange::Begin(shards) => ("begin", &shards[..]),
+            MarkChange::Finish(shards) => ("finish", &shards[..]),
+            MarkChange::Carry => ("carry", &[][..]),
+        };
+        call.follow_with(scope, "zctor_mark_1", is_applied, |call| {
+            bind_view(call.bind(node), view)
+                .bind(step)
+                .column(shards, |shard| i16::from(*shard));
+        });
+    }
+}
+
+fn bind_cells<'a>(call: &mut Statement<'a>, of: Type, values: impl Iterator<Item = &'a Value>) {
+    let cells = Vec::from_iter(values.map(|value| Cell(of, value)));
+    call.push((!cells.is_empty()).then_some(cells), array_of(of));
+}
+
+fn bind_view<'a, 'b>(call: &'b mut Statement<'a>, view: &'a Table) -> &'b mut Statement<'a> {
+    call.bind(&*view.name)
+        .bind(&*view.kind)
+        .bind(Cow::from(view.signature()))
+}
+
+/// Names the table if that is why a commit has failed.
+pub(in crate::backend::postgres) async fn blame_in(
+    connection: &Connection,
+    schema: &str,
+    batch: &Batch,
+    fault: Fault,
+) -> Fault {
+    match batch
+        .tables
+        .iter()
+        .find(|rows| fault.mentions(&function(&rows.table)))
+    {
+        Some(rows) => blame(connection, schema, &rows.table, fault).await,
+        None => fault,
+    }
+}
+
+async fn blame(connection: &Connection, schema: &str, table: &Table, fault: Fault) -> Fault {
+    let name = &table.name;
+    let reason = match fault.about_a_table() {
+        None => return fault,
+        Some(_) if fault.is_lock_timeout() => {
+            let holder = lock_holder(connection, schema, name).await.ok().flatten();
+            let holder = holder.as_deref().unwrap_or("another session");
+            format!(
+                "{holder} has a lock on the table `{name}` or on one of its rows; let it finish or end it, and build indexes with `CONCURRENTLY`"
+            )
+        }
+        Some(cause) => altered(table, &cause),
+    };
+    Fault::Table(name.clone(), reason)
+}
+
+/// Returns the session that has the strongest and oldest lock on a table. Its query may have customers' data.
+async fn lock_holder(
+    connection: &Connection,
+    schema: &str,
+    table: &str,
+) -> Result<Option<String>, Fault> {
+    let mut select = Statement::new(format!(
+        "SELECT format('the session %s (%s, as %s)', l.pid, nullif(a.application_name, ''), a.usename)
+        FROM pg_locks l JOIN pg_class c ON c.oid = l.relation
+        JOIN pg_stat_activity a ON a.pid = l.pid AND a.datname = current_database()
+        WHERE c.relname = $1::name AND l.mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock') AND c.relnamespace = (
+            SELECT relnamespace FROM pg_class WHERE oid = (SELECT tableoid FROM {schema}.zctor_store LIMIT 1)
+        )
+        ORDER BY l.mode IN ('RowShareLock', 'RowExclusiveLock'), l.granted DESC, a.xact_start NULLS FIRST LIMIT 1"
+    ));
+    let row = connection.query(select.bind(table)).await?.pop();
+    row.map(|row| Ok(plain(&row.try_get::<_, &str>(0)?.replace("(, ", "("))))
+        .transpose()
+}
+
+pub(in crate::backend::postgres) async fn select(
+    connection: &Connection,
+    scope: Scope<'_>,
+    selection: &Selection,
+) -> Result<Vec<Cells>, Fault> {
+    let (table, mut arguments) = (&selection.table, Vec::new());
+    let from = format!("{}.\"{}\"", scope.schema, table.name);
+    let queries = Vec::from_iter(selection.segments.iter().map(|segment| {
+        // With a plain `=`, the planner drops the first column from the order. For a common value it then
+        // prefers the primary key with a filter, which may pass any number of other rows.
+        let mut is_leading = segment
+            .equal
+            .first()
+            .is_some_and(|first| *first != Value::Null);
+        Cow::from(selection.sql(segment, &from, |of, value| {
+            arguments.push(Cell(of, value).text().map(Cow::from));
+            let argument = format!("$1[{}]::{}", arguments.len(), of.name());
+            match std::mem::take(&mut is_leading) {
+                true => format!("ANY (ARRAY[{argument}])"),
+                false => argument,
+            }
+        }))
+    }));
+    let columns = list(&table.columns, |column| {
+        format!("{} {}", column.quoted(), column.of.name())
+    });
+    let mut call = Statement::call(scope, "zctor_select_1").returning(&columns);
+    call.bind(&*table.name)
+        .bind_array(Some(queries))
+        .bind_array(Some(arguments))
+        .bind(bigint(selection.limit));
+    match connection.query(&call).await {
+        Ok(rows) => rows
+            .iter()
+            .map(|row| (0..row.len()).map(|at| Ok(row.try_get(at)?)).collect())
+            .collect(),
+        Err(fault) => Err(blame(connection, scope.schema, table, fault).await),
+    }
+}
+
+pub(in crate::backend::postgres) async fn filled_shards(
+    connection: &Connection,
+    scope: Scope<'_>,
+    view: &Table,
+) -> Result<Shards, Fault> {
+    let mut call = Statement::call(scope, "zctor_filled_1");
+    match connection.query(bind_view(&mut call, view)).await {
+        // No node has started an enum with a table yet.
+        Err(fault) if fault.is_missing_function() => Ok(Shards::default()),
+        rows => rows?
+            .iter()
+            .map(|row| Ok(row.try_get::<_, i16>(0)? as u8))
+            .collect(),
+    }
+}

@@ -1,0 +1,50 @@
+//! The marks of views: see `backend/tables.rs`.
+
+use rusqlite::{Connection, Result};
+
+use crate::backend::roster::Shards;
+use crate::backend::tables::MarkChange;
+use crate::table::layout::Table;
+
+pub(crate) fn change(
+    connection: &Connection,
+    node: i64,
+    view: &Table,
+    change: &MarkChange,
+) -> Result<()> {
+    let (name, signature) = (&view.name, view.signature());
+    let (sql, shards) = match change {
+        MarkChange::Begin(shards) => (
+            "REPLACE INTO zctor_view_marks (name, signature, epoch, shard, is_filled) VALUES (?, ?, ?, ?, 0)",
+            shards,
+        ),
+        MarkChange::Finish(shards) => (
+            "UPDATE zctor_view_marks SET is_filled = 1 WHERE name = ? AND signature = ? AND epoch = ? AND shard = ?",
+            shards,
+        ),
+        MarkChange::Carry => {
+            let carry = "UPDATE zctor_view_marks SET epoch = epoch + 1
+                WHERE name = ? AND signature = ? AND epoch = ? - 1 AND is_filled";
+            return connection.execute(carry, (name, signature, node)).map(drop);
+        }
+    };
+    let mut statement = connection.prepare(sql)?;
+    shards
+        .iter()
+        .try_for_each(|shard| statement.execute((name, &signature, node, shard)).map(drop))
+}
+
+pub(crate) fn filled_shards(connection: &Connection, view: &Table) -> Result<Shards> {
+    let catalogue = "SELECT 1 FROM sqlite_schema WHERE name = 'zctor_view_marks'";
+    if !connection.prepare_cached(catalogue)?.exists([])? {
+        return Ok(Shards::default());
+    }
+    let mut select = connection.prepare_cached(
+        "SELECT shard FROM zctor_view_marks
+         WHERE name = ? AND signature = ? AND is_filled AND epoch = (SELECT max(id) FROM zctor_nodes)
+            AND name IN (SELECT name FROM sqlite_schema)",
+    )?;
+    select
+        .query_map((&view.name, view.signature()), |row| row.get::<_, u8>(0))?
+        .collect()
+}

@@ -1,0 +1,181 @@
+//! Creates a user's table, and finds out what the file has under its name.
+
+use rusqlite::{Connection, OptionalExtension, Result, TransactionBehavior};
+use zctor::extend::guard::plain;
+
+use super::cells::storage_class;
+use super::marks;
+use crate::backend::tables::MarkChange;
+use crate::table::layout::{Column, Table};
+use crate::table::migration::{Additions, Existing, ExistingColumn, plan};
+use crate::table::sql::list;
+use crate::table::value::Type;
+
+/// The inner error is the reason why the table cannot be used. The file is then unchanged.
+pub(crate) fn prepare(
+    connection: &mut Connection,
+    table: &Table,
+    node: i64,
+) -> Result<Result<(), String>> {
+    let (file, name) = (
+        connection.transaction_with_behavior(TransactionBehavior::Immediate)?,
+        &table.name,
+    );
+    file.execute_batch(include_str!("catalogue.sql"))?;
+    let is_new = strings(
+        &file,
+        "SELECT name FROM sqlite_schema WHERE name = ? COLLATE NOCASE",
+        name,
+    )?
+    .is_empty();
+    let known = layout(&file, name)?.filter(|_| !is_new);
+    let additions = if is_new {
+        let columns = list(&table.columns, |column| column.definition(storage_class));
+        file.execute_batch(&format!(
+            "CREATE TABLE \"{name}\" ({columns}, PRIMARY KEY (key, seq)) STRICT, WITHOUT ROWID"
+        ))?;
+        let (columns, indexes) = (Vec::new(), (0..table.indexes.len()).collect());
+        Additions { columns, indexes }
+    } else {
+        match plan(table, &existing(&file, table, known.as_ref())?) {
+            Ok(additions) => additions,
+            Err(reason) => return Ok(Err(reason)),
+        }
+    };
+    for column in table.columns_at(&additions.columns) {
+        // On a strict table it has result columns, which `execute_batch` of an older rusqlite may refuse.
+        let add = format!(
+            "ALTER TABLE \"{name}\" ADD COLUMN {}",
+            column.definition(storage_class)
+        );
+        file.prepare(&add)?.query([])?.next()?;
+    }
+    for index in additions.indexes.iter().map(|at| &table.indexes[*at]) {
+        let columns = list(table.columns_at(index), Column::quoted);
+        file.execute_batch(&format!(
+            "CREATE INDEX \"{}\" ON \"{name}\" ({columns})",
+            table.index_name(index)
+        ))?;
+    }
+    if is_new || !additions.columns.is_empty() {
+        file.execute("DELETE FROM zctor_view_marks WHERE name = ?", [name])?;
+    }
+    marks::change(&file, node, table, &MarkChange::Carry)?;
+    // The types of the columns that only another version of the program has must not be forgotten.
+    let mut all = table.clone();
+    let others = known.into_iter().flat_map(|known| known.columns);
+    all.columns
+        .extend(others.filter(|other| table.columns.iter().all(|own| own.name != other.name)));
+    let json = serde_json::to_string(&all).expect("a layout is plain data");
+    file.execute(
+        "REPLACE INTO zctor_tables VALUES (?, ?, ?, ?)",
+        (name, &table.kind, table.view.is_some(), json),
+    )?;
+    file.commit().map(Ok)
+}
+
+fn strings(file: &Connection, query: &str, name: &str) -> Result<Vec<String>> {
+    file.prepare(query)?
+        .query_map([name], |row| row.get(0))?
+        .collect()
+}
+
+fn layout(file: &Connection, name: &str) -> Result<Option<Table>> {
+    let json = file.query_row(
+        "SELECT layout FROM zctor_tables WHERE name = ?",
+        [name],
+        |row| row.get::<_, String>(0),
+    );
+    Ok(json
+        .optional()?
+        .and_then(|json| serde_json::from_str(&json).ok()))
+}
+
+/// Returns the columns that a table has now. Each gets the first of the `known` types that fits it.
+fn columns(file: &Connection, name: &str, known: &[Column]) -> Result<Vec<Column>> {
+    let mut select =
+        file.prepare("SELECT lower(name), upper(type), \"notnull\" FROM pragma_table_info(?)")?;
+    let columns = select.query_map([name], |row| {
+        let (name, class, is_required): (String, String, bool) = row.try_into()?;
+        let known = known
+            .iter()
+            .filter(|column| column.name == name)
+            .map(|column| column.of);
+        let of = known
+            .chain([Type::Bigint, Type::Double, Type::Bytea])
+            .find(|of| storage_class(*of).starts_with(&class));
+        Ok(Column {
+            of: of.unwrap_or(Type::Text),
+            name,
+            is_nullable: !is_required,
+        })
+    })?;
+    columns.collect()
+}
+
+fn existing(file: &Connection, table: &Table, known: Option<&Table>) -> Result<Existing> {
+    const OBSTACLES: &str = "
+        SELECT 'the trigger `' || name || '`' FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = ?1 COLLATE NOCASE
+        UNION ALL SELECT 'the unique index `' || name || '`' FROM pragma_index_list(?1) WHERE \"unique\" AND origin <> 'pk'
+        UNION ALL SELECT 'a foreign key of `' || s.name || '`' FROM sqlite_schema s, pragma_foreign_key_list(s.name) k
+            WHERE s.type = 'table' AND ?1 IN (s.name, lower(k.\"table\"))";
+    let (name, types) = (
+        &table.name,
+        [
+            known.map_or(&[][..], |known| &known.columns),
+            &table.columns,
+        ]
+        .concat(),
+    );
+    Ok(Existing {
+        owner: known.map(|known| (known.kind.clone(), known.view.is_some())),
+        columns: columns(file, name, &types)?
+            .iter()
+            .map(ExistingColumn::from)
+            .collect(),
+        primary_key: strings(
+            file,
+            "SELECT name FROM pragma_table_info(?) WHERE pk > 0 ORDER BY pk",
+            name,
+        )?,
+        indexes: table.indexes_among(&strings(
+            file,
+            "SELECT name FROM pragma_index_list(?)",
+            name,
+        )?),
+        obstacles: strings(file, OBSTACLES, name)?.iter().map(plain).collect(),
+    })
+}
+
+/// Returns each of the users' tables with all columns that it has now, or the name of one that is damaged.
+#[cfg(feature = "postgres")]
+pub(crate) fn all(file: &Connection) -> Result<Vec<Result<Table, String>>> {
+    if strings(
+        file,
+        "SELECT name FROM sqlite_schema WHERE name = ?",
+        "zctor_tables",
+    )?
+    .is_empty()
+    {
+        return Ok(Vec::new());
+    }
+    let mut tables = Vec::new();
+    for name in strings(
+        file,
+        "SELECT name FROM zctor_tables JOIN sqlite_schema USING (name) WHERE type = ?",
+        "table",
+    )? {
+        let known = layout(file, &name)?.filter(|known| known.name == name);
+        let found = columns(
+            file,
+            &name,
+            known.as_ref().map_or(&[], |known| &known.columns),
+        )?;
+        tables.push(
+            known
+                .and_then(|known| known.with_columns(found))
+                .ok_or(name),
+        );
+    }
+    Ok(tables)
+}

@@ -1,0 +1,189 @@
+//! [`OpenTables`]: the users' tables that this process writes, as the committer and the inspector see them.
+//!
+//! Other programs may lock, alter or drop such a table. A commit then fails immediately, and is repeated
+//! without the transactions that write the table. The table's enum is *blocked* for a pause, in which it
+//! begins no command, so that few shared commits are spent on finding out whether the trouble has ended.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use zctor::extend::guard::lock;
+use zctor_health::{Check, Problem, Report, Series};
+
+use super::filling::Filling;
+use crate::backend::batch::Batch;
+use crate::backend::roster::Change;
+use crate::backend::tables::{MarkChange, TableWrite};
+use crate::error::StoreError;
+use crate::table::layout::Table;
+
+const MIN_PAUSE: Duration = Duration::from_millis(10);
+const MAX_PAUSE: Duration = Duration::from_secs(1);
+
+/// If other writes to the table succeed in between, only some of its rows are locked. Each failure then costs
+/// all enums a short wait, so the block continues with this pause, and is forgotten sooner.
+const ROW_PAUSE: Duration = Duration::from_millis(250);
+const ROW_MEMORY: Duration = Duration::from_secs(3);
+
+/// A block is forgotten after this time without another failure.
+const MEMORY: Duration = Duration::from_secs(15);
+
+/// A shorter block is not reported, because even a vacuum locks a table for a moment.
+const GRACE: Duration = Duration::from_secs(1);
+
+const CHECK: Check = Check::new(
+    "store_tables",
+    "Tables",
+    "a table of rows is locked, missing or changed, or a view cannot be filled",
+);
+const UNFILLED: Series = Series::gauge(
+    "zctor_durable_unfilled_shards",
+    "The shards of this node for which a view is not filled yet.",
+);
+const FILLED: Series = Series::counter(
+    "zctor_durable_filled_keys_total",
+    "The keys whose rows this node has written to fill a view.",
+);
+
+struct Block {
+    kind: String,
+    error: StoreError,
+    since: Instant,
+    failed_at: Instant,
+    pause: Duration,
+    /// True if a write has succeeded since the last failure.
+    has_passed: bool,
+}
+
+impl Block {
+    fn is_remembered(&self, now: Instant) -> bool {
+        now < self.failed_at + if self.has_passed { ROW_MEMORY } else { MEMORY }
+    }
+
+    fn is_reported(&self, now: Instant) -> bool {
+        let known_until = if self.has_passed { self.failed_at } else { now };
+        self.is_remembered(now) && known_until >= self.since + GRACE
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct OpenTables(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    has_tables: bool,
+    views: Vec<Arc<Filling>>,
+    /// By the names of their tables.
+    blocks: BTreeMap<String, Block>,
+}
+
+impl OpenTables {
+    /// Notes an enum with tables. Call this before the node claims any of its shards.
+    pub(crate) fn open(&self, views: impl Iterator<Item = Arc<Filling>>) {
+        let mut state = lock(&self.0);
+        state.has_tables = true;
+        state.views.extend(views);
+    }
+
+    /// Returns the reason why an enum begins no command now.
+    pub(crate) fn blocked(&self, kind: &str, now: impl Fn() -> Instant) -> Option<StoreError> {
+        let is_paused =
+            |block: &&Block| block.kind == kind && now() < block.failed_at + block.pause;
+        Some(lock(&self.0).blocks.values().find(is_paused)?.error.clone())
+    }
+
+    /// Notes a failed write. Returns true if the block is to be logged now.
+    pub(super) fn block(&self, table: &Table, error: StoreError, now: Instant) -> bool {
+        let blocks = &mut lock(&self.0).blocks;
+        let before = blocks
+            .remove(&table.name)
+            .filter(|block| block.is_remembered(now));
+        let (since, pause) = before.as_ref().map_or((now, MIN_PAUSE), |block| {
+            let longest = if block.has_passed {
+                ROW_PAUSE
+            } else {
+                MAX_PAUSE
+            };
+            (block.since, longest.min(2 * block.pause))
+        });
+        let (kind, failed_at) = (table.kind.clone(), now);
+        blocks.insert(
+            table.name.clone(),
+            Block {
+                kind,
+                error,
+                since,
+                failed_at,
+                pause,
+                has_passed: false,
+            },
+        );
+        before.is_some_and(|block| block.failed_at < since + GRACE && now >= since + GRACE)
+    }
+
+    /// Adds the rows of fillings that are still current, and lets each claim carry the marks of its shard.
+    pub(super) fn complete(&self, batch: &mut Batch) {
+        let fills = std::mem::take(&mut batch.fills);
+        for view in &lock(&self.0).views {
+            for (address, table, rows) in &fills {
+                if Arc::ptr_eq(table, &view.table)
+                    && view.is_untouched(&address.key)
+                    && !batch.states.contains_key(address)
+                {
+                    batch
+                        .table(Arc::clone(table))
+                        .add(TableWrite::View(rows.clone()));
+                }
+            }
+            let is_claim = |change: &Change| matches!(change, Change::Claim { kind, .. } if **kind == *view.table.kind);
+            if batch.changes.iter().any(is_claim) {
+                batch
+                    .marks
+                    .push((Arc::clone(&view.table), MarkChange::Carry));
+            }
+        }
+    }
+
+    pub(super) fn stored(&self, batch: &Batch) {
+        let mut state = lock(&self.0);
+        for rows in &batch.tables {
+            if let Some(block) = state.blocks.get_mut(&rows.table.name) {
+                block.has_passed = true;
+            }
+        }
+        state.views.iter().for_each(|view| view.stored(batch));
+    }
+
+    pub(super) fn describe(&self, now: Instant, report: &mut Report) {
+        let state = lock(&self.0);
+        if !state.has_tables {
+            return;
+        }
+        report.check(CHECK);
+        for (name, block) in &state.blocks {
+            if block.is_reported(now) {
+                let problem = Problem::critical(format!("the table `{name}` cannot be written"));
+                report.problem(
+                    CHECK,
+                    problem
+                        .detail(block.error.to_string())
+                        .explains_unreachable(),
+                );
+            }
+        }
+        for view in &state.views {
+            let (name, status) = (&view.table.name, lock(&view.status).clone());
+            report.sample(UNFILLED, &[("table", name)], status.shards as f64);
+            report.sample(FILLED, &[("table", name)], status.keys as f64);
+            let is_blocked = state
+                .blocks
+                .get(name)
+                .is_some_and(|block| block.is_reported(now));
+            if let Some(error) = status.error.filter(|_| !is_blocked) {
+                let problem = Problem::warning(format!("the view `{name}` cannot be filled"));
+                report.problem(CHECK, problem.detail(error));
+            }
+        }
+    }
+}

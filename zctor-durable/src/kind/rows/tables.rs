@@ -1,0 +1,67 @@
+//! [`Tables`]: the tables of one enum.
+
+use std::sync::Arc;
+
+use zctor::extend::guard::catch;
+
+use super::declared::Declared;
+use super::view::View;
+use crate::engine::filling::Filling;
+use crate::error::StoreError;
+use crate::kind::actor::DurableActor;
+use crate::table::layout::Table;
+use crate::table::row::Row;
+
+#[derive(Default)]
+pub(crate) struct Tables {
+    appended: Vec<Arc<Table>>,
+    pub(crate) views: Vec<View>,
+}
+
+impl Tables {
+    /// Finds the types of the columns.
+    pub(crate) fn of<P: DurableActor>() -> Result<Tables, StoreError> {
+        catch(Tables::declared_by::<P>).flatten().map_err(|error| {
+            StoreError::new(format_args!(
+                "the tables of `{}` are invalid: {error}",
+                P::NAME
+            ))
+        })
+    }
+
+    fn declared_by<P: DurableActor>() -> Result<Tables, String> {
+        let (mut declared, mut tables) = (Declared::new(P::KIND), Tables::default());
+        P::zctor_tables(&mut declared);
+        for table in declared.appended {
+            tables.appended.push(Arc::new(table?));
+        }
+        for (table, query, take_rows) in declared.views {
+            tables
+                .views
+                .push(View::new(Filling::new(table?), query, take_rows)?);
+        }
+        let is_repeated =
+            |name: &&String| tables.all().filter(|table| table.name == **name).count() > 1;
+        if let Some(name) = tables.all().map(|table| &table.name).find(is_repeated) {
+            return Err(format!(
+                "two types of rows have the table `{name}`; give one another name in `#[row(table = …)]`"
+            ));
+        }
+        Ok(tables)
+    }
+
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Arc<Table>> {
+        self.appended
+            .iter()
+            .chain(self.views.iter().map(|view| &view.filling.table))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.all().next().is_none()
+    }
+
+    pub(crate) fn get<R: Row>(&self) -> Arc<Table> {
+        let table = self.all().find(|table| table.name == R::TABLE);
+        Arc::clone(table.expect("the compiler has checked that the enum declares it"))
+    }
+}

@@ -1,0 +1,102 @@
+//! [`Table`]: the name, the columns and the indexes of a user's table.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::value::{Type, Value};
+
+/// The positions of the two columns that each table begins with. They are its primary key.
+pub(crate) const KEY: usize = 0;
+pub(crate) const SEQ: usize = 1;
+pub(crate) const FIRST_FIELD: usize = 2;
+
+/// One value for each column of a table.
+pub(crate) type Cells = Arc<[Value]>;
+
+pub(crate) fn seq_of(cells: &[Value]) -> i64 {
+    match cells[SEQ] {
+        Value::Integer(seq) => seq,
+        // Someone has altered the table.
+        _ => -1,
+    }
+}
+
+/// Its JSON is a stored format.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Table {
+    /// Like the names of its columns, it has only lowercase ASCII letters, digits and `_`, and 63 at most.
+    /// It may be a keyword, so SQL must quote it.
+    pub(crate) name: String,
+    /// The stored name of the enum that writes it.
+    pub(crate) kind: String,
+    /// The version of the view, or None if rows are appended.
+    pub(crate) view: Option<u32>,
+    pub(crate) columns: Vec<Column>,
+    /// The positions of the columns of each index. Each ends with `KEY` and `SEQ`, so its order is total.
+    pub(crate) indexes: Vec<Vec<usize>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Column {
+    pub(crate) name: String,
+    #[serde(rename = "type")]
+    pub(crate) of: Type,
+    #[serde(rename = "nullable")]
+    pub(crate) is_nullable: bool,
+}
+
+impl Table {
+    /// Returns the text by which a mark says which view has filled its shard. It is a stored format.
+    pub(crate) fn signature(&self) -> String {
+        let mut names = Vec::from_iter(
+            self.columns[FIRST_FIELD..]
+                .iter()
+                .map(|column| format!("{} {}", column.name, column.of.name())),
+        );
+        names.sort_unstable();
+        format!(
+            "version {} of ({})",
+            self.view.unwrap_or(0),
+            names.join(", ")
+        )
+    }
+
+    /// Returns the table with other columns, and the indexes that those allow. Both come from a file, so this
+    /// returns None unless they are as safe for SQL as the names that `#[derive(Row)]` accepts.
+    pub(crate) fn with_columns(self, columns: Vec<Column>) -> Option<Table> {
+        let is_plain = |name: &String| {
+            name.len() <= 63
+                && name
+                    .bytes()
+                    .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_'))
+        };
+        let names = Vec::from_iter(columns.iter().map(|column| &column.name));
+        let is_valid = names.get(..FIRST_FIELD)? == ["key", "seq"]
+            && names.iter().copied().chain([&self.name]).all(is_plain);
+        let moved = |at: &usize| {
+            names.iter().position(|name| {
+                self.columns
+                    .get(*at)
+                    .is_some_and(|before| before.name == **name)
+            })
+        };
+        let indexes = self
+            .indexes
+            .iter()
+            .filter_map(|index| index.iter().map(moved).collect())
+            .collect();
+        is_valid.then_some(Table {
+            columns,
+            indexes,
+            ..self
+        })
+    }
+
+    pub(crate) fn names(&self, columns: &[usize]) -> Vec<String> {
+        columns
+            .iter()
+            .map(|at| self.columns[*at].name.clone())
+            .collect()
+    }
+}
