@@ -23,6 +23,7 @@ mod paused_clock;
 mod plans;
 mod receipts;
 mod rig;
+mod rows;
 mod spellings;
 mod sql;
 #[path = "../../../tests/support/mod.rs"]

@@ -18,6 +18,10 @@ mod program;
 mod refusals;
 mod rig;
 mod round_trips;
+mod rows;
+#[allow(dead_code)]
+#[path = "../durable/rows/shelf.rs"]
+mod shelf;
 #[path = "../../../tests/support/mod.rs"]
 mod support;
 mod tls;

@@ -1,0 +1,137 @@
+//! Three releases of one enum: without a view, with one, and with a changed one.
+
+use serde::{Deserialize, Serialize};
+use zctor::prelude::*;
+use zctor_durable::Row;
+use zctor_durable::prelude::*;
+
+/// The view panics at this item.
+pub const CURSED: u64 = 666_666;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum Edit {
+    Add(u64),
+    Set(Vec<u64>),
+    RemoveFirst,
+    /// Changes the state, and not its view.
+    Dust,
+    Log(u32, Option<String>),
+    Tell(u64, Vec<Edit>),
+    Delete,
+    Fail,
+}
+
+#[derive(Debug, PartialEq, Row)]
+#[allow(clippy::duplicated_attributes)]
+#[row(
+    table = "notes",
+    index(number),
+    index(text, number),
+    index(number, text)
+)]
+pub struct Note {
+    pub number: u32,
+    pub text: Option<String>,
+}
+
+#[derive(Debug, Row, Serialize, Deserialize)]
+#[row(table = "items", index(item))]
+pub struct Item {
+    pub item: u64,
+}
+
+#[derive(Debug, Row, Serialize, Deserialize)]
+#[row(table = "items", index(double))]
+pub struct NextItem {
+    pub item: u64,
+    pub double: Option<u64>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+pub struct ShelfState {
+    pub items: Vec<u64>,
+    dusted: u32,
+}
+
+macro_rules! release {
+    ($name:ident, $actor:ident $(, #[$view:meta] $row:ident, $make:expr)?) => {
+        #[actor(durable, key = u64, appends(Note))]
+        #[tag("Shelf")]
+        pub enum $name {
+            Edit { edits: Vec<Edit> },
+            $(#[$view] #[reply(Vec<$row>)] Items,)?
+        }
+
+        #[handlers]
+        impl $actor for ShelfState {
+            fn edit(&mut self, edits: Vec<Edit>, ctx: &mut Context<$name>) -> zctor::Result<()> {
+                for edit in edits {
+                    match edit {
+                        Edit::Add(item) => self.items.push(item),
+                        Edit::Set(items) => self.items = items,
+                        Edit::RemoveFirst => drop(self.items.drain(..self.items.len().min(1))),
+                        Edit::Dust => self.dusted += 1,
+                        Edit::Log(number, text) => ctx.append(Note { number, text }),
+                        Edit::Tell(key, edits) => ctx.tell(key, $name::Edit { edits }),
+                        Edit::Delete => ctx.delete(),
+                        Edit::Fail => return Err("as ordered".into()),
+                    }
+                }
+                Ok(())
+            }
+
+            $(fn items(&self) -> Vec<$row> {
+                assert!(!self.items.contains(&CURSED), "as ordered");
+                self.items.iter().copied().map($make).collect()
+            })?
+        }
+    };
+}
+
+release!(Bare, BareActor);
+release!(
+    Shelf,
+    ShelfActor,
+    #[view]
+    Item,
+    |item| Item { item }
+);
+release!(
+    Next,
+    NextActor,
+    #[view(version = 2)]
+    NextItem,
+    |item| NextItem {
+        item: item + 1,
+        double: Some(2 * item)
+    }
+);
+
+pub async fn start<P>(store: &Store) -> Durable<P>
+where
+    P: zctor_durable::DurableActor + zctor::HandledBy<ShelfState>,
+{
+    P::durable(store, |_| ShelfState::default()).await.unwrap()
+}
+
+pub async fn edit(shelves: &Durable<Shelf>, key: u64, edits: &[Edit]) {
+    shelves.get(key).edit(edits.to_vec()).await.unwrap();
+}
+
+/// Returns the key and the item of each row of the view.
+pub async fn items(shelves: &Durable<Shelf>) -> Vec<(u64, u64)> {
+    let page = shelves.rows::<Item>().page(10_000).await.unwrap();
+    page.rows
+        .iter()
+        .map(|stored| (stored.key, stored.row.item))
+        .collect()
+}
+
+pub async fn notes(shelves: &Durable<Shelf>, key: u64) -> Vec<u32> {
+    let page = shelves.rows::<Note>().of(key).page(10_000).await.unwrap();
+    page.rows.iter().map(|stored| stored.row.number).collect()
+}
+
+pub async fn is_complete(shelves: &Durable<Shelf>) -> bool {
+    shelves.rows::<Item>().is_complete().await.unwrap()
+}
