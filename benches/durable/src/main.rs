@@ -24,11 +24,11 @@ mod orders;
 mod postgres;
 mod process;
 mod report;
+mod rows;
 mod scale;
 mod serve;
 mod servers;
 mod waiting;
-#[path = "../../../zctor-durable/examples/bank/wallet.rs"]
 mod wallet;
 mod watches;
 mod workflows;
@@ -55,6 +55,7 @@ fn main() {
         ["waiting"] => client().block_on(waiting::on_sqlite(Folder::new().path(), &options)),
         ["waiting", "postgres"] => client().block_on(waiting::on_postgres(&options)),
         ["watches", ..] => client().block_on(watches::measure(&options)),
+        ["rows", ..] => client().block_on(rows::measure(Folder::new().path(), &options)),
         ["nodes"] => client().block_on(nodes::curve(&options)),
         ["growth"] => client().block_on(growth::watch(&options)),
         ["postgres", ref wanted @ ..] => {

@@ -8,6 +8,7 @@ const USAGE: &str = "usage: zctor-durable-benches [SERVER…] [--quick] [--round
        zctor-durable-benches workflows [--quick] [--rounds N]
        zctor-durable-benches waiting [postgres] [--quick] [--rounds N]
        zctor-durable-benches watches [latency] [hot] [idle] [kill] [--quick] [--rounds N] [--keys N]
+       zctor-durable-benches rows [deposits] [pages] [fill] [soak] [--quick] [--rounds N] [--keys N]
        zctor-durable-benches nodes [--quick] [--rounds N]
        zctor-durable-benches growth [--minutes N] [--rate PER_SECOND] [--keep-receipts SECONDS]
        zctor-durable-benches old [postgres] [--quick]
@@ -20,6 +21,7 @@ pub struct Options {
     pub is_quick: bool,
     rounds: Option<usize>,
     pub pool: Option<usize>,
+    /// The largest size. For the mode `serve`, the limit of active keys.
     pub keys: Option<u64>,
     pub minutes: Option<f64>,
     pub rate: Option<u32>,

@@ -10,7 +10,7 @@ use crate::baselines::{grouped, pooled, restate, sqlite};
 use crate::network::{actors, statements};
 use crate::options::Options;
 use crate::wallet::{Wallet, WalletState};
-use crate::{http, waiting, watches, workflows};
+use crate::{http, rows, waiting, watches, workflows};
 
 const POOL: usize = 16;
 
@@ -39,6 +39,10 @@ pub async fn serve(name: &str, options: &Options) {
             watches::service::router(&system, location, name == "watched").await
         }
         ("notify", _) => watches::notify::router(location).await,
+        ("purses", _) => rows::service::with_rows(&system, location, options.keys).await,
+        ("bare purses", _) => rows::service::without_rows(&system, location).await,
+        ("purses by hand", true) => rows::transaction::on_postgres(location, pool).await,
+        ("purses by hand", false) => rows::transaction::on_sqlite(location),
         ("statements", _) => statements::router(location, pool).await,
         ("restate", _) => {
             report();

@@ -10,6 +10,10 @@ use tokio::sync::oneshot;
 
 use super::routes::{self, Balance, Ledger, Order};
 
+/// The settings of zctor's store.
+pub const SETTINGS: &str = "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
+    PRAGMA fullfsync = ON; PRAGMA cache_size = -16384; PRAGMA wal_autocheckpoint = 4000";
+
 enum Request {
     Apply(Order),
     Read(String),
@@ -23,10 +27,8 @@ enum Bank {
 
 pub fn router(file: &Path, is_grouped: bool) -> Router {
     let mut connection = Connection::open(file).unwrap();
-    // The settings of zctor's store.
-    let setup = "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON;
-        PRAGMA cache_size = -16384; PRAGMA wal_autocheckpoint = 4000;
-        CREATE TABLE accounts (key TEXT PRIMARY KEY, cents INTEGER NOT NULL) WITHOUT ROWID;
+    connection.execute_batch(SETTINGS).unwrap();
+    let setup = "CREATE TABLE accounts (key TEXT PRIMARY KEY, cents INTEGER NOT NULL) WITHOUT ROWID;
         CREATE TABLE receipts (id TEXT PRIMARY KEY, reply INTEGER, expires INTEGER NOT NULL) WITHOUT ROWID;
         CREATE INDEX expiries ON receipts (expires)";
     connection.execute_batch(setup).unwrap();
