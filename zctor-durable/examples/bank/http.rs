@@ -16,7 +16,7 @@ use super::wallet::Wallet;
 /// The most bytes in the name of an account.
 const MAX_ACCOUNT: usize = 200;
 
-type Error = (StatusCode, String);
+pub type Error = (StatusCode, String);
 
 pub fn router(wallets: Durable<Wallet>) -> Router {
     Router::new()
@@ -95,7 +95,7 @@ fn failure<E: Debug>(error: AskError<E>) -> Error {
     (status, format!("{error}\n"))
 }
 
-fn account(name: String) -> Result<String, Error> {
+pub fn account(name: String) -> Result<String, Error> {
     if name.is_empty() || name.len() > MAX_ACCOUNT || name.contains(char::is_control) {
         let rule =
             format!("an account's name has 1 to {MAX_ACCOUNT} bytes, and no control characters\n");

@@ -6,6 +6,7 @@
 //! curl -X POST http://127.0.0.1:3000/accounts/alice/deposit/100
 //! curl -X POST http://127.0.0.1:3000/accounts/alice/transfer/bob/30 -H 'Idempotency-Key: rent-1'
 //! curl http://127.0.0.1:3000/accounts/bob
+//! curl http://127.0.0.1:3000/accounts/alice/statement
 //! ```
 //!
 //! With PostgreSQL, start as many copies as you like. Each of them serves every account:
@@ -18,12 +19,13 @@
 //! Copies on several machines also need a name, an address and a certificate each, as in
 //! `--node bank-0 --link 10.0.0.5:7400 --tls /etc/bank/tls`.
 //!
-//! `wallet.rs` has the actor, `http.rs` the routes, and `options.rs` the command line. On Ctrl-C or
-//! SIGTERM the service finishes the open requests, hands its accounts to the other nodes, and closes
-//! the store.
+//! `wallet.rs` has the actor, `http.rs` and `statement.rs` the routes, and `options.rs` the command
+//! line. On Ctrl-C or SIGTERM the service finishes the open requests, hands its accounts to the other
+//! nodes, and closes the store.
 
 mod http;
 mod options;
+mod statement;
 mod wallet;
 
 use std::future::Future;
@@ -51,6 +53,10 @@ async fn main() -> ExitCode {
 }
 
 async fn run(options: Options) -> zctor::Result<()> {
+    if let Some(schema) = &options.print_sql {
+        print!("{}", zctor_durable::postgres::tables_sql::<Wallet>(schema)?);
+        return Ok(());
+    }
     let system = match options.inspect {
         // With metrics, the inspector also shows handler times and failed requests.
         Some(_) => System::builder()
@@ -88,10 +94,12 @@ the accounts are in {store}; try:
   curl -X POST {url}/accounts/alice/deposit/100
   curl -X POST {url}/accounts/alice/transfer/bob/30 -H 'Idempotency-Key: rent-1'
   curl -X POST '{url}/accounts/bob/deposit/5?after_ms=10000'
-  curl {url}/accounts/bob",
+  curl {url}/accounts/bob
+  curl {url}/accounts/alice/statement",
         store = options.printable_store()
     );
-    axum::serve(listener, http::router(wallets))
+    let routes = http::router(wallets.clone()).merge(statement::router(wallets));
+    axum::serve(listener, routes)
         .with_graceful_shutdown(signal)
         .await?;
     Ok(())

@@ -27,6 +27,9 @@ pub struct Options {
     /// Run no wallets, and forward each request to another node. Needs PostgreSQL.
     #[arg(long, conflicts_with = "keep_receipts")]
     pub caller_only: bool,
+    /// Print the SQL that creates the table `entries` in PostgreSQL, for a service whose role may not.
+    #[arg(long, value_name = "SCHEMA", num_args = 0..=1, default_missing_value = "zctor")]
+    pub print_sql: Option<String>,
 
     /// The unique name of this node. With --tls it is the name in the node's certificate.
     #[arg(long, value_name = "NAME", requires = "link")]

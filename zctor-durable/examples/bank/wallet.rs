@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
+use zctor_durable::Row;
 use zctor_durable::prelude::*;
 
-#[actor(durable, key = String)]
+#[actor(durable, key = String, appends(Entry))]
 pub enum Wallet {
     /// Returns the new balance.
     #[reply(u64, error = Overflow)]
@@ -24,11 +26,22 @@ pub enum Wallet {
     Credit { cents: u64 },
 }
 
+/// A line of the statement of account. It is committed together with the balance.
+#[derive(Row, Serialize)]
+#[row(table = "entries")]
+pub struct Entry {
+    at: Timestamp,
+    cents: u64,
+    /// The receiver of the cents, or None if this account has received them.
+    paid_to: Option<String>,
+    balance: u64,
+}
+
 /// The balance is lower than the transfer.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Overdrawn;
 
-/// The new balance would not fit into a `u64`.
+/// The new balance would not fit into the `bigint` of an [`Entry`].
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Overflow;
 
@@ -39,9 +52,8 @@ pub struct WalletState {
 
 #[handlers]
 impl WalletActor for WalletState {
-    fn deposit(&mut self, cents: u64) -> Result<u64, Overflow> {
-        self.cents = self.cents.checked_add(cents).ok_or(Overflow)?;
-        Ok(self.cents)
+    fn deposit(&mut self, cents: u64, ctx: &mut Context<Wallet>) -> Result<u64, Overflow> {
+        self.receive(cents, ctx)
     }
 
     fn deposit_later(&mut self, cents: u64, after_ms: u64, ctx: &mut Context<Wallet>) {
@@ -55,6 +67,7 @@ impl WalletActor for WalletState {
         ctx: &mut Context<Wallet>,
     ) -> Result<u64, Overdrawn> {
         self.cents = self.cents.checked_sub(cents).ok_or(Overdrawn)?;
+        self.record(cents, Some(to.clone()), ctx);
         // Committed with the debit, and handled exactly once. If the tell cannot be stored, for
         // example because `to` is too long, the debit is rolled back.
         ctx.tell(to, Wallet::Credit { cents });
@@ -67,9 +80,29 @@ impl WalletActor for WalletState {
 
     // No caller waits for a tell or a timer, so a declared error would be discarded, and the money
     // with it. After an undeclared error the message is tried again, and then kept as a dead letter.
-    fn credit(&mut self, cents: u64) -> zctor::Result<()> {
-        let sum = self.cents.checked_add(cents);
-        self.cents = sum.ok_or("the balance would overflow")?;
+    fn credit(&mut self, cents: u64, ctx: &mut Context<Wallet>) -> zctor::Result<()> {
+        self.receive(cents, ctx)
+            .map_err(|Overflow| "the balance would overflow")?;
         Ok(())
+    }
+}
+
+impl WalletState {
+    fn receive(&mut self, cents: u64, ctx: &mut Context<Wallet>) -> Result<u64, Overflow> {
+        let sum = self.cents.saturating_add(cents);
+        i64::try_from(sum).map_err(|_| Overflow)?;
+        self.cents = sum;
+        self.record(cents, None, ctx);
+        Ok(self.cents)
+    }
+
+    fn record(&self, cents: u64, paid_to: Option<String>, ctx: &mut Context<Wallet>) {
+        let at = ctx.time().try_into().expect("the year is before 10000");
+        ctx.append(Entry {
+            at,
+            cents,
+            paid_to,
+            balance: self.cents,
+        });
     }
 }

@@ -16,6 +16,7 @@ use zctor::prelude::*;
 use zctor_durable::prelude::*;
 
 use crate::event::{Event, EventState};
+use crate::lists;
 use crate::order::{Cart, Order, Status};
 
 #[derive(Clone)]
@@ -42,6 +43,9 @@ pub fn router(shop: Shop) -> Router {
         .route("/events/{event}/live", get(live_seats))
         .route("/events/{event}/open/{seats}", post(open))
         .route("/orders/{order}", get(status).post(place))
+        .route("/orders/{order}/history", get(lists::history))
+        .route("/customers/{customer}/orders", get(lists::my_orders))
+        .route("/unpaid", get(lists::unpaid))
         .route("/webhooks/payment/{order}/{is_paid}", post(webhook))
         .with_state(shop)
 }
@@ -114,6 +118,8 @@ async fn webhook(State(shop): State<Shop>, Path((order, is_paid)): Path<(u64, bo
 fn failure<E: Debug>(error: AskError<E>) -> (StatusCode, String) {
     match error {
         AskError::Failed(refusal) => (StatusCode::CONFLICT, format!("{refusal:?}\n")),
+        // Nothing was applied, for example because the address is too long for its index.
+        AskError::Rejected { .. } => (StatusCode::UNPROCESSABLE_ENTITY, format!("{error}\n")),
         error => (StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n")),
     }
 }

@@ -5,7 +5,9 @@
 //! cargo run -p zctor-durable --example tickets
 //! curl -X POST http://127.0.0.1:3000/events/1/open/100
 //! curl -X POST 'http://127.0.0.1:3000/orders/7?event=1&seats=2&customer=ann@example.org'
-//! curl http://127.0.0.1:3000/orders/7
+//! curl http://127.0.0.1:3000/orders/7/history
+//! curl http://127.0.0.1:3000/customers/ann@example.org/orders
+//! curl 'http://127.0.0.1:3000/unpaid?minutes=0'
 //! curl http://127.0.0.1:3000/events/1
 //! ```
 //!
@@ -16,11 +18,12 @@
 //!
 //! Begin with `order.rs`, which has the checkout. It asks `event.rs` for seats, and gives jobs to
 //! `workers.rs`. `calendar.rs` has a nightly job, and `provider.rs` stands for a payment provider.
-//! `http.rs` watches orders and events, on whichever node they run.
+//! `http.rs` watches orders and events, on whichever node they run, and `lists.rs` searches the orders.
 
 mod calendar;
 mod event;
 mod http;
+mod lists;
 mod order;
 mod provider;
 mod workers;
@@ -97,7 +100,8 @@ async fn serve(system: &System, options: Options) -> zctor::Result<()> {
         "listening on http://{address}; try:
   curl -X POST http://{address}/events/1/open/100
   curl -X POST 'http://{address}/orders/7?event=1&seats=2&customer=ann@example.org'
-  curl http://{address}/orders/7
+  curl http://{address}/orders/7/history
+  curl http://{address}/customers/ann@example.org/orders
   curl http://{address}/events/1
 or buy seats in a browser, at http://{address}/?event=1"
     );

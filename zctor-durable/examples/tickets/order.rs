@@ -6,10 +6,11 @@
 
 use std::time::Duration;
 
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
 use zctor_durable::prelude::*;
-use zctor_durable::{Outcome, OutcomeError};
+use zctor_durable::{Outcome, OutcomeError, Row};
 
 use crate::event::{Event, SoldOut};
 use crate::workers::{Declined, Mail, Payments};
@@ -19,7 +20,7 @@ const CENTS_PER_SEAT: u64 = 4_500;
 /// The time in which an order must be paid.
 pub struct HoldTime(pub Duration);
 
-#[actor(durable, key = u64)]
+#[actor(durable, key = u64, appends(Step))]
 pub enum Order {
     /// Starts the checkout. A repetition changes nothing.
     #[reply(Status, error = Taken)]
@@ -29,6 +30,9 @@ pub enum Order {
     #[query]
     #[reply(Status)]
     Status,
+    #[view]
+    #[reply(Option<OrderRow>)]
+    Listing,
     #[internal]
     Held(Outcome<(), SoldOut>),
     #[internal]
@@ -68,9 +72,33 @@ impl Status {
     }
 }
 
+/// An order as it is now. Each commit keeps this table in step with the states.
+#[derive(Row, Serialize, Deserialize)]
+#[row(table = "orders", index(customer, placed), index(is_unpaid, placed))]
+#[allow(clippy::duplicated_attributes, reason = "two indexes share a field")]
+pub struct OrderRow {
+    customer: String,
+    event: u64,
+    seats: u32,
+    placed: Timestamp,
+    status: Status,
+    /// Stays true if the card is declined or the order expires, so that the shop can remind the customer.
+    is_unpaid: bool,
+}
+
+/// A line of an order's history.
+#[derive(Row, Serialize)]
+#[row(table = "order_steps")]
+pub struct Step {
+    at: Timestamp,
+    status: Status,
+}
+
 #[derive(Default, Serialize, Deserialize)]
 pub struct OrderState {
     cart: Cart,
+    #[serde(default)]
+    placed: Timestamp,
     status: Status,
 }
 
@@ -81,7 +109,8 @@ impl OrderActor for OrderState {
             ctx.ask::<Event>(cart.event)
                 .hold(cart.seats)
                 .then(Order::Held);
-            (self.cart, self.status) = (cart, Status::Holding);
+            (self.cart, self.placed) = (cart, now(ctx));
+            self.set_status(Status::Holding, ctx);
         } else if self.cart != cart {
             return Err(Taken);
         }
@@ -89,13 +118,14 @@ impl OrderActor for OrderState {
     }
 
     fn held(&mut self, held: Outcome<(), SoldOut>, ctx: &mut Context<Order>) {
-        self.status = match held.into_result() {
+        let status = match held.into_result() {
             Ok(()) => Status::Paying,
             Err(OutcomeError::Failed(SoldOut)) => Status::SoldOut,
             // The event has committed nothing, so there is nothing to release.
             Err(OutcomeError::GaveUp(_)) => Status::Cancelled,
         };
-        if self.status == Status::Paying {
+        self.set_status(status, ctx);
+        if status == Status::Paying {
             let (order, hold) = (*ctx.key(), ctx.resource::<HoldTime>().0);
             let cents = CENTS_PER_SEAT * u64::from(self.cart.seats);
             let charge = ctx.job::<Payments>().charge(order, cents);
@@ -137,15 +167,32 @@ impl OrderActor for OrderState {
     fn status(&self) -> Status {
         self.status
     }
+
+    fn listing(&self) -> Option<OrderRow> {
+        (self.status != Status::Unknown).then(|| OrderRow {
+            customer: self.cart.customer.clone(),
+            event: self.cart.event,
+            seats: self.cart.seats,
+            placed: self.placed,
+            status: self.status,
+            is_unpaid: !matches!(self.status, Status::Paid | Status::SoldOut),
+        })
+    }
 }
 
 impl OrderState {
+    fn set_status(&mut self, status: Status, ctx: &mut Context<Order>) {
+        self.status = status;
+        let at = now(ctx);
+        ctx.append(Step { at, status });
+    }
+
     /// Ends an order that holds seats. An order that has ended stays as it is.
     fn end(&mut self, status: Status, ctx: &mut Context<Order>) {
         if self.status != Status::Paying {
             return;
         }
-        self.status = status;
+        self.set_status(status, ctx);
         ctx.timer("expiry").cancel();
         let (
             order,
@@ -166,4 +213,8 @@ impl OrderState {
         let subject = format!("Your order {order}: {status:?}");
         ctx.job::<Mail>().send(customer, subject).detach();
     }
+}
+
+fn now(ctx: &Context<Order>) -> Timestamp {
+    ctx.time().try_into().expect("the year is before 10000")
 }

@@ -12,6 +12,7 @@
 
 mod copies;
 mod faults;
+mod lists;
 mod open_asks;
 mod pooler;
 mod readiness;

@@ -46,6 +46,7 @@ fn roll_there_and_back(founder: &Path, other: &Path, node: fn(&str) -> Node) {
     }
     load.progress();
     load.audit(&server);
+    server.audit_entries_with_gaps();
 }
 
 #[test]
@@ -79,6 +80,7 @@ fn take_turns_on_one_file(founder: &Path, other: &Path) {
     }
     load.progress();
     load.audit(&file);
+    file.audit_entries_with_gaps();
     node.terminate();
     assert_eq!(file.rows("PRAGMA integrity_check"), ["ok"]);
 }
@@ -106,10 +108,17 @@ fn role_without_right_to_upgrade_starts_after_administrator_has() {
     let mut schema = Command::new(env!("CARGO_BIN_EXE_zctor-durable"));
     server.sql(&zctor_rig::run(schema.arg("schema")));
     load.progress();
+    let refusal = new.try_start(current, &url);
+    let refusal = refusal.expect_err("the node has started without its table");
+    assert!(refusal.contains("tables_sql"), "{refusal}");
+
+    server.sql(&zctor_rig::run(Command::new(current).arg("--print-sql")));
+    load.progress();
     new.start(current, &url);
     balancer.admit(new);
     wait_for_even_shards(&nodes);
     load.visit_all_shards();
     load.progress();
     load.audit(&server);
+    server.audit_entries_with_gaps();
 }

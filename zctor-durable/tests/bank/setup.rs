@@ -47,7 +47,9 @@ pub fn service_role(server: &Server) -> String {
          GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA zctor TO service",
         server.password()
     ));
-    zctor_rig::url_as("service", &[server.port()])
+    let url = zctor_rig::url_as("service", &[server.port()]);
+    // On a busy machine, a start must not be refused for another reason than the role's rights.
+    format!("{url}?connect_timeout={}", zctor_rig::patience().as_secs())
 }
 
 pub fn balance(account: &str) -> Request {

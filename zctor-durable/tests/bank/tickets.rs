@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 use zctor_rig::bank::Node;
 use zctor_rig::examples::Example;
 use zctor_rig::http::{Request, Response};
-use zctor_rig::{Server, run, wait_for};
+use zctor_rig::{Server, run, wait_for, wait_until};
 
 use crate::setup::{deposit, released, start_all};
 
@@ -76,6 +76,10 @@ impl Shop {
             let has_ended = ["Paid", "SoldOut", "Declined", "Cancelled"].contains(&placed.body());
             let status = if has_ended { 200 } else { 202 };
             assert_eq!(placed.status(), Some(status), "{placed:?}");
+            // Not after the last order, where it would delay the next fault.
+            if order == self.orders + count / 2 {
+                self.audit_rows();
+            }
         }
         self.orders += count;
     }
@@ -99,13 +103,22 @@ impl Shop {
 
     fn restart(&mut self, node: usize, end: fn(&Node)) {
         end(&self.nodes[node]);
+        self.audit_rows();
         self.nodes[node].start(program(), &self.server.url());
+    }
+
+    /// Compares the tables with the states in one snapshot, and returns true if the view was complete in it.
+    fn audit_rows(&self) -> bool {
+        let found = self.server.sql(include_str!("order_rows.sql"));
+        assert!(matches!(&*found, "" | "complete"), "{found}");
+        found == "complete"
     }
 
     /// Returns the number of paid orders.
     fn audit(&self) -> u32 {
         let waiting = "SELECT count(*) FROM zctor.zctor_messages WHERE kind <> 'Calendar'";
         self.wait_for_sql(waiting, "0");
+        wait_until("the view is complete", || self.audit_rows());
         let number = |select: &str| -> u32 {
             let query = format!(
                 "WITH orders AS (
@@ -156,6 +169,11 @@ fn kills_and_freezes_beside_the_last_release_leave_no_order_open() {
         shop.wait_until_all_nodes_have_jobs();
     }
     assert!(shop.audit() > 20);
+    assert_eq!(bank.answer(&deposit("bob", 5)).number(), Some(5));
+    // It also starts beside the tables, and leaves them as they are.
+    bank.terminate();
+    bank.start(released(), &shop.server.url());
+    shop.audit();
     assert_eq!(bank.answer(&deposit("ann", 5)).number(), Some(5));
 }
 
@@ -220,12 +238,13 @@ fn two_tabs_in_chromium_show_true_seats_after_owner_is_killed() {
     assert_eq!(lines[1..], [seats.body(); 2]);
 }
 
-/// Starts a node on SQLite whose provider never answers.
-fn stalled_shop(wait: &str) -> Node {
+/// Starts a node whose provider never answers.
+pub fn stalled_shop(store: &str, wait: &str) -> Node {
     let mut node = Node::new("tickets");
     node.argument(wait);
     node.argument("--provider-delay=3600");
-    node.start(program(), "tickets.db");
+    node.argument("--hold=3600");
+    node.start(program(), store);
     node.answer(&Request::post("/events/1/open/10"));
     node
 }
@@ -239,7 +258,7 @@ fn order(number: u64, seats: u32) -> Request {
 #[test]
 #[ignore = "slow"]
 fn sigterm_on_sqlite_ends_open_streams_and_waiting_checkouts() {
-    let node = stalled_shop("--wait=3600");
+    let node = stalled_shop("tickets.db", "--wait=3600");
     assert_eq!(
         node.answer(&order(1, 11)),
         Response::Http(200, "SoldOut".into())

@@ -12,6 +12,38 @@ pub trait Tables {
     /// Returns the rows of a query that has one column of text, and names its tables without a schema.
     fn rows(&self, query: &str) -> Vec<String>;
 
+    /// Checks in one snapshot that each account's entries lead from 0 to its balance, step by step. A lost or
+    /// doubled entry breaks that chain. Clients may be running.
+    fn audit_entries(&self) {
+        let wrong = self.rows(
+            r#"WITH changes AS (
+                SELECT key, seq, CASE WHEN paid_to IS NULL THEN cents ELSE -cents END AS cents,
+                    balance - coalesce(lag(balance) OVER (PARTITION BY key ORDER BY seq), 0) AS step
+                FROM entries
+            ), sums AS (
+                SELECT key, '{"cents":' || sum(cents) || '}' AS state FROM changes GROUP BY key
+            )
+            SELECT key || ' jumps at ' || seq FROM changes WHERE step <> cents
+            UNION ALL
+            SELECT key || ' has another sum' FROM zctor_states s FULL JOIN sums USING (key)
+            WHERE coalesce(s.state, '') <> coalesce(sums.state, '{"cents":0}')"#,
+        );
+        assert!(wrong.is_empty(), "statements are wrong: {wrong:?}");
+    }
+
+    /// Checks what remains true beside the last release, which appends nothing: a meter has each balance once.
+    fn audit_entries_with_gaps(&self) {
+        assert!(!self.rows("SELECT key FROM entries LIMIT 1").is_empty());
+        let wrong = self.rows(
+            "SELECT a.key FROM entries a JOIN entries b ON a.key = b.key AND a.seq < b.seq
+             WHERE a.key LIKE 'meter%' AND a.balance >= b.balance",
+        );
+        assert!(
+            wrong.is_empty(),
+            "entries are doubled or out of order: {wrong:?}"
+        );
+    }
+
     fn balances(&self) -> Balances {
         let rows = self.rows("SELECT key || ' ' || state FROM zctor_states");
         let parse = |row: &str| {

@@ -53,9 +53,11 @@ impl Bank {
     /// Checks the balances, and the file after a shutdown.
     pub fn audit(mut self) {
         self.load.progress();
+        self.file.audit_entries();
         self.load.audit(&self.file);
         self.terminate();
         self.load.settle(&self.file);
+        self.file.audit_entries();
         assert_eq!(self.file.rows("PRAGMA integrity_check"), ["ok"]);
     }
 }

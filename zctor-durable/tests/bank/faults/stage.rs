@@ -86,7 +86,9 @@ impl Stage {
             fault(&mut self);
         }
         self.load.progress();
+        self.server.audit_entries();
         self.load.audit(&self.server);
+        self.server.audit_entries();
         let stored = self.server.balances();
         self.terminate(&self.nodes);
         assert_eq!(
