@@ -156,6 +156,7 @@ pub(super) struct Status<'a> {
     /// The kinds with messages that several exits have interrupted, and the number of those.
     pub(super) suspects: Vec<(Arc<str>, usize)>,
     pub(super) workers: Vec<Problem>,
+    pub(super) retries: Vec<Problem>,
     pub(super) unreadable: Vec<String>,
     pub(super) ended: Option<&'a StoreError>,
 }
@@ -273,7 +274,7 @@ fn describe_kinds(status: &Status<'_>, report: &mut Report) {
         let detail = format!("{count} wait to be tried apart from one another; the log names them");
         report.problem(BACKLOG, Problem::warning(text).detail(detail));
     }
-    for problem in &status.workers {
+    for problem in status.retries.iter().chain(&status.workers) {
         report.problem(BACKLOG, problem.clone());
     }
     for (actor, tells) in &status.survey.crowded {

@@ -14,6 +14,7 @@ pub(crate) mod health;
 pub(crate) mod ids;
 pub(crate) mod queue;
 pub(crate) mod reader;
+mod retries;
 pub(crate) mod shared;
 pub(crate) mod start;
 pub(crate) mod survey;

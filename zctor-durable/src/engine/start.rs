@@ -47,6 +47,7 @@ pub(crate) fn start(
                 && engine.system.now().saturating_duration_since(engine.opened) < reader::GRACE,
             suspects: engine.trials.parked(),
             workers: engine.findings.workers.problems(engine.uptime()),
+            retries: engine.findings.retries.problems(engine.uptime()),
             unreadable: engine.findings.unreadable(),
             ended: engine.ended.get(),
         };

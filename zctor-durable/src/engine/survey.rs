@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 
 use zctor::extend::guard::lock;
 
+use super::retries::Retries;
 use super::workers::Workers;
 use crate::backend::Survey;
 use crate::backend::rows::Address;
@@ -25,6 +26,7 @@ pub(crate) struct Findings {
     /// The kinds that were reported because no enum claims them.
     pub(super) unclaimed: Mutex<BTreeSet<Arc<str>>>,
     pub(crate) workers: Workers,
+    pub(crate) retries: Retries,
     /// Spares each tell the lock.
     has_crowded: AtomicBool,
     requested_at: AtomicI64,

@@ -43,7 +43,7 @@ pub(super) struct StoredAttempt<'a> {
 pub(super) struct Failed {
     pub(super) fate: Fate,
     consequence: &'static str,
-    error: String,
+    pub(super) error: String,
 }
 
 impl fmt::Display for Failed {
@@ -159,10 +159,14 @@ impl StoredAttempt<'_> {
         self.wait(staged, BACKLOG_DELAY, self.message.attempts, reason);
     }
 
+    /// Returns the pause that follows if this attempt fails.
+    pub(super) fn delay(&self) -> i64 {
+        MAX_DELAY.min(MIN_DELAY << self.message.attempts.min(20))
+    }
+
     /// Counts a failed attempt. The message is gone if no further attempt may follow.
     pub(super) fn fail(&self, staged: &mut Staged, error: &str) -> Failed {
-        let before = self.message.attempts;
-        let delay = MAX_DELAY.min(MIN_DELAY << before.min(20));
+        let (before, delay) = (self.message.attempts, self.delay());
         if before.saturating_add(1) >= staged.kind.settings.max_attempts
             || self.is_overdue(staged.kind.engine.now() + delay)
         {

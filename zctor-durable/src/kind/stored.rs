@@ -95,8 +95,13 @@ where
                 }
             }
         };
+        engine.findings.retries.forget(&ticket.message);
         if let Some(failure) = &failure {
             let name = variant.name();
+            if failure.fate == Fate::Waits {
+                let (retries, due) = (&engine.findings.retries, engine.uptime() + attempt.delay());
+                retries.failed(&ticket.message, name, &failure.error, due);
+            }
             self.report(
                 ctx,
                 format_args!("failed in the stored `{name}`, which {failure}"),

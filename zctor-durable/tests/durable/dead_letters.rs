@@ -19,6 +19,31 @@ fn tell_is_tried_12_times_in_about_7_minutes() {
 }
 
 #[test]
+fn message_is_reported_while_it_keeps_failing() {
+    in_memory(async |rig| {
+        let (_store, notebooks) = rig.start_with(|builder| builder).await;
+        for (step, mend) in [
+            (tell("b", &[FailIfBroken]), None),
+            (timer("t", MS, &[FailIfBroken]), None),
+            (timer("t", MS, &[Panic]), Some(timer("t", MS, &[]))),
+        ] {
+            rig.world.set_broken(true);
+            run(&notebooks, "a", &[step]).await;
+            assert_eq!(rig.problems().await, [""; 0]);
+            for _ in 0..4 {
+                rig.sleep(8 * SECOND).await;
+                let problem = "the stored `Run` of Notebook keeps failing";
+                assert_eq!(rig.problems().await, [problem]);
+            }
+            rig.world.set_broken(false);
+            run(&notebooks, "a", mend.as_slice()).await;
+            rig.sleep(30 * SECOND).await;
+            assert_eq!(rig.problems().await, [""; 0]);
+        }
+    });
+}
+
+#[test]
 fn dead_letters_free_their_lane_and_are_listed_retried_and_discarded() {
     on_both(async |rig| {
         let (_, notebooks) = rig.start_with(|builder| builder.max_attempts(2)).await;
