@@ -32,7 +32,7 @@ pub(super) async fn page(
     if let Some(cursor) = cursor {
         let position = decode(all, cursor).ok_or_else(|| {
             StoreError::invalid_input(format_args!(
-                "the cursor is not from this read of the table `{}`; pass the `next` of a page",
+                "the cursor is invalid for this read of the table `{}`; pass the `next` of a page",
                 all.table.name
             ))
         })?;

@@ -165,11 +165,11 @@ impl<P, R, C> Rows<P, R, C> {
         self
     }
 
-    /// Continues after the page that has this [`next`](Page::next), or begins at the start for `None`.
+    /// Continues after the page that has this [`next`](Page::next), or begins at the start for `None` or "".
     ///
     /// The cursor may come from a client, because no cursor gives access to a row outside of this read.
     pub fn after(mut self, cursor: impl Into<Option<String>>) -> Self {
-        self.cursor = cursor.into();
+        self.cursor = cursor.into().filter(|cursor| !cursor.is_empty());
         self
     }
 

@@ -142,7 +142,9 @@ fn bad_cursor_limit_or_condition_is_an_error() {
         let (shelves, _) = fill(&rig).await;
         let by = || shelves.rows().by(Note::BY_TEXT_NUMBER);
         let other = shelves.rows::<Note>().page(1).await.unwrap().next.unwrap();
-        for cursor in ["", "5", "aé5", "5b5d", &other] {
+        let first = shelves.rows::<Note>().after(String::new()).page(1).await;
+        assert_eq!(first.unwrap().next.as_ref(), Some(&other));
+        for cursor in ["5", "aé5", "5b5d", &other] {
             fails_with(
                 by().after(cursor.to_owned()).page(1).await,
                 &["the cursor", "`notes`"],
