@@ -43,11 +43,9 @@ pub fn router(shop: Shop) -> Router {
         .route("/events/{event}/live", get(live_seats))
         .route("/events/{event}/open/{seats}", post(open))
         .route("/orders/{order}", get(status).post(place))
-        .route("/orders/{order}/history", get(lists::history))
-        .route("/customers/{customer}/orders", get(lists::my_orders))
-        .route("/unpaid", get(lists::unpaid))
         .route("/webhooks/payment/{order}/{is_paid}", post(webhook))
-        .with_state(shop)
+        .with_state(shop.clone())
+        .merge(lists::router(shop.orders))
 }
 
 async fn open(State(shop): State<Shop>, Path((event, seats)): Path<(u64, u32)>) -> Response {

@@ -96,7 +96,7 @@ pub(crate) fn declaration(
     let mut all = Vec::new();
     for variant in &mut item.variants {
         let query = super::query::query(&mut variant.attrs, &options, report);
-        let view = super::tables::view(&mut variant.attrs, &item.attrs, &options, report);
+        let view = super::view::view(&mut variant.attrs, &item.attrs, &options, report);
         let mut marks = marks(&mut variant.attrs, report);
         marks.query = query;
         marks.view = view;

@@ -4,6 +4,7 @@
 //! attributes. A parser collects an error and reads on, so that a user sees all mistakes at once.
 //! The folder uses `syntax`, `model` and `wording`.
 
+mod appends;
 mod argument;
 pub(crate) mod assignment;
 mod child;
@@ -18,9 +19,9 @@ mod query;
 mod remote;
 mod settings;
 mod supervisor;
-mod tables;
 mod unfinished;
 pub(crate) mod value;
+mod view;
 
 pub(crate) use item::{declaration, has_too_many, is_supervisor, item};
 pub(crate) use options::options;

@@ -75,7 +75,7 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
         return set(&mut options.worker, &key, None, report, |_, _| None);
     }
     if key == "appends" {
-        let read = |whole: &_, report: &mut _| super::tables::appends(entry.form, whole, report);
+        let read = |whole: &_, report: &mut _| super::appends::appends(entry.form, whole, report);
         return set(&mut options.appends, &key, Some(entry.tokens), report, read);
     }
     if key == "evolvable" {

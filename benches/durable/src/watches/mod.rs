@@ -7,6 +7,7 @@ mod latency;
 pub mod notify;
 pub mod service;
 mod stamps;
+mod till;
 mod watchers;
 
 use crate::options::Options;

@@ -11,7 +11,7 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 use zctor_durable::Durable;
 
-use super::service::Till;
+use super::till::Till;
 
 struct Watcher {
     task: JoinHandle<()>,
