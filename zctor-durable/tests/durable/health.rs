@@ -12,6 +12,7 @@ use crate::SECOND;
 use crate::notebook::Step::*;
 use crate::notebook::{run, tell};
 use crate::rig::{on_both, on_file, wallets};
+use crate::rows::shelf::{self, Shelf};
 use crate::support::child_process;
 
 /// Returns the sum of a series.
@@ -88,7 +89,11 @@ fn kind_that_no_enum_claims_is_logged_once() {
 #[test]
 fn manual_names_all_series_and_no_others() {
     on_file(async |rig| {
-        run(&rig.start().await, "a", &[Write(1)]).await;
+        let (store, notebooks) = rig.start_with(|builder| builder).await;
+        run(&notebooks, "a", &[Write(1)]).await;
+        // The series of watches and views begin with their first use.
+        notebooks.watch("a").lines().next().await.unwrap().unwrap();
+        let _shelves = shelf::start::<Shelf>(&store).await;
         // A file and a shared store each have series that the other lacks.
         let config = Config::new("a", Simulated::new(&rig.node));
         let cluster = Cluster::join(&rig.node.system(), config).await.unwrap();

@@ -3,7 +3,7 @@
 mod faults;
 mod filling;
 mod reads;
-mod shelf;
+pub mod shelf;
 mod writes;
 
 use zctor_durable::Durable;
