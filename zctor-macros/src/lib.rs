@@ -524,7 +524,7 @@ pub fn on_unimplemented(_: TokenStream, item: TokenStream) -> TokenStream {
 /// | `crate = path` | the path to zctor-durable, if it is re-exported |
 ///
 /// The names of the table and its fields have at most 63 lowercase ASCII letters, digits and `_`, and may be
-/// keywords of SQL. A row has at most 200 fields. Each table also has the columns `key` and `seq`, so no field
+/// keywords of SQL. A row has at most 90 fields. Each table also has the columns `key` and `seq`, so no field
 /// can have those names, or the name of a system column of PostgreSQL, such as `xmin`.
 ///
 /// If two indexes share a field, add `#[allow(clippy::duplicated_attributes)]` to the struct, because Clippy

@@ -103,8 +103,8 @@ fn view_has_version_1_unless_it_names_another() {
 }
 
 #[test]
-fn row_with_more_than_200_fields_is_one_error() {
-    for (count, errors) in [(200_u32, 0), (201, 1), (300, 1)] {
+fn row_with_more_than_90_fields_is_one_error() {
+    for (count, errors) in [(90_u32, 0), (91, 1), (300, 1)] {
         let names = (0..count).map(|at| quote::format_ident!("field_{at}"));
         let item = quote! { #[row(table = "wide")] struct Wide { #(#names: u8),* } };
         assert_eq!(
