@@ -40,8 +40,8 @@ fn new_view_is_filled_without_an_actor_and_stays_complete_across_a_restart() {
             0.0
         );
     };
-    in_memory_once(&test);
-    on_file(&test);
+    in_memory_once(test);
+    on_file(test);
 }
 
 #[test]

@@ -183,6 +183,6 @@ fn delete_removes_only_the_rows_of_its_read() {
         assert_eq!(shelves.rows::<Note>().of(2).delete().await.unwrap(), 1);
         assert_eq!(notes(&shelves, 1).await, [1_200, 1_201]);
     };
-    in_memory_once(&test);
-    on_file(&test);
+    in_memory_once(test);
+    on_file(test);
 }
