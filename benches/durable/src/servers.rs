@@ -41,10 +41,10 @@ impl Server {
         }
     }
 
-    /// Kills the newest node, and returns the ID of its process.
-    pub fn kill_last(&mut self) -> u32 {
+    /// Kills the newest node.
+    pub fn kill_last(&mut self) {
         self.address.ports.pop();
-        self.nodes.pop().unwrap().pid()
+        self.nodes.pop().unwrap().kill();
     }
 
     /// Sends a request to one node, and returns the numbers of its answer.

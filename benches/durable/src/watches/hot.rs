@@ -92,6 +92,9 @@ pub async fn compare(postgres: &Postgres, rounds: usize) {
         median(1, |round| round.values_per_second),
         median(1, |round| round.lag_millis),
     );
+    let pairs = results[0].iter().zip(&results[1]);
+    let ratios = Vec::from_iter(pairs.map(|(alone, watched)| watched.rate / alone.rate));
+    println!("\nthe ratio in each round: {ratios:.2?}");
     let errors = nodes.sum("GET /errors").await;
     println!("\nAll watchers have ended on the stored balance, after {errors} errors.");
 }

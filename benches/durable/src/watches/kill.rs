@@ -35,10 +35,12 @@ async fn takeover(tables: &Tables, before: &[i64]) -> (Instant, Instant) {
 pub async fn measure(tables: &Tables, owners: &mut Server, watching: &Server, keys: u64) {
     let before = tables.owners().await;
     let errors = watching.sum("GET /errors").await;
-    let (killed, dead) = (Instant::now(), owners.kill_last());
-    let cpu_time = owners.cpu_time() + watching.cpu_time();
+    let dead = owners.processes().last().unwrap();
     let current = format!("GET /current/1/{dead}");
     let moved = keys as f64 - watching.sum(&current).await;
+    let killed = Instant::now();
+    owners.kill_last();
+    let cpu_time = owners.cpu_time() + watching.cpu_time();
     let recovery = async {
         let claims = takeover(tables, &before).await;
         watching.until_sum(&current, keys).await;

@@ -15,7 +15,8 @@ const WRITES: usize = 200;
 struct Samples {
     from_start: Vec<f64>,
     from_commit: Vec<f64>,
-    arrivals_per_second: f64,
+    /// One for each round.
+    arrivals_per_second: Vec<f64>,
 }
 
 impl Samples {
@@ -37,7 +38,8 @@ impl Samples {
             self.from_commit.push((time - commit) / 1e3);
         }
         let last = arrivals.len() - 1;
-        self.arrivals_per_second = last as f64 * 1e6 / (arrivals[last][1] - arrivals[0][1]);
+        let seconds = (arrivals[last][1] - arrivals[0][1]) / 1e6;
+        self.arrivals_per_second.push(last as f64 / seconds);
     }
 
     fn percentiles(&self) -> [[f64; 2]; 2] {
@@ -87,7 +89,7 @@ pub async fn compare(postgres: &Postgres, rounds: usize) {
             if way == "poll" {
                 print!(
                     " each {POLL:?}: {:.0} statements/s",
-                    samples.arrivals_per_second
+                    percentile(samples.arrivals_per_second, 50)
                 );
             }
             println!(" |");

@@ -23,10 +23,10 @@ pub async fn measure(options: &Options) {
         println!("This build counts allocations, so its times are too long.");
     }
     if parts.contains(&"latency") {
-        latency::compare(&postgres, options.rounds_or(5)).await;
+        latency::compare(&postgres, options.rounds_or(10)).await;
     }
     if parts.contains(&"hot") {
-        hot::compare(&postgres, options.rounds_or(3)).await;
+        hot::compare(&postgres, options.rounds_or(5)).await;
     }
     if parts.contains(&"idle") || parts.contains(&"kill") {
         let (url, sizes) = (
