@@ -1,6 +1,6 @@
 //! [`Retries`]: the stored messages that keep failing on this node, for its health report.
 //!
-//! Nobody awaits such a message, and it becomes a dead letter only after minutes.
+//! No caller awaits such a message, and it becomes a dead letter only after minutes.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
