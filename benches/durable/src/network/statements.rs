@@ -12,7 +12,7 @@ use tokio_postgres::types::ToSql;
 use tokio_postgres::{Client, Statement};
 
 use super::{LARGE, STEPS, request_id};
-use crate::postgres::connect;
+use crate::postgres::{connect, connect_prepared};
 
 const TABLES: &str = "CREATE TABLE accounts (key bigint PRIMARY KEY, cents bigint, text text);
     CREATE TABLE receipts (key bigint, id text, PRIMARY KEY (key, id))";
@@ -49,16 +49,7 @@ pub async fn router(url: &str, size: usize) -> Router {
     connect(url).await.batch_execute(TABLES).await.unwrap();
     let mut idle = Vec::new();
     for _ in 0..size {
-        let (client, mut statements) = (connect(url).await, Vec::new());
-        // A plan that is made while a table is small would keep scanning all of it.
-        client
-            .batch_execute("SET enable_seqscan = off")
-            .await
-            .unwrap();
-        for sql in STATEMENTS {
-            statements.push(client.prepare(sql).await.unwrap());
-        }
-        idle.push((client, statements));
+        idle.push(connect_prepared(url, &STATEMENTS).await);
     }
     let balance = async |pool: Shared, Path(key): Path<i64>| pool.run(1, &[&key]).await;
     let deposit =

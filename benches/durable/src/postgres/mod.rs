@@ -5,5 +5,5 @@ mod server;
 mod tables;
 
 pub use delay::Delay;
-pub use server::{Postgres, connect};
+pub use server::{Postgres, connect, connect_prepared};
 pub use tables::Tables;

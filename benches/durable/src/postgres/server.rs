@@ -61,3 +61,20 @@ pub async fn connect(url: &str) -> Client {
     tokio::spawn(connection);
     client
 }
+
+/// Opens a connection of a hand-written service, and prepares its statements.
+pub async fn connect_prepared(
+    url: &str,
+    texts: &[&str],
+) -> (Client, Vec<tokio_postgres::Statement>) {
+    let (client, mut statements) = (connect(url).await, Vec::new());
+    // A plan that is made while a table is small would keep scanning all of it.
+    client
+        .batch_execute("SET enable_seqscan = off")
+        .await
+        .unwrap();
+    for sql in texts {
+        statements.push(client.prepare(sql).await.unwrap());
+    }
+    (client, statements)
+}

@@ -12,7 +12,7 @@ use tokio_postgres::{Client, Statement};
 
 use super::purse::TIERS;
 use crate::network::request_id;
-use crate::postgres::connect;
+use crate::postgres::{connect, connect_prepared};
 
 /// The keys and indexes are those that zctor creates.
 const TABLES: &str = "CREATE TABLE purses (key bigint PRIMARY KEY, cents bigint) WITHOUT ROWID;
@@ -62,22 +62,15 @@ pub async fn on_postgres(url: &str, size: usize) -> Router {
     let (tables, mut idle) = (TABLES.replace(" WITHOUT ROWID", ""), Vec::new());
     connect(url).await.batch_execute(&tables).await.unwrap();
     for _ in 0..size {
-        let (client, mut statements) = (connect(url).await, Vec::new());
-        // A plan that is made while a table is small would keep scanning all of it.
-        client
-            .batch_execute("SET enable_seqscan = off")
-            .await
-            .unwrap();
-        for sql in [
+        let sql = [
             &format!("{READ} FOR UPDATE"),
             RECALL,
             PUT,
             REMEMBER,
             APPEND,
             LIST,
-        ] {
-            statements.push(client.prepare(sql).await.unwrap());
-        }
+        ];
+        let (client, statements) = connect_prepared(url, &sql).await;
         idle.push((client, statements.try_into().unwrap()));
     }
     let pool = Arc::new((Semaphore::new(size), Mutex::new(idle)));
