@@ -161,6 +161,12 @@ pub(super) struct Status<'a> {
     pub(super) ended: Option<&'a StoreError>,
 }
 
+/// Returns as much of a handler's error as a report shows.
+pub(super) fn excerpt(error: &str) -> &str {
+    const MAX_BYTES: usize = 500;
+    &error[..error.floor_char_boundary(MAX_BYTES)]
+}
+
 pub(super) fn describe(status: &Status<'_>, report: &mut Report) {
     for check in [WRITES, BACKLOG, TIMERS, DEAD, ROWS] {
         report.check(check);

@@ -8,6 +8,7 @@ use std::sync::Mutex;
 use zctor::extend::guard::{lock, plain};
 use zctor_health::Problem;
 
+use super::health::excerpt;
 use crate::backend::rows::{Address, Message};
 
 /// A message is reported after so many failed attempts, which take about 6 s.
@@ -18,9 +19,6 @@ const MIN_FAILURES: u32 = 6;
 const GRACE: i64 = 5_000;
 
 const MAX_MESSAGES: usize = 1_000;
-
-/// The most bytes of an error in a report.
-const MAX_ERROR: usize = 500;
 
 /// The messages by their IDs. Times are the engine's uptime.
 #[derive(Default)]
@@ -44,7 +42,7 @@ impl Retries {
             to: message.lane.to.clone(),
             variant,
             failures,
-            error: error[..error.floor_char_boundary(MAX_ERROR)].to_owned(),
+            error: excerpt(error).to_owned(),
             due,
         };
         let mut retries = lock(&self.0);

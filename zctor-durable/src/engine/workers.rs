@@ -6,6 +6,8 @@ use std::sync::{Arc, Mutex};
 use zctor::extend::guard::{lock, plain};
 use zctor_health::Problem;
 
+use super::health::excerpt;
+
 /// A worker is reported after so many failed attempts in a row, over at least so many milliseconds. A
 /// short fault of another service is what attempts are for.
 const MIN_FAILURES: u64 = 5;
@@ -13,9 +15,6 @@ const MIN_TIME: i64 = 10_000;
 
 /// The milliseconds without an attempt after which failures are forgotten. No retry waits that long.
 const QUIET: i64 = 6 * 60 * 1_000;
-
-/// The most bytes of an error in a report.
-const MAX_ERROR: usize = 500;
 
 /// Times are the engine's uptime.
 #[derive(Default)]
@@ -46,7 +45,7 @@ impl Workers {
             (streak.count, streak.first) = (0, now);
         }
         (streak.count, streak.last) = (streak.count + 1, now);
-        let error = &error[..error.floor_char_boundary(MAX_ERROR)];
+        let error = excerpt(error);
         streak.error = format!("`{}`: {error}", plain(job));
     }
 
