@@ -1,4 +1,4 @@
--- The tables of `#[derive(Row)]`. SQLite has few types, so `layout` has those of the columns as JSON.
+-- The tables of `#[derive(Row)]`. SQLite has few types, so `layout` stores the column types as JSON.
 CREATE TABLE IF NOT EXISTS zctor_tables (
     name TEXT PRIMARY KEY,
     kind TEXT NOT NULL,
