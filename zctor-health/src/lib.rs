@@ -37,6 +37,8 @@ mod problem;
 mod registry;
 mod report;
 mod series;
+#[doc(hidden)]
+pub mod stores;
 
 pub use problem::{Check, Problem, Severity};
 pub use registry::{Registration, collect, register};

@@ -11,13 +11,27 @@ pub struct Panel {
     pub title: &'static str,
     /// The headings of the columns.
     pub columns: &'static [&'static str],
+    #[doc(hidden)]
+    pub is_on_first_page: bool,
 }
 
 impl Panel {
     /// Describes a table. Make it a constant.
     #[must_use]
     pub const fn new(title: &'static str, columns: &'static [&'static str]) -> Panel {
-        Panel { title, columns }
+        Panel {
+            title,
+            columns,
+            is_on_first_page: false,
+        }
+    }
+
+    /// Moves the table to the first page. This is not a public API.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn on_first_page(mut self) -> Panel {
+        self.is_on_first_page = true;
+        self
     }
 }
 
