@@ -252,10 +252,10 @@ pub mod guide {
     pub mod routing {}
 
     #[doc = "[mailboxes]: crate::guide::messages#mailboxes"]
+    #[doc = "[workflows]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/workflows/index.html"]
     #[doc = include_str!("../docs/flow-control.md")]
     pub mod flow_control {}
 
-    #[doc = "[concepts]: crate::guide::concepts"]
     #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
     #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/tokio.md"))]
     pub mod tokio {}
