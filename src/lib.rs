@@ -93,6 +93,7 @@
 //! | `tracing` | a [span](guide::tracing) for each handled message; counts of messages between actors |
 
 #![forbid(unsafe_code)]
+#![doc(test(attr(deny(warnings), allow(dead_code))))]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
 
@@ -161,6 +162,7 @@ pub mod __private {
 ///
 /// ```
 /// use zctor::prelude::*;
+/// # let _ = System::builder();
 /// ```
 pub mod prelude {
     #[doc(no_inline)]
@@ -206,6 +208,7 @@ pub mod prelude {
 /// mod diagnostic {
 ///     pub use zctor::without_prelude::diagnostic::*;
 /// }
+/// # #[zctor::actor] enum Counter { Add(i64) }
 /// # fn main() {}
 /// ```
 pub mod without_prelude {

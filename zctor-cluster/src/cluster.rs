@@ -286,7 +286,7 @@ impl Cluster {
     /// # let (system_a, system_b) = (System::new()?, System::new()?);
     /// # let config = |name| Config::new(name, Direct::new("127.0.0.1:0"));
     /// # let a = Cluster::join(&system_a, config("a")).await?;
-    /// # let b = Cluster::join(&system_b, config("b").seed(a.address())).await?;
+    /// # let _b = Cluster::join(&system_b, config("b").seed(a.address())).await?;
     /// let (sender, mut joined) = mpsc::unbounded_channel();
     /// let watcher = Watcher::spawn(&system_a, WatcherState(sender));
     /// a.subscribe(watcher.recipient(Watcher::Changed));

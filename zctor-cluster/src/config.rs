@@ -20,6 +20,7 @@ use crate::session::limits::{self, FAILURE_TIMEOUTS, MAX_MESSAGE, MAX_PEERS, MAX
 /// let config = Config::new("worker-1", Direct::new("127.0.0.1:0"))
 ///     .seed("127.0.0.1:7400")
 ///     .failure_timeout(Duration::from_secs(2));
+/// # let _ = config;
 /// ```
 #[doc(alias = "ClusterConfig")]
 #[doc(alias = "NodeConfig")]
@@ -93,6 +94,7 @@ impl Config {
     /// let config = Config::new("shop-0", Direct::new("127.0.0.1:0"))
     ///     .cluster_name("shop.production")
     ///     .require_cluster_name();
+    /// # let _ = config;
     /// ```
     pub fn cluster_name(mut self, name: impl Into<String>) -> Self {
         self.cluster_name = Some(typed::setting(name));

@@ -46,6 +46,7 @@
 // `#[actor(remote)]` needs that crate.
 
 #![forbid(unsafe_code)]
+#![doc(test(attr(deny(warnings), allow(dead_code))))]
 #![warn(missing_docs)]
 
 #[doc(hidden)]

@@ -31,6 +31,7 @@
 //! ```
 
 #![forbid(unsafe_code)]
+#![doc(test(attr(deny(warnings), allow(dead_code))))]
 #![warn(missing_docs, missing_debug_implementations)]
 
 mod problem;

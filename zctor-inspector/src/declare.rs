@@ -27,6 +27,7 @@ impl Builder {
     ///
     /// let settings = Inspector::builder()
     ///     .long_poll::<Connection>(ConnectionKind::Poll, Duration::from_secs(30));
+    /// # let _ = settings;
     /// ```
     pub fn long_poll<P: Protocol>(mut self, message: P::Kind, limit: Duration) -> Self {
         let long_polls = &mut self.0.declared.long_polls;

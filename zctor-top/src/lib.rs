@@ -21,6 +21,7 @@
 //! ```
 
 #![forbid(unsafe_code)]
+#![doc(test(attr(deny(warnings), allow(dead_code))))]
 #![warn(missing_docs)]
 
 mod api;

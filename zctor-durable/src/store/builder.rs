@@ -56,6 +56,7 @@ impl StoreBuilder {
     ///     .password(|| async { std::fs::read_to_string("/run/secrets/db/password") })
     ///     .open(&system)
     ///     .await?;
+    /// # let _ = store;
     /// # Ok(())
     /// # }
     /// ```

@@ -33,6 +33,7 @@ const MAX_INDEXED_BYTES: usize = 2_000;
 /// }
 ///
 /// let index = OrderRow::BY_CUSTOMER_PLACED;
+/// # let _ = index;
 /// ```
 ///
 /// # Columns

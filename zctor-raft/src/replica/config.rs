@@ -21,6 +21,7 @@ const MIN_MESSAGE_LIMIT: usize = 64 << 10;
 ///
 /// let config = Config::new(["a", "b", "c"], Storage::directory("data/ledger"))
 ///     .election_timeout(Duration::from_secs(2));
+/// # let _ = config;
 /// ```
 #[doc(alias = "RaftConfig")]
 #[doc(alias = "ReplicaConfig")]

@@ -19,6 +19,7 @@ use super::volume::{Directory, Memory, Volume};
 ///     Some(path) => Storage::directory(path),
 ///     None => Storage::memory(),
 /// };
+/// # let _ = storage;
 /// ```
 #[derive(Clone)]
 pub struct Storage {

@@ -97,7 +97,7 @@ where
     /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let first = Lamp::builder(LampState(1)).name("hall").spawn(&system)?;
+    /// let _first = Lamp::builder(LampState(1)).name("hall").spawn(&system)?;
     /// let error = Lamp::builder(LampState(2)).name("hall").spawn(&system).unwrap_err();
     /// assert_eq!(error.to_string(), "cannot spawn the `Lamp` \"hall\": the name is taken by actor #1");
     /// assert_eq!(error.into_state().0, 2);

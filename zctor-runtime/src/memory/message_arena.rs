@@ -46,7 +46,6 @@ pub(crate) const LIMIT: usize = 64 * 1024;
 /// fn` as `&mut Bump`.
 ///
 /// ```
-/// use zctor::arena::Bump;
 /// use zctor::bumpalo;
 /// use zctor::prelude::*;
 ///

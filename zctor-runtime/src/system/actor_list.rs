@@ -17,8 +17,8 @@ use crate::lifecycle::stats::Stats;
 /// #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let hall = Lamp::builder(LampState).name("hall").spawn(&system)?;
-/// let other = Lamp::spawn(&system, LampState);
+/// let _hall = Lamp::builder(LampState).name("hall").spawn(&system)?;
+/// let _other = Lamp::spawn(&system, LampState);
 ///
 /// let actors = system.actors();
 /// println!("{actors}");

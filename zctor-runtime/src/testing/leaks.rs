@@ -112,13 +112,13 @@ pub fn assert_no_leaks_in<T>(builder: SystemBuilder, test: impl FnOnce(&System) 
 /// # #[handlers] impl LampActor for LampState { fn on(&mut self) {} }
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let kept = Lamp::spawn(&system, LampState);
+/// let _kept = Lamp::spawn(&system, LampState);
 /// let leaks = LeakCheck::new().check(system).unwrap_err();
 /// assert!(matches!(&leaks[..], [Leak::Held { .. }]));
 /// assert!(leaks.to_string().contains("Lamp#1 is still held by 1 handle"));
 ///
 /// let system = System::new()?;
-/// let kept = Lamp::spawn(&system, LampState);
+/// let _kept = Lamp::spawn(&system, LampState);
 /// LeakCheck::new().allow_handles().assert(system);
 /// # Ok(()) }
 /// ```

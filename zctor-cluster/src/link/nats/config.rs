@@ -105,6 +105,7 @@ impl Nats {
     /// use zctor_cluster::link::Nats;
     ///
     /// let link = Nats::new("tls://nats.example:4222").credentials_file("/etc/nats/shop.creds");
+    /// # let _ = link;
     /// ```
     pub fn credentials_file(mut self, path: impl Into<PathBuf>) -> Self {
         self.login = Some(LoginSetting::CredentialsFile(path.into()));

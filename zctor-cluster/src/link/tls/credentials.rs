@@ -20,6 +20,7 @@ use crate::link::renewal::{Owner, Role, Source, Text};
 ///
 /// let tls = Tls::from_files("ca.pem", "alpha.pem", "alpha.key")?;
 /// let link = Direct::new("0.0.0.0:7400").advertise("alpha.example:7400").tls(tls);
+/// # let _ = link;
 /// # Ok::<(), zctor_cluster::link::LinkError>(())
 /// ```
 #[derive(Clone)]
