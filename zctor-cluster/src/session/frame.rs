@@ -23,7 +23,7 @@ pub(crate) struct Hello {
     pub(crate) address: String,
     pub(crate) timing: Timing,
     pub(crate) message_limit: usize,
-    /// False for the hello of the first release, which ends after the address. Such a node names no
+    /// False for the hello of version 0.1.1, which ends after the address. Such a node names no
     /// cluster, and cannot read a list of peers with instances.
     pub(crate) is_extended: bool,
     pub(crate) cluster: Option<String>,
@@ -36,7 +36,7 @@ pub(crate) struct Hello {
 pub(crate) struct Contact {
     pub(super) name: String,
     pub(super) address: String,
-    /// The number that the node drew at its start. The first release does not list it.
+    /// The number that the node drew at its start. Version 0.1.1 does not list it.
     pub(super) instance: Option<u64>,
 }
 

@@ -195,7 +195,7 @@ impl Session {
         Ok(())
     }
 
-    /// A refusal is an abort, because the first release knows no other way to state a new reason.
+    /// A refusal is an abort, because version 0.1.1 knows no other way to state a new reason.
     fn check_cluster(&self, hello: &Hello) -> Result<(), Violation> {
         let differs = |ours: &&String| match &hello.cluster {
             Some(theirs) => theirs != *ours,

@@ -54,7 +54,7 @@ pub async fn open(from: &dyn Endpoint, node: &Cluster) -> Box<dyn Lane> {
     lane
 }
 
-/// Returns the hello of node `a`, as the first release sends it.
+/// Returns the hello of node `a`, as version 0.1.1 sends it.
 pub fn hello(address: &str) -> Vec<u8> {
     let mut hello = b"zctor\x01\x00".to_vec();
     hello.extend(7u64.to_le_bytes());

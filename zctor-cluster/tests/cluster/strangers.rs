@@ -77,7 +77,7 @@ fn node_of_another_cluster_is_refused_and_both_learn_both_names() {
     });
 }
 
-/// The first release ignores the end of a hello, and knows the kinds of frames up to 9.
+/// Version 0.1.1 ignores the end of a hello, and knows the kinds of frames up to 9.
 #[test]
 fn node_of_the_first_release_gets_only_frames_that_it_can_read() {
     within(async {

@@ -10,7 +10,7 @@ use zctor_top::{App, Client};
 
 use crate::support::{Top, assert_has};
 
-/// Returns the news of a node that has only the fields of the first release, with one problem.
+/// Returns the news of a node that has only the fields of version 0.1.1, with one problem.
 fn old_news() -> Value {
     let actor = |id, name, protocol, parent: Option<u64>| json!({"id": id, "name": name, "protocol": protocol, "parent": parent, "state": "running"});
     let health = json!({

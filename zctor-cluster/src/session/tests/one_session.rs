@@ -133,7 +133,7 @@ fn bad_frame_ends_the_session_and_tells_the_peer() {
 fn bad_hello_ends_the_session() {
     let new = || Session::new(START, &hello("a", 1), Some("b"));
     let good = hello("b", 2).encode();
-    // Without its last byte, it is the hello of the first release.
+    // Without its last byte, it is the hello of version 0.1.1.
     for length in 5..good.len() - 1 {
         assert_violates(new(), &good[..length], Violation::Truncated);
     }
