@@ -127,7 +127,7 @@ pub(crate) type Spelling<K> = fn(&K) -> Option<String>;
 const MAX_TEXT: usize = 120;
 
 /// Returns a key as labels show it. Formatting stops at the limit, so a long key costs no more.
-pub(crate) fn text(key: &impl Debug) -> String {
+pub fn text(key: &impl Debug) -> String {
     let mut text = Cut(String::new());
     if write!(text, "{key:?}").is_err() {
         text.0.push('…');

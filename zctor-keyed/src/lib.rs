@@ -70,6 +70,8 @@ mod residents;
 
 pub use builder::{KeyedBuilder, SpawnKeyed};
 pub use context::KeyedContext;
+#[doc(hidden)]
+pub use key::text as key_text;
 pub use key::{AsKey, Key, KeyedActor};
 pub use keyed::Keyed;
 

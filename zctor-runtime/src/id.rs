@@ -99,8 +99,14 @@ impl ActorLabel {
         ActorLabel { protocol, id, name }
     }
 
-    pub(crate) fn keyed(protocol: &'static str, id: ActorId, key: Arc<str>) -> ActorLabel {
+    pub(crate) fn keyed(
+        protocol: &'static str,
+        id: ActorId,
+        name: Option<Arc<str>>,
+        key: Arc<str>,
+    ) -> ActorLabel {
         let name = Name::Other(Some(Box::new(Noted {
+            name,
             key: Some(key),
             ..Noted::default()
         })));
@@ -179,7 +185,12 @@ impl ActorLabel {
 impl Clone for ActorLabel {
     fn clone(&self) -> ActorLabel {
         if let Some(key) = self.shared_key() {
-            return ActorLabel::keyed(self.protocol, self.id, Arc::clone(key));
+            return ActorLabel::keyed(
+                self.protocol,
+                self.id,
+                self.shared_name().cloned(),
+                Arc::clone(key),
+            );
         }
         ActorLabel::new(self.protocol, self.id, self.shared_name().cloned())
     }

@@ -185,7 +185,11 @@ impl Core {
     pub(crate) fn label(&self) -> ActorLabel {
         #[cfg(feature = "extend")]
         if let Some(key) = self.demand().and_then(|demand| demand.key()) {
-            return ActorLabel::keyed(self.profile.name, self.id, key);
+            return ActorLabel::keyed(self.profile.name, self.id, None, key);
+        }
+        #[cfg(feature = "extend")]
+        if let Some(key) = self.proxy().and_then(|proxy| proxy.route.key()) {
+            return ActorLabel::keyed(self.profile.name, self.id, self.name().cloned(), key.into());
         }
         let name = self.name().or_else(|| self.parent_link()?.name());
         ActorLabel::new(self.profile.name, self.id, name.cloned())

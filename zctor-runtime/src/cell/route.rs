@@ -29,6 +29,8 @@ pub(crate) trait AnyRoute: Send + Sync {
 
     fn command(&self, command: Command<'_>);
 
+    fn key(&self) -> Option<String>;
+
     /// Returns the typed route.
     fn as_any(&self) -> &dyn Any;
 }

@@ -172,7 +172,9 @@ impl Core {
         parent: Option<&OwnedSpan>,
         links: &[OwnedSpan],
     ) -> Option<OwnedSpan> {
-        let actor = &spans::are_enabled().then(|| self.label())?;
+        // Each heartbeat of a service would begin a trace.
+        let is_wanted = spans::are_enabled() && (parent.is_some() || !self.is_service());
+        let actor = &is_wanted.then(|| self.label())?;
         let variant = self.name_of_kind(kind);
         OwnedSpan::of_handler(
             &Fields {

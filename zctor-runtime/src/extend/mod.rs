@@ -141,6 +141,8 @@ pub use crate::extend::replies::{
     Outcome, PendingReply, ask_error, is_awaited, no_caller, settle, waits_for,
 };
 pub use crate::extend::service::spawn_service;
+#[doc(hidden)]
+pub use crate::failure::NO_HANDLER;
 pub use crate::mailbox::route_error::RouteError;
 pub use crate::messaging::reply_channel::{Port, TypedPort};
 pub use crate::protocol::Attachment;

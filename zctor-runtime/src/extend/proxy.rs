@@ -54,6 +54,12 @@ pub trait Route<P: Protocol>: Send + Sync + 'static {
     fn command(&self, command: Command<'_>) {
         let _ = command;
     }
+
+    /// Returns the key of the actor behind the proxy, for its label.
+    #[doc(hidden)]
+    fn key(&self) -> Option<String> {
+        None
+    }
 }
 
 /// Returns a handle whose messages go to a [`Route`] instead of a mailbox.
@@ -102,6 +108,10 @@ impl<P: Protocol, R: Route<P>> AnyRoute for Adapter<P, R> {
 
     fn command(&self, command: Command<'_>) {
         self.0.command(command);
+    }
+
+    fn key(&self) -> Option<String> {
+        self.0.key()
     }
 
     fn as_any(&self) -> &dyn Any {

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use crate::failure::NO_HANDLER;
+
 /// The reason why a [`Route`](crate::extend::Route) has not delivered a message or its reply.
 ///
 /// The caller of an ask gets the [`AskError`](crate::AskError) of the same name, unless the
@@ -47,6 +49,7 @@ impl fmt::Display for RouteError {
             RouteError::Encoding(text) | RouteError::MessageEncoding(text) => f.write_str(text),
             RouteError::Unavailable(reason) => write!(f, "it was not applied: {reason}"),
             RouteError::OutcomeUnknown(reason) => write!(f, "it may be applied or not: {reason}"),
+            RouteError::Rejected(reason) if reason.ends_with(NO_HANDLER) => f.write_str(reason),
             RouteError::Rejected(reason) => write!(f, "its handler failed: {reason}"),
             RouteError::Lost { count: 1, reason } => {
                 write!(f, "an earlier tell was lost: {reason}")

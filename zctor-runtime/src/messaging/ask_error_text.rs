@@ -7,6 +7,7 @@ use std::fmt;
 
 use crate::executor::block_on::WaitInHandler;
 use crate::exit::Fate;
+use crate::failure::NO_HANDLER;
 use crate::messaging::ask_error::AskError;
 use crate::resilience::breaker_state::CircuitOpen;
 use crate::resilience::rate_limiter::Limited;
@@ -82,6 +83,9 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
                 f,
                 "{actor} may apply it or not, so check before repeating it: {reason}"
             ),
+            AskError::Rejected { actor, reason, .. } if reason.ends_with(NO_HANDLER) => {
+                write!(f, "{actor} has refused it: {reason}")
+            }
             AskError::Rejected { actor, reason, .. } => {
                 write!(f, "the handler of {actor} failed: {reason}")
             }
