@@ -8,6 +8,19 @@ pub fn tag_of(message: &[u8]) -> Option<&str> {
     str::from_utf8(split_tag(message)?.0).ok()
 }
 
+/// Returns the name and the encoded value of each field of a durable actor's message, or `None` if `message` is
+/// not such a message.
+#[must_use]
+pub fn fields_of(message: &[u8]) -> Option<Vec<(&[u8], &[u8])>> {
+    let ((_, mut rest), mut fields) = (split_tag(message)?, Vec::new());
+    while !rest.is_empty() {
+        let (name, value, behind) = split_named(rest)?;
+        fields.push((name, value));
+        rest = behind;
+    }
+    Some(fields)
+}
+
 /// Returns a hash of an encoded message of a durable or replicated actor, to tell a repeated
 /// request from another one. The hash is the same on every platform and in every release, so you
 /// can store it. It is not cryptographic. Bytes that are not such a message have a hash too.

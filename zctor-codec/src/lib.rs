@@ -73,6 +73,8 @@ mod variant;
 mod vocabulary;
 mod waiting_caller;
 
+#[doc(hidden)]
+pub use digest::fields_of;
 pub use digest::{digest, tag_of};
 pub use error::CodecError;
 pub use format::{decode_stored, decode_value, encode_value};

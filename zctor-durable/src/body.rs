@@ -16,6 +16,11 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use zctor_codec::{decode_value, encode_value};
 
+use crate::outcome;
+
+/// The name of a marker is this, and the ID of its request.
+pub(crate) const MARKER: &str = "#ask-";
+
 const TAG: &[u8] = b"\x0b\xffstored ask";
 
 /// A marker's due time. A timer with the longest delay has the same one.
@@ -49,11 +54,12 @@ pub(crate) struct Body<'a> {
 }
 
 impl<'a> Body<'a> {
-    /// Damaged bytes are considered a message, which then cannot be decoded.
+    /// Damaged bytes are considered a message, which then cannot be decoded. A body that a list has cut
+    /// keeps its header.
     pub(crate) fn parse(bytes: &'a [u8]) -> Body<'a> {
         let parts = || {
             let (header, rest) = split_part(bytes.strip_prefix(TAG)?)?;
-            let (continuation, message) = split_part(rest)?;
+            let (continuation, message) = split_part(rest).unwrap_or_default();
             Some(Body {
                 header: decode_value(header).ok()?,
                 continuation,
@@ -79,6 +85,25 @@ impl<'a> Body<'a> {
         bytes.into()
     }
 
+    /// Returns the continuation of a request with its outcome, or None if it has none or is damaged.
+    pub(crate) fn fill(&self, result: Result<&[u8], &str>) -> Option<Vec<u8>> {
+        outcome::fill(self.continuation, self.header.asker.as_ref()?.mark, result)
+    }
+
+    /// Returns the bytes of the answer to the request with this ID.
+    pub(crate) fn answer(request: i64, message: &[u8]) -> Arc<[u8]> {
+        let header = Header {
+            answers: Some(request),
+            ..Header::default()
+        };
+        Body {
+            header,
+            continuation: &[],
+            message,
+        }
+        .encode()
+    }
+
     /// Returns the name or the tag of the message's variant.
     pub(crate) fn variant(&self) -> &'a str {
         zctor_codec::tag_of(self.message).unwrap_or("?")
@@ -93,11 +118,17 @@ fn split_part(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
 /// Returns the name of the marker of the request with this ID. A user's timer with such a name is stored
 /// with a second `#`.
 pub(crate) fn marker(request: i64) -> Arc<str> {
-    format!("#ask-{request}").into()
+    format!("{MARKER}{request}").into()
 }
 
 /// Returns the key under which a job is stored. Each job has its own, so jobs spread over the worker's
 /// shards, and none waits for another. The keys sort by time, so a sweep finds the oldest jobs first.
 pub(crate) fn job_key(now: i64, id: i64) -> Arc<str> {
     format!("{now:013}-{id:016x}").into()
+}
+
+/// Returns true if this is the key of the job with this ID.
+pub(crate) fn is_job_key(key: &str, id: i64) -> bool {
+    key.split_once('-')
+        .is_some_and(|(_, own)| own.len() == 16 && i64::from_str_radix(own, 16) == Ok(id))
 }

@@ -25,8 +25,8 @@ pub struct StoreError {
 }
 
 impl StoreError {
-    /// Returns true if a read of [`Rows`](crate::Rows) has an invalid cursor, limit or condition. A retry would
-    /// not help, so answer the client with status 400.
+    /// Returns true if a read of [`Rows`](crate::Rows) has an invalid cursor, limit or condition, or if a
+    /// look at a key or the change of a message has an invalid argument. A retry would not help, so answer the client with status 400.
     #[must_use]
     pub fn is_invalid_input(&self) -> bool {
         self.is_invalid_input

@@ -62,8 +62,8 @@
 
 // From the lowest layer: `json/`, `table/`, `body.rs` and `outcome.rs` encode what is stored, `backend/` is the database, `engine/`
 // commits in groups and delivers stored messages, `watch/` repeats queries after commits, `nodes/` shares a
-// store among processes, and `kind/` runs the handlers of one enum. Begin with `kind/entity.rs`, which turns
-// one message into one transaction.
+// store among processes, `admin/` looks at keys and mends them, and `kind/` runs the handlers of one enum. Begin
+// with `kind/entity.rs`, which turns one message into one transaction.
 
 #![forbid(unsafe_code)]
 #![doc(test(attr(deny(warnings), allow(dead_code))))]
@@ -77,9 +77,9 @@ extern crate self as zctor_durable;
 #[doc(hidden)]
 #[path = "private.rs"]
 pub mod __private;
+mod admin;
 mod backend;
 mod body;
-mod dead_letters;
 mod engine;
 mod error;
 #[cfg(any(doc, doctest))]
@@ -91,12 +91,15 @@ mod nodes;
 mod outcome;
 #[cfg(feature = "postgres")]
 pub mod postgres;
+mod report;
 pub mod sim;
 mod store;
 mod table;
 mod watch;
 
-pub use dead_letters::DeadLetter;
+pub use admin::letters::DeadLetter;
+#[cfg(feature = "tracing")]
+pub use engine::traces::TracePropagator;
 pub use error::{Pending, StoreError};
 pub use kind::actor::{DurableActor, DurableKey, DurableState};
 pub use kind::ask::{DurableWorker, Job, StoredAsk, WorkflowContext};
@@ -110,6 +113,10 @@ pub use kind::rows::read::{Page, Rows, StoredRow};
 pub use kind::watch::{Until, Watch};
 pub use kind::worker::builder::{SpawnWorker, WorkerBuilder};
 pub use outcome::{NoError, Outcome, OutcomeError};
+pub use report::{
+    DeadLetterCause, DeadLetterCauses, KeyReport, MessageRole, Purged, StoredKey, StoredMessage,
+    StoredState,
+};
 /// The JSON library whose `Value` an [upgrade](DurableBuilder::version) gets.
 pub use serde_json;
 pub use store::Store;

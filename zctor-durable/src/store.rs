@@ -4,8 +4,8 @@
 mod builder;
 #[cfg(feature = "postgres")]
 mod joining;
+mod support;
 
-use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::fmt;
 use std::path::PathBuf;
@@ -16,6 +16,9 @@ use zctor::extend::guard::lock;
 
 #[cfg(feature = "postgres")]
 pub use self::builder::StoreBuilder;
+use crate::admin::actions::Admin;
+use crate::admin::inspector;
+use crate::admin::letters::Letters;
 use crate::backend::location::Location;
 use crate::backend::memory::{Memory, Tables};
 use crate::backend::sqlite::Sqlite;
@@ -48,8 +51,7 @@ pub struct Store {
     pub(crate) engine: Arc<Engine>,
     pub(crate) access: Access,
     pub(crate) watches: Arc<Watches>,
-    /// The dead letters that are being retried or discarded.
-    pub(crate) claimed_letters: Arc<Mutex<BTreeSet<i64>>>,
+    admin: Admin,
 }
 
 impl Store {
@@ -133,12 +135,18 @@ impl Store {
     }
 
     fn new(system: &System, publisher: Arc<Publisher>, access: Access) -> Store {
+        let admin = Admin {
+            engine: Arc::clone(&publisher.engine),
+            access: access.clone(),
+            letters: Letters::default(),
+        };
+        inspector::register(&admin);
         Store {
             system: system.unowned(),
             engine: Arc::clone(&publisher.engine),
             access,
             watches: Watches::new(publisher),
-            claimed_letters: Arc::default(),
+            admin,
         }
     }
 
@@ -162,6 +170,15 @@ impl Store {
             self.engine.backend.prepare_table(table, node).await?;
         }
         Ok(())
+    }
+
+    /// Lets traces continue through forwarded calls, stored tells, asks and jobs, across nodes and restarts. The
+    /// message of a timer begins a new trace, with a link. It needs the feature `tracing`.
+    ///
+    /// Call it on each node, before you start the enums. A second call has no effect.
+    #[cfg(feature = "tracing")]
+    pub fn propagate_traces(&self, propagator: impl crate::engine::traces::TracePropagator) {
+        self.engine.traces.0.get_or_init(|| Box::new(propagator));
     }
 
     /// Writes a copy of the store to a new file, while the actors go on. The copy has one moment of

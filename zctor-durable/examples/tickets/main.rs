@@ -54,6 +54,9 @@ struct Options {
     /// Serve the inspector.
     #[arg(long, value_name = "ADDRESS", num_args = 0..=1, default_missing_value = "127.0.0.1:7070")]
     inspect: Option<String>,
+    /// Let the inspector show states and messages, and retry or discard messages.
+    #[arg(long)]
+    inspector_controls: bool,
     /// For how long an order holds its seats without being paid.
     #[arg(long, value_name = "SECONDS", default_value_t = 600)]
     hold: u64,
@@ -78,10 +81,9 @@ async fn serve(system: &System, options: Options) -> zctor::Result<()> {
     let listener = TcpListener::bind(&options.listen).await?;
     let (address, signal) = (listener.local_addr()?, shutdown_signal()?);
     if let Some(address) = &options.inspect {
-        println!(
-            "inspector: {}",
-            zctor_inspector::serve(system, address)?.url()
-        );
+        let on = options.inspector_controls;
+        let inspector = zctor_inspector::Inspector::builder().controls(on);
+        println!("inspector: {}", inspector.serve(system, address)?.url());
     }
 
     let store = Store::open(system, &options.store).await?;

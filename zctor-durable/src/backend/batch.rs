@@ -20,6 +20,7 @@ pub(crate) struct Batch {
     /// The tells that must be stored before this batch.
     pub(crate) handled: BTreeSet<Slot>,
     pub(crate) receipts: BTreeMap<(Address, Arc<str>), Receipt>,
+    pub(crate) deleted_receipts: Vec<(Address, Arc<str>)>,
     pub(crate) failures: BTreeMap<i64, Option<Failure>>,
     pub(crate) dead: BTreeMap<i64, Option<Dead>>,
     /// By their IDs. They are applied before the messages and the dead letters.
@@ -50,6 +51,7 @@ impl Batch {
                 Write::Receipt(address, id, receipt) => {
                     _ = batch.receipts.insert((address, id), receipt)
                 }
+                Write::DeleteReceipt(address, id) => batch.deleted_receipts.push((address, id)),
                 Write::Failure(id, failure) => _ = batch.failures.insert(id, failure),
                 Write::Dead(id, dead) => _ = batch.dead.insert(id, dead),
                 Write::Revive(message) => _ = batch.revived.insert(message.id, message),
@@ -76,7 +78,8 @@ impl Batch {
     pub(crate) fn rows(&self) -> usize {
         let messages = self.messages.len() + self.dead.len() + self.revived.len();
         let tables = self.tables.iter().map(TableBatch::rows).sum::<usize>();
-        self.states.len() + tables + messages + self.failures.len() + self.receipts.len()
+        let receipts = self.receipts.len() + self.deleted_receipts.len();
+        self.states.len() + tables + messages + self.failures.len() + receipts
     }
 
     /// Returns roughly the size of its statement.

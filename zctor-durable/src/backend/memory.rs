@@ -2,6 +2,7 @@
 
 mod audit;
 mod delivery;
+mod lookup;
 mod nodes;
 mod rows;
 mod tables;
@@ -19,8 +20,9 @@ use self::audit::Audit;
 use self::rows::Rows;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Page, Scan};
+use super::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
 use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
-use super::rows::{Address, Dead};
+use super::rows::{Address, Dead, Slot};
 use super::seen::Seen;
 use super::tables::MarkChange;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
@@ -309,6 +311,10 @@ impl Backend for Memory {
         Box::pin(ready(Ok(())))
     }
 
+    fn name(&self) -> String {
+        "in memory".to_owned()
+    }
+
     /// A test that skips a year must not pay for each second of it.
     fn longest_sleep(&self) -> Duration {
         Duration::MAX
@@ -338,5 +344,27 @@ impl Registry for Memory {
 
     fn roster(&self, with_shards: bool) -> Answer<Roster> {
         self.query(move |rows| rows.nodes.roster(with_shards))
+    }
+}
+
+impl Lookup for Memory {
+    fn summary(&self, of: Address) -> Answer<Summary> {
+        self.query_on(false, move |rows| rows.summary(&of))
+    }
+
+    fn messages(&self, from: Vec<Slot>, limit: usize, max_body: usize) -> Answer<Vec<Listed>> {
+        self.query_on(false, move |rows| {
+            from.iter()
+                .flat_map(|slot| rows.messages(slot, limit, max_body))
+                .collect()
+        })
+    }
+
+    fn sent(&self, sender: Arc<str>, from: Slot, limit: usize) -> Answer<Matches<Slot, Slot>> {
+        self.query_on(false, move |rows| rows.sent(&sender, &from, limit))
+    }
+
+    fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, i64>> {
+        self.query_on(false, move |rows| rows.letters(&search))
     }
 }

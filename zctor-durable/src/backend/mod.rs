@@ -8,7 +8,9 @@
 pub(crate) mod batch;
 mod debris;
 pub(crate) mod delivery;
+pub(crate) mod diagnosis;
 pub(crate) mod location;
+pub(crate) mod lookup;
 pub(crate) mod memory;
 #[cfg(feature = "postgres")]
 pub(crate) mod postgres;
@@ -21,6 +23,7 @@ pub(crate) mod tables;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -28,6 +31,8 @@ use std::time::Duration;
 
 use self::batch::Batch;
 use self::delivery::{LanePage, LaneRead, Page, Scan};
+use self::diagnosis::Diagnosis;
+use self::lookup::Lookup;
 use self::roster::Shards;
 use self::rows::{Address, Dead, Receipt, StateRow};
 use crate::error::StoreError;
@@ -42,7 +47,7 @@ pub(crate) type Answer<T, E = StoreError> = Pin<Box<dyn Future<Output = Result<T
 
 /// A database. A read sees every commit of this node that was answered before the read is called, or
 /// else fails: see `seen.rs`.
-pub(crate) trait Backend: Send + Sync + 'static {
+pub(crate) trait Backend: Lookup {
     /// Applies the batch and moves the fence in one transaction, if the fence is where `step` begins.
     /// Refuses the batch if one of its `handled` tells has no row.
     /// The answer `Fenced` is as durable as a commit, so a fail-over cannot take back what it shows.
@@ -78,6 +83,12 @@ pub(crate) trait Backend: Send + Sync + 'static {
     fn filled_shards(&self, view: Arc<Table>) -> Answer<Shards>;
     fn backup(&self, path: PathBuf) -> Answer<()>;
     fn close(&self) -> Answer<()>;
+    /// Names the file or the server, without a password.
+    fn name(&self) -> String;
+
+    fn diagnosis(&self) -> Option<&dyn Diagnosis> {
+        None
+    }
 
     /// Returns the most [`bytes`](Batch::bytes) of one transaction.
     fn max_transaction(&self) -> usize {
@@ -217,7 +228,10 @@ pub(crate) struct Survey {
     pub(crate) kinds: Vec<KindSurvey>,
     /// The actors with many tells, in order, and their numbers.
     pub(crate) crowded: Vec<(Address, u64)>,
-    pub(crate) dead_letters: u64,
+    /// By the kinds of their receivers.
+    pub(crate) dead_letters: BTreeMap<Arc<str>, u64>,
+    /// The last time at which a node has found commits missing, until someone acknowledges that.
+    pub(crate) loss: Option<i64>,
     /// The size of the write-ahead log, if the database has one that can grow.
     pub(crate) log_bytes: Option<u64>,
 }
@@ -227,13 +241,25 @@ pub(crate) struct KindSurvey {
     pub(crate) kind: Arc<str>,
     pub(crate) tells: u64,
     pub(crate) late_timers: u64,
+    /// The lowest ID of a waiting tell, and the error of its last attempt.
+    pub(crate) oldest: Option<i64>,
+    pub(crate) oldest_error: Option<Arc<str>>,
 }
 
 /// Returns the clock of a node that joins. It is at least the present time in microseconds since
 /// 2000, so that IDs are not used again after an older backup was restored.
 pub(crate) fn first_clock(highest: i64, now: i64) -> i64 {
-    const YEAR_2000: i64 = 946_684_800_000;
+    (highest + 1).max(clock_at(now))
+}
+
+const YEAR_2000: i64 = 946_684_800_000;
+
+pub(crate) fn clock_at(now: i64) -> i64 {
     // A clock that is set centuries ahead must not use up the IDs.
     let micros = now.saturating_sub(YEAR_2000).saturating_mul(1000);
-    (highest + 1).max(if micros < 1 << 52 { micros } else { 0 })
+    if micros < 1 << 52 { micros } else { 0 }
+}
+
+pub(crate) fn time_of(clock: i64) -> i64 {
+    YEAR_2000 + clock / 1000
 }

@@ -16,9 +16,30 @@ pub(crate) struct Address {
     pub(crate) key: Arc<str>,
 }
 
+impl Address {
+    /// Returns the name of the lanes of its tells.
+    pub(crate) fn as_sender(&self) -> Arc<str> {
+        format!("{}/{}", self.kind, self.key).into()
+    }
+
+    /// Reverses [`as_sender`](Address::as_sender).
+    pub(crate) fn of_sender(name: &str) -> Option<Address> {
+        let (kind, key) = name.split_once('/').filter(|(kind, _)| !kind.is_empty())?;
+        Some(Address {
+            kind: kind.into(),
+            key: key.into(),
+        })
+    }
+}
+
+/// A string has quotes, as in the label of its actor.
 impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}[{}]", plain(&self.kind), plain(&self.key))
+        let key = match serde_json::from_str::<serde::de::IgnoredAny>(&self.key) {
+            Ok(_) => plain(&self.key),
+            Err(_) => zctor_keyed::key_text(&self.key),
+        };
+        write!(f, "{}[{key}]", plain(&self.kind))
     }
 }
 
@@ -62,6 +83,18 @@ pub(crate) struct Message {
 }
 
 impl Message {
+    pub(crate) fn tell(from: &Address, to: Address, id: i64, body: Arc<[u8]>) -> Message {
+        let (is_timer, name) = (false, from.as_sender());
+        Message {
+            lane: Lane { to, is_timer, name },
+            id,
+            due: 0,
+            period: None,
+            attempts: 0,
+            body,
+        }
+    }
+
     pub(crate) fn slot(&self) -> Slot {
         (self.lane.clone(), self.position())
     }
@@ -134,6 +167,8 @@ pub(crate) enum Write {
     /// once, whatever a scan has found.
     Handled(Slot),
     Receipt(Address, Arc<str>, Receipt),
+    /// Only a purge deletes a receipt, and its key writes none meanwhile.
+    DeleteReceipt(Address, Arc<str>),
     Failure(i64, Option<Failure>),
     Dead(i64, Option<Dead>),
     /// Deletes the dead letter with this message's ID, and stores the message if there was one. So a

@@ -15,7 +15,10 @@ use zctor::extend::{RouteError, Unanswered};
 use zctor_codec::WaitingCaller;
 
 use super::dispatch::turn::Ticket;
+use super::health::traffic::Open;
+use super::repair::order::{Repair, Repaired};
 use super::tenure::Tenure;
+use crate::backend::Answer;
 use crate::backend::rows::Address;
 
 /// The actors of one kind, as the dispatcher and the router see them.
@@ -42,6 +45,9 @@ pub(crate) trait CallRouter: Send + Sync {
     fn admit(&self, bytes: usize) -> Result<(), RouteError>;
 
     fn send(self: Arc<Self>, call: Call);
+
+    /// Makes one attempt of a repair on the owner of its key.
+    fn repair(&self, key: Address, repair: Repair) -> Answer<Repaired>;
 }
 
 /// The way from the handles of a process to the actors.
@@ -61,6 +67,7 @@ pub(crate) struct Call {
     pub(crate) caller: Option<WaitingCaller>,
     /// The time for which the caller still waits.
     pub(crate) timeout: Option<Duration>,
+    pub(crate) metered: Open,
 }
 
 #[derive(Clone)]
@@ -154,5 +161,22 @@ impl Replier for WaitingCaller {
     fn settle(self: Box<Self>, result: Result<(), Miss>) {
         let unanswered = |miss: Miss| Unanswered::Route(miss.into());
         WaitingCaller::settle(*self, result.map_err(unanswered));
+    }
+}
+
+/// A caller in a store with one process, whose call has only one attempt.
+impl Replier for (WaitingCaller, Open) {
+    fn is_withdrawn(&self) -> bool {
+        self.0.is_withdrawn()
+    }
+
+    fn hold(&mut self, reply: &[u8]) -> Result<(), String> {
+        self.0.hold(reply)
+    }
+
+    fn settle(mut self: Box<Self>, result: Result<(), Miss>) {
+        self.1.end(result.is_err());
+        self.0
+            .settle(result.map_err(|miss| Unanswered::Route(miss.into())));
     }
 }

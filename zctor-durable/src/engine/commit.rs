@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use zctor::extend::guard::lock;
 
+use super::health::meters::Activity;
 use super::shared::Engine;
 use super::tenure::Term;
 use super::transaction::{Lost, Transaction};
@@ -184,17 +185,17 @@ impl Committer {
         }
         if batch.is_empty() {
             return if needs_fence {
-                self.check_fence().await
+                engine.timed(Activity::Commit, self.check_fence()).await
             } else {
                 Outcome::Stored(Heads::new())
             };
         }
         let begun = engine.system.now();
-        let outcome = self.write(batch).await;
+        let outcome = engine.timed(Activity::Commit, self.write(batch)).await;
         match &outcome {
             Outcome::Stored(_) => {
                 let took = engine.system.now().saturating_duration_since(begun);
-                if engine.meters.committed(took, batch.rows()) {
+                if engine.meters.committed(took, batch.rows(), engine.uptime()) {
                     engine.warn(format_args!("the store takes writes again"));
                 }
             }
@@ -354,6 +355,7 @@ impl Committer {
                  it drops its states from memory, and joins again"
             }
             (false, _) => {
+                self.engine.meters.set_loss(Some(self.engine.now()));
                 "the database has gone back in time, after a restore or a fail-over to a standby that \
                  was behind, so changes that were acknowledged may be lost; this node drops its \
                  states from memory, and joins again"

@@ -5,11 +5,13 @@
 //! clocks of all others. So the IDs of one sender rise across restarts and moves, which keeps its
 //! tells in order. The database cannot assign them, because a handler needs the ID of a timer before
 //! the commit.
+//!
+//! Each tell first raises the clock to the present time, in microseconds since 2000.
 
 use std::sync::atomic::AtomicI64;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::backend::Session;
+use crate::backend::{Session, time_of};
 
 /// A SQLite store has one node, whose bits are 0.
 const NODE_BITS: u32 = 10;
@@ -38,6 +40,11 @@ impl Ids {
     /// Returns the highest ID that any node can have made with this clock.
     pub(crate) fn highest(clock: i64) -> i64 {
         clock << NODE_BITS | ((1 << NODE_BITS) - 1)
+    }
+
+    /// Returns roughly the time at which a tell was sent: see `health/ages.rs`.
+    pub(crate) fn time_of(id: i64) -> i64 {
+        time_of(id >> NODE_BITS)
     }
 
     /// Returns the bits of an ID that tell the nodes apart.

@@ -6,12 +6,15 @@ use std::time::Duration;
 
 use zctor::extend::guard::lock;
 
+use super::health::meters::Activity;
 use super::shared::Engine;
 use crate::backend::Survey;
 use crate::error::StoreError;
 
 /// The time in which a program is expected to start all its durable enums.
 pub(super) const GRACE: Duration = Duration::from_secs(30);
+
+const RETRY: Duration = Duration::from_secs(3);
 
 /// Reads all that was requested meanwhile in one call.
 pub(super) async fn read(engine: Arc<Engine>) {
@@ -27,8 +30,15 @@ pub(super) async fn read(engine: Arc<Engine>) {
         }
         let count = reads.len();
         let failed = |error: StoreError| Vec::from_iter((0..count).map(|_| Err(error.clone())));
-        let found = engine.backend.read(reads).await.unwrap_or_else(failed);
-        let mut found = found.into_iter();
+        let found = engine
+            .timed(Activity::Load, engine.backend.read(reads))
+            .await;
+        if engine.meters.loaded(found.as_ref().err(), engine.uptime())
+            && let Err(error) = &found
+        {
+            engine.warn(format_args!("{error}"));
+        }
+        let mut found = found.unwrap_or_else(failed).into_iter();
         for (count, caller) in callers {
             let _ = caller.send(found.by_ref().take(count).collect());
         }
@@ -44,17 +54,29 @@ pub(super) async fn survey_after_grace(engine: Arc<Engine>) {
 pub(super) async fn survey(engine: Arc<Engine>) {
     while !poll_fn(|cx| engine.surveys.poll_all(cx)).await.is_empty() {
         let begun = engine.system.now();
-        let survey = engine.backend.survey(engine.now(), engine.lowest_backlog());
-        if let Ok(survey) = survey.await {
+        let now = engine.now();
+        let survey = engine.backend.survey(now, engine.lowest_backlog());
+        let survey = engine.timed(Activity::Survey, survey).await;
+        engine
+            .meters
+            .surveyed(survey.as_ref().err(), engine.uptime());
+        let has_failed = survey.is_err();
+        if let Ok(survey) = survey {
             if begun.saturating_duration_since(engine.opened) >= GRACE {
                 report_unclaimed(&engine, &survey);
             }
-            engine.findings.update(survey);
+            engine.findings.update(survey, now);
         }
-        // A survey reads every waiting tell, so surveys get at most a fifth of the time.
+        // A survey reads every waiting tell, so surveys get at most a fifth of the time. One that has
+        // waited through an outage must not keep the health out of date afterwards.
         let took = engine.system.now().saturating_duration_since(begun);
         if !took.is_zero() {
-            engine.system.sleep(4 * took).await;
+            let pause = if has_failed {
+                (4 * took).min(RETRY)
+            } else {
+                4 * took
+            };
+            engine.system.sleep(pause).await;
         }
     }
 }

@@ -8,19 +8,23 @@ use std::time::{Duration, Instant};
 use zctor::System;
 use zctor::extend::LogEntry;
 use zctor::extend::guard::{lock, plain};
+use zctor_health::Problem;
 
 use super::clock::{Clock, millis, millis_up};
 use super::dispatch::event::{Dispatchers, NewTells};
 use super::dispatch::suspects::Trials;
-use super::health::Meters;
+use super::health::meters::{Activity, Meters};
+use super::health::traffic::AllTraffic;
+use super::holds::Holds;
 use super::ids::Ids;
 use super::queue::Queue;
 use super::survey::Findings;
 use super::tables::OpenTables;
 use super::tenure::{OwnedShards, Term};
+use super::traces::Traces;
 use super::transaction::{Chain, Lost, Transaction};
 use crate::backend::rows::{Address, Lane, Message, Write};
-use crate::backend::{Backend, Found, Read, Session};
+use crate::backend::{Backend, Found, Read, Session, clock_at};
 use crate::body::Body;
 use crate::error::StoreError;
 
@@ -72,6 +76,9 @@ pub(crate) struct Engine {
     pub(crate) tables: OpenTables,
     pub(crate) findings: Findings,
     pub(crate) meters: Meters,
+    pub(crate) traffic: AllTraffic,
+    pub(crate) traces: Traces,
+    pub(crate) holds: Arc<Holds>,
     /// Set when the store takes no more work.
     pub(crate) ended: OnceLock<StoreError>,
 }
@@ -107,6 +114,9 @@ impl Engine {
             tables: OpenTables::default(),
             findings: Findings::default(),
             meters: Meters::default(),
+            traffic: AllTraffic::default(),
+            traces: Traces::default(),
+            holds: Arc::default(),
             ended: OnceLock::new(),
         }
     }
@@ -124,6 +134,30 @@ impl Engine {
     /// Returns the time at which a delay expires, rounded up so that no timer fires early.
     pub(crate) fn due_after(&self, delay: Duration) -> i64 {
         millis_up(self.clock.since_1970(&self.system).saturating_add(delay))
+    }
+
+    /// Returns the ID of a new tell, from which a survey can tell its age.
+    pub(crate) fn tell_id(&self) -> i64 {
+        self.ids.pass(clock_at(self.now()));
+        self.ids.next()
+    }
+
+    /// Awaits a call of the database, so that the health sees it while it waits.
+    pub(super) async fn timed<T>(&self, activity: Activity, call: impl Future<Output = T>) -> T {
+        self.meters.begin(activity, self.uptime());
+        let result = call.await;
+        self.meters.end(activity, self.uptime());
+        result
+    }
+
+    /// Declares a problem the cause of the waits and failures of all enums.
+    pub(crate) fn explaining(&self, problem: Problem) -> Problem {
+        let protocols = self
+            .traffic
+            .all()
+            .into_values()
+            .map(|traffic| traffic.protocol);
+        protocols.fold(problem, Problem::explains)
     }
 
     /// Returns the reason why the store takes no more work.
@@ -208,17 +242,17 @@ impl Engine {
             .unwrap_or(u64::MAX >> 1)
     }
 
-    /// Counts a failure, and logs the first one of an outage. `is_routine` is true for a heartbeat and
+    /// Counts a failure, and logs each new cause. `is_routine` is true for a heartbeat and
     /// the like, which can succeed while the actors' writes fail.
     pub(crate) fn note_failure(&self, error: &StoreError, is_routine: bool) {
-        if self.meters.failed(error, is_routine) && self.ended.get().is_none() {
+        if self.meters.failed(error, is_routine, self.uptime()) && self.ended.get().is_none() {
             self.warn(format_args!("{error}"));
         }
     }
 
-    /// Counts a read of stored messages, and logs the first failure of an outage.
+    /// Counts a read of stored messages, and logs each new cause of a failure.
     pub(crate) fn note_scan(&self, error: Option<&StoreError>) {
-        if self.meters.scanned(error)
+        if self.meters.scanned(error, self.uptime())
             && let Some(error) = error
         {
             self.warn(format_args!("{error}"));

@@ -4,10 +4,9 @@ use std::sync::Arc;
 
 use zctor::System;
 use zctor::extend::ShutdownPhase;
-use zctor::extend::guard::lock;
 
 use super::clock::Clock;
-use super::health::{Status, describe};
+use super::health::{database, doctor, kinds};
 use super::shared::Engine;
 use super::tenure::{OwnedShards, Term};
 use super::{backlog, reader, writer};
@@ -37,28 +36,20 @@ pub(crate) fn start(
         if engine.findings.take_turn(engine.now()) {
             engine.request_survey();
         }
-        let status = Status {
-            meters: &engine.meters,
-            survey: &engine.findings.survey(),
-            kinds: &lock(&engine.kinds).clone(),
-            hosted: &engine.findings.hosted(),
-            // The start of each enum of a shared store can take a second.
-            is_starting: engine.owned.sole.is_none()
-                && engine.system.now().saturating_duration_since(engine.opened) < reader::GRACE,
-            suspects: engine.trials.parked(),
-            workers: engine.findings.workers.problems(engine.uptime()),
-            retries: engine.findings.retries.problems(engine.uptime()),
-            unreadable: engine.findings.unreadable(),
-            ended: engine.ended.get(),
-        };
-        describe(&status, report);
-        engine.tables.describe(engine.system.now(), report);
+        kinds::describe(engine, report);
+        engine
+            .tables
+            .describe(engine.system.now(), &engine.traffic, report);
+        database::describe(engine, report);
     });
     let writer = writer::run(Arc::clone(&engine), Arc::clone(term), shutdown);
     engine.system.spawn(async move {
         let _health = health;
         writer.await;
     });
+    if engine.backend.diagnosis().is_some() {
+        engine.system.spawn(doctor::run(Arc::clone(&engine)));
+    }
     engine.system.spawn(backlog::count(Arc::clone(&engine)));
     engine.system.spawn(reader::read(Arc::clone(&engine)));
     engine.system.spawn(reader::survey(Arc::clone(&engine)));

@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex};
 
 use zctor::extend::guard::lock;
 
-use super::retries::Retries;
-use super::workers::Workers;
+use super::health::ages::Ages;
+use super::health::retries::Retries;
 use crate::backend::Survey;
 use crate::backend::rows::Address;
 
@@ -25,7 +25,11 @@ pub(crate) struct Findings {
     hosted: Mutex<BTreeSet<Arc<str>>>,
     /// The kinds that were reported because no enum claims them.
     pub(super) unclaimed: Mutex<BTreeSet<Arc<str>>>,
-    pub(crate) workers: Workers,
+    /// The workers whose jobs wait for a free slot, and the engine's uptime since which some always have.
+    pub(super) saturated: Mutex<BTreeMap<Arc<str>, i64>>,
+    pub(super) ages: Mutex<Ages>,
+    /// True while a shard has no owner that this node reaches.
+    pub(crate) has_lost_shards: AtomicBool,
     pub(crate) retries: Retries,
     /// Spares each tell the lock.
     has_crowded: AtomicBool,
@@ -39,7 +43,12 @@ impl Findings {
         Arc::clone(&lock(&self.survey))
     }
 
-    pub(super) fn update(&self, survey: Survey) {
+    pub(super) fn note_loss(&self, at: i64) {
+        Arc::make_mut(&mut lock(&self.survey)).loss = Some(at);
+    }
+
+    pub(super) fn update(&self, survey: Survey, now: i64) {
+        lock(&self.ages).update(&survey, now);
         self.has_crowded.store(!survey.crowded.is_empty(), Relaxed);
         *lock(&self.survey) = Arc::new(survey);
     }
@@ -99,15 +108,18 @@ impl Findings {
                 .is_none()
     }
 
-    /// Notes that the state of an actor could be read.
-    pub(crate) fn clear_unreadable(&self, of: &Address) {
+    /// Notes that such a row could be read, or is gone.
+    pub(crate) fn clear_unreadable(&self, of: &Address, is_message: bool) {
         let mut rows = lock(&self.unreadable);
         if !rows.is_empty() {
-            rows.remove(&(of.clone(), false));
+            rows.remove(&(of.clone(), is_message));
         }
     }
 
-    pub(crate) fn unreadable(&self) -> Vec<String> {
-        lock(&self.unreadable).values().cloned().collect()
+    pub(crate) fn unreadable(&self) -> Vec<(Address, String)> {
+        let rows = lock(&self.unreadable);
+        rows.iter()
+            .map(|((of, _), error)| (of.clone(), error.clone()))
+            .collect()
     }
 }

@@ -9,9 +9,10 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use zctor::extend::guard::lock;
-use zctor_health::{Check, Problem, Report, Series};
+use zctor_health::{Check, Panel, Problem, Report, Series, Severity};
 
 use super::filling::Filling;
+use super::health::traffic::AllTraffic;
 use crate::backend::batch::Batch;
 use crate::backend::roster::Change;
 use crate::backend::tables::{MarkChange, TableWrite};
@@ -37,6 +38,11 @@ const CHECK: Check = Check::new(
     "Tables",
     "a table of rows is locked, missing or changed, or a view cannot be filled",
 );
+const FILLING: Panel = Panel::new(
+    "Views that are filling",
+    &["Table", "Enum", "Shards left", "Keys written"],
+)
+.on_first_page();
 const UNFILLED: Series = Series::gauge(
     "zctor_durable_unfilled_shards",
     "The shards of this node for which a view is not filled yet.",
@@ -72,7 +78,7 @@ pub(crate) struct OpenTables(Mutex<State>);
 
 #[derive(Default)]
 struct State {
-    has_tables: bool,
+    tables: Vec<Arc<Table>>,
     views: Vec<Arc<Filling>>,
     /// By the names of their tables.
     blocks: BTreeMap<String, Block>,
@@ -80,10 +86,31 @@ struct State {
 
 impl OpenTables {
     /// Notes an enum with tables. Call this before the node claims any of its shards.
-    pub(crate) fn open(&self, views: impl Iterator<Item = Arc<Filling>>) {
+    pub(crate) fn open(
+        &self,
+        tables: impl Iterator<Item = Arc<Table>>,
+        views: impl Iterator<Item = Arc<Filling>>,
+    ) {
         let mut state = lock(&self.0);
-        state.has_tables = true;
+        state.tables.extend(tables);
         state.views.extend(views);
+    }
+
+    pub(super) fn of(&self, kind: &str) -> Vec<Arc<Table>> {
+        lock(&self.0)
+            .tables
+            .iter()
+            .filter(|table| table.kind == kind)
+            .cloned()
+            .collect()
+    }
+
+    /// Returns true if a problem says that a table of this enum cannot be written.
+    pub(super) fn is_reported(&self, kind: &str, now: Instant) -> bool {
+        lock(&self.0)
+            .blocks
+            .values()
+            .any(|block| block.kind == kind && block.is_reported(now))
     }
 
     /// Returns the reason why an enum begins no command now.
@@ -155,15 +182,22 @@ impl OpenTables {
         state.views.iter().for_each(|view| view.stored(batch));
     }
 
-    pub(super) fn describe(&self, now: Instant, report: &mut Report) {
+    pub(super) fn describe(&self, now: Instant, traffic: &AllTraffic, report: &mut Report) {
         let state = lock(&self.0);
-        if !state.has_tables {
+        if state.tables.is_empty() {
             return;
         }
         report.check(CHECK);
         for (name, block) in &state.blocks {
             if block.is_reported(now) {
-                let problem = Problem::critical(format!("the table `{name}` cannot be written"));
+                let mut problem =
+                    Problem::critical(format!("the table `{name}` cannot be written"));
+                problem.protocols.extend(
+                    traffic
+                        .all()
+                        .get(&*block.kind)
+                        .map(|traffic| traffic.protocol),
+                );
                 report.problem(
                     CHECK,
                     problem
@@ -176,6 +210,23 @@ impl OpenTables {
             let (name, status) = (&view.table.name, lock(&view.status).clone());
             report.sample(UNFILLED, &[("table", name)], status.shards as f64);
             report.sample(FILLED, &[("table", name)], status.keys as f64);
+            if status.shards > 0 {
+                let severity = if status.error.is_some() {
+                    Severity::Warning
+                } else {
+                    Severity::Ok
+                };
+                report.row(
+                    FILLING,
+                    severity,
+                    [
+                        name.clone(),
+                        view.table.kind.clone(),
+                        status.shards.to_string(),
+                        status.keys.to_string(),
+                    ],
+                );
+            }
             let is_blocked = state
                 .blocks
                 .get(name)

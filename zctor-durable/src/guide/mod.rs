@@ -38,3 +38,7 @@ pub mod durable_storage {}
 #[doc = include_str!("links.md")]
 #[doc = include_str!("durable-testing.md")]
 pub mod durable_testing {}
+
+#[doc = include_str!("links.md")]
+#[doc = include_str!("durable-support.md")]
+pub mod durable_support {}

@@ -7,12 +7,13 @@ use zctor::extend::guard::plain;
 
 use super::limits::check_size;
 use super::ports::TakeReply;
-use super::staged::Staged;
+use super::staged::{Origin, Staged};
 use crate::backend::rows::{Address, Dead, Failure, Message, Write};
-use crate::body::{Body, Header};
+use crate::body::Body;
 use crate::engine::dispatch::suspects;
 use crate::engine::dispatch::turn::{Fate, Ticket};
-use crate::outcome;
+use crate::engine::health::retries::Setback;
+use crate::engine::shared::Engine;
 
 /// The delays before a message whose handler has failed is tried again, in milliseconds.
 const MIN_DELAY: i64 = 200;
@@ -33,6 +34,7 @@ const UNIT_REPLY: &[u8] = &[0, 0xc0];
 
 /// One attempt of a stored message.
 pub(super) struct StoredAttempt<'a> {
+    engine: &'a Engine,
     message: &'a Message,
     pub(super) body: Body<'a>,
     earlier: Option<&'a Failure>,
@@ -42,6 +44,8 @@ pub(super) struct StoredAttempt<'a> {
 /// An attempt without a reply. It is displayed as the end of a sentence for the log.
 pub(super) struct Failed {
     pub(super) fate: Fate,
+    /// Blames the handler only if it has run.
+    pub(super) verb: &'static str,
     consequence: &'static str,
     pub(super) error: String,
 }
@@ -53,12 +57,13 @@ impl fmt::Display for Failed {
 }
 
 impl StoredAttempt<'_> {
-    pub(super) fn of(ticket: &Ticket, begun: i64) -> StoredAttempt<'_> {
+    pub(super) fn of<'a>(ticket: &'a Ticket, engine: &'a Engine) -> StoredAttempt<'a> {
         StoredAttempt {
+            engine,
             message: &ticket.message,
             body: Body::parse(&ticket.message.body),
             earlier: ticket.failure.as_deref(),
-            begun,
+            begun: engine.now(),
         }
     }
 
@@ -77,36 +82,44 @@ impl StoredAttempt<'_> {
         }
         // A variant that has become `#[internal]` since has no port.
         let reply = take_reply.map_or_else(|| Ok(UNIT_REPLY.to_vec()), |take| take())?;
-        let filled = self.fill(Ok(&reply)).ok_or("its continuation is damaged")?;
+        let filled = self
+            .body
+            .fill(Ok(&reply))
+            .ok_or("its continuation is damaged")?;
         check_size("the message with its outcome", filled.len())?;
-        Ok(Some(self.wrap(&filled)))
+        Ok(Some(self.wrap(filled)))
     }
 
-    fn fill(&self, result: Result<&[u8], &str>) -> Option<Vec<u8>> {
-        let asker = self.body.header.asker.as_ref()?;
-        outcome::fill(self.body.continuation, asker.mark, result)
+    fn wrap(&self, mut filled: Vec<u8>) -> Arc<[u8]> {
+        let traces = &self.engine.traces;
+        traces.stamp(&mut filled, traces.hops(self.body.message));
+        Body::answer(self.message.id, &filled)
     }
 
-    fn wrap(&self, message: &[u8]) -> Arc<[u8]> {
-        let header = Header {
-            answers: Some(self.message.id),
-            ..Header::default()
+    pub(super) fn origin(&self) -> Origin {
+        Origin::of(self.message, self.engine.traces.hops(self.body.message))
+    }
+
+    /// Shows the health how it has ended.
+    pub(super) fn record(&self, variant: &'static str, failed: Option<&Failed>) {
+        let retries = &self.engine.findings.retries;
+        let Some(Failed { error, fate, .. }) = failed else {
+            return retries.succeeded(self.message, variant);
         };
-        let continuation = &[];
-        let answer = Body {
-            header,
-            continuation,
-            message,
+        let now = self.engine.now();
+        let setback = Setback {
+            error,
+            age: now - self.earlier.map_or(self.begun, |row| row.first_attempt),
+            next: (*fate == Fate::Waits).then(|| self.delay() + now - self.begun),
         };
-        answer.encode()
+        retries.failed(self.message, variant, &setback, self.engine.uptime());
     }
 
     /// Stores the answer. No `max_backlog` refuses it, because its asker has limited the open asks.
     pub(super) fn send(&self, staged: &mut Staged, answer: Option<Arc<[u8]>>) {
         if let Some((asker, answer)) = self.body.header.asker.as_ref().zip(answer) {
             let (kind, key) = (asker.kind.as_str().into(), asker.key.as_str().into());
-            let tell =
-                staged.new_tell(Address { kind, key }, staged.kind.engine.ids.next(), answer);
+            let tell = staged.new_tell(Address { kind, key }, self.engine.tell_id(), answer);
             // Like a receipt, it passes the limit of the transaction, which nothing checks any more.
             staged.changes.writes.push(tell);
         }
@@ -160,7 +173,7 @@ impl StoredAttempt<'_> {
     }
 
     /// Returns the pause that follows if this attempt fails.
-    pub(super) fn delay(&self) -> i64 {
+    fn delay(&self) -> i64 {
         MAX_DELAY.min(MIN_DELAY << self.message.attempts.min(20))
     }
 
@@ -176,6 +189,7 @@ impl StoredAttempt<'_> {
         self.wait(staged, delay, before + 1, error);
         Failed {
             fate: Fate::Waits,
+            verb: "failed in",
             consequence: "will be tried again",
             error: error.to_owned(),
         }
@@ -241,15 +255,19 @@ impl StoredAttempt<'_> {
     fn give_up(&self, staged: &mut Staged, attempts: u32, error: String) -> Failed {
         let mut message = self.message.clone();
         message.attempts = message.attempts.saturating_add(attempts);
+        let after = match message.attempts {
+            0 => "before its first attempt".to_owned(),
+            1 => "after 1 failed attempt".to_owned(),
+            attempts => format!("after {attempts} failed attempts"),
+        };
         let text = format!(
-            "`{}` of {} has given up after {} failed attempts: {}",
+            "`{}` of {} has given up {after}: {}",
             plain(self.body.variant()),
             message.lane.to,
-            message.attempts,
             &error[..error.floor_char_boundary(MAX_ERROR)],
         );
-        let consequence = if let Some(filled) = self.fill(Err(&text)) {
-            self.send(staged, Some(self.wrap(&filled)));
+        let consequence = if let Some(filled) = self.body.fill(Err(&text)) {
+            self.send(staged, Some(self.wrap(filled)));
             "gives up"
         } else {
             if self.body.header.deadline.is_some() {
@@ -262,6 +280,11 @@ impl StoredAttempt<'_> {
         };
         Failed {
             fate: Fate::Gone,
+            verb: if attempts == 0 {
+                "has not begun"
+            } else {
+                "failed in"
+            },
             consequence,
             error,
         }

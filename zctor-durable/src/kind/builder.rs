@@ -76,6 +76,13 @@ pub trait SpawnDurable: Protocol {
                 router,
                 name: Self::KIND.into(),
                 actors: None,
+                engine: Arc::clone(&owned.engine),
+                traffic: owned.engine.traffic.add(
+                    Self::KIND,
+                    Self::NAME,
+                    false,
+                    &owned.engine.system,
+                ),
             };
             Ok(Durable::new(
                 owned,
@@ -221,7 +228,14 @@ impl<P: DurableActor> DurableBuilder<P> {
             store
                 .prepare_tables(P::KIND, tables.all().cloned().collect())
                 .await?;
-            let kind = KindState::claim(&store, P::KIND, settings, Arc::clone(&tables))?;
+            let kind = KindState::claim(
+                &store,
+                P::KIND,
+                P::NAME,
+                false,
+                settings,
+                Arc::clone(&tables),
+            )?;
             let name = Arc::clone(&kind.name);
             let (shared, factory): (_, Factory<P::Key, S>) = (Arc::clone(&kind), Arc::new(factory));
             let entity =
@@ -248,6 +262,8 @@ impl<P: DurableActor> DurableBuilder<P> {
                         router,
                         name,
                         actors,
+                        engine: Arc::clone(&kind.engine),
+                        traffic: Arc::clone(&kind.traffic),
                     }))
                 }
             };

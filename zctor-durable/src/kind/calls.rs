@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use zctor::extend::remote::Actor;
-use zctor::extend::{self, Envelope, RouteError};
+use zctor::extend::{self, Envelope, NO_HANDLER, RouteError};
 use zctor::{Context, HandledBy, Variant};
 use zctor_codec::WaitingCaller;
 
@@ -49,14 +49,27 @@ where
             // It was sent to `ctx.handle()`, and the key may be on another node by now.
             Access::Shared(router) => {
                 let to = address(&self.kind.name, &self.key);
-                if let Err((error, envelope)) = route::send::<P>(router, to, id, envelope, None) {
+                if let Err((error, envelope)) = route::send::<P>(
+                    router,
+                    &self.kind.engine,
+                    &self.kind.traffic,
+                    to,
+                    id,
+                    envelope,
+                    None,
+                ) {
                     self.refuse(variant, caller_of(envelope), Miss::Final(error), ctx);
                 }
                 return;
             }
         };
         let body = ports::encode::<P>(&envelope);
-        let caller = caller_of(envelope);
+        let metered = self
+            .kind
+            .traffic
+            .begin(Arc::default(), variant.name(), None);
+        let caller =
+            WaitingCaller::of::<P>(envelope).map(|caller| Box::new((caller, metered)) as _);
         let decoded = body.and_then(|body| {
             let decoded = ports::decode::<P>(&body, Some(Actor::of(&ctx.handle())));
             let decoded =
@@ -275,8 +288,9 @@ fn repeat(
     caller: Option<&mut (dyn Replier + 'static)>,
 ) -> Result<(), RouteError> {
     if receipt.digest != digest {
-        let reason =
-            format!("the ID {id:?} was used for another message; give each request its own");
+        let reason = format!(
+            "the ID {id:?} was used for another message; give each request its own{NO_HANDLER}"
+        );
         return Err(RouteError::Rejected(reason));
     }
     caller

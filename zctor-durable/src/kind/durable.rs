@@ -17,6 +17,7 @@ use super::shared::address;
 use super::watch::{Source, WatchedKey};
 use crate::error::{Pending, StoreError};
 use crate::json;
+use crate::report::{KeyReport, Purged};
 use crate::store::Store;
 use crate::table::row::Row;
 
@@ -98,6 +99,39 @@ impl<P: DurableActor> Durable<P> {
         P: HasTable<R>,
     {
         Rows::new(Arc::clone(&self.0.store.engine), self.0.tables.get::<R>())
+    }
+
+    /// Returns the owner, the state and the waiting work of a key, for an admin page. It reads the database, and
+    /// starts no actor, so it also works for a key that is stuck. The [guide](crate::guide::durable_support) has an
+    /// example.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key cannot be encoded, or the store cannot be read.
+    pub fn inspect(&self, key: impl AsKey<P::Key>) -> Pending<KeyReport> {
+        let key = address(&self.0.kind, &key.into_key()).map_err(StoreError::invalid_input);
+        self.0.store.administer("reading a key", async |admin| {
+            admin.inspect(&key?, true).await
+        })
+    }
+
+    /// Erases a key: its state, timers, receipts, dead letters, rows, open asks and jobs. Stored asks to the key
+    /// give up, and tells to it are discarded and reported. No handler runs.
+    ///
+    /// The [guide](crate::guide::durable_support#erasing-a-key) lists what this cannot reach, such as tells that the
+    /// key has sent. A later message finds a new key. It waits for a running handler of the key, so do not await it
+    /// in one.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store or the key's node stays unavailable, or if that node runs an earlier release. The purge
+    /// takes several commits, so call it again after an error, or after you have dropped its future.
+    #[doc(alias = "erase", alias = "gdpr", alias = "forget")]
+    pub fn purge(&self, key: impl AsKey<P::Key>) -> Pending<Purged> {
+        let key = address(&self.0.kind, &key.into_key()).map_err(StoreError::invalid_input);
+        self.0
+            .store
+            .administer("the purge", async |admin| admin.purge(&key?).await)
     }
 
     /// Returns a page of the keys that have a stored state: at most `limit`, beginning after the

@@ -24,6 +24,7 @@ use super::staged::{Callback, Changes, Refusal, Staged};
 use crate::backend::rows::{Address, StateRow, Write};
 use crate::backend::{Found, Read};
 use crate::engine::call::Miss;
+use crate::engine::holds::Pass;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::{Chain, Lost, Transaction};
@@ -37,6 +38,8 @@ pub(super) struct Entity<P: DurableActor, S> {
     pub(super) chain: Arc<Chain>,
     /// None before the first message, and after a failure that has left the state unknown.
     pub(super) loaded: Option<Loaded<S>>,
+    /// From before the key's rows were read. It is in use from `prepare` until the end of the message.
+    pass: Option<Pass>,
     /// The queue of transactions was full.
     pub(super) must_wait: bool,
     /// False while it has only run the queries of watches.
@@ -80,6 +83,7 @@ where
                 self.handle_watched(run, envelope, take_reply, ctx).await;
             }
         }
+        self.pass.iter().for_each(Pass::leave);
         Ok(())
     }
 
@@ -90,6 +94,8 @@ where
     }
 
     fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
+        // The state may have been purged.
+        self.pass.as_ref().filter(|pass| !pass.is_revoked())?;
         extend::inspect::<P, S>(&self.loaded.as_ref()?.state, text)
     }
 }
@@ -106,6 +112,7 @@ where
             factory,
             chain: Arc::default(),
             loaded: None,
+            pass: None,
             must_wait: false,
             is_in_use: false,
         }
@@ -136,6 +143,9 @@ where
         let is_async = extend::is_async::<P, S>(variant);
         if std::mem::take(&mut self.must_wait) || is_async && self.chain.has_open() {
             self.kind.engine.barrier().await;
+        }
+        if !self.pass.as_ref().is_some_and(Pass::enter) {
+            dispose(self.loaded.take());
         }
         let is_current = |loaded: &Loaded<S>| Arc::ptr_eq(&loaded.tenure, tenure);
         if !self.loaded.as_ref().is_some_and(is_current) || self.chain.is_broken() {
@@ -169,6 +179,9 @@ where
             ..
         } = &*self.kind;
         let address = address(name, &self.key).map_err(Miss::Final)?;
+        // A repair may be waiting for the old pass.
+        self.pass = None;
+        self.pass = Some(engine.holds.pass(&address, None, &engine.system).await);
         // A read would miss a write of this key that is still on its way.
         if self.chain.has_open() || orphans.load(SeqCst) > 0 {
             engine.barrier().await;
@@ -208,7 +221,7 @@ where
         let (address, row, receipts) = self.read_rows(tenure, id, ctx).await?;
         let state = self.restore(row.as_ref());
         let state = state.map_err(|error| self.unreadable(&address, row.is_some(), &error))?;
-        self.kind.engine.findings.clear_unreadable(&address);
+        self.kind.engine.findings.clear_unreadable(&address, false);
         Ok(Loaded {
             tenure: Arc::clone(tenure),
             address,
@@ -276,6 +289,7 @@ where
             Ok(reply)
         });
         if result.is_err() {
+            self.kind.engine.traces.failed();
             staged(ctx).roll_back();
             match self.restore(loaded.row.as_ref()) {
                 Ok(state) => dispose(std::mem::replace(&mut loaded.state, state)),

@@ -60,12 +60,22 @@ impl<P: DurableActor> KeyedInbox<P> {
 
     fn queue(&self, actor: &P::Handle, tickets: Vec<Ticket>) {
         for ticket in tickets.into_iter().filter(Ticket::is_untouched) {
-            let body = Body::parse(&ticket.message.body);
+            let (bytes, is_timer) = (
+                Arc::clone(&ticket.message.body),
+                ticket.message.lane.is_timer,
+            );
+            let body = Body::parse(&bytes);
             match ports::decode_stored::<P>(&body, || Actor::of(actor)) {
                 Ok((mut envelope, take_reply)) => {
                     Input::Stored(ticket, take_reply).attach::<P>(&mut envelope);
+                    let deliver = || extend::deliver(actor, envelope);
                     // A message that is refused is dropped here, which is the user's code.
-                    if catch(|| extend::deliver(actor, envelope)) != Ok(true) {
+                    if catch(|| {
+                        self.engine
+                            .traces
+                            .receive(P::NAME, body.message, is_timer, deliver)
+                    }) != Ok(true)
+                    {
                         return;
                     }
                 }
@@ -117,9 +127,11 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
                     Some(CallId::Given(id)) => Some(self.queued.add(key, id)),
                     _ => None,
                 };
+                let body = Arc::clone(&attempt.body);
                 Input::Routed(attempt, take_reply, queued).attach::<P>(&mut envelope);
                 // If the message is refused, the drop of the attempt tells its caller.
-                let _ = catch(|| extend::deliver(&actor, envelope));
+                let deliver = || extend::deliver(&actor, envelope);
+                let _ = catch(|| self.engine.traces.receive(P::NAME, &body, false, deliver));
             }
             Err(error) => {
                 if let Some(caller) = attempt.caller {

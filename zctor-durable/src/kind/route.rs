@@ -15,12 +15,16 @@ use super::ports;
 use super::shared::address;
 use crate::backend::rows::Address;
 use crate::engine::call::{Call, CallRouter};
+use crate::engine::health::traffic::Traffic;
+use crate::engine::shared::Engine;
 
 /// Makes the handles of one enum.
 pub(super) struct Proxies<P: DurableActor> {
     pub(super) system: System,
     pub(super) router: Arc<dyn CallRouter>,
     pub(super) name: Arc<str>,
+    pub(super) engine: Arc<Engine>,
+    pub(super) traffic: Arc<Traffic>,
     /// None if this node only calls.
     pub(super) actors: Option<Keyed<P>>,
 }
@@ -44,7 +48,13 @@ struct KeyRoute<P: DurableActor> {
 
 impl<P: DurableActor> Route<P> for KeyRoute<P> {
     fn send(&self, mut envelope: Envelope<P>, caller: Caller) -> Routed<P> {
-        let Proxies { system, router, .. } = &*self.proxies;
+        let Proxies {
+            system,
+            router,
+            engine,
+            traffic,
+            ..
+        } = &*self.proxies;
         let timeout = match caller {
             Caller::Asks(deadline) | Caller::Relays(deadline) => deadline,
             _ => None,
@@ -54,7 +64,20 @@ impl<P: DurableActor> Route<P> for KeyRoute<P> {
             Input::Direct(id) => id,
             Input::Routed(..) | Input::Stored(..) | Input::Watched(..) => None,
         };
-        send::<P>(router, self.to.clone(), id, envelope, timeout).map(|()| None)
+        send::<P>(
+            router,
+            engine,
+            traffic,
+            self.to.clone(),
+            id,
+            envelope,
+            timeout,
+        )
+        .map(|()| None)
+    }
+
+    fn key(&self) -> Option<String> {
+        extend::guard::catch(|| zctor_keyed::key_text(&self.key)).ok()
     }
 
     fn command(&self, command: Command<'_>) {
@@ -73,22 +96,35 @@ impl<P: DurableActor> Route<P> for KeyRoute<P> {
 /// Gives the message back if it cannot be encoded, or too many calls are open.
 pub(super) fn send<P: DurableActor>(
     router: &Arc<dyn CallRouter>,
+    engine: &Engine,
+    traffic: &Arc<Traffic>,
     to: Result<Address, RouteError>,
     id: Option<Arc<str>>,
     envelope: Envelope<P>,
     timeout: Option<Duration>,
 ) -> Result<(), (RouteError, Envelope<P>)> {
+    let variant = extend::variant::<P>(&envelope);
+    let key = to
+        .as_ref()
+        .map(|to| Arc::clone(&to.key))
+        .unwrap_or_default();
+    let mut metered = traffic.begin(key, variant.name(), timeout);
     let admitted = to.and_then(|to| {
-        let body = ports::encode::<P>(&envelope).map_err(RouteError::MessageEncoding)?;
+        let mut body = ports::encode::<P>(&envelope).map_err(RouteError::MessageEncoding)?;
+        engine.traces.stamp(&mut body, 0);
         router.admit(body.len()).map(|()| (to, body))
     });
     let (to, body) = match admitted {
         Ok(admitted) => admitted,
-        Err(error) => return Err((error, envelope)),
+        Err(error) => {
+            metered.end(true);
+            return Err((error, envelope));
+        }
     };
     Arc::clone(router).send(Call {
         to,
-        variant: extend::variant::<P>(&envelope),
+        variant,
+        metered,
         id,
         body: body.into(),
         caller: WaitingCaller::of::<P>(envelope),

@@ -19,6 +19,7 @@ use super::rows::tables::Tables;
 use crate::backend::rows::{Address, StateRow};
 use crate::engine::call::{Access, Inbox};
 use crate::engine::dispatch::dispatcher::{self, Limits};
+use crate::engine::health::traffic::Traffic;
 use crate::engine::shared::Engine;
 use crate::error::StoreError;
 use crate::json;
@@ -54,6 +55,7 @@ pub(super) struct KindState {
     pub(super) access: Access,
     pub(super) engine: Arc<Engine>,
     pub(super) name: Arc<str>,
+    pub(super) traffic: Arc<Traffic>,
     pub(super) settings: Settings,
     pub(super) tables: Arc<Tables>,
     /// The number of activations that have ended while a transaction of theirs was open.
@@ -67,6 +69,8 @@ impl KindState {
     pub(super) fn claim(
         store: &Store,
         name: &str,
+        protocol: &'static str,
+        is_worker: bool,
         settings: Settings,
         tables: Arc<Tables>,
     ) -> Result<Arc<KindState>, StoreError> {
@@ -78,12 +82,16 @@ impl KindState {
             )));
         }
         if !tables.is_empty() {
-            engine
-                .tables
-                .open(tables.views.iter().map(|view| Arc::clone(&view.filling)));
+            engine.tables.open(
+                tables.all().cloned(),
+                tables.views.iter().map(|view| Arc::clone(&view.filling)),
+            );
         }
         Ok(Arc::new(KindState {
             access: store.access.clone(),
+            traffic: engine
+                .traffic
+                .add(&name, protocol, is_worker, &engine.system),
             engine,
             name,
             settings,

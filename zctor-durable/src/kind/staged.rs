@@ -54,14 +54,16 @@ pub(super) enum Origin {
     Stored {
         id: i64,
         due: Option<i64>,
+        /// For `Traces::stamp`.
+        hops: u8,
     },
     Request(Arc<str>),
 }
 
 impl Origin {
-    pub(super) fn of(message: &Message) -> Origin {
+    pub(super) fn of(message: &Message, hops: u8) -> Origin {
         let (id, due) = (message.id, message.lane.is_timer.then_some(message.due));
-        Origin::Stored { id, due }
+        Origin::Stored { id, due, hops }
     }
 }
 
@@ -195,9 +197,14 @@ impl Staged {
         }
     }
 
-    fn try_post(&mut self, outgoing: Outgoing) -> Result<(), String> {
+    fn try_post(&mut self, mut outgoing: Outgoing) -> Result<(), String> {
+        let hops = match self.origin {
+            Some(Origin::Stored { hops, .. }) => hops,
+            _ => 0,
+        };
+        self.kind.engine.traces.stamp(&mut outgoing.message, hops);
         let engine = Arc::clone(&self.kind.engine);
-        let (id, kind) = (engine.ids.next(), Arc::clone(&outgoing.kind));
+        let (id, kind) = (engine.tell_id(), Arc::clone(&outgoing.kind));
         let key = match outgoing.purpose {
             Purpose::Job => job_key(engine.now(), id),
             Purpose::Tell | Purpose::Ask => Arc::clone(&outgoing.key),
@@ -235,16 +242,7 @@ impl Staged {
 
     /// Returns the write of a new message in the lane from this key to another.
     pub(super) fn new_tell(&self, to: Address, id: i64, body: Arc<[u8]>) -> Write {
-        let Address { kind, key } = &self.address;
-        let (is_timer, name) = (false, format!("{kind}/{key}").into());
-        let tell = Message {
-            lane: Lane { to, is_timer, name },
-            id,
-            due: 0,
-            period: None,
-            attempts: 0,
-            body,
-        };
+        let tell = Message::tell(&self.address, to, id, body);
         Write::Message(tell.slot(), Some(tell))
     }
 
@@ -258,7 +256,7 @@ impl Staged {
             due: NEVER,
             period: None,
             attempts: 0,
-            body: format!("{}/{}", to.kind, to.key).as_bytes().into(),
+            body: to.as_sender().as_bytes().into(),
         };
         self.put_timer(name, Some(marker));
         Ok(())
@@ -287,13 +285,15 @@ impl Staged {
             }
             None => engine.due_after(timer.delay),
         };
+        let mut body = ports::encode_stored(message)?;
+        engine.traces.stamp(&mut body, 0);
         let stored = Message {
             lane: self.timer_lane(Arc::clone(&name)),
             id,
             due,
             period: timer.repeats.then(|| millis_up(timer.delay)),
             attempts: 0,
-            body: ports::encode_stored(message)?.into(),
+            body: body.into(),
         };
         self.put_timer(name, Some(stored));
         Ok(())

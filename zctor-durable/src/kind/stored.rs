@@ -10,7 +10,7 @@ use super::attempts::StoredAttempt;
 use super::entity::{Entity, staged};
 use super::input::Unhandled;
 use super::ports::TakeReply;
-use super::staged::{Origin, Refusal};
+use super::staged::Refusal;
 use crate::body::marker;
 use crate::engine::call::Miss;
 use crate::engine::dispatch::turn::{Fate, Ticket, Verdict};
@@ -38,7 +38,7 @@ where
         let Ok(_stay) = tenure.enter() else {
             return;
         };
-        let mut attempt = StoredAttempt::of(&ticket, engine.now());
+        let mut attempt = StoredAttempt::of(&ticket, &engine);
         // It may be the state's `Deserialize` or its upgrade that ends the process.
         let mut needs_no_state = matches!(ticket.verdict, Some(Verdict::Fatal(_)));
         let mut prepared = Ok(());
@@ -52,7 +52,10 @@ where
         if needs_no_state {
             prepared = Box::pin(self.prepare_without_state(&tenure, ctx)).await;
         }
-        if prepared.is_err() || !ticket.begin(engine.system.now()) {
+        if prepared.is_err()
+            || ticket.is_outdated(&engine.holds)
+            || !ticket.begin(engine.system.now())
+        {
             return;
         }
         attempt.begun = engine.now();
@@ -76,7 +79,7 @@ where
                 return ticket.end(Fate::Deferred);
             }
             None => {
-                staged(ctx).origin = Some(Origin::of(&ticket.message));
+                staged(ctx).origin = Some(attempt.origin());
                 attempt.consume(staged(ctx));
                 if let Some(marker) = marker {
                     staged(ctx).put_timer(marker, None);
@@ -95,16 +98,13 @@ where
                 }
             }
         };
-        engine.findings.retries.forget(&ticket.message);
+        attempt.record(variant.name(), failure.as_ref());
+        self.kind.traffic.attempted(failure.is_some());
         if let Some(failure) = &failure {
-            let name = variant.name();
-            if failure.fate == Fate::Waits {
-                let (retries, due) = (&engine.findings.retries, engine.uptime() + attempt.delay());
-                retries.failed(&ticket.message, name, &failure.error, due);
-            }
+            let (name, verb) = (variant.name(), failure.verb);
             self.report(
                 ctx,
-                format_args!("failed in the stored `{name}`, which {failure}"),
+                format_args!("{verb} the stored `{name}`, which {failure}"),
             );
         }
         self.end_stored(ticket, failure.map_or(Fate::Gone, |it| it.fate), ctx);

@@ -17,6 +17,8 @@ use crate::backend::rows::{Address, Lane};
 use crate::engine::call::{Attempt, CallId, Doubt, Miss, Replier};
 use crate::engine::dispatch::event::{Event, NewTells, Stored};
 use crate::engine::dispatch::offers::Offer;
+use crate::engine::repair;
+use crate::engine::repair::order::{Repair, Repaired};
 use crate::engine::tenure::MOVING;
 use crate::json::shard_of;
 use crate::watch::owner::publisher::Publisher;
@@ -141,6 +143,31 @@ impl GatewayActor for GatewayState {
             exchange,
             Box::new(move |updates| reply.send(Some(updates))),
         );
+    }
+
+    fn repair(
+        &mut self,
+        kind: String,
+        key: String,
+        claim: (i64, i64),
+        repair: Repair,
+        reply: Reply<Result<Repaired, String>>,
+    ) {
+        let (engine, owned) = (&self.0.engine, self.0.engine.owned.of(&kind));
+        let Some(tenure) = owned
+            .tenure(shard_of(&key))
+            .filter(|it| it.claim() == claim)
+        else {
+            return reply.send(Err(MOVING.to_owned()));
+        };
+        let key = Address {
+            kind: kind.into(),
+            key: key.into(),
+        };
+        let repaired = repair::start(engine, Arc::clone(tenure), key, repair);
+        engine
+            .system
+            .spawn(async { reply.send(repaired.await.map_err(|error| error.to_string())) });
     }
 
     fn noticed(&mut self, event: ClusterEvent) {

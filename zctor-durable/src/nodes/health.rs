@@ -5,11 +5,15 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use zctor::Protocol;
 use zctor::extend::guard::{lock, plain};
 use zctor_health::{Check, Panel, Problem, Registration, Report, Series, Severity};
 
 use super::directory::Directory;
 use super::node::Node;
+use super::wire::Gateway;
+use crate::engine::clock::millis;
+use crate::engine::health::text::age;
 
 /// A shard is without an owner, or a new node without its links, for a moment in any move.
 const GRACE: Duration = Duration::from_secs(5);
@@ -21,6 +25,7 @@ const SHARDS: Check = Check::new(
 );
 
 const NODES: Panel = Panel::new("Durable shards", &["Node", "Kind", "Shards", "Link"]);
+const OVERVIEW: Panel = Panel::new("Nodes", &["Node", "Address", "Shards", "Link"]).on_first_page();
 const MOVES: Panel = Panel::new("Shard moves", &["When", "Kind", "Shards", "From", "To"]);
 
 const OWNED: Series = Series::gauge("zctor_durable_shards", "The shards that this node has.");
@@ -52,15 +57,22 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
     zctor_health::register(system, move |report| {
         let now = node.engine.system.now();
         report.check(SHARDS);
+        report.covers(Gateway::NAME);
         describe_status(&node, report);
         describe_counts(&node, report);
         describe_moves(&node, now, report);
         let troubles = describe_shards(&node, &node.directory(), report);
+        node.engine
+            .findings
+            .has_lost_shards
+            .store(!troubles.is_empty(), Relaxed);
         let seen = &mut *lock(&seen);
         seen.retain(|text, _| troubles.iter().any(|(other, _)| other == text));
         for (text, detail) in troubles {
             if now.saturating_duration_since(*seen.entry(text.clone()).or_insert(now)) >= GRACE {
-                let problem = Problem::critical(text).detail(detail);
+                let problem = node
+                    .engine
+                    .explaining(Problem::critical(text).detail(detail));
                 report.problem(SHARDS, problem.explains_unreachable());
             }
         }
@@ -143,6 +155,16 @@ fn describe_shards(
             ];
             report.row(NODES, severity, cells);
         }
+        report.row(
+            OVERVIEW,
+            severity,
+            [
+                name.clone(),
+                plain(&member.contact.address),
+                total.to_string(),
+                link.to_owned(),
+            ],
+        );
         if member.kinds.is_empty() {
             report.row(
                 NODES,
@@ -164,7 +186,8 @@ fn describe_shards(
     }
     for (kind, owners) in owners {
         let free = owners.iter().filter(|owner| owner.is_none()).count();
-        if free > 0 {
+        // Without the database, no node can claim them.
+        if free > 0 && !node.engine.meters.is_failing(node.engine.uptime()) {
             let text = format!("shards of {} have no owner", plain(kind));
             troubles.push((text, format!("{free} of {}", owners.len())));
         }
@@ -174,11 +197,7 @@ fn describe_shards(
 
 fn describe_moves(node: &Node, now: Instant, report: &mut Report) {
     for moved in &lock(&node.moves).latest {
-        let when = match now.saturating_duration_since(moved.at).as_secs() {
-            seconds @ ..120 => format!("{seconds} s ago"),
-            seconds @ ..7_200 => format!("{} min ago", seconds / 60),
-            seconds => format!("{} h ago", seconds / 3_600),
-        };
+        let when = age(millis(now.saturating_duration_since(moved.at))) + " ago";
         let (from, to) = (plain(&moved.from), plain(&moved.to));
         let cells = [when, plain(&moved.kind), moved.shards.to_string(), from, to];
         report.row(MOVES, Severity::Ok, cells);

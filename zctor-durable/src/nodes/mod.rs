@@ -29,6 +29,7 @@ mod pace;
 mod partitions;
 mod peers;
 mod quarantine;
+mod repairs;
 mod retries;
 mod router;
 mod shard_manager;

@@ -154,6 +154,18 @@ impl Node {
             .ok_or_else(|| format!("its key is on {}", self.unreached(owner)))
     }
 
+    /// Waits until a node's fence is revoked. Its link may outlast that, if only its way to the
+    /// database is cut.
+    pub(super) async fn replaced(&self, owner: i64) {
+        loop {
+            let changed = self.changed.notified();
+            if self.directory().member(owner).is_none() {
+                return;
+            }
+            changed.await;
+        }
+    }
+
     /// Says why this node cannot use the database.
     pub(super) fn outage_cause(&self) -> String {
         let error = self.engine.meters.error();

@@ -210,6 +210,7 @@ impl OpenCall {
         let text = format_args!("the call `{name}` to {to} has an unknown outcome: {reason}");
         let system = &self.node.engine.system;
         system.report(LogEntry::error("durable"), text);
+        self.call.metered.end(true);
         (self.node.quarantine).failed(&self.call, self.begun, system.now());
         if let Some(caller) = self.call.caller.take() {
             caller.settle(Err(Unanswered::Route(RouteError::OutcomeUnknown(reason))));
@@ -268,6 +269,7 @@ impl OpenCall {
     }
 
     pub(super) fn finish(mut self, result: Result<(), RouteError>) {
+        self.call.metered.end(result.is_err());
         if matches!(result, Ok(()) | Err(RouteError::Rejected(_))) {
             self.node.quarantine.passed(&self.call);
         }

@@ -28,12 +28,16 @@ use zctor::extend::remote::Actor;
 
 use super::directory::Directory;
 use super::node::Node;
+use super::repairs;
 use super::retries::OpenCall;
 use super::wire::{GatewayHandle, Request};
+use crate::backend::Answer;
 use crate::backend::roster::Member;
+use crate::backend::rows::Address;
 use crate::engine::call::{Attempt, Call, CallId, CallRouter, Doubt, Inbox, Miss, Replier};
 use crate::engine::clock::millis;
 use crate::engine::queue::Queue;
+use crate::engine::repair::order::{Repair, Repaired};
 use crate::engine::tenure::Tenure;
 
 pub(super) struct Router {
@@ -60,6 +64,11 @@ impl CallRouter for Router {
                 "{load} on this node, which is the limit; try again later"
             ))
         })
+    }
+
+    fn repair(&self, key: Address, repair: Repair) -> Answer<Repaired> {
+        let node = Arc::clone(&self.node);
+        Box::pin(async move { repairs::attempt(&node, key, repair).await })
     }
 
     fn send(self: Arc<Self>, call: Call) {
@@ -202,7 +211,7 @@ impl Router {
     /// Makes one attempt on another node.
     async fn forward(&self, open: &mut OpenCall, directory: &Directory) -> Result<(), Miss> {
         let (owner, gateway, request) = self.address(open, directory).map_err(Miss::Retryable)?;
-        let replaced = pin!(self.replaced(request.node));
+        let replaced = pin!(self.node.replaced(request.node));
         self.node.counts.forwarded.fetch_add(1, Relaxed);
         open.begin_attempt();
         // The ask has no deadline, which the owner would convert by its estimate of this node's clock.
@@ -245,18 +254,6 @@ impl Router {
             let reason = format!("it was handled, but its reply cannot be decoded: {error}");
             Miss::Final(RouteError::Encoding(reason))
         })
-    }
-
-    /// Waits until a node's fence is revoked. Its link may outlast that, if only its way to the
-    /// database is cut.
-    async fn replaced(&self, owner: i64) {
-        loop {
-            let changed = self.node.changed.notified();
-            if self.node.directory().member(owner).is_none() {
-                return;
-            }
-            changed.await;
-        }
     }
 }
 

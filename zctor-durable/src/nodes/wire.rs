@@ -14,6 +14,7 @@ use super::directory::Directory;
 use crate::backend::roster::{Contact, Member, ShardRow};
 use crate::backend::seen::Mark;
 use crate::engine::call::Miss;
+use crate::engine::repair::order::{Repair, Repaired};
 use crate::json::fnv;
 use crate::watch::protocol::{Exchange, Updates};
 
@@ -38,6 +39,14 @@ pub(super) enum Gateway {
     /// None if the receiver does not have the session. Earlier releases do not know this variant.
     #[reply(Option<Updates>, deferred)]
     Watch { session: u64, exchange: Exchange },
+    /// Runs only under this claim of the key's shard. Earlier releases do not know this variant.
+    #[reply(Result<Repaired, String>, deferred)]
+    Repair {
+        kind: String,
+        key: String,
+        claim: (i64, i64),
+        repair: Repair,
+    },
     #[internal]
     Noticed(ClusterEvent),
 }

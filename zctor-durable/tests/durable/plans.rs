@@ -13,7 +13,7 @@ use crate::YEAR;
 use crate::format::FORMAT_1;
 use crate::rig::{Rig, on_file};
 
-const PURGE: &str = "DELETE FROM zctor_receipts";
+const PURGE: &str = "DELETE FROM zctor_receipts WHERE (";
 
 /// A part of each statement, and how the statement finds its rows. A search must use all columns that
 /// the statement compares: `(kind=?)` alone reads nearly the whole table.
@@ -39,6 +39,7 @@ const PLANS: &[(&str, &[&str])] = &[
     ("DELETE FROM zctor_messages", &["messages (kind=? AND timer=? AND key=? AND lane=? AND position=?)"]),
     ("INTO zctor_receipts", &[]),
     (PURGE, &["receipts (kind=? AND key=? AND id=?)", "receipts (expires<?)"]),
+    ("DELETE FROM zctor_receipts WHERE kind", &["receipts (kind=? AND key=? AND id=?)"]),
     ("INTO zctor_failures", &[]),
     ("DELETE FROM zctor_failures", &["failures (rowid=?)"]),
     ("INTO zctor_dead_letters", &[]),
@@ -56,13 +57,17 @@ const PLANS: &[(&str, &[&str])] = &[
     ("key > ? ORDER BY key;", &["states (kind=? AND key>?)"]),
     ("key >= ? ORDER BY key;", &["states (kind=? AND key>?)"]),
     ("WHERE id >= ?", &["dead_letters (rowid>?)"]),
+    ("(m.lane, m.position) >=", &["m (kind=? AND timer=? AND key=? AND (lane,position)>(?,?))", "f (rowid=?)"]),
+    ("(key, lane, position) >=", &["messages (kind=? AND timer=? AND (key,lane,position)>(?,?,?))"]),
+    ("length(body) FROM", &["dead_letters (rowid=?)"]),
     // The survey, which counts the waiting tells and the dead letters on a separate connection.
     ("SELECT min(kind)", &["states (kind>?)", "messages (kind>?)"]),
     ("timer = 0;", &["messages (kind=? AND timer=?)"]),
     ("timer = 0 AND key = ?;", &["messages (kind=? AND timer=? AND key=?)"]),
     ("GROUP BY key", &["messages (kind=? AND timer=?)"]),
     ("due <= ? LIMIT", &["messages (kind=? AND due<?)"]),
-    ("count(*) FROM zctor_dead_letters", &["all of dead_letters"]),
+    ("SELECT error FROM", &["failures (rowid=?)"]),
+    ("SELECT kind FROM zctor_dead_letters", &["all of dead_letters"]),
 ];
 
 /// Returns the string literals that are statements, each on one line and with a semicolon.

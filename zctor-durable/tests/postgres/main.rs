@@ -16,6 +16,7 @@ mod outages;
 mod passwords;
 mod program;
 mod refusals;
+mod repairs;
 mod rig;
 mod round_trips;
 mod rows;

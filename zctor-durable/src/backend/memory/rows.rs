@@ -29,7 +29,7 @@ pub(crate) struct Rows {
     pub(super) retries: BTreeSet<(Arc<str>, i64, i64)>,
     receipts: BTreeMap<(Address, Arc<str>), Receipt>,
     expiries: BTreeSet<(i64, Address, Arc<str>)>,
-    dead: BTreeMap<i64, Dead>,
+    pub(super) dead: BTreeMap<i64, Dead>,
     pub(crate) tables: UserTables,
     /// The names of the tables that another program has locked.
     pub(crate) locked: BTreeSet<String>,
@@ -111,6 +111,12 @@ impl Rows {
             }
             self.expiries.insert(entry(receipt.expires));
         }
+        for key in &batch.deleted_receipts {
+            if let Some(old) = self.receipts.remove(key) {
+                self.expiries
+                    .remove(&(old.expires, key.0.clone(), key.1.clone()));
+            }
+        }
         for (id, dead) in &batch.dead {
             put(&mut self.dead, id, dead);
         }
@@ -187,7 +193,15 @@ impl Rows {
         let mut kinds: BTreeMap<&Arc<str>, (u64, u64)> = BTreeMap::new();
         let mut actors: BTreeMap<&Address, u64> = BTreeMap::new();
         kinds.extend(self.states.keys().map(|address| (&address.kind, (0, 0))));
-        for (lane, _) in self.tells.keys() {
+        let (mut oldest, mut dead_letters) = (BTreeMap::new(), BTreeMap::new());
+        for dead in self.dead.values() {
+            *dead_letters
+                .entry(dead.message.lane.to.kind.clone())
+                .or_default() += 1;
+        }
+        for (lane, id) in self.tells.keys() {
+            let lowest = oldest.entry(&lane.to.kind).or_insert(*id);
+            *lowest = *id.min(lowest);
             kinds.entry(&lane.to.kind).or_default().0 += 1;
             *actors.entry(&lane.to).or_default() += 1;
         }
@@ -198,12 +212,17 @@ impl Rows {
             kind: kind.clone(),
             tells,
             late_timers: late.min(MAX_LATE as u64),
+            oldest: oldest.get(kind).copied(),
+            oldest_error: oldest
+                .get(kind)
+                .and_then(|id| Some(self.failures.get(id)?.error.clone())),
         });
         actors.retain(|_, tells| *tells >= crowded);
         Survey {
             kinds: kinds.collect(),
             crowded: Vec::from_iter(actors.into_iter().map(|(to, tells)| (to.clone(), tells))),
-            dead_letters: self.dead.len() as u64,
+            dead_letters,
+            loss: None,
             log_bytes: None,
         }
     }

@@ -49,7 +49,7 @@ pub(super) async fn lanes(
     Ok(pages)
 }
 
-fn waiting(lane: &Lane, row: &Row) -> Result<Waiting, Error> {
+pub(super) fn waiting(lane: &Lane, row: &Row) -> Result<Waiting, Error> {
     let message = Message {
         lane: lane.clone(),
         id: row.try_get(1)?,

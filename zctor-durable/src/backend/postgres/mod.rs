@@ -8,10 +8,12 @@ mod connection;
 pub(crate) mod copy;
 mod cursors;
 mod delivery;
+mod diagnosis;
 mod endpoint;
 mod errors;
 mod hosts;
 mod io_thread;
+mod lookup;
 pub(crate) mod naming;
 mod nodes;
 mod pool;
@@ -19,6 +21,7 @@ mod reads;
 pub(crate) mod schema;
 mod slots;
 mod statement;
+mod support;
 pub(crate) mod tables;
 mod writes;
 
@@ -42,6 +45,7 @@ use self::pool::{Pool, Purpose};
 use self::statement::Scope;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Page, Scan};
+use super::diagnosis::Diagnosis;
 use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
 use super::rows::{Address, Dead};
 use super::seen::Seen;
@@ -85,8 +89,7 @@ impl From<Purpose> for Via {
 type Work<'a, T> = BoxFuture<'a, Result<T, Fault>>;
 
 impl Postgres {
-    /// Connects, checks the database, and creates the store if the schema has none.
-    pub(crate) async fn connect(system: &System, target: Target) -> Result<Postgres, StoreError> {
+    async fn new(system: &System, target: Target) -> Result<Postgres, StoreError> {
         let target = target.reporting_to(system);
         let shared = Arc::new(Shared {
             schema: schema::identifier(target.schema()),
@@ -100,7 +103,12 @@ impl Postgres {
         thread
             .run(async move { hosts::choose(&target).await })
             .await?;
-        let postgres = Postgres { thread, shared };
+        Ok(Postgres { thread, shared })
+    }
+
+    /// Connects, checks the database, and creates the store if the schema has none.
+    pub(crate) async fn connect(system: &System, target: Target) -> Result<Postgres, StoreError> {
+        let postgres = Postgres::new(system, target).await?;
         let others = postgres.ask(Purpose::Write, "open", |connection, shared| {
             naming::check(connection, &shared.pool.target).boxed()
         });
@@ -305,6 +313,14 @@ impl Backend for Postgres {
             shared.table_pool.close().await;
             shared.pool.close().await
         }))
+    }
+
+    fn name(&self) -> String {
+        self.shared.pool.target.to_string()
+    }
+
+    fn diagnosis(&self) -> Option<&dyn Diagnosis> {
+        Some(self)
     }
 
     /// The server takes no message and no array of 1 GiB.

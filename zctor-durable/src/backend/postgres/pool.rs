@@ -18,6 +18,7 @@ use super::Target;
 use super::connection::Connection;
 use super::errors::Fault;
 use super::slots::{Open, PATIENCE, Slots};
+use crate::error::StoreError;
 
 /// A call that waits for a connection looks again after this time, because a login may be due.
 const TICK: Duration = Duration::from_millis(100);
@@ -91,6 +92,10 @@ impl Pool {
         match select(pin!(turns.0), pin!(turns.1)).await {
             Either::Left((turn, _)) | Either::Right((turn, _)) => turn,
         }
+    }
+
+    pub(super) fn login_error(&self) -> Option<StoreError> {
+        lock(&self.shared.slots).failure().cloned()
     }
 
     /// Drops all connections, and makes the next host of the list the first to try. A statement that

@@ -114,21 +114,29 @@ pub(super) async fn survey(
     now: i64,
     crowded: u64,
 ) -> Result<Survey, Fault> {
-    let mut call = Statement::call(scope, "zctor_survey_1");
+    let mut call = Statement::call(scope, "zctor_survey_2");
     call.timeout = SURVEY_TIMEOUT;
     call.bind(now - LATE).bind(bigint(MAX_LATE));
     let mut survey = Survey::default();
     for row in connection.query(call.bind(bigint(crowded))).await? {
-        let (kind, key): (Option<&str>, Option<&str>) = (row.try_get(0)?, row.try_get(1)?);
-        let total = count(&row, 2)?;
-        match (kind.map(Arc::from), key.map(Arc::from)) {
-            (Some(kind), Some(key)) => survey.crowded.push((Address { kind, key }, total)),
-            (Some(kind), None) => survey.kinds.push(KindSurvey {
+        let (kind, total) = (text(&row, 1)?, count(&row, 3)?);
+        match row.try_get(0)? {
+            "kind" => survey.kinds.push(KindSurvey {
                 kind,
                 tells: total,
-                late_timers: count(&row, 3)?,
+                late_timers: count(&row, 4)?,
+                oldest: row.try_get(5)?,
+                oldest_error: row.try_get::<_, Option<&str>>(2)?.map(unescape),
             }),
-            (None, _) => survey.dead_letters = total,
+            "actor" => survey.crowded.push((
+                Address {
+                    kind,
+                    key: text(&row, 2)?,
+                },
+                total,
+            )),
+            "dead" => _ = survey.dead_letters.insert(kind, total),
+            _ => survey.loss = row.try_get(5)?,
         }
     }
     Ok(survey)
@@ -157,19 +165,20 @@ pub(super) async fn dead_letters(
     let rows = connection
         .query(call.bind(from).bind(bigint(limit)))
         .await?;
-    let letters = rows.iter().map(|row| {
-        let (kind, key, name) = (text(row, 1)?, text(row, 3)?, unescape(row.try_get(4)?));
-        let (to, is_timer) = (Address { kind, key }, row.try_get(2)?);
-        let message = Message {
-            lane: Lane { to, is_timer, name },
-            id: row.try_get(0)?,
-            due: 0,
-            period: None,
-            attempts: attempts(row, 5)?,
-            body: bytes(row, 8)?,
-        };
-        let (at, error) = (row.try_get(6)?, unescape(row.try_get(7)?).to_string());
-        Ok(Dead { message, error, at })
-    });
-    letters.collect()
+    rows.iter().map(|row| Ok(dead_letter(row)?)).collect()
+}
+
+pub(super) fn dead_letter(row: &Row) -> Result<Dead, Error> {
+    let (kind, key, name) = (text(row, 1)?, text(row, 3)?, unescape(row.try_get(4)?));
+    let (to, is_timer) = (Address { kind, key }, row.try_get(2)?);
+    let message = Message {
+        lane: Lane { to, is_timer, name },
+        id: row.try_get(0)?,
+        due: 0,
+        period: None,
+        attempts: attempts(row, 5)?,
+        body: bytes(row, 8)?,
+    };
+    let (at, error) = (row.try_get(6)?, unescape(row.try_get(7)?).to_string());
+    Ok(Dead { message, error, at })
 }

@@ -24,7 +24,7 @@ SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET j
 SET plan_cache_mode = force_generic_plan";
 
 /// The tables whose rows a node must see completely, without their prefix `zctor_`.
-const TABLES: [&str; 10] = [
+const TABLES: [&str; 11] = [
     "store",
     "nodes",
     "shards",
@@ -35,12 +35,13 @@ const TABLES: [&str; 10] = [
     "sightings",
     "links",
     "failures",
+    "losses",
 ];
 
 /// A function of the first release, and one of the latest addition. Released nodes must keep running
 /// on the schema, so a change adds tables and functions, and alters none.
 const FIRST_FUNCTION: &str = "zctor_commit_1";
-const LATEST_FUNCTION: &str = "zctor_commit_2";
+const LATEST_FUNCTION: &str = "zctor_letters_1";
 
 /// Returns the statement that creates a store in `schema`, or adds what the store there lacks.
 pub(crate) fn sql(schema: &str) -> String {
@@ -54,6 +55,7 @@ pub(crate) fn sql(schema: &str) -> String {
         include_str!("sql/checks.sql"),
         include_str!("sql/delivery.sql"),
         include_str!("sql/calls.sql"),
+        include_str!("sql/support.sql"),
         include_str!("sql/rights.sql"),
     ];
     // The server reads such a name only with plain quotes.
@@ -72,7 +74,7 @@ pub(crate) fn sql(schema: &str) -> String {
         .replace("{has_row_security}", &secured.join("\n        OR "))
         .replace(
             "{added_tables}",
-            "'{zctor_sightings, zctor_links, zctor_failures}'",
+            "'{zctor_sightings, zctor_links, zctor_failures, zctor_losses}'",
         );
     fill_in(&sql, schema)
 }
@@ -174,6 +176,27 @@ pub(super) async fn prepare(connection: &Connection, schema: &str) -> Result<Vec
         _ => {}
     }
     Ok(risks)
+}
+
+/// Fails unless the schema has a store with all of today's functions.
+pub(super) async fn require_current(connection: &Connection, schema: &str) -> Result<(), Fault> {
+    let select = format!(
+        "SELECT {}, {}",
+        has(schema, FIRST_FUNCTION),
+        has(schema, LATEST_FUNCTION)
+    );
+    let found = connection.query_one(&Statement::new(select)).await?;
+    let name = plain(schema);
+    match (found.try_get(0)?, found.try_get(1)?) {
+        (false, _) => Err(Fault::Unfit(format!(
+            "the schema `{name}` has no store; check the URL's database and `schema`"
+        ))),
+        (true, false) => Err(Fault::Unfit(format!(
+            "its schema is from an earlier release; start a node of this release, or run the SQL that \
+             `zctor-durable schema {name}` prints, which disturbs no running node"
+        ))),
+        (true, true) => Ok(()),
+    }
 }
 
 async fn complete(connection: &Connection, schema: &str) -> Result<(), Fault> {

@@ -74,6 +74,7 @@ fn is_plain(batch: &Batch) -> bool {
         .filter(|(lane, _)| !lane.is_timer);
     batch.failures.is_empty()
         && batch.dead.is_empty()
+        && batch.deleted_receipts.is_empty()
         && batch.revived.is_empty()
         && batch.changes.iter().all(|change| *change == Change::Beat)
         && batch.states.values().all(Option::is_some)
@@ -128,6 +129,14 @@ fn full_call<'a>(scope: Scope<'_>, step: Step, batch: &'a Batch, purge: Purge) -
     receipts(&mut call, batch, purge);
     dead_letters(&mut call, batch);
     changes(&mut call, &batch.changes);
+    if !batch.deleted_receipts.is_empty() {
+        let deleted = Vec::from_iter(&batch.deleted_receipts);
+        call.follow_with(scope, "zctor_delete_receipts_1", "c.is_applied", |call| {
+            call.column(&deleted, |(address, _)| &*address.kind)
+                .column(&deleted, |(address, _)| &*address.key)
+                .column(&deleted, |(_, id)| escape(id));
+        });
+    }
     add_to_commit(&mut call, scope, "c.is_applied", step.node, batch);
     call
 }

@@ -31,7 +31,7 @@ pub(super) fn lanes(connection: &Connection, read: &LaneRead) -> Result<Vec<Lane
     })
 }
 
-fn waiting(lane: &Lane, row: &Row<'_>) -> Result<Waiting> {
+pub(super) fn waiting(lane: &Lane, row: &Row<'_>) -> Result<Waiting> {
     let small = |column| count(row, column).map(|count| count.try_into().unwrap_or(u32::MAX));
     let mut message = Message {
         lane: lane.clone(),

@@ -13,6 +13,7 @@
 mod delivery;
 mod file;
 pub(crate) mod location;
+mod lookup;
 mod mistakes;
 mod reads;
 #[cfg(feature = "postgres")]
@@ -32,8 +33,9 @@ use self::file::explain;
 use self::mistakes::OpenFiles;
 use super::batch::Batch;
 use super::delivery::{Index, LanePage, LaneRead, Page, Scan};
+use super::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
 use super::roster::Shards;
-use super::rows::{Address, Dead};
+use super::rows::{Address, Dead, Slot};
 use super::tables::altered;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
 use crate::error::StoreError;
@@ -74,6 +76,36 @@ impl Sqlite {
             lock: Mutex::new(Some(opened.lock)),
         };
         Ok((sqlite, opened.session))
+    }
+
+    /// Opens a store only to read it, beside the service that may have it open. This blocks.
+    #[cfg(feature = "postgres")]
+    pub(crate) fn for_lookups(system: System, path: &Path) -> Result<Sqlite, StoreError> {
+        let path = source::find(path)?;
+        let connection = source::connect(&path)?;
+        // A file of an earlier release lacks this table, so the queries join an empty one.
+        let failures = include_str!("failures.sql");
+        let has_failures = connection.execute_batch(failures).is_ok();
+        let table = failures
+            .split_inclusive("STRICT;")
+            .next()
+            .filter(|_| !has_failures);
+        let table = table
+            .unwrap_or_default()
+            .replace("CREATE TABLE", "CREATE TEMP TABLE");
+        connection
+            .execute_batch(&table)
+            .map_err(|error| explain(&path, "read", error))?;
+        Ok(Sqlite {
+            system,
+            files: Arc::new(OpenFiles::new([path.clone(), file::beside(&path, "-wal")])),
+            path: path.into(),
+            writer: Shared::default(),
+            reader: Shared::default(),
+            surveyor: Arc::new(Mutex::new(Some(connection))),
+            lister: Shared::default(),
+            lock: Mutex::default(),
+        })
     }
 
     fn blocking<T: Send + 'static>(
@@ -293,6 +325,10 @@ impl Backend for Sqlite {
         self.blocking(move |path| file::backup(path, &target))
     }
 
+    fn name(&self) -> String {
+        format!("SQLite {}", plain(&self.path.display()))
+    }
+
     fn close(&self) -> Answer<()> {
         let (reader, writer) = (Arc::clone(&self.reader), Arc::clone(&self.writer));
         let (surveyor, lister) = (Arc::clone(&self.surveyor), Arc::clone(&self.lister));
@@ -305,6 +341,32 @@ impl Backend for Sqlite {
             let closed = lock(&writer).take().map_or(Ok(()), Connection::close);
             drop(file_lock);
             closed.map_err(|(_, error)| explain(path, "close", error))
+        })
+    }
+}
+
+impl Lookup for Sqlite {
+    fn summary(&self, of: Address) -> Answer<Summary> {
+        self.query(&self.surveyor, move |connection, _| {
+            lookup::summary(connection, &of)
+        })
+    }
+
+    fn messages(&self, from: Vec<Slot>, limit: usize, max_body: usize) -> Answer<Vec<Listed>> {
+        self.query(&self.surveyor, move |connection, _| {
+            lookup::messages(connection, &from, limit, max_body)
+        })
+    }
+
+    fn sent(&self, sender: Arc<str>, from: Slot, limit: usize) -> Answer<Matches<Slot, Slot>> {
+        self.query(&self.surveyor, move |connection, _| {
+            lookup::sent(connection, &sender, &from, limit)
+        })
+    }
+
+    fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, i64>> {
+        self.query(&self.surveyor, move |connection, _| {
+            lookup::letters(connection, &search)
         })
     }
 }

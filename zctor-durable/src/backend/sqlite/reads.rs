@@ -78,8 +78,10 @@ pub(super) fn backlog(connection: &Connection, to: &Address) -> Result<u64> {
 
 pub(super) fn survey(connection: &Connection, now: i64, crowded: u64) -> Result<Survey> {
     let mut survey = Survey::default();
-    let mut tells = connection
-        .prepare_cached("SELECT count(*) FROM zctor_messages WHERE kind = ? AND timer = 0")?;
+    let mut tells = connection.prepare_cached(
+        "SELECT count(*), min(position) FROM zctor_messages WHERE kind = ? AND timer = 0",
+    )?;
+    let mut error = connection.prepare_cached("SELECT error FROM zctor_failures WHERE id = ?")?;
     let mut late = connection.prepare_cached(
         "SELECT count(*) FROM (SELECT 1 FROM zctor_messages INDEXED BY zctor_timers
          WHERE kind = ? AND timer = 1 AND due <= ? LIMIT ? + 0)",
@@ -89,7 +91,7 @@ pub(super) fn survey(connection: &Connection, now: i64, crowded: u64) -> Result<
          GROUP BY key HAVING count(*) >= ? ORDER BY key",
     )?;
     for kind in kinds(connection)? {
-        let tells = tells.query_row([&kind], |row| count(row, 0))?;
+        let (tells, oldest) = tells.query_row([&kind], |row| Ok((count(row, 0)?, row.get(1)?)))?;
         let late_timers =
             late.query_row((&kind, now - LATE, MAX_LATE as i64), |row| count(row, 0))?;
         if tells >= crowded {
@@ -103,15 +105,19 @@ pub(super) fn survey(connection: &Connection, now: i64, crowded: u64) -> Result<
             kind,
             tells,
             late_timers,
+            oldest,
+            oldest_error: error.query_row([oldest], |row| lossy(row, 0)).optional()?,
         });
     }
-    let mut dead = connection.prepare_cached("SELECT count(*) FROM zctor_dead_letters")?;
-    survey.dead_letters = dead.query_row([], |row| count(row, 0))?;
+    let mut dead = connection.prepare_cached("SELECT kind FROM zctor_dead_letters")?;
+    for kind in dead.query_map([], |row| lossy(row, 0))? {
+        *survey.dead_letters.entry(kind?).or_default() += 1;
+    }
     Ok(survey)
 }
 
 /// Jumps from one kind to the next in the primary keys. `DISTINCT` would read every row.
-fn kinds(connection: &Connection) -> Result<BTreeSet<Arc<str>>> {
+pub(super) fn kinds(connection: &Connection) -> Result<BTreeSet<Arc<str>>> {
     let mut next = connection.prepare_cached(
         "SELECT min(kind) FROM (SELECT min(kind) AS kind FROM zctor_states WHERE kind > ?1
          UNION ALL SELECT min(kind) FROM zctor_messages WHERE kind > ?1)",
@@ -144,19 +150,20 @@ pub(super) fn dead_letters(connection: &Connection, from: i64, limit: usize) -> 
         "SELECT id, kind, timer, key, lane, attempts, failed_at, error, body
          FROM zctor_dead_letters WHERE id >= ? ORDER BY id",
     )?;
-    let rows = select.query_map([from], |row| {
-        let (kind, key, name) = (lossy(row, 1)?, lossy(row, 3)?, lossy(row, 4)?);
-        let (to, is_timer) = (Address { kind, key }, row.get(2)?);
-        let message = Message {
-            lane: Lane { to, is_timer, name },
-            id: row.get(0)?,
-            due: 0,
-            period: None,
-            attempts: row.get(5)?,
-            body: blob(row, 8)?,
-        };
-        let (at, error) = (row.get(6)?, row.get(7)?);
-        Ok(Dead { message, error, at })
-    })?;
-    rows.take(limit).collect()
+    select.query_map([from], dead_letter)?.take(limit).collect()
+}
+
+pub(super) fn dead_letter(row: &Row<'_>) -> Result<Dead> {
+    let (kind, key, name) = (lossy(row, 1)?, lossy(row, 3)?, lossy(row, 4)?);
+    let (to, is_timer) = (Address { kind, key }, row.get(2)?);
+    let message = Message {
+        lane: Lane { to, is_timer, name },
+        id: row.get(0)?,
+        due: 0,
+        period: None,
+        attempts: row.get(5)?,
+        body: blob(row, 8)?,
+    };
+    let (at, error) = (row.get(6)?, row.get(7)?);
+    Ok(Dead { message, error, at })
 }

@@ -1,4 +1,4 @@
-//! [`Source`]: a store's file that is opened only to be copied.
+//! [`Source`]: a store's file that is opened only to be read.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind};
@@ -25,26 +25,11 @@ pub(crate) struct Source {
 impl Source {
     /// This blocks.
     pub(crate) fn open(path: &Path) -> Result<Source, StoreError> {
-        check_version(path, rusqlite::version_number())?;
-        let path = path.canonicalize().map_err(|error| {
-            StoreError::caused(format_args!("cannot open the store {path:?}"), error)
-        })?;
-        let not_a_store = || StoreError::new(format_args!("{path:?} is not the file of a store"));
-        if !path.is_file() {
-            return Err(not_a_store());
-        }
+        let path = find(path)?;
         let _lock = lock(&path)?;
-        let log = beside(&path, "-wal");
-        if fs::metadata(&log).is_ok_and(|log| log.len() > 0) {
-            check_owner_of_log(&path, &log)?;
-        }
+        let connection = connect(&path)?;
         let failed = |error| explain(&path, "read", error);
-        let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-        let connection = Connection::open_with_flags(&path, flags).map_err(failed)?;
         connection.execute_batch("BEGIN").map_err(failed)?;
-        if is_new(&connection, &path)? {
-            return Err(not_a_store());
-        }
         let known = "SELECT id, (SELECT coalesce(max(clock), 0) FROM zctor_nodes) FROM zctor_store";
         let known = connection.query_row(known, [], |row| row.try_into());
         let (store_id, clock) = known.map_err(failed)?;
@@ -89,6 +74,37 @@ impl Source {
         }
         Ok(())
     }
+}
+
+fn not_a_store(path: &Path) -> StoreError {
+    StoreError::new(format_args!("{path:?} is not the file of a store"))
+}
+
+/// Returns the real path of a file that exists.
+pub(super) fn find(path: &Path) -> Result<PathBuf, StoreError> {
+    check_version(path, rusqlite::version_number())?;
+    let path = path.canonicalize().map_err(|error| {
+        StoreError::caused(format_args!("cannot open the store {path:?}"), error)
+    })?;
+    if !path.is_file() {
+        return Err(not_a_store(&path));
+    }
+    Ok(path)
+}
+
+/// Returns a connection that cannot write or checkpoint.
+pub(super) fn connect(path: &Path) -> Result<Connection, StoreError> {
+    let log = beside(path, "-wal");
+    if fs::metadata(&log).is_ok_and(|log| log.len() > 0) {
+        check_owner_of_log(path, &log)?;
+    }
+    let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
+    let connection =
+        Connection::open_with_flags(path, flags).map_err(|error| explain(path, "read", error))?;
+    if is_new(&connection, path)? {
+        return Err(not_a_store(path));
+    }
+    Ok(connection)
 }
 
 /// Takes the lock that a service takes. Returns None for a backup in a read-only folder: it has no

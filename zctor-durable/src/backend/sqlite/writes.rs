@@ -37,6 +37,11 @@ pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Resul
     if !batch.receipts.is_empty() {
         receipts(connection, batch)?;
     }
+    for (Address { kind, key }, id) in &batch.deleted_receipts {
+        let mut delete = connection
+            .prepare_cached("DELETE FROM zctor_receipts WHERE kind = ? AND key = ? AND id = ?")?;
+        delete.execute((kind, key, id))?;
+    }
     for (id, dead) in &batch.dead {
         dead_letter(connection, *id, dead.as_ref())?;
     }

@@ -21,6 +21,7 @@ macro_rules! suite {
 }
 
 mod delivery;
+mod lookups;
 mod marks;
 mod orders;
 #[cfg(all(unix, feature = "postgres"))]

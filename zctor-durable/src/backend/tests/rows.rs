@@ -133,7 +133,7 @@ fn keys_and_dead_letters_come_in_pages(join: Join) {
     assert_eq!(node.wait(node.backend.dead_letters(2, 1)), letters[1..2]);
     node.write(&[Write::Dead(1, None)]);
     assert_eq!(node.wait(node.backend.dead_letters(0, 9)), letters[1..]);
-    assert_eq!(node.wait(node.backend.survey(0, 1)).dead_letters, 2);
+    assert_eq!(node.wait(node.backend.survey(0, 1)).dead_letters["K"], 2);
 }
 
 fn survey_counts_each_kind_and_lists_crowded_actors(join: Join) {

@@ -6,6 +6,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::SeqCst;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -66,6 +67,8 @@ impl Limits {
 struct Requested {
     key: Arc<str>,
     tenure: Arc<Tenure>,
+    /// From before the read: see `holds.rs`.
+    edition: u32,
     lanes: Vec<(Listed, i64)>,
     is_backlog: bool,
 }
@@ -244,12 +247,14 @@ impl Dispatcher {
                 continue;
             };
             begun += 1;
+            let edition = self.engine.holds.edition(&key);
+            let removed = self.engine.holds.last_removed.load(SeqCst);
             let (mut own, mut pages) = (Vec::new(), Vec::new());
             let lanes = Vec::from_iter(lanes.into_iter().map(|mut listed| {
                 let lane = self.lane(&key, &listed);
                 let after = self.floors.of(&lane, &tenure, listed.first);
                 let range = LaneRange { lane, after, limit };
-                let offer = listed.offer.take();
+                let offer = listed.offer.take().filter(|_| listed.first > removed);
                 let offer = offer.filter(|offer| self.marks.accepts(offer, &tenure, &range));
                 pages.extend(offer.map(|offer| offer.into_page(&range.lane)));
                 own.push(range);
@@ -258,6 +263,7 @@ impl Dispatcher {
             let request = Requested {
                 key,
                 tenure,
+                edition,
                 lanes,
                 is_backlog,
             };

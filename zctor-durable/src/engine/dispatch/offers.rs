@@ -6,6 +6,7 @@
 //! - The commit has found no earlier tell in the part of the lane that the read would cover.
 //! - The key's shard was claimed before that commit, so no other node has handled them.
 //! - No read has returned them since, which a sweep or a late notice can bring about.
+//! - No repair has removed them, which the dispatcher checks.
 //! - The lane was listed for nothing else, so no later tell is overlooked. `keys.rs` sees to that.
 
 use std::collections::BTreeMap;

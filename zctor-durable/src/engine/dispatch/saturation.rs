@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
-use zctor::extend::guard::plain;
+use zctor::extend::guard::{lock, plain};
 
+use crate::engine::health::traffic::LONG_QUEUE;
 use crate::engine::shared::Engine;
-
-/// A burst is what a queue of jobs is for, so only one that lasts so many milliseconds is reported.
-const LONG: i64 = 60_000;
 
 #[derive(Default)]
 pub(super) struct Saturation {
@@ -25,22 +23,24 @@ impl Saturation {
         has_waiting_jobs: bool,
     ) -> Option<i64> {
         if !has_waiting_jobs {
-            if std::mem::take(self).is_reported {
-                engine.findings.workers.set_saturated(kind, None);
+            if std::mem::take(self).since.is_some() {
+                lock(&engine.findings.saturated).remove(kind);
             }
             return None;
         }
         let now = engine.uptime();
-        let since = *self.since.get_or_insert(now);
-        if !self.is_reported && now - since >= LONG {
+        let since = *self.since.get_or_insert_with(|| {
+            lock(&engine.findings.saturated).insert(Arc::clone(kind), now);
+            now
+        });
+        if !self.is_reported && now - since >= LONG_QUEUE {
             self.is_reported = true;
-            engine.findings.workers.set_saturated(kind, Some(since));
             engine.warn(format_args!(
                 "jobs of the worker {} have been waiting for a free slot for a minute; none is lost, but \
                  if that continues, raise its `concurrency` or start it on more nodes",
                 plain(kind)
             ));
         }
-        (!self.is_reported).then_some(since + LONG)
+        (!self.is_reported).then_some(since + LONG_QUEUE)
     }
 }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use zctor::extend::guard::lock;
 
 use crate::backend::rows::{Failure, Message};
+use crate::engine::holds::Holds;
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::Lost;
 
@@ -127,6 +128,7 @@ pub(crate) struct Ticket {
     /// Its row among the failures, if it has one.
     pub(crate) failure: Option<Box<Failure>>,
     pub(crate) verdict: Option<Verdict>,
+    pub(super) edition: u32,
     pub(super) turn: Arc<Turn>,
     pub(super) position: usize,
     /// The position behind the last message of its lane.
@@ -137,6 +139,11 @@ impl Ticket {
     /// Returns the tenure of the key's shard from before the message was read.
     pub(crate) fn tenure(&self) -> &Arc<Tenure> {
         &self.turn.tenure
+    }
+
+    /// Returns true if a repair may have changed its message since the read. Ask under a pass that is in use.
+    pub(crate) fn is_outdated(&self, holds: &Holds) -> bool {
+        self.edition != holds.edition(&self.turn.key)
     }
 
     fn progress(&self) -> MutexGuard<'_, Progress> {

@@ -5,7 +5,6 @@
 pub(crate) mod append;
 pub(crate) mod declared;
 pub(super) mod fill;
-mod paging;
 pub(crate) mod read;
 pub(crate) mod tables;
 pub(super) mod view;

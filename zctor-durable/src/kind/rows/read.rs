@@ -10,8 +10,8 @@ use zctor::extend::guard::{catch, plain};
 use zctor_keyed::AsKey;
 
 use super::declared::{Appends, Views};
-use super::paging;
 use crate::backend::roster::Shards;
+use crate::engine::paging;
 use crate::engine::shared::Engine;
 use crate::error::{Pending, StoreError};
 use crate::json;

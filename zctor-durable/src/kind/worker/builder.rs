@@ -96,7 +96,14 @@ impl<W> WorkerBuilder<W> {
                     W::NAME
                 )));
             }
-            let kind = KindState::claim(&owned, W::KIND, self.settings, Arc::default())?;
+            let kind = KindState::claim(
+                &owned,
+                W::KIND,
+                W::NAME,
+                true,
+                self.settings,
+                Arc::default(),
+            )?;
             let runner = Arc::new(Runner::<W, S>::new(&kind, owned.system.clone(), state));
             kind.dispatch(
                 owned.system,

@@ -5,19 +5,20 @@
 
 use std::future::poll_fn;
 use std::marker::PhantomData;
-use std::pin::pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
 use zctor::System;
-use zctor::extend::guard::plain;
 use zctor::extend::{self, Applier, Envelope, LogEntry, RouteError, ShutdownHook, ShutdownPhase};
 
 use super::RunBy;
 use crate::backend::rows::Write;
+use crate::body::Body;
 use crate::engine::call::{Attempt, Inbox, Miss};
 use crate::engine::dispatch::turn::{Fate, Ticket, Verdict};
+use crate::engine::holds::Pass;
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::{Chain, Lost, Transaction};
 use crate::kind::ask::DurableWorker;
@@ -26,7 +27,7 @@ use crate::kind::guarded::{guarded, with_timeout};
 use crate::kind::input::Unhandled;
 use crate::kind::ports;
 use crate::kind::shared::KindState;
-use crate::kind::staged::{Origin, Staged};
+use crate::kind::staged::Staged;
 
 /// The time in which a job may still finish when its shard must leave. Most calls of another service do,
 /// and then need no repetition.
@@ -94,11 +95,27 @@ where
         let Ok(_stay) = tenure.enter() else {
             return;
         };
+        let (engine, (cancel, mut discarded)) = (&self.kind.engine, oneshot::async_channel());
+        let pass = engine
+            .holds
+            .pass(&ticket.message.lane.to, Some(cancel), system)
+            .await;
+        if ticket.is_outdated(&engine.holds) {
+            return;
+        }
+        // A repair cannot wait for a job, which may run for an hour.
+        pass.leave();
+        let body = Arc::clone(&ticket.message.body);
         let (mut work, mut leave) = (
-            pin!(self.work(ticket)),
+            pin!(engine.traces.job(
+                W::NAME,
+                Body::parse(&body).message,
+                self.work(ticket, &pass)
+            )),
             pin!(self.until_leaving(&tenure, &mut shutdown)),
         );
         poll_fn(|cx| match work.as_mut().poll(cx) {
+            Poll::Pending if Pin::new(&mut discarded).poll(cx).is_ready() => Poll::Ready(()),
             Poll::Pending => leave.as_mut().poll(cx),
             ready => ready,
         })
@@ -126,9 +143,9 @@ where
         tenure.term.end.get().is_some() || self.system.has_ended()
     }
 
-    async fn work(&self, ticket: Ticket) {
+    async fn work(&self, ticket: Ticket, pass: &Pass) {
         let engine = &self.kind.engine;
-        let attempt = StoredAttempt::of(&ticket, engine.now());
+        let attempt = StoredAttempt::of(&ticket, engine);
         let mut applier = Applier::<W>::new(&self.system, W::NAME);
         let (job, take_reply) = match ports::decode_stored::<W>(&attempt.body, || applier.actor()) {
             Ok((job, take_reply)) => (job, take_reply),
@@ -137,6 +154,7 @@ where
                 return engine.report_unreadable(&ticket.message.lane, &error);
             }
         };
+        let variant = extend::variant::<W>(&job).name();
         let mut job = Unhandled(Some(job));
         let staged = &mut self.staged(&ticket);
         let failure = match &ticket.verdict {
@@ -144,10 +162,14 @@ where
             Some(Verdict::Refused(error)) => Some(attempt.fail(staged, error)),
             None if attempt.is_overdue(engine.now()) => Some(attempt.expire(staged)),
             None => {
+                let mut metered =
+                    self.kind
+                        .traffic
+                        .begin(Arc::clone(&ticket.message.lane.name), variant, None);
                 let handled = self.call(job.take(), &mut applier, &ticket).await;
                 match handled.and_then(|()| attempt.answer(take_reply)) {
                     Ok(answer) => {
-                        engine.findings.workers.succeeded(&self.kind.name);
+                        metered.end(false);
                         attempt.consume(staged);
                         attempt.send(staged, answer);
                         None
@@ -155,19 +177,20 @@ where
                     // The actors that it calls may have stopped already.
                     Err(_) if self.system.is_shutting_down() => return,
                     Err(error) => {
-                        let (kind, job) = (&self.kind.name, attempt.body.variant());
-                        engine
-                            .findings
-                            .workers
-                            .failed(kind, job, &error, engine.uptime());
+                        metered.end(true);
                         Some(attempt.fail(staged, &error))
                     }
                 }
             }
         };
+        if !pass.enter() {
+            return;
+        }
+        attempt.record(variant, failure.as_ref());
         if let Some(failure) = &failure {
-            let (name, variant) = (W::NAME, plain(attempt.body.variant()));
-            let text = format_args!("worker {name} failed in the job `{variant}`, which {failure}");
+            engine.traces.failed();
+            let (name, verb) = (W::NAME, failure.verb);
+            let text = format_args!("worker {name} {verb} the job `{variant}`, which {failure}");
             engine.system.report(LogEntry::error("durable"), text);
         }
         ticket.end(failure.map_or(Fate::Gone, |failure| failure.fate));
@@ -178,7 +201,7 @@ where
     fn staged(&self, ticket: &Ticket) -> Staged {
         let to = ticket.message.lane.to.clone();
         let mut staged = Staged::new(Arc::clone(&self.kind), to, Vec::new());
-        staged.origin = Some(Origin::of(&ticket.message));
+        staged.origin = Some(StoredAttempt::of(ticket, &self.kind.engine).origin());
         staged
     }
 

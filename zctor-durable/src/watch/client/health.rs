@@ -1,14 +1,15 @@
 //! The watches of this node, for the inspector and Prometheus.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use zctor::System;
 use zctor::extend::guard::{lock, plain};
 use zctor_health::{Check, Problem, Registration, Series};
 
 use super::registry::Registry;
 use crate::body::Body;
+use crate::engine::shared::Engine;
 
 /// A refusal is reported for this time.
 const RECENT: Duration = Duration::from_secs(10);
@@ -20,15 +21,19 @@ const CHECK: Check = Check::new(
 );
 const WATCHES: Series = Series::gauge("zctor_durable_watches", "The open watches of this node.");
 
-pub(super) fn register(system: &System, registry: Arc<Registry>) -> Registration {
-    let clock = system.clone();
-    zctor_health::register(system, move |report| {
+pub(super) fn register(engine: Arc<Engine>, registry: Arc<Registry>) -> Registration {
+    zctor_health::register(&engine.system.clone(), move |report| {
         let counts = registry.counts();
+        for (kind, traffic) in engine.traffic.all() {
+            traffic
+                .watches
+                .store(counts.by_kind.get(&kind).copied().unwrap_or(0), Relaxed);
+        }
         report.check(CHECK);
         report.sample(WATCHES, &[], counts.watches as f64);
         if counts
             .refused_at
-            .is_some_and(|at| clock.now() < at + RECENT)
+            .is_some_and(|at| engine.system.now() < at + RECENT)
         {
             let detail = format!(
                 "{} are open; drop the watches of clients that have gone, or add nodes",
@@ -36,6 +41,9 @@ pub(super) fn register(system: &System, registry: Arc<Registry>) -> Registration
             );
             let problem = Problem::warning("new watches are refused at this node's limit");
             report.problem(CHECK, problem.detail(detail));
+        }
+        if engine.meters.is_failing(engine.uptime()) {
+            return;
         }
         let failing = lock(&registry.failing);
         if let Some((query, error)) = failing

@@ -39,8 +39,9 @@ struct State {
     counts: Counts,
 }
 
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Default)]
 pub(super) struct Counts {
+    pub(super) by_kind: BTreeMap<Arc<str>, usize>,
     pub(super) watches: usize,
     pub(super) refused_at: Option<Instant>,
 }
@@ -73,6 +74,11 @@ impl Registry {
             });
         *watchers += 1;
         state.counts.watches += 1;
+        *state
+            .counts
+            .by_kind
+            .entry(Arc::clone(&feed.query.to.kind))
+            .or_default() += 1;
         let feed = Arc::clone(feed);
         drop(guard);
         let (number, needs_read) = feed.join();
@@ -91,6 +97,11 @@ impl Registry {
         feed.leave(number);
         let mut state = lock(&self.state);
         state.counts.watches -= 1;
+        *state
+            .counts
+            .by_kind
+            .entry(Arc::clone(&feed.query.to.kind))
+            .or_insert(1) -= 1;
         if let Some((_, watchers @ 2..)) = state.feeds.get_mut(&feed.query) {
             return *watchers -= 1;
         }
@@ -100,7 +111,7 @@ impl Registry {
     }
 
     pub(super) fn counts(&self) -> Counts {
-        lock(&self.state).counts
+        lock(&self.state).counts.clone()
     }
 
     /// Ends all watches, including later ones.

@@ -76,7 +76,7 @@ struct Subscriber {
 
 pub(super) fn spawn(registry: Arc<Registry>, publisher: Arc<Publisher>) {
     let system = publisher.engine.system.clone();
-    let health = health::register(&system, Arc::clone(&registry));
+    let health = health::register(Arc::clone(&publisher.engine), Arc::clone(&registry));
     // The first phase, because a handler may be waiting for a watch.
     let mut shutdown = system.shutdown_hook(ShutdownPhase::Actors, "watches".to_owned());
     let mut subscriber = Subscriber {

@@ -54,7 +54,11 @@ fn ask_that_keeps_failing_gives_up_and_leaves_no_dead_letter_and_no_row() {
         rig.sleep(6 * MINUTE).await;
         assert_eq!(office.outcomes().await, [""; 0]);
         rig.sleep(2 * MINUTE).await;
-        let words = ["`Run` of Notebook[n]", "12 failed attempts", "as ordered"];
+        let words = [
+            "`Run` of Notebook[\"n\"]",
+            "12 failed attempts",
+            "as ordered",
+        ];
         office.assert_outcome(&words).await;
         assert_eq!(lines(&office.notebooks, "n").await, [0; 0]);
         assert_eq!(

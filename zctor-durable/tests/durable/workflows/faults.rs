@@ -1,8 +1,8 @@
-//! Explorations: asks, jobs, deadlines and deletions, while commits fail and nodes come and go.
+//! Explorations: asks, jobs, deadlines, deletions and an operator's repairs, while commits fail and nodes come and go.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
 use zctor::sim::{Schedule, Sim, SimSystem};
@@ -27,7 +27,9 @@ struct Firm {
     names: &'static [&'static str],
     world: Arc<World>,
     site: Arc<Site>,
-    running: BTreeMap<&'static str, Durable<Planner>>,
+    running: BTreeMap<&'static str, (Store, Durable<Planner>)>,
+    /// The tags that an operator has tried to discard, and whether that has certainly succeeded.
+    discarded: Arc<Mutex<BTreeMap<u32, bool>>>,
 }
 
 impl Firm {
@@ -35,7 +37,10 @@ impl Firm {
         all[self.fleet.sim.random() as usize % all.len()].clone()
     }
 
-    async fn try_start(&self, name: &str) -> Result<Durable<Planner>, zctor_durable::StoreError> {
+    async fn try_start(
+        &self,
+        name: &str,
+    ) -> Result<(Store, Durable<Planner>), zctor_durable::StoreError> {
         let (fleet, node) = (&self.fleet, self.fleet.sim.node(name));
         if !node.is_alive() {
             node.restart();
@@ -52,7 +57,8 @@ impl Firm {
         let (site, workers) = (Arc::clone(&self.site), Workshop::worker_builder());
         let workers = workers.concurrency(3).max_attempts(4);
         workers.build(&store, WorkshopState { site, node }).await?;
-        planners(&store, &self.world, true).await
+        let planners = planners(&store, &self.world, true).await?;
+        Ok((store, planners))
     }
 
     async fn start(&mut self, name: &'static str) {
@@ -109,11 +115,39 @@ impl Firm {
                 fleet.sleep(time).await;
                 fleet.database.set_down(false);
             }
-            _ => self.running[name].get(self.pick(&PLANNERS)).kill(),
+            _ => self.running[name].1.get(self.pick(&PLANNERS)).kill(),
         }
         if !node.is_alive() {
             self.start(name).await;
         }
+    }
+
+    /// Retries or discards the newest requests of a planner, in the background.
+    fn repair(&self) {
+        let (name, key, discards) = (
+            self.pick(self.names),
+            self.pick(&PLANNERS),
+            self.pick(&[true, false]),
+        );
+        let (store, discarded) = (self.running[name].0.clone(), Arc::clone(&self.discarded));
+        drop(self.fleet.sim.node(name).spawn(async move {
+            let mut report = store.inspect("Planner", key).await.unwrap_or_default();
+            for request in report.asks.pop().into_iter().chain(report.jobs.pop()) {
+                let json = request.json.unwrap();
+                let tag = json
+                    .split([':', ',', '}'])
+                    .find_map(|word| word.parse().ok())
+                    .unwrap();
+                if !discards {
+                    drop(store.retry(&request.id).await);
+                    continue;
+                }
+                discarded.lock().unwrap().entry(tag).or_default();
+                if matches!(store.discard(&request.id).await, Ok(true)) {
+                    discarded.lock().unwrap().insert(tag, true);
+                }
+            }
+        }));
     }
 
     fn lines(&self, notebook: &str) -> Vec<u32> {
@@ -165,7 +199,10 @@ impl Firm {
                 );
                 continue;
             };
+            let discarded = self.discarded.lock().unwrap().get(tag).copied();
             let is_true = match (plan, *outcome) {
+                (_, Some(GAVE_UP) | None) if discarded.is_some() && writes == 0 => true,
+                _ if discarded == Some(true) => false,
                 (Plan::Ask(..), Some(REPLIED)) | (Plan::Decline(..), Some(FAILED)) => writes == 1,
                 (Plan::Ask(_, _, steps, within), Some(GAVE_UP)) => {
                     writes == 0 && (steps.len() > 1 || within.is_some())
@@ -200,13 +237,14 @@ impl Firm {
     }
 }
 
-async fn scenario(sim: SimSystem, names: &'static [&'static str]) {
+async fn scenario(sim: SimSystem, names: &'static [&'static str], has_operator: bool) {
     let mut firm = Firm {
         fleet: Fleet::new(sim.clone()),
         names,
         world: Arc::default(),
         site: Arc::default(),
         running: BTreeMap::new(),
+        discarded: Arc::default(),
     };
     for name in names {
         firm.start(name).await;
@@ -221,7 +259,7 @@ async fn scenario(sim: SimSystem, names: &'static [&'static str]) {
         firm.world.set_broken(is_broken);
         firm.site.is_broken.store(is_broken, SeqCst);
         let (name, plan) = (firm.pick(names), firm.random_plan(tag));
-        let planner = firm.running[name].get(firm.pick(&PLANNERS));
+        let planner = firm.running[name].1.get(firm.pick(&PLANNERS));
         let (call, system) = (planner.r#do(vec![plan.clone()]), firm.fleet.system(name));
         let call = async move { call.await.ok().map(|()| system.time()) };
         let call = sim.node(name).spawn(call);
@@ -230,6 +268,9 @@ async fn scenario(sim: SimSystem, names: &'static [&'static str]) {
             plans.insert(tag, (plan, call.await.flatten()));
         } else {
             calls.push((tag, plan, call));
+        }
+        if has_operator {
+            firm.repair();
         }
         if firm.pick(&[0, 1, 2, 3, 4, 5, 6, 7]) == 0 {
             sim.sleep(firm.pick(&[Duration::ZERO, 3 * MS, 10 * MS, 50 * MS]))
@@ -252,13 +293,13 @@ async fn scenario(sim: SimSystem, names: &'static [&'static str]) {
     assert_eq!(store.dead_letters(None, 9).await.unwrap(), []);
 }
 
-fn explore(seeds: u64, names: &'static [&'static str]) {
+fn explore(seeds: u64, names: &'static [&'static str], has_operator: bool) {
     let run = move |seed: u64| {
         println!("ZCTOR_SIM_SEED={seed}");
         let schedule = [Schedule::Random, Schedule::pct(3, 10_000)][seed as usize % 2];
         let builder = Sim::builder(seed).schedule(schedule).quiet();
         let sim = builder.time_limit(20 * MINUTE).build();
-        sim.run(|sim| scenario(sim, names)).unwrap();
+        sim.run(|sim| scenario(sim, names, has_operator)).unwrap();
     };
     within(30, move || match std::env::var("ZCTOR_SIM_SEED") {
         Ok(seed) => run(seed.trim().parse().expect("a number")),
@@ -268,10 +309,16 @@ fn explore(seeds: u64, names: &'static [&'static str]) {
 
 #[test]
 fn each_request_of_one_process_has_one_true_outcome() {
-    explore(80, &["a"]);
+    explore(80, &["a"], false);
 }
 
 #[test]
 fn each_request_of_three_nodes_has_one_true_outcome() {
-    explore(15, &["a", "b", "c"]);
+    explore(15, &["a", "b", "c"], false);
+}
+
+#[test]
+fn each_request_has_one_true_outcome_beside_an_operator() {
+    explore(40, &["a"], true);
+    explore(8, &["a", "b", "c"], true);
 }

@@ -72,13 +72,50 @@ fn worker_that_keeps_failing_is_reported_with_its_error_until_a_job_succeeds() {
         rig.sleep(70 * SECOND).await;
         assert_eq!(
             rig.problems().await,
-            ["the jobs of the worker Workshop keep failing"]
+            ["the job `Work` of Workshop keeps failing"]
         );
         let problem = format!("{:?}", rig.report().await.problems[0].1);
-        assert!(problem.contains("`Work`: the tool is broken"), "{problem}");
+        assert!(
+            problem.contains("the tool is broken (attempt 1 for Planner["),
+            "{problem}"
+        );
         office.site.is_broken.store(false, SeqCst);
         rig.sleep(3 * MINUTE).await;
         assert_eq!(rig.problems().await, [""; 0]);
+    });
+}
+
+#[test]
+fn jobs_that_soon_give_up_are_reported_until_they_stop_failing() {
+    in_memory_with(3, async |rig| {
+        let office = rig
+            .office_with(&Arc::default(), |it| it.max_attempts(1))
+            .await;
+        for _ in 0..8 {
+            office.plan(&[job(1, MS, End::Fail)]).await;
+            rig.sleep(SECOND).await;
+        }
+        assert_eq!(
+            rig.problems().await,
+            ["the job `Work` of Workshop keeps failing"]
+        );
+        rig.sleep(10 * SECOND).await;
+        assert_eq!(rig.problems().await, [""; 0]);
+    });
+}
+
+#[test]
+fn long_job_is_reported_only_if_it_is_unusual() {
+    in_memory_with(3, async |rig| {
+        let office = rig.office().await;
+        let unusual = ["the job `Work` of Workshop takes unusually long"];
+        for (seconds, problems) in [(20, &[][..]), (60, &[]), (400, &unusual)] {
+            office.plan(&[job(1, seconds * SECOND, End::Reply)]).await;
+            rig.report().await;
+            rig.sleep((seconds - 3) * SECOND).await;
+            assert_eq!(rig.problems().await, problems);
+            rig.sleep(SECOND).await;
+        }
     });
 }
 

@@ -7,5 +7,8 @@ mod format;
 mod jobs;
 mod nodes;
 mod planner;
+mod repairs;
 mod times;
+#[cfg(feature = "tracing")]
+mod traces;
 mod workshop;

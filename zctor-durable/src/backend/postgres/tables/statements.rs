@@ -2,12 +2,11 @@
 
 use std::borrow::Cow;
 
-use zctor::extend::guard::plain;
-
 use super::cells::{Cell, array_of};
 use super::ddl::function;
 use crate::backend::batch::Batch;
 use crate::backend::postgres::connection::Connection;
+use crate::backend::postgres::diagnosis::session;
 use crate::backend::postgres::errors::Fault;
 use crate::backend::postgres::statement::{Scope, Statement, bigint};
 use crate::backend::roster::Shards;
@@ -101,7 +100,7 @@ async fn lock_holder(
     table: &str,
 ) -> Result<Option<String>, Fault> {
     let mut select = Statement::new(format!(
-        "SELECT format('the session %s (%s, as %s)', l.pid, nullif(a.application_name, ''), a.usename)
+        "SELECT l.pid, a.application_name, a.usename::text
         FROM pg_locks l JOIN pg_class c ON c.oid = l.relation
         JOIN pg_stat_activity a ON a.pid = l.pid AND a.datname = current_database()
         WHERE c.relname = $1::name AND l.mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock') AND c.relnamespace = (
@@ -110,8 +109,7 @@ async fn lock_holder(
         ORDER BY l.mode IN ('RowShareLock', 'RowExclusiveLock'), l.granted DESC, a.xact_start NULLS FIRST LIMIT 1"
     ));
     let row = connection.query(select.bind(table)).await?.pop();
-    row.map(|row| Ok(plain(&row.try_get::<_, &str>(0)?.replace("(, ", "("))))
-        .transpose()
+    Ok(row.as_ref().map(session).transpose()?)
 }
 
 pub(in crate::backend::postgres) async fn select(

@@ -2,6 +2,7 @@
 
 use super::rig::{SERVER, eventually, join, new_store};
 use crate::backend::delivery::{Index, Position, Scan};
+use crate::backend::lookup::{LetterSearch, Lookup, start_of};
 use crate::backend::postgres::Postgres;
 use crate::backend::rows::Write;
 use crate::backend::tests::rig::{Node, at, dead, failed, put, receipt, scan, state, tell, timer};
@@ -44,6 +45,17 @@ fn use_each_statement(node: &Node<'_, Postgres>) {
         );
         node.wait(node.backend.backlog(at("K", "z")));
         node.write(&[Write::Failure(id, None), Write::Failure(-id, None)]);
+        node.wait(node.backend.summary(at("K", "5")));
+        let starts = [false, true].map(|is_timer| start_of(&at("K", "5"), is_timer, ""));
+        node.wait(node.backend.sent("K/5".into(), starts[0].clone(), 2));
+        node.wait(node.backend.messages(starts.into(), 2, 9));
+        node.wait(node.backend.letters(LetterSearch {
+            of: Some(at("K", "5")),
+            from: 2_000,
+            limit: 2,
+            max_body: 9,
+        }));
+        node.write(&[Write::DeleteReceipt(at("K", "z"), "r".into())]);
         node.keys(Some("5"), 2);
         node.write(&[
             Write::Revive(letters[0].clone()),

@@ -55,6 +55,7 @@ impl Dispatcher {
         let Requested {
             key,
             tenure,
+            edition,
             lanes,
             is_backlog,
         } = request;
@@ -99,6 +100,7 @@ impl Dispatcher {
                     message: waiting.message,
                     failure: waiting.failure.map(Box::new),
                     verdict,
+                    edition,
                     turn: Arc::clone(&turn),
                     position: tickets.len(),
                     lane_end,

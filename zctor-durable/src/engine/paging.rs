@@ -13,7 +13,7 @@ use crate::engine::shared::Engine;
 use crate::error::StoreError;
 use crate::table::layout::{Cells, KEY, seq_of};
 use crate::table::selection::Selection;
-use crate::table::text::hex;
+use crate::table::text::{hex, unhex};
 use crate::table::value::{Type, Value};
 
 /// Even the longest entry of an index has a shorter cursor.
@@ -23,7 +23,7 @@ const MAX_CURSOR: usize = 64 << 10;
 const DELETED_TOGETHER: usize = 500;
 
 /// Returns a page of `all`, which has one segment, and the cursor of the next page if there is one.
-pub(super) async fn page(
+pub(crate) async fn page(
     engine: &Engine,
     all: &Selection,
     cursor: Option<&str>,
@@ -91,11 +91,8 @@ fn encode(position: &[Value]) -> String {
 }
 
 fn decode(all: &Selection, cursor: &str) -> Option<Vec<Value>> {
-    let pairs = (0..Some(cursor.len()).filter(|bytes| *bytes <= MAX_CURSOR)?).step_by(2);
-    let json: Option<Vec<u8>> = pairs
-        .map(|at| u8::from_str_radix(cursor.get(at..at + 2)?, 16).ok())
-        .collect();
-    let (rest, segment): (Vec<Value>, _) = (serde_json::from_slice(&json?).ok()?, &all.segments[0]);
+    let json = unhex(Some(cursor).filter(|cursor| cursor.len() <= MAX_CURSOR)?)?;
+    let (rest, segment): (Vec<Value>, _) = (serde_json::from_slice(&json).ok()?, &all.segments[0]);
     let columns = &all.order[segment.equal.len()..];
     let fits = |(value, at): (&Value, &usize)| match value {
         Value::Null => all.table.columns[*at].is_nullable,
@@ -108,7 +105,7 @@ fn decode(all: &Selection, cursor: &str) -> Option<Vec<Value>> {
 }
 
 /// Deletes the rows of `all` in many small commits, and returns their number.
-pub(super) async fn delete(
+pub(crate) async fn delete(
     engine: &Engine,
     mut all: Selection,
     mut cursor: Option<String>,

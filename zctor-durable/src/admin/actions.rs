@@ -1,0 +1,289 @@
+//! [`Admin`]: retries, discards and purges, each with a line in the log.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::extend::guard::plain;
+
+use super::causes::cause_of;
+use super::key;
+use super::letters::{self, Letters};
+use crate::backend::lookup::{LetterSearch, Listed, Lookup, SHOWN_BODY, start_of_kind};
+use crate::backend::rows::{Address, Message, Write};
+use crate::body::{Body, MARKER};
+use crate::engine::call::Access;
+use crate::engine::repair;
+use crate::engine::repair::order::{Repair, Repaired};
+use crate::engine::shared::Engine;
+use crate::error::StoreError;
+use crate::report::{KeyReport, Locator, MessageRole, Purged};
+
+/// A repair is repeated for so many milliseconds after its first failure, which outlasts a takeover.
+const PATIENCE: i64 = 15_000;
+const PAUSE: Duration = Duration::from_millis(250);
+
+/// The messages of one read.
+const PAGE: usize = 128;
+
+#[derive(Clone)]
+pub(crate) struct Admin {
+    pub(crate) engine: Arc<Engine>,
+    pub(crate) access: Access,
+    pub(crate) letters: Letters,
+}
+
+impl Admin {
+    pub(crate) fn lookup(&self) -> &dyn Lookup {
+        &*self.engine.backend
+    }
+
+    /// Returns the kinds that any node runs, or that this one calls.
+    pub(super) fn kinds(&self) -> BTreeSet<Arc<str>> {
+        let own = self.engine.traffic.all().into_keys();
+        own.chain(self.engine.findings.hosted()).collect()
+    }
+
+    pub(crate) async fn inspect(
+        &self,
+        key: &Address,
+        with_data: bool,
+    ) -> Result<KeyReport, StoreError> {
+        key::read(
+            self.lookup(),
+            key,
+            self.kinds(),
+            self.engine.now(),
+            with_data,
+        )
+        .await
+    }
+
+    pub(crate) async fn retry(&self, id: &str) -> Result<bool, StoreError> {
+        let locator = Locator::parse(id)?;
+        if let Some(Listed {
+            message, failure, ..
+        }) = locator.find(self.lookup()).await?
+        {
+            // A hold would drop the result of a job that is running.
+            if message.due <= self.engine.now() {
+                return Ok(true);
+            }
+            if message.attempts == 0 && failure.is_none() {
+                return Err(refusal(
+                    &message,
+                    "is a timer that has not failed, so it cannot be retried",
+                ));
+            }
+            if self
+                .change(&message, Repair::Retry(locator.clone()), "retried")
+                .await?
+            {
+                return Ok(true);
+            }
+        }
+        self.change_letter(&locator, letters::revive, "retried")
+            .await
+    }
+
+    pub(crate) async fn discard(&self, id: &str) -> Result<bool, StoreError> {
+        let locator = Locator::parse(id)?;
+        if let Some(Listed { message, .. }) = locator.find(self.lookup()).await? {
+            if MessageRole::of(&message) == MessageRole::Outcome
+                || message.lane.name.starts_with(MARKER)
+            {
+                return Err(refusal(
+                    &message,
+                    "is the outcome of an ask or a job, which its key must get; correct its handler, or purge the key",
+                ));
+            }
+            if self
+                .change(&message, Repair::Discard(locator.clone()), "discarded")
+                .await?
+            {
+                return Ok(true);
+            }
+        }
+        self.change_letter(&locator, letters::delete, "discarded")
+            .await
+    }
+
+    async fn change(
+        &self,
+        message: &Message,
+        repair: Repair,
+        verb: &str,
+    ) -> Result<bool, StoreError> {
+        let repaired = self.on_owner(&message.lane.to, repair).await;
+        let failed = |error| {
+            StoreError::caused(
+                format_args!("{} may not have been {verb}", describe(message)),
+                error,
+            )
+        };
+        let is_done = repaired.map_err(failed)?.is_done;
+        if is_done {
+            self.engine
+                .warn(format_args!("an operator has {verb} {}", describe(message)));
+        }
+        Ok(is_done)
+    }
+
+    async fn change_letter(
+        &self,
+        locator: &Locator,
+        take: fn(Message) -> Vec<Write>,
+        verb: &str,
+    ) -> Result<bool, StoreError> {
+        let taken = self.letters.take(&self.engine, locator.id(), take).await?;
+        let log = |message: &Message| {
+            self.engine.warn(format_args!(
+                "an operator has {verb} {}, a dead letter",
+                describe(message)
+            ))
+        };
+        Ok(taken.inspect(log).is_some())
+    }
+
+    pub(crate) async fn retry_cause(&self, cause: &str) -> Result<u64, StoreError> {
+        if cause.len() != 16 || !cause.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+            return Err(StoreError::invalid_input(
+                "the ID is invalid; pass the `id` of a `DeadLetterCause`",
+            ));
+        }
+        let (mut next, mut count) = (Some(i64::MIN), 0);
+        while let Some(from) = next {
+            let search = LetterSearch {
+                of: None,
+                from,
+                limit: PAGE,
+                max_body: SHOWN_BODY,
+            };
+            let mut page = self.lookup().letters(search).await?;
+            page.found.retain(|letter| cause_of(letter) == cause);
+            for run in page
+                .found
+                .chunk_by(|one, next| one.is_whole() && next.is_whole())
+            {
+                if run[0].is_whole() {
+                    let writes = run
+                        .iter()
+                        .flat_map(|letter| letters::revive(letter.message.clone()));
+                    self.engine.commit(None, writes.collect()).await?;
+                } else {
+                    self.letters
+                        .take(&self.engine, run[0].message.id, letters::revive)
+                        .await?;
+                }
+                let (number, first) = (run.len(), describe(&run[0].message));
+                self.engine.warn(format_args!("an operator has retried dead letters of one cause: {number}, beginning with {first}"));
+                count += number as u64;
+            }
+            next = page.next;
+        }
+        Ok(count)
+    }
+
+    pub(crate) async fn purge(&self, key: &Address) -> Result<Purged, StoreError> {
+        let purge = async {
+            let Repaired {
+                last_id, purged, ..
+            } = self.on_owner(key, Repair::Purge).await?;
+            for kind in self.lookup().summary(key.clone()).await?.kinds {
+                self.withdraw_requests(key, kind, last_id).await?;
+            }
+            self.delete_dead_jobs(key, last_id).await?;
+            self.engine.warn(format_args!("{key} was purged"));
+            Ok(purged)
+        };
+        let failed = |error: StoreError| {
+            StoreError::caused(
+                format_args!("the purge of {key} is incomplete, so repeat it"),
+                error,
+            )
+        };
+        purge.await.map_err(failed)
+    }
+
+    async fn withdraw_requests(
+        &self,
+        sender: &Address,
+        kind: Arc<str>,
+        last_id: i64,
+    ) -> Result<(), StoreError> {
+        let mut next = Some(start_of_kind(kind));
+        while let Some(from) = next {
+            let mut page = self.lookup().sent(sender.as_sender(), from, PAGE).await?;
+            page.found.retain(|(_, id)| *id <= last_id);
+            for row in self.lookup().at(page.found, SHOWN_BODY).await? {
+                if matches!(
+                    MessageRole::of(&row.message),
+                    MessageRole::Ask | MessageRole::Job
+                ) {
+                    self.on_owner(&row.message.lane.to, Repair::Withdraw(Locator::of(&row)))
+                        .await?;
+                }
+            }
+            next = page.next;
+        }
+        Ok(())
+    }
+
+    /// A job may have become a dead letter before it was withdrawn.
+    async fn delete_dead_jobs(&self, sender: &Address, last_id: i64) -> Result<(), StoreError> {
+        let mut next = Some(i64::MIN);
+        while let Some(from) = next {
+            let page = self
+                .lookup()
+                .letters(LetterSearch {
+                    of: Some(sender.clone()),
+                    from,
+                    limit: PAGE,
+                    max_body: 0,
+                })
+                .await?;
+            let messages = page.found.iter().map(|letter| &letter.message);
+            let jobs = messages.filter(|message| {
+                message.id <= last_id && MessageRole::of(message) == MessageRole::Job
+            });
+            self.engine
+                .commit(None, jobs.map(|job| Write::Dead(job.id, None)).collect())
+                .await?;
+            next = page.next;
+        }
+        Ok(())
+    }
+
+    async fn on_owner(&self, key: &Address, repair: Repair) -> Result<Repaired, StoreError> {
+        let (engine, mut first_failure) = (&self.engine, None);
+        loop {
+            let result = match &self.access {
+                Access::Sole(tenure) => {
+                    repair::start(engine, Arc::clone(tenure), key.clone(), repair.clone()).await
+                }
+                Access::Shared(router) => router.repair(key.clone(), repair.clone()).await,
+            };
+            let now = engine.uptime();
+            if result.is_ok()
+                || now - *first_failure.get_or_insert(now) >= PATIENCE
+                || engine.system.is_shutting_down()
+                || engine.work.is_closed()
+            {
+                return result;
+            }
+            engine.system.sleep(PAUSE).await;
+        }
+    }
+}
+
+fn describe(Message { lane, body, .. }: &Message) -> String {
+    format!(
+        "the stored `{}` to {} ({lane})",
+        plain(Body::parse(body).variant()),
+        lane.to
+    )
+}
+
+fn refusal(message: &Message, reason: &str) -> StoreError {
+    StoreError::invalid_input(format_args!("{} {reason}", describe(message)))
+}

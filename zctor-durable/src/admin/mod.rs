@@ -1,0 +1,12 @@
+//! Looks at a store and mends it, for the Rust API, the inspector and the program `zctor-durable`.
+//!
+//! `key.rs` and `causes.rs` only read, so they need no running node. `actions.rs` takes each change of a waiting
+//! message to the key's owner, where `engine/repair/` makes it. Any node may change a dead letter.
+
+pub(crate) mod actions;
+pub(crate) mod causes;
+pub(crate) mod inspector;
+pub(crate) mod key;
+pub(crate) mod letters;
+#[cfg(feature = "postgres")]
+pub(crate) mod offline;

@@ -1,0 +1,82 @@
+//! The reads of one key in memory.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use super::rows::Rows;
+use crate::backend::lookup::{LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, Summary};
+use crate::backend::rows::{Address, Message, Slot};
+
+impl Rows {
+    pub(super) fn summary(&self, of: &Address) -> Summary {
+        let state = self.states.get(of).map(|row| {
+            let json = (row.json.len() <= SHOWN_STATE).then(|| row.json.to_string());
+            (row.version.into(), row.json.len() as u64, json)
+        });
+        let mut members = self.nodes.roster(false).members.into_iter();
+        let owner = members
+            .find(|member| self.nodes.is_shared() && member.node == self.nodes.shard_of(of).node);
+        let kinds = self.survey(0, u64::MAX).kinds.into_iter();
+        Summary {
+            state,
+            owner: owner.map(|member| member.contact.name),
+            kinds: kinds.map(|kind| kind.kind).collect(),
+        }
+    }
+
+    fn listed(&self, message: &Message, max_body: usize) -> Listed {
+        let body = message.body[..max_body.min(message.body.len())].into();
+        Listed {
+            message: Message {
+                body,
+                ..message.clone()
+            },
+            bytes: message.body.len() as u64,
+            failure: self.failures.get(&message.id).cloned(),
+            death: None,
+        }
+    }
+
+    pub(super) fn messages(&self, from: &Slot, limit: usize, max_body: usize) -> Vec<Listed> {
+        let timers = self.timers.range(&from.0..).map(|(_, timer)| timer);
+        let rows: &mut dyn Iterator<Item = &Message> = match from.0.is_timer {
+            true => &mut timers.filter(|timer| timer.slot() >= *from),
+            false => &mut self.tells.range(from..).map(|(_, tell)| tell),
+        };
+        let own = rows.take_while(|message| message.lane.to == from.0.to);
+        own.take(limit)
+            .map(|message| self.listed(message, max_body))
+            .collect()
+    }
+
+    pub(super) fn sent(&self, sender: &Arc<str>, from: &Slot, limit: usize) -> Matches<Slot, Slot> {
+        let slots = self.tells.range(from..).map(|(slot, _)| slot);
+        let slots = slots.take_while(|slot| slot.0.to.kind == from.0.to.kind);
+        let rows =
+            slots.map(|slot| Ok((slot.clone(), (slot.0.name == *sender).then(|| slot.clone()))));
+        let Ok(matches) = Matches::of::<Infallible>(rows, limit);
+        matches
+    }
+
+    pub(super) fn letters(&self, search: &LetterSearch) -> Matches<Listed, i64> {
+        let rows = self.dead.range(search.from..).map(|(id, dead)| {
+            let lane = &dead.message.lane;
+            let concerns =
+                |key: &Address| lane.to == *key || !lane.is_timer && lane.name == key.as_sender();
+            let listed = search.of.as_ref().is_none_or(concerns).then(|| Listed {
+                death: Some((dead.at, dead.error.chars().take(SHOWN_ERROR).collect())),
+                ..self.listed(
+                    &Message {
+                        due: 0,
+                        period: None,
+                        ..dead.message.clone()
+                    },
+                    search.max_body,
+                )
+            });
+            Ok((*id, listed))
+        });
+        let Ok(matches) = Matches::of::<Infallible>(rows, search.limit);
+        matches
+    }
+}

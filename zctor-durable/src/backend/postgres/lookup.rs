@@ -1,0 +1,142 @@
+//! The queries of one key. Each calls a function of `sql/support.sql`.
+
+use std::sync::Arc;
+
+use tokio_postgres::{Error, Row};
+
+use super::connection::Connection;
+use super::delivery::waiting;
+use super::errors::Fault;
+use super::reads::{count, dead_letter, text};
+use super::statement::{Scope, Statement, bigint, escape, unescape};
+use crate::backend::delivery::Waiting;
+use crate::backend::lookup::{
+    LetterSearch, Listed, Matches, SEARCHED, SHOWN_ERROR, SHOWN_STATE, Summary,
+};
+use crate::backend::rows::{Address, Dead, Lane, Slot};
+use crate::json::shard_of;
+
+pub(super) async fn summary(
+    connection: &Connection,
+    scope: Scope<'_>,
+    of: Address,
+) -> Result<Summary, Fault> {
+    let mut call = Statement::call(scope, "zctor_summary_1");
+    call.bind(&*of.kind)
+        .bind(&*of.key)
+        .bind(i16::from(shard_of(&of.key)))
+        .bind(bigint(SHOWN_STATE));
+    let row = connection.query_one(&call).await?;
+    let state = match row.try_get(0)? {
+        Some(version) => Some((version, count(&row, 1)?, row.try_get(2)?)),
+        None => None,
+    };
+    let kinds: Vec<&str> = row.try_get(4)?;
+    Ok(Summary {
+        state,
+        owner: row.try_get(3)?,
+        kinds: kinds.into_iter().map(Arc::from).collect(),
+    })
+}
+
+pub(super) async fn messages(
+    connection: &Connection,
+    scope: Scope<'_>,
+    from: Vec<Slot>,
+    limit: usize,
+    max_body: usize,
+) -> Result<Vec<Listed>, Fault> {
+    let from = Vec::from_iter(&from);
+    let mut call = Statement::call(scope, "zctor_messages_1");
+    call.column(&from, |(lane, _)| &*lane.to.kind)
+        .column(&from, |(lane, _)| lane.is_timer)
+        .column(&from, |(lane, _)| &*lane.to.key)
+        .column(&from, |(lane, _)| escape(&lane.name))
+        .column(&from, |(_, position)| *position);
+    let rows = connection
+        .query(call.bind(bigint(limit)).bind(bigint(max_body)))
+        .await?;
+    let listed = |row: &Row| {
+        let changed = || Fault::Unfit("its function `zctor_messages_1` was changed".into());
+        let (first, _) = from.get(count(row, 0)? as usize).ok_or_else(changed)?;
+        let lane = Lane {
+            name: unescape(row.try_get(13)?),
+            ..first.clone()
+        };
+        let Waiting { message, failure } = waiting(&lane, row)?;
+        Ok(Listed {
+            message,
+            bytes: count(row, 14)?,
+            failure,
+            death: None,
+        })
+    };
+    rows.iter().map(listed).collect()
+}
+
+pub(super) async fn sent(
+    connection: &Connection,
+    scope: Scope<'_>,
+    sender: Arc<str>,
+    (first, position): Slot,
+    limit: usize,
+) -> Result<Matches<Slot, Slot>, Fault> {
+    let mut call = Statement::call(scope, "zctor_sent_1");
+    call.bind(escape(&sender))
+        .bind(&*first.to.kind)
+        .bind(&*first.to.key)
+        .bind(escape(&first.name))
+        .bind(position);
+    let rows = connection
+        .query(call.bind(bigint(limit)).bind(bigint(SEARCHED)))
+        .await?;
+    let slot = |row: &Row| {
+        let mut lane = first.clone();
+        (lane.to.key, lane.name) = (text(row, 0)?, unescape(row.try_get(1)?));
+        Ok((lane, row.try_get(2)?))
+    };
+    Ok(matches(rows, slot, slot)?)
+}
+
+pub(super) async fn letters(
+    connection: &Connection,
+    scope: Scope<'_>,
+    search: LetterSearch,
+) -> Result<Matches<Listed, i64>, Fault> {
+    let (of, sender) = (
+        search.of.as_ref(),
+        search.of.as_ref().map(Address::as_sender),
+    );
+    let mut call = Statement::call(scope, "zctor_letters_1");
+    call.bind(search.from)
+        .bind(of.map(|of| &*of.kind))
+        .bind(of.map(|of| &*of.key))
+        .bind(sender.as_deref().map(escape));
+    for limit in [search.limit, SEARCHED, search.max_body, SHOWN_ERROR] {
+        call.bind(bigint(limit));
+    }
+    let listed = |row: &Row| {
+        let Dead { message, error, at } = dead_letter(row)?;
+        Ok(Listed {
+            message,
+            bytes: count(row, 9)?,
+            failure: None,
+            death: Some((at, error)),
+        })
+    };
+    Ok(matches(connection.query(&call).await?, listed, |row| {
+        row.try_get(0)
+    })?)
+}
+
+fn matches<T, P>(
+    mut rows: Vec<Row>,
+    value: impl Fn(&Row) -> Result<T, Error>,
+    position: impl Fn(&Row) -> Result<P, Error>,
+) -> Result<Matches<T, P>, Error> {
+    let beyond = rows.pop_if(|row| matches!(row.try_get("beyond"), Ok(true)));
+    Ok(Matches {
+        found: rows.iter().map(value).collect::<Result<_, _>>()?,
+        next: beyond.as_ref().map(position).transpose()?,
+    })
+}

@@ -1,0 +1,72 @@
+//! The calls for those who look after a store. They take the connection of surveys, so they delay no load.
+
+use std::sync::Arc;
+
+use futures_util::FutureExt;
+use zctor::System;
+
+use super::pool::Purpose;
+use super::{Postgres, Target, Via, diagnosis, lookup, schema};
+use crate::backend::Answer;
+use crate::backend::diagnosis::{Cause, Diagnosis};
+use crate::backend::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
+use crate::backend::rows::{Address, Slot};
+use crate::error::StoreError;
+
+impl Postgres {
+    /// Connects to a store that exists, without writing to it.
+    pub(crate) async fn for_lookups(
+        system: &System,
+        target: Target,
+    ) -> Result<Postgres, StoreError> {
+        let postgres = Postgres::new(system, target).await?;
+        let checked = postgres.ask(Purpose::Survey, "read", |connection, shared| {
+            schema::require_current(connection, shared.pool.target.schema()).boxed()
+        });
+        checked.await.map(|()| postgres)
+    }
+}
+
+impl Lookup for Postgres {
+    fn summary(&self, of: Address) -> Answer<Summary> {
+        self.ask(Purpose::Survey, "read", move |connection, shared| {
+            lookup::summary(connection, shared.scope(), of).boxed()
+        })
+    }
+
+    fn messages(&self, from: Vec<Slot>, limit: usize, max_body: usize) -> Answer<Vec<Listed>> {
+        self.ask(Purpose::Survey, "read", move |connection, shared| {
+            lookup::messages(connection, shared.scope(), from, limit, max_body).boxed()
+        })
+    }
+
+    fn sent(&self, sender: Arc<str>, from: Slot, limit: usize) -> Answer<Matches<Slot, Slot>> {
+        self.ask(Purpose::Survey, "read", move |connection, shared| {
+            lookup::sent(connection, shared.scope(), sender, from, limit).boxed()
+        })
+    }
+
+    fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, i64>> {
+        self.ask(Purpose::Survey, "read", move |connection, shared| {
+            lookup::letters(connection, shared.scope(), search).boxed()
+        })
+    }
+}
+
+impl Diagnosis for Postgres {
+    fn cause(&self) -> Answer<Option<Cause>> {
+        self.ask(Via::Spare, "read", |connection, shared| {
+            diagnosis::cause(connection, shared.pool.target.schema()).boxed()
+        })
+    }
+
+    fn login_error(&self) -> Option<StoreError> {
+        self.shared.pool.login_error()
+    }
+
+    fn record_loss(&self, at: Option<i64>) -> Answer<()> {
+        self.ask(Purpose::Survey, "write to", move |connection, shared| {
+            diagnosis::record_loss(connection, &shared.schema, at).boxed()
+        })
+    }
+}

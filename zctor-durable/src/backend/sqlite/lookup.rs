@@ -1,0 +1,121 @@
+//! The queries of one key.
+
+use rusqlite::{Connection, OptionalExtension, Result};
+
+use super::delivery::waiting;
+use super::reads::{count, dead_letter, kinds, lossy};
+use crate::backend::delivery::Waiting;
+use crate::backend::lookup::{LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, Summary};
+use crate::backend::rows::{Address, Dead, Lane, Slot};
+
+pub(super) fn summary(connection: &Connection, of: &Address) -> Result<Summary> {
+    let mut select = connection
+        .prepare_cached("SELECT version, state FROM zctor_states WHERE kind = ? AND key = ?")?;
+    let state = select.query_row((&of.kind, &of.key), |row| {
+        let json = row.get_ref(1)?.as_bytes()?;
+        let shown = (json.len() <= SHOWN_STATE).then(|| String::from_utf8_lossy(json).into());
+        Ok((row.get(0)?, json.len() as u64, shown))
+    });
+    Ok(Summary {
+        state: state.optional()?,
+        owner: None,
+        kinds: Vec::from_iter(kinds(connection)?),
+    })
+}
+
+pub(super) fn messages(
+    connection: &Connection,
+    from: &[Slot],
+    limit: usize,
+    max_body: usize,
+) -> Result<Vec<Listed>> {
+    let mut select = connection.prepare_cached(
+        "SELECT m.id, m.due, m.period, m.attempts, coalesce(substr(m.body, 1, ?), x''), m.position,
+         f.due, f.scheduled, f.first_attempt, f.crashes, f.running_on, f.uptime, f.error, m.lane, length(m.body)
+         FROM zctor_messages m LEFT JOIN zctor_failures f ON f.id = m.id
+         WHERE m.kind = ? AND m.timer = ? AND m.key = ? AND (m.lane, m.position) >= (?, ?)
+         ORDER BY m.lane, m.position",
+    )?;
+    let mut found = Vec::new();
+    for (first @ Lane { to, is_timer, name }, position) in from {
+        let rows = select.query_map(
+            (max_body as i64, &to.kind, is_timer, &to.key, name, position),
+            |row| {
+                let lane = Lane {
+                    name: lossy(row, 13)?,
+                    ..first.clone()
+                };
+                let Waiting { message, failure } = waiting(&lane, row)?;
+                Ok(Listed {
+                    message,
+                    bytes: count(row, 14)?,
+                    failure,
+                    death: None,
+                })
+            },
+        )?;
+        found.extend(rows.take(limit).collect::<Result<Vec<_>>>()?);
+    }
+    Ok(found)
+}
+
+pub(super) fn sent(
+    connection: &Connection,
+    sender: &str,
+    (first, position): &Slot,
+    limit: usize,
+) -> Result<Matches<Slot, Slot>> {
+    let mut select = connection.prepare_cached(
+        "SELECT key, lane, position FROM zctor_messages
+         WHERE kind = ? AND timer = 0 AND (key, lane, position) >= (?, ?, ?) ORDER BY key, lane, position",
+    )?;
+    let rows = select.query_map(
+        (&first.to.kind, &first.to.key, &first.name, position),
+        |row| {
+            let mut slot = (first.clone(), row.get(2)?);
+            (slot.0.to.key, slot.0.name) = (lossy(row, 0)?, lossy(row, 1)?);
+            let found = (*slot.0.name == *sender).then(|| slot.clone());
+            Ok((slot, found))
+        },
+    )?;
+    Matches::of(rows, limit)
+}
+
+pub(super) fn letters(
+    connection: &Connection,
+    search: &LetterSearch,
+) -> Result<Matches<Listed, i64>> {
+    // The two statements must see the same rows.
+    let transaction = connection.unchecked_transaction()?;
+    let mut ids = transaction.prepare_cached(
+        "SELECT id, ?1 IS NULL OR kind = ?1 AND key = ?2 OR timer = 0 AND lane = ?3
+         FROM zctor_dead_letters WHERE id >= ?4 ORDER BY id",
+    )?;
+    let mut letter = transaction.prepare_cached(
+        "SELECT id, kind, timer, key, lane, attempts, failed_at, substr(error, 1, ?),
+         coalesce(substr(body, 1, ?), x''), length(body) FROM zctor_dead_letters WHERE id = ?",
+    )?;
+    let mut read = |id: i64| {
+        letter.query_row((SHOWN_ERROR as i64, search.max_body as i64, id), |row| {
+            let Dead { message, error, at } = dead_letter(row)?;
+            Ok(Listed {
+                message,
+                bytes: count(row, 9)?,
+                failure: None,
+                death: Some((at, error)),
+            })
+        })
+    };
+    let of = search.of.as_ref();
+    let parameters = (
+        of.map(|of| &of.kind),
+        of.map(|of| &of.key),
+        of.map(Address::as_sender),
+        search.from,
+    );
+    let rows = ids.query_map(parameters, |row| {
+        let (id, is_match): (i64, bool) = row.try_into()?;
+        Ok((id, is_match.then(|| read(id)).transpose()?))
+    })?;
+    Matches::of(rows, search.limit)
+}

@@ -1,0 +1,125 @@
+//! The reads of one key, and the deletion of receipts.
+
+use super::rig::{Join, at, dead, failed, failure, put, receipt, state, tell, timer};
+use crate::backend::lookup::{LetterSearch, Listed, Lookup, SHOWN_STATE, start_of, start_of_kind};
+use crate::backend::rows::{Message, Write};
+
+suite! {
+    on_memory_and_sqlite, on_postgres:
+    summary_has_a_state_unless_it_is_large,
+    messages_stay_within_their_key_and_are_cut,
+    searches_continue_where_they_have_stopped,
+    deleted_receipt_leaves_the_others,
+}
+
+fn ids(rows: &[Listed]) -> Vec<i64> {
+    rows.iter().map(|row| row.message.id).collect()
+}
+
+fn summary_has_a_state_unless_it_is_large(join: Join) {
+    let (node, large) = (join(), "1".repeat(SHOWN_STATE + 1));
+    node.write(&[
+        state("K", "a", "\"é\""),
+        state("K", "b", &large),
+        put(tell("L", "c", "s", 1)),
+    ]);
+    let summary = |key| node.wait(node.backend.summary(at("K", key)));
+    let shown = |key| summary(key).state.map(|(_, bytes, json)| (bytes, json));
+    assert_eq!(shown("a"), Some((4, Some("\"é\"".to_owned()))));
+    assert_eq!(shown("b"), Some((large.len() as u64, None)));
+    assert_eq!(
+        (shown("c"), summary("c").kinds.join(",")),
+        (None, "K,L".to_owned())
+    );
+}
+
+fn messages_stay_within_their_key_and_are_cut(join: Join) {
+    let node = join();
+    let first = Message {
+        body: b"12345"[..].into(),
+        ..tell("K", "a", "s\0", 5)
+    };
+    let (second, gone) = (tell("K", "a", "t", 3), tell("K", "a", "t", 2));
+    node.write(
+        &[
+            first.clone(),
+            second.clone(),
+            tell("K", "b", "s", 1),
+            timer("K", "a", "t", 9, 7),
+        ]
+        .map(put),
+    );
+    node.write(&[failed(&first)]);
+    let list = |is_timer, limit| {
+        node.wait(
+            node.backend
+                .messages(vec![start_of(&at("K", "a"), is_timer, "")], limit, 2),
+        )
+    };
+    assert_eq!(
+        (ids(&list(false, 9)), ids(&list(true, 9))),
+        (vec![5, 3], vec![9])
+    );
+    let [row] = &list(false, 1)[..] else { panic!() };
+    assert_eq!(
+        (&*row.message.body, row.bytes, &row.failure),
+        (&b"12"[..], 5, &Some(failure(&first)))
+    );
+    let store: &dyn Lookup = &*node.backend;
+    let find = |slots| ids(&node.wait(store.at(slots, 0)));
+    assert_eq!([find(vec![]), find(vec![gone.slot()])], [[0; 0]; 2]);
+    assert_eq!(find(vec![second.slot(), gone.slot(), first.slot()]), [5, 3]);
+}
+
+fn searches_continue_where_they_have_stopped(join: Join) {
+    let node = join();
+    let message = |id| {
+        tell(
+            "W",
+            &format!("{id:02}"),
+            if [1, 2, 3, 13].contains(&id) {
+                "K/a"
+            } else {
+                "K/ab"
+            },
+            id,
+        )
+    };
+    for id in 1..15 {
+        node.write(&[put(message(id)), dead(message(id))]);
+    }
+    node.write(&[
+        put(tell("X", "", "K/a", 20)),
+        dead(tell("K", "a", "s", 21)),
+        dead(timer("K", "b", "K/a", 22, 0)),
+    ]);
+    let (mut next, mut pages) = (Some(start_of_kind("W".into())), Vec::new());
+    while let Some(from) = next {
+        let page = node.wait(node.backend.sent("K/a".into(), from, 2));
+        pages.push(Vec::from_iter(page.found.iter().map(|slot| slot.1)));
+        next = page.next;
+    }
+    assert_eq!(pages, [&[1, 2][..], &[3], &[], &[13]]);
+    let (mut next, mut pages) = (Some(0), Vec::new());
+    while let Some(from) = next {
+        let page = node.wait(node.backend.letters(LetterSearch {
+            of: Some(at("K", "a")),
+            from,
+            limit: 2,
+            max_body: 0,
+        }));
+        pages.push(ids(&page.found));
+        next = page.next;
+    }
+    assert_eq!(pages, [&[1, 2][..], &[3], &[], &[13], &[21]]);
+}
+
+fn deleted_receipt_leaves_the_others(join: Join) {
+    let (node, all) = (join(), [("a", "r\0"), ("a", "s"), ("b", "r\0")]);
+    node.write(&all.map(|(key, id)| receipt(key, id, 9)));
+    node.write(&[Write::DeleteReceipt(at("K", "a"), "r\0".into())]);
+    assert_eq!(
+        all.map(|(key, id)| node.has_receipt(key, id)),
+        [false, true, true]
+    );
+}

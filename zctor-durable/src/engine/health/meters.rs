@@ -1,0 +1,239 @@
+//! [`Meters`]: how this node's statements fare. Times are the engine's uptime.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::time::Duration;
+
+use zctor::extend::guard::lock;
+
+use crate::backend::diagnosis::Cause;
+use crate::error::StoreError;
+
+/// A commit is considered slow from this time on.
+pub(super) const SLOW: Duration = Duration::from_millis(500);
+
+/// A statement without an answer for so many milliseconds is a problem. A lock on PostgreSQL gives an error
+/// before, and the inspector would blame the waiting actors after 5 s.
+const STALL: i64 = 4_000;
+
+/// Failed loads and slow statements are forgotten after this time, because no further one may follow.
+const MEMORY: i64 = 10_000;
+
+/// Two errors that alternate are each logged once in this time.
+const REPETITION: i64 = 60_000;
+
+/// One task has at most one statement of each activity under way.
+#[derive(Clone, Copy)]
+pub(crate) enum Activity {
+    Commit,
+    Load,
+    Survey,
+}
+
+#[derive(Default)]
+pub(crate) struct Meters(Mutex<Counts>);
+
+#[derive(Clone, Default)]
+pub(super) struct Counts {
+    pub(super) commits: u64,
+    pub(super) time: Duration,
+    pub(super) rows: u64,
+    pub(super) failures: u64,
+    /// Moving averages over about the last ten commits.
+    pub(super) recent_seconds: f64,
+    pub(super) recent_rows: f64,
+    slow_at: i64,
+    /// The last error, until a commit succeeds.
+    error: Option<StoreError>,
+    /// True if a heartbeat has met that error too, so that a heartbeat can end it.
+    is_routine: bool,
+    /// The last error of a scan, until a scan succeeds.
+    scan_error: Option<StoreError>,
+    load_error: Option<(StoreError, i64)>,
+    /// Has the time of the first failure in a row.
+    survey_error: Option<(StoreError, i64)>,
+    /// By activity.
+    pub(super) paces: [Pace; 3],
+    pub(super) cause: Option<Cause>,
+    /// The errors of the present outage without their digits, and when each was last met.
+    logged: BTreeMap<String, i64>,
+    /// The store's time at which this node has found commits missing, until the database has that record.
+    loss: Option<i64>,
+    /// Two earlier readings of `commits`, with their times.
+    readings: [(i64, u64); 2],
+}
+
+#[derive(Clone, Copy, Default)]
+pub(super) struct Pace {
+    pending_since: Option<i64>,
+    ended_at: i64,
+    /// The moving average of a statement's milliseconds, and its lowest value so far.
+    pub(super) recent: f64,
+    pub(super) best: Option<f64>,
+}
+
+impl Counts {
+    pub(super) fn error(&self, now: i64) -> Option<&StoreError> {
+        let of_load = self.load_error.as_ref().filter(|(_, at)| now - at < MEMORY);
+        (self.error.as_ref())
+            .or(self.scan_error.as_ref())
+            .or(of_load.map(|(error, _)| error))
+    }
+
+    /// Returns for how long the oldest commit or load has had no answer.
+    pub(super) fn wait(&self, now: i64) -> i64 {
+        let since = self.paces[..Activity::Survey as usize]
+            .iter()
+            .filter_map(|pace| pace.pending_since);
+        now - since.min().unwrap_or(now)
+    }
+
+    pub(super) fn is_failing(&self, now: i64) -> bool {
+        self.error(now).is_some() || self.wait(now) >= STALL
+    }
+
+    pub(super) fn is_slow(&self, now: i64) -> bool {
+        self.recent_seconds >= SLOW.as_secs_f64() && now - self.slow_at < MEMORY
+    }
+
+    /// Returns the pace of commits or loads if it is far worse than it has been. Load alone can do that, so this
+    /// is only a reason to look for a cause.
+    pub(super) fn sluggish(&self, now: i64) -> Option<&Pace> {
+        self.paces[..Activity::Survey as usize].iter().find(|pace| {
+            now - pace.ended_at < MEMORY
+                && pace
+                    .best
+                    .is_some_and(|best| pace.recent >= (5.0 * best).max(20.0))
+        })
+    }
+
+    /// Returns the reason why the last survey is out of date.
+    pub(super) fn blindness(&self, now: i64) -> Option<String> {
+        match (
+            &self.survey_error,
+            self.paces[Activity::Survey as usize].pending_since,
+        ) {
+            (Some((error, since)), _) if now - since >= STALL => Some(error.to_string()),
+            (_, Some(since)) if now - since >= MEMORY => Some(format!(
+                "the count has been running for {} s",
+                (now - since) / 1_000
+            )),
+            _ => None,
+        }
+    }
+
+    /// Returns true if an error is to be logged.
+    fn is_news(&mut self, error: &StoreError, now: i64) -> bool {
+        if self.error(now).is_none() {
+            self.logged.clear();
+        }
+        self.failures += 1;
+        self.logged.retain(|_, at| now - *at < REPETITION);
+        // Reads and writes meet the same cause.
+        let text = error
+            .to_string()
+            .replacen("cannot write to", "cannot read", 1);
+        self.logged
+            .insert(
+                text.replace(|letter: char| letter.is_ascii_digit(), ""),
+                now,
+            )
+            .is_none()
+    }
+}
+
+impl Meters {
+    pub(super) fn counts(&self) -> Counts {
+        lock(&self.0).clone()
+    }
+
+    pub(crate) fn begin(&self, activity: Activity, now: i64) {
+        lock(&self.0).paces[activity as usize].pending_since = Some(now);
+    }
+
+    pub(crate) fn end(&self, activity: Activity, now: i64) {
+        let pace = &mut lock(&self.0).paces[activity as usize];
+        let took = (now - pace.pending_since.take().unwrap_or(now)) as f64;
+        pace.recent += (took - pace.recent) * if pace.best.is_some() { 0.1 } else { 1.0 };
+        (pace.ended_at, pace.best) = (now, Some(pace.recent.min(pace.best.unwrap_or(took))));
+    }
+
+    /// Returns true if this ends a failure.
+    pub(crate) fn committed(&self, took: Duration, rows: usize, now: i64) -> bool {
+        let counts = &mut *lock(&self.0);
+        if rows == 0 {
+            return counts.error.take_if(|_| counts.is_routine).is_some();
+        }
+        counts.commits += 1;
+        counts.time += took;
+        counts.rows += rows as u64;
+        let weight = 1.0 / counts.commits.min(10) as f64;
+        counts.recent_seconds += (took.as_secs_f64() - counts.recent_seconds) * weight;
+        counts.recent_rows += (rows as f64 - counts.recent_rows) * weight;
+        if took >= SLOW {
+            counts.slow_at = now;
+        }
+        counts.error.take().is_some()
+    }
+
+    /// Notes a failed commit. Like the next two, it returns true if the error is to be logged.
+    pub(crate) fn failed(&self, error: &StoreError, is_routine: bool, now: i64) -> bool {
+        let counts = &mut *lock(&self.0);
+        let is_news = counts.is_news(error, now);
+        (counts.error, counts.is_routine) = (Some(error.clone()), is_routine);
+        is_news
+    }
+
+    pub(crate) fn scanned(&self, error: Option<&StoreError>, now: i64) -> bool {
+        let counts = &mut *lock(&self.0);
+        let is_news = error.is_some_and(|error| counts.is_news(error, now));
+        counts.scan_error = error.cloned();
+        is_news
+    }
+
+    pub(crate) fn loaded(&self, error: Option<&StoreError>, now: i64) -> bool {
+        let counts = &mut *lock(&self.0);
+        let is_news = error.is_some_and(|error| counts.is_news(error, now));
+        counts.load_error = error.map(|error| (error.clone(), now));
+        is_news
+    }
+
+    pub(crate) fn surveyed(&self, error: Option<&StoreError>, now: i64) {
+        let known = &mut lock(&self.0).survey_error;
+        let since = known.as_ref().map_or(now, |(_, since)| *since);
+        *known = error.map(|error| (error.clone(), since));
+    }
+
+    /// Returns the error with which commits fail now.
+    pub(crate) fn error(&self) -> Option<StoreError> {
+        lock(&self.0).error.clone()
+    }
+
+    /// Returns true if statements fail or hang, which explains any other trouble.
+    pub(crate) fn is_failing(&self, now: i64) -> bool {
+        lock(&self.0).is_failing(now)
+    }
+
+    pub(super) fn set_cause(&self, cause: Option<Cause>) {
+        lock(&self.0).cause = cause;
+    }
+
+    pub(crate) fn loss(&self) -> Option<i64> {
+        lock(&self.0).loss
+    }
+
+    pub(crate) fn set_loss(&self, at: Option<i64>) {
+        lock(&self.0).loss = at;
+    }
+
+    /// Returns the commits per second, over the last 5 to 10 s if it is called that often.
+    pub(super) fn commit_rate(&self, now: i64) -> f64 {
+        let Counts {
+            readings, commits, ..
+        } = &mut *lock(&self.0);
+        if now - readings[1].0 >= 5_000 {
+            *readings = [readings[1], (now, *commits)];
+        }
+        (*commits - readings[0].1) as f64 * 1e3 / (now - readings[0].0).max(1_000) as f64
+    }
+}

@@ -1,0 +1,266 @@
+//! [`Work`]: the facts about one enum or worker, and the choice of the problem that explains them.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::extend::guard::{lock, plain};
+use zctor_health::{Check, Problem};
+
+use super::text::{age, duration, excerpt};
+use super::traffic::{LONG_QUEUE, Oldest, Reading, Traffic};
+use crate::backend::rows::Address;
+use crate::backend::{KindSurvey, Survey};
+use crate::engine::reader::GRACE;
+use crate::engine::shared::Engine;
+
+pub(super) const BACKLOG: Check = Check::new(
+    "store_backlog",
+    "Waiting tells",
+    "stored messages or jobs keep failing, have waited for 10 s, or end the process, or an actor has reached its `max_backlog`",
+);
+pub(super) const TIMERS: Check = Check::new(
+    "store_timers",
+    "Late timers",
+    "a stored timer is more than 5 s late",
+);
+pub(super) const ROWS: Check = Check::new(
+    "store_rows",
+    "Stored rows",
+    "a row cannot be read, or no enum claims its kind",
+);
+pub(super) const CALLS: Check = Check::new(
+    "store_calls",
+    "Waiting callers",
+    "several calls to one key have waited for 5 s, or one has used a third of its timeout",
+);
+
+/// Stored work is old from this age on. A takeover is shorter.
+const OLD: Duration = Duration::from_secs(10);
+
+const LONG_WAIT: Duration = Duration::from_secs(5);
+
+pub(super) struct Work<'a> {
+    pub(super) engine: &'a Engine,
+    pub(super) survey: &'a Survey,
+    pub(super) kind: &'a Arc<str>,
+    pub(super) stored: Option<&'a KindSurvey>,
+    /// See `Ages::of`.
+    pub(super) ages: Option<(i64, i64)>,
+    /// None if this node neither runs nor calls it.
+    pub(super) traffic: Option<(&'a Traffic, Reading)>,
+}
+
+impl Work<'_> {
+    /// The flags are true if another problem says why all work is late, and if the age of stored work is
+    /// explained or out of date.
+    pub(super) fn problems(
+        &self,
+        is_held_up: bool,
+        is_age_explained: bool,
+    ) -> Vec<(Check, Problem)> {
+        let failing = self
+            .engine
+            .findings
+            .retries
+            .problems(self.kind, self.engine.uptime());
+        let backlog = self
+            .suspects()
+            .into_iter()
+            .chain(failing)
+            .chain(self.crowded());
+        let mut problems = Vec::from_iter(self.unclaimed().map(|problem| (ROWS, problem)));
+        if problems.is_empty() && !is_held_up {
+            problems.extend(self.late_timers().map(|problem| (TIMERS, problem)));
+        }
+        problems.extend(backlog.map(|problem| (BACKLOG, problem)));
+        problems.extend(
+            self.waiting_callers()
+                .filter(|_| !is_held_up)
+                .map(|problem| (CALLS, problem)),
+        );
+        if problems.is_empty() && !is_held_up {
+            let old = || self.old_work().filter(|_| !is_age_explained);
+            problems.extend(
+                self.slow_jobs()
+                    .or_else(old)
+                    .map(|problem| (BACKLOG, problem)),
+            );
+        }
+        problems
+    }
+
+    fn reading(&self, of_worker: bool) -> Option<&(&Traffic, Reading)> {
+        self.traffic
+            .as_ref()
+            .filter(|(traffic, _)| traffic.is_worker == of_worker)
+    }
+
+    fn unclaimed(&self) -> Option<Problem> {
+        let (engine, name) = (self.engine, plain(self.kind));
+        // The start of each enum of a shared store can take a second.
+        let is_starting = engine.owned.sole.is_none()
+            && engine.system.now().saturating_duration_since(engine.opened) < GRACE;
+        self.stored
+            .filter(|_| !engine.is_claimed(self.kind) && !is_starting)?;
+        let detail =
+            format!("start its actors or its worker, or give a renamed enum `#[tag({name:?})]`");
+        Some(Problem::warning(format!("no enum claims the stored kind {name}")).detail(detail))
+    }
+
+    fn suspects(&self) -> Option<Problem> {
+        let (_, count) = self
+            .engine
+            .trials
+            .parked()
+            .into_iter()
+            .find(|(kind, _)| kind == self.kind)?;
+        let text = format!(
+            "the process has ended repeatedly during stored messages of {}",
+            plain(self.kind)
+        );
+        Some(Problem::warning(text).detail(format!(
+            "{count} wait to be tried apart from one another; the log names them"
+        )))
+    }
+
+    fn crowded(&self) -> impl Iterator<Item = Problem> {
+        let limit = lock(&self.engine.kinds)
+            .get(self.kind)
+            .copied()
+            .unwrap_or(u64::MAX);
+        let full = self
+            .survey
+            .crowded
+            .iter()
+            .filter(move |(actor, tells)| actor.kind == *self.kind && *tells >= limit);
+        full.map(|(Address { kind, key }, tells)| {
+            // Programs match this text, so its key stays without quotes.
+            Problem::warning(format!(
+                "{}[{}] cannot keep up with its tells",
+                plain(kind),
+                plain(key)
+            ))
+            .plural("durable actors cannot keep up with their tells")
+            .detail(format!("{tells} wait, and further ones are refused"))
+        })
+    }
+
+    fn late_timers(&self) -> Option<Problem> {
+        let late = self
+            .stored
+            .filter(|stored| stored.late_timers > 0)?
+            .late_timers;
+        let problem = Problem::warning(format!("timers of {} are late", plain(self.kind)));
+        Some(problem.detail(format!("{late} by more than 5 s")))
+    }
+
+    /// In a store with one process, callers wait at the actor's mailbox, where the inspector sees them.
+    fn waiting_callers(&self) -> Option<Problem> {
+        let (traffic, reading) = self
+            .reading(false)
+            .filter(|_| self.engine.owned.sole.is_none())?;
+        let is_long = |call: &&Oldest| {
+            let is_in_danger = call
+                .timeout
+                .is_some_and(|limit| call.age >= (limit / 3).max(LONG_WAIT / 2));
+            is_in_danger || call.calls >= 3 && call.age >= LONG_WAIT
+        };
+        let Oldest {
+            key,
+            variant,
+            age,
+            calls,
+            ..
+        } = reading.oldest.iter().find(is_long)?;
+        let to = Address {
+            kind: Arc::clone(self.kind),
+            key: Arc::clone(key),
+        };
+        let detail = format!(
+            "`{variant}` has waited for {}; open calls from this node to the key: {calls}",
+            duration(*age)
+        );
+        let problem = Problem::warning(format!("{to} keeps its callers waiting"));
+        Some(
+            problem
+                .plural("durable actors keep their callers waiting")
+                .detail(detail)
+                .explains(traffic.protocol),
+        )
+    }
+
+    fn slow_jobs(&self) -> Option<Problem> {
+        let ((_, reading), name) = (self.reading(true)?, plain(self.kind));
+        let running = |job: &Oldest| {
+            let sender = Address::of_sender(&job.key)
+                .map_or_else(|| plain(&job.key), |sender| sender.to_string());
+            format!(
+                "`{}` for {sender} has been running for {}",
+                job.variant,
+                duration(job.age)
+            )
+        };
+        for job in &reading.oldest {
+            if let Some(longest) = job
+                .longest_success
+                .filter(|longest| job.age >= OLD.max(5 * *longest))
+            {
+                let detail = format!(
+                    "{}, and no earlier one took over {}",
+                    running(job),
+                    duration(longest)
+                );
+                return Some(
+                    Problem::warning(format!(
+                        "the job `{}` of {name} takes unusually long",
+                        job.variant
+                    ))
+                    .detail(detail),
+                );
+            }
+        }
+        let queued =
+            self.engine.uptime() - *lock(&self.engine.findings.saturated).get(self.kind)?;
+        let is_stuck =
+            |job: &&Oldest| job.longest_success.is_none() && job.age.min(reading.standstill) >= OLD;
+        let advice = match reading.oldest.first().filter(is_stuck) {
+            Some(job) => format!("{}, and none has succeeded yet", running(job)),
+            None if queued >= LONG_QUEUE => {
+                "raise its `concurrency`, or start it on more nodes".to_owned()
+            }
+            None => return None,
+        };
+        let problem = Problem::warning(format!("the worker {name} cannot keep up with its jobs"));
+        Some(problem.detail(format!(
+            "jobs have been waiting for a free slot for {}; {advice}",
+            age(queued)
+        )))
+    }
+
+    /// Also finds the troubles of other nodes. An old job may simply be a long one, unless it has failed.
+    fn old_work(&self) -> Option<Problem> {
+        let (stored, (waited, observed)) = (self.stored?, self.ages?);
+        let error = stored
+            .oldest_error
+            .as_deref()
+            .filter(|error| !error.is_empty());
+        let is_running = |(_, reading): &(_, Reading)| !reading.oldest.is_empty();
+        let may_be_long = self.reading(false).is_none()
+            && (error.is_none() || self.traffic.as_ref().is_some_and(is_running));
+        if u128::from(waited.min(observed).max(0).unsigned_abs()) < OLD.as_millis() || may_be_long {
+            return None;
+        }
+        let mut detail = format!(
+            "the oldest of {} has waited for {}",
+            stored.tells,
+            age(waited)
+        );
+        if let Some(error) = error {
+            detail += &format!(", and has failed: {}", plain(excerpt(error)));
+        }
+        Some(
+            Problem::warning(format!("stored messages to {} wait long", plain(self.kind)))
+                .detail(detail),
+        )
+    }
+}

@@ -1,0 +1,172 @@
+//! [`Holds`]: lets a repair change the rows of a key behind the back of its actor.
+//!
+//! A state in memory and a running job each have a [`Pass`]. A [`Hold`] revokes the pass of its key, waits for
+//! the handler that is using it, and gives out no new one until the repair is committed. Messages that the
+//! dispatcher has read earlier are then recognized by their *edition*, and read again.
+
+use std::collections::HashMap;
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicI64, AtomicU8, AtomicU32};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use zctor::System;
+use zctor::extend::guard::lock;
+
+use crate::backend::rows::Address;
+use crate::json::fnv;
+
+/// Repairs are rare, so those who wait for one look again after this time, and need no waker.
+const PAUSE: Duration = Duration::from_millis(5);
+
+const IN_USE: u8 = 1;
+const REVOKED: u8 = 2;
+
+pub(crate) struct Holds {
+    /// None for a key that is held. The map is never iterated, so its random order has no effect.
+    keys: Mutex<HashMap<Address, Option<Arc<Flags>>>>,
+    /// By the hash of the key. A collision costs only a read.
+    editions: [AtomicU32; 1024],
+    /// The highest ID of a tell that a repair has removed. An offer of it may still be on its way.
+    pub(super) last_removed: AtomicI64,
+}
+
+struct Flags {
+    bits: AtomicU8,
+    cancel: Mutex<Option<oneshot::Sender<()>>>,
+}
+
+impl Default for Holds {
+    fn default() -> Holds {
+        Holds {
+            keys: Mutex::default(),
+            editions: [const { AtomicU32::new(0) }; _],
+            last_removed: AtomicI64::new(i64::MIN),
+        }
+    }
+}
+
+impl Holds {
+    fn counter(&self, key: &str) -> &AtomicU32 {
+        &self.editions[fnv(key.bytes()) as usize % self.editions.len()]
+    }
+
+    /// Returns a number that changes at the end of each hold of this key.
+    pub(crate) fn edition(&self, key: &str) -> u32 {
+        self.counter(key).load(SeqCst)
+    }
+
+    /// Waits until a key is not held, and replaces its entry.
+    async fn replace(
+        &self,
+        of: &Address,
+        new: Option<Arc<Flags>>,
+        system: &System,
+    ) -> Option<Arc<Flags>> {
+        loop {
+            {
+                let mut keys = lock(&self.keys);
+                // In a system that has ended, no sleep waits, and nothing is committed.
+                if !matches!(keys.get(of), Some(None)) || system.has_ended() {
+                    return keys.insert(of.clone(), new).flatten();
+                }
+            }
+            system.sleep(PAUSE).await;
+        }
+    }
+
+    /// Returns a pass that is in use. `cancel` gets a value if the work under it is discarded.
+    pub(crate) async fn pass(
+        self: &Arc<Self>,
+        of: &Address,
+        cancel: Option<oneshot::Sender<()>>,
+        system: &System,
+    ) -> Pass {
+        let flags = Arc::new(Flags {
+            bits: AtomicU8::new(IN_USE),
+            cancel: Mutex::new(cancel),
+        });
+        self.replace(of, Some(Arc::clone(&flags)), system).await;
+        Pass {
+            holds: Arc::clone(self),
+            of: of.clone(),
+            flags,
+        }
+    }
+
+    /// Waits until no handler of the key can queue another transaction.
+    pub(super) async fn hold<'a>(&'a self, of: &'a Address, system: &System) -> Hold<'a> {
+        let revoked = self.replace(of, None, system).await;
+        let hold = Hold {
+            holds: self,
+            of,
+            revoked,
+        };
+        while let Some(flags) = &hold.revoked
+            && flags.bits.fetch_or(REVOKED, SeqCst) & IN_USE != 0
+            && !system.has_ended()
+        {
+            system.sleep(PAUSE).await;
+        }
+        hold
+    }
+}
+
+/// The assurance that no repair has changed the rows of a key since they were read.
+pub(crate) struct Pass {
+    holds: Arc<Holds>,
+    of: Address,
+    flags: Arc<Flags>,
+}
+
+impl Pass {
+    /// Keeps repairs out until [`leave`](Pass::leave). Returns false if the pass is revoked.
+    pub(crate) fn enter(&self) -> bool {
+        let enter = |bits| (bits & REVOKED == 0).then_some(IN_USE);
+        self.flags.bits.fetch_update(SeqCst, SeqCst, enter).is_ok()
+    }
+
+    pub(crate) fn leave(&self) {
+        self.flags.bits.fetch_and(!IN_USE, SeqCst);
+    }
+
+    pub(crate) fn is_revoked(&self) -> bool {
+        self.flags.bits.load(SeqCst) & REVOKED != 0
+    }
+}
+
+impl Drop for Pass {
+    fn drop(&mut self) {
+        self.leave();
+        let mut keys = lock(&self.holds.keys);
+        if matches!(keys.get(&self.of), Some(Some(flags)) if Arc::ptr_eq(flags, &self.flags)) {
+            keys.remove(&self.of);
+        }
+    }
+}
+
+pub(super) struct Hold<'a> {
+    holds: &'a Holds,
+    of: &'a Address,
+    revoked: Option<Arc<Flags>>,
+}
+
+impl Hold<'_> {
+    /// Cancels the job that is running under this key, if there is one.
+    pub(super) fn cancel_job(&self) {
+        if let Some(cancel) = self
+            .revoked
+            .as_ref()
+            .and_then(|flags| lock(&flags.cancel).take())
+        {
+            let _ = cancel.send(());
+        }
+    }
+}
+
+impl Drop for Hold<'_> {
+    fn drop(&mut self) {
+        self.holds.counter(&self.of.key).fetch_add(1, SeqCst);
+        lock(&self.holds.keys).remove(self.of);
+    }
+}

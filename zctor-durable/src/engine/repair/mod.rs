@@ -1,0 +1,85 @@
+//! The changes that an operator makes to one key. They run on the key's owner, under a hold (`holds.rs`).
+//!
+//! Each can be repeated, so its caller simply tries again after any failure.
+
+mod edit;
+pub(crate) mod order;
+mod purge;
+
+use std::sync::Arc;
+
+use self::edit::Edit;
+use self::order::{Repair, Repaired};
+use super::shared::Engine;
+use super::tenure::Tenure;
+use crate::backend::lookup::Listed;
+use crate::backend::rows::{Address, Failure, Message, Write};
+use crate::error::StoreError;
+
+/// Runs a repair in its own task, because a hold must outlast its commit even if the caller goes away.
+pub(crate) fn start(
+    engine: &Arc<Engine>,
+    tenure: Arc<Tenure>,
+    key: Address,
+    repair: Repair,
+) -> impl Future<Output = Result<Repaired, StoreError>> + use<> {
+    let (done, result) = oneshot::async_channel();
+    let (owned, engine) = (Arc::clone(engine), Arc::clone(engine));
+    engine
+        .system
+        .spawn(async move { drop(done.send(run(&owned, &tenure, &key, repair).await)) });
+    async move { result.await.map_err(|_| engine.end())? }
+}
+
+async fn run(
+    engine: &Engine,
+    tenure: &Tenure,
+    key: &Address,
+    repair: Repair,
+) -> Result<Repaired, StoreError> {
+    let mut edit = Edit::begin(engine, tenure, key).await?;
+    let (Repair::Retry(locator) | Repair::Discard(locator) | Repair::Withdraw(locator)) = &repair
+    else {
+        return purge::purge(edit).await;
+    };
+    let found = locator.find(&*engine.backend).await?;
+    let Some(row) = found.filter(|row| row.message.lane.to == *key) else {
+        return Ok(Repaired::default());
+    };
+    match repair {
+        Repair::Retry(_) => edit.writes.extend(due_now(&row, engine.now())),
+        Repair::Discard(_) => {
+            edit.give_up(&row, "an operator has discarded it").await?;
+            edit.remove(&row);
+            edit.hold.cancel_job();
+        }
+        // A job that is running continues, because it may be the one that purges its asker.
+        Repair::Withdraw(_) | Repair::Purge => edit.remove(&row),
+    }
+    edit.commit().await?;
+    edit.wake(&row.message);
+    Ok(Repaired {
+        is_done: true,
+        ..Repaired::default()
+    })
+}
+
+fn due_now(
+    Listed {
+        message, failure, ..
+    }: &Listed,
+    now: i64,
+) -> Vec<Write> {
+    let due = message.due.min(now);
+    let failure = failure.clone().map(|failure| Failure { due, ..failure });
+    vec![
+        Write::Message(
+            message.slot(),
+            Some(Message {
+                due,
+                ..message.clone()
+            }),
+        ),
+        Write::Failure(message.id, failure),
+    ]
+}

@@ -1,0 +1,26 @@
+//! What a node asks of a key's owner. Nodes of different releases exchange these types, so add variants and
+//! optional fields only.
+
+use serde::{Deserialize, Serialize};
+
+use crate::report::{Locator, Purged};
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) enum Repair {
+    /// Ends the wait of a message for its next attempt.
+    Retry(Locator),
+    /// Removes a message, and gives its asker an outcome.
+    Discard(Locator),
+    /// Removes a request whose asker was purged.
+    Withdraw(Locator),
+    Purge,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Repaired {
+    /// False if the message was gone.
+    pub(crate) is_done: bool,
+    /// What the key has sent with a higher ID follows its purge.
+    pub(crate) last_id: i64,
+    pub(crate) purged: Purged,
+}

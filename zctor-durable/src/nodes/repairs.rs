@@ -1,0 +1,63 @@
+//! Takes a repair to the owner of its key.
+
+use std::pin::pin;
+use std::sync::Arc;
+
+use futures_util::future::{Either, select};
+use zctor::AskError;
+use zctor::extend::guard::plain;
+
+use super::node::Node;
+use crate::backend::rows::Address;
+use crate::body::is_job_key;
+use crate::engine::repair::order::{Repair, Repaired};
+use crate::engine::repair::start;
+use crate::engine::tenure::Tenure;
+use crate::error::StoreError;
+use crate::json::shard_of;
+
+/// Makes one attempt.
+pub(super) async fn attempt(
+    node: &Node,
+    key: Address,
+    repair: Repair,
+) -> Result<Repaired, StoreError> {
+    let (engine, shard, directory) = (&node.engine, shard_of(&key.key), node.directory());
+    if let Some(tenure) = engine.owned.of(&key.kind).tenure(shard) {
+        return start(engine, Arc::clone(tenure), key, repair).await;
+    }
+    // A worker that was retired must not keep a customer from being erased. If a node starts it at this moment,
+    // the job runs as if it had begun just before.
+    let needs_no_owner = match &repair {
+        Repair::Withdraw(_) => true,
+        Repair::Discard(locator) => is_job_key(&key.key, locator.id()),
+        Repair::Retry(_) | Repair::Purge => false,
+    };
+    if needs_no_owner
+        && directory.hosts(&key.kind).next().is_none()
+        && directory.owner(&key.kind, shard).is_none()
+    {
+        return start(engine, Tenure::new(&node.term(), 0, 0, None), key, repair).await;
+    }
+    let (owner, epoch, gateway) = node
+        .route(&directory, &key.kind, shard)
+        .map_err(StoreError::new)?;
+    let ask = gateway.repair(
+        key.kind.to_string(),
+        key.key.to_string(),
+        (owner.node, epoch),
+        repair,
+    );
+    let trouble = match select(pin!(ask), pin!(node.replaced(owner.node))).await {
+        Either::Left((Ok(result), _)) => return result.map_err(StoreError::new),
+        Either::Left((Err(AskError::Encoding { .. }), _)) => {
+            "runs an earlier release; complete the rollout first"
+        }
+        Either::Left(_) => "has not answered",
+        Either::Right(_) => "was taken over",
+    };
+    Err(StoreError::new(format_args!(
+        "{key} is on the node `{}`, which {trouble}",
+        plain(&owner.contact.name)
+    )))
+}

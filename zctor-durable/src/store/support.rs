@@ -1,0 +1,131 @@
+//! The methods of a [`Store`] for those who look after it.
+
+use std::sync::Arc;
+
+use super::Store;
+use crate::admin::actions::Admin;
+use crate::admin::letters::{self, DeadLetter};
+use crate::admin::{causes, key};
+use crate::backend::rows::{Message, Write};
+use crate::error::{Pending, StoreError};
+use crate::report::{DeadLetterCauses, KeyReport};
+
+impl Store {
+    /// Returns a page of dead letters: at most `limit`, in the order of their IDs, beginning after
+    /// the ID `after`. They stay until you retry or discard them.
+    pub fn dead_letters(&self, after: Option<u64>, limit: usize) -> Pending<Vec<DeadLetter>> {
+        let engine = Arc::clone(&self.engine);
+        let from = after.map_or(0, |id| {
+            i64::try_from(id).unwrap_or(i64::MAX).saturating_add(1)
+        });
+        Pending::named(
+            &self.system,
+            "listing dead letters".to_owned(),
+            async move {
+                let dead = engine.backend.dead_letters(from, limit).await?;
+                Ok(dead.into_iter().map(DeadLetter::from).collect())
+            },
+        )
+    }
+
+    /// Stores a dead letter as a tell again, with a new set of attempts and the same
+    /// `ctx.message_id()`. Later tells of its sender may have been handled already. Returns false if
+    /// there is no such dead letter. If two nodes retry it together, both may get true, but the message
+    /// is handled once.
+    pub fn retry_dead_letter(&self, id: u64) -> Pending<bool> {
+        self.take_dead_letter(id, letters::revive)
+    }
+
+    /// Deletes a dead letter. Returns false if there is no such dead letter.
+    pub fn discard_dead_letter(&self, id: u64) -> Pending<bool> {
+        self.take_dead_letter(id, letters::delete)
+    }
+
+    /// Groups the dead letters by enum, variant and error.
+    pub fn dead_letter_causes(&self) -> Pending<DeadLetterCauses> {
+        self.administer("listing dead letters", async |admin| {
+            causes::read(admin.lookup(), true).await
+        })
+    }
+
+    /// Retries all dead letters of the cause with this [`id`](crate::DeadLetterCause::id), in the order in which they
+    /// were sent, and returns their number. This is logged.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the ID [is invalid](StoreError::is_invalid_input), or the store cannot be written. Some letters may
+    /// have been retried by then, so call it again for the others.
+    pub fn retry_dead_letters(&self, cause: &str) -> Pending<u64> {
+        let cause = cause.to_owned();
+        self.administer("retrying dead letters", async move |admin| {
+            admin.retry_cause(&cause).await
+        })
+    }
+
+    /// Like [`Durable::inspect`](crate::Durable::inspect), for the stored name of an enum and the text of a key, as a
+    /// person types them: `store.inspect("Order", "7")`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read, and [as invalid input](StoreError::is_invalid_input) if it has no such enum.
+    pub fn inspect(&self, kind: &str, key: &str) -> Pending<KeyReport> {
+        let key = key::typed(kind, key);
+        self.administer("reading a key", async |admin| {
+            admin.inspect(&key?, true).await
+        })
+    }
+
+    /// Tries the message with this [`id`](crate::StoredMessage::id) again now, and logs that. A waiting message uses
+    /// its next attempt, and a dead letter gets a new set. Returns false if the message is gone.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store or the key's node stays unavailable, and [as invalid input](StoreError::is_invalid_input)
+    /// for a timer that has not failed.
+    pub fn retry(&self, message: &str) -> Pending<bool> {
+        let message = message.to_owned();
+        self.administer("retrying a message", async move |admin| {
+            admin.retry(&message).await
+        })
+    }
+
+    /// Removes the message with this [`id`](crate::StoredMessage::id), and logs that. Returns false if it is gone.
+    ///
+    /// An ask or a job gets the outcome [`GaveUp`](crate::OutcomeError::GaveUp), and a job that is running is
+    /// cancelled. A periodic timer ends. If a handler of the key is running, this waits for it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store or the key's node stays unavailable, and [as invalid input](StoreError::is_invalid_input)
+    /// for a waiting outcome, which its key must get.
+    pub fn discard(&self, message: &str) -> Pending<bool> {
+        let message = message.to_owned();
+        self.administer("discarding a message", async move |admin| {
+            admin.discard(&message).await
+        })
+    }
+
+    fn take_dead_letter(&self, id: u64, take: fn(Message) -> Vec<Write>) -> Pending<bool> {
+        self.administer(
+            &format!("the change of dead letter {id}"),
+            async move |admin| {
+                Ok(admin
+                    .letters
+                    .take(&admin.engine, id.cast_signed(), take)
+                    .await?
+                    .is_some())
+            },
+        )
+    }
+
+    pub(crate) fn administer<T: 'static, F>(
+        &self,
+        name: &str,
+        call: impl FnOnce(Admin) -> F,
+    ) -> Pending<T>
+    where
+        F: Future<Output = Result<T, StoreError>> + Send + 'static,
+    {
+        Pending::named(&self.system, name.to_owned(), call(self.admin.clone()))
+    }
+}

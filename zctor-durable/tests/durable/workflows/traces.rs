@@ -1,0 +1,142 @@
+//! A trace continues through stored messages, across nodes and restarts.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use tracing::field::Field;
+use tracing::span::{Attributes, Id};
+use tracing::{Instrument, Span, info_span};
+use tracing_subscriber::layer::{Context, SubscriberExt};
+use tracing_subscriber::{Layer, Registry};
+use zctor_durable::TracePropagator;
+use zctor_durable::prelude::*;
+
+use super::planner::{Plan, ask, job};
+use super::workshop::End;
+use crate::nodes::fleet::on_fleet_once;
+use crate::notebook::Notebook;
+use crate::notebook::Step::{ToSelf, Write};
+use crate::rig::in_memory_once;
+use crate::{MINUTE, SECOND};
+
+/// The path of each span from its root, by its ID. The ID is also its context.
+#[derive(Clone, Default)]
+struct Paths(Arc<Mutex<BTreeMap<u64, String>>>);
+
+impl Paths {
+    fn record(test: impl FnOnce(&Paths)) -> Vec<String> {
+        let paths = Paths::default();
+        // With only one subscriber, `tracing` would let the threads of other tests turn a callsite off.
+        let _second = tracing::Dispatch::new(Registry::default());
+        tracing::subscriber::with_default(Registry::default().with(paths.clone()), || test(&paths));
+        let mut all = Vec::from_iter(paths.0.lock().unwrap().values().cloned());
+        all.sort();
+        all.dedup();
+        all
+    }
+
+    fn attach(&self, span: &Span, context: &str, joint: &str) {
+        let paths = &mut *self.0.lock().unwrap();
+        let above = format!("{}{joint}", paths[&context.parse().unwrap()]);
+        paths
+            .get_mut(&span.id().unwrap().into_u64())
+            .unwrap()
+            .insert_str(0, &above);
+    }
+}
+
+impl Layer<Registry> for Paths {
+    fn on_new_span(&self, span: &Attributes<'_>, id: &Id, _: Context<'_, Registry>) {
+        let paths = &mut *self.0.lock().unwrap();
+        let mut path = span
+            .parent()
+            .map_or(String::new(), |parent| paths[&parent.into_u64()].clone());
+        span.record(&mut |field: &Field, value: &dyn std::fmt::Debug| {
+            if field.name() == "otel.name" && span.metadata().name() != "receive" {
+                path += &format!("/{value:?}");
+            }
+        });
+        paths.insert(id.into_u64(), path);
+    }
+}
+
+impl TracePropagator for Paths {
+    fn context(&self, span: &Span) -> Option<String> {
+        Some(span.id()?.into_u64().to_string())
+    }
+
+    fn set_parent(&self, span: &Span, context: &str) {
+        self.attach(span, context, "");
+    }
+
+    fn add_link(&self, span: &Span, context: &str) {
+        self.attach(span, context, " ~");
+    }
+}
+
+fn request() -> Span {
+    info_span!("request", otel.name = %"POST")
+}
+
+#[test]
+fn workflow_is_one_trace_across_a_restart() {
+    let paths = Paths::record(|paths| {
+        in_memory_once(async |rig| {
+            let office = rig.office().await;
+            office.store.propagate_traces(paths.clone());
+            rig.world.set_broken(true);
+            let plans = [
+                ask(1, "n", &[crate::notebook::Step::FailIfBroken]),
+                job(2, SECOND, End::Reply),
+                Plan::At(rig.node.time() + MINUTE),
+            ];
+            office.plan(&plans).instrument(request()).await;
+            rig.sleep(2 * SECOND).await;
+            rig.stop().await;
+            rig.world.set_broken(false);
+            rig.office().await.store.propagate_traces(paths.clone());
+            rig.sleep(MINUTE).await;
+        });
+    });
+    let below = [
+        "",
+        " ~",
+        " ~/Planner.Rang",
+        "/Notebook.Run",
+        "/Notebook.Run/Planner.Ran",
+        "/Workshop.Work",
+        "/Workshop.Work/Planner.Worked",
+    ];
+    assert_eq!(
+        paths[1..],
+        below.map(|rest| format!("/POST/Planner.Do{rest}"))
+    );
+}
+
+#[test]
+fn forwarded_call_continues_its_trace_and_matches_its_receipt() {
+    let paths = Paths::record(|paths| {
+        on_fleet_once(async |fleet| {
+            fleet.host("a").await.store.propagate_traces(paths.clone());
+            let store = fleet.join("web").await;
+            store.propagate_traces(paths.clone());
+            let notebook = Notebook::durable_client(&store).await.unwrap().get("n");
+            let chain = (0..33).fold(vec![], |steps, _| vec![ToSelf(steps)]);
+            for _ in 0..2 {
+                let call = notebook
+                    .run([vec![Write(1)], chain.clone()].concat())
+                    .id("r");
+                assert_eq!(call.instrument(request()).await.unwrap(), [1]);
+            }
+            fleet.sleep(5 * SECOND).await;
+        });
+    });
+    assert!(
+        paths.iter().all(|path| path.starts_with("/POST")),
+        "{paths:?}"
+    );
+    assert_eq!(
+        paths.last().unwrap(),
+        &format!("/POST{} ~/Notebook.Run", "/Notebook.Run".repeat(33))
+    );
+}

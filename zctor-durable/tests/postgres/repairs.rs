@@ -1,0 +1,187 @@
+//! A customer is looked at with the program `zctor-durable`, and purged, while the service runs.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use zctor::prelude::*;
+use zctor_durable::prelude::*;
+use zctor_durable::{KeyReport, Row, serde_json};
+
+use crate::postgres::{Folder, Server};
+use crate::rig::{fails, has, program, succeeds, system};
+use crate::support::{HANG, within};
+
+#[actor(durable, key = i64, appends(Visit))]
+enum Customer {
+    Join {
+        name: String,
+    },
+    Greet {
+        name: String,
+    },
+    #[view]
+    #[reply(Option<Profile>)]
+    Profile,
+}
+
+#[derive(Row)]
+#[row(table = "visits")]
+struct Visit {
+    number: u32,
+}
+
+#[derive(Row, Serialize, Deserialize)]
+#[row(table = "profiles")]
+struct Profile {
+    name: String,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct CustomerState(Option<String>);
+
+#[handlers]
+impl CustomerActor for CustomerState {
+    fn join(&mut self, name: String, ctx: &mut Context<Customer>) {
+        self.0 = Some(name.clone());
+        (0..1_200).for_each(|number| ctx.append(Visit { number }));
+        ctx.timer("welcome")
+            .after(Duration::ZERO, Customer::Greet { name: name.clone() });
+        ctx.timer("birthday")
+            .after(Duration::from_secs(1 << 20), Customer::Greet { name });
+    }
+
+    fn greet(&mut self, _name: String) -> zctor::Result<()> {
+        Err("the mail server is down".into())
+    }
+
+    fn profile(&self) -> Option<Profile> {
+        self.0.clone().map(|name| Profile { name })
+    }
+}
+
+fn look_and_purge(location: &str) {
+    let system = system();
+    let store = Store::open(&system, location).wait().unwrap();
+    let customers = Customer::durable_builder()
+        .max_attempts(1)
+        .build(&store, |_| CustomerState::default());
+    let customers = customers.wait().unwrap();
+    let join = |key: i64, name: &str| {
+        customers
+            .get(key)
+            .join(name.to_owned())
+            .id("r")
+            .timeout(HANG)
+            .wait()
+    };
+    for key in [-1, 2] {
+        join(key, "ann\u{9b}2J").unwrap();
+    }
+    has(
+        &join(2, "bob").unwrap_err().to_string(),
+        &["Customer[2] has refused it: the ID \"r\" was used"],
+    );
+    while store.dead_letters(None, 9).wait().unwrap().len() < 2 {
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    let greeting = r#"Customer::Greet {"name":"ann\u009b2J"} to -1 by the timer birthday"#;
+    has(
+        &succeeds(&mut program(&["key", "Customer", "-1", location])),
+        &[
+            r#"state, version 1: "ann"#,
+            greeting,
+            "dead letters: 1",
+            "mail server is down",
+        ],
+    );
+    has(
+        &succeeds(program(&["dead-letters"]).env("DATABASE_URL", location)),
+        &["2 of Customer::Greet"],
+    );
+    fails(
+        &mut program(&["key", "Client", "2", location]),
+        1,
+        &["its enums are: Customer"],
+    );
+
+    assert!(customers.purge(-1).wait().unwrap().had_state);
+    for (key, count) in [(-1_i64, 0), (2, 1)] {
+        let json = succeeds(&mut program(&[
+            "key",
+            "--json",
+            "Customer",
+            &key.to_string(),
+            location,
+        ]));
+        let report: KeyReport = serde_json::from_str(&json).unwrap();
+        assert_eq!(report.owner.is_some(), location.starts_with("postgres:"));
+        let profiles = customers
+            .rows::<Profile>()
+            .of(key)
+            .page(9)
+            .wait()
+            .unwrap()
+            .rows;
+        assert_eq!(
+            [
+                report.state.iter().len(),
+                report.timers.len(),
+                report.dead_letters.len(),
+                profiles.len()
+            ],
+            [count; 4]
+        );
+        assert_eq!(
+            customers
+                .rows::<Visit>()
+                .of(key)
+                .page(2_000)
+                .wait()
+                .unwrap()
+                .rows
+                .len(),
+            1_200 * count
+        );
+    }
+    join(-1, "bob").unwrap();
+    system.shutdown().wait().unwrap();
+}
+
+#[test]
+fn key_in_an_open_file_is_shown_and_purged() {
+    within(5, || {
+        let folder = Folder::new();
+        let file = folder.path().join("shop.db").display().to_string();
+        fails(&mut program(&["dead-letters", &file]), 1, &["cannot open"]);
+        look_and_purge(&file);
+    });
+}
+
+#[test]
+fn file_of_an_earlier_release_is_shown_and_stays_unchanged() {
+    within(5, || {
+        let (folder, bytes) = (Folder::new(), include_bytes!("../durable/format-1.db"));
+        let file = folder.path().join("old.db").display().to_string();
+        std::fs::write(&file, bytes).unwrap();
+        has(
+            &succeeds(&mut program(&["key", "Wallet", "alice", &file])),
+            &["state, version 1: {"],
+        );
+        assert!(std::fs::read(&file).unwrap() == bytes);
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn key_on_a_server_is_shown_and_purged() {
+    within(5, || {
+        let server = Server::start();
+        fails(
+            &mut program(&["dead-letters", &server.url()]),
+            1,
+            &["has no store"],
+        );
+        look_and_purge(&server.url());
+        assert_eq!(server.sql("SELECT count(*) FROM zctor.zctor_nodes"), "1");
+    });
+}
