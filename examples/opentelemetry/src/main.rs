@@ -1,10 +1,12 @@
-//! One request through five actors, exported over OTLP/HTTP to a mock collector on loopback. The
-//! program prints the spans that the collector has received.
+//! A request through five actors and a durable workflow, exported over OTLP/HTTP to a mock collector on
+//! loopback. The program prints the spans that the collector has received.
 //!
 //! `cargo run --manifest-path examples/opentelemetry/Cargo.toml`
 
 mod collector;
 mod http;
+mod propagator;
+mod refund;
 mod shop;
 
 use opentelemetry::trace::TracerProvider;
@@ -41,6 +43,7 @@ fn main() -> zctor::Result<()> {
 
     // First the system, so that all spans are closed before the last export.
     system.shutdown().wait()?;
+    refund::run()?;
     provider.shutdown()?;
     collector.print();
     Ok(())
