@@ -1,4 +1,4 @@
-//! What the store shows of a key and of its dead letters. The types are for admin pages, so they use serde.
+//! The reports of a key and of the dead letters. The types are for admin pages, so they use serde.
 
 use serde::{Deserialize, Serialize};
 

@@ -93,7 +93,7 @@ impl<'a> Edit<'a> {
         Ok(())
     }
 
-    /// Fails if the shard is leaving, so a long purge does not hold up a rolling update.
+    /// Fails if the shard is leaving, so a long purge does not delay a rolling update.
     pub(super) async fn commit(&mut self) -> Result<(), StoreError> {
         let stay = self.tenure.enter().map_err(StoreError::new)?;
         let stored = self.engine.commit(

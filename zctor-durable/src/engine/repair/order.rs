@@ -1,4 +1,4 @@
-//! What a node asks of a key's owner. Nodes of different releases exchange these types, so add variants and
+//! The requests to a key's owner. Nodes of different releases exchange these types, so add variants and
 //! optional fields only.
 
 use serde::{Deserialize, Serialize};
@@ -20,7 +20,7 @@ pub(crate) enum Repair {
 pub(crate) struct Repaired {
     /// False if the message was gone.
     pub(crate) is_done: bool,
-    /// What the key has sent with a higher ID follows its purge.
+    /// A message of the key with a higher ID follows its purge.
     pub(crate) last_id: i64,
     pub(crate) purged: Purged,
 }
