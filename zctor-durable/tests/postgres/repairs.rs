@@ -1,6 +1,6 @@
 //! A customer is looked at with the program `zctor-durable`, and purged, while the service runs.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
@@ -8,7 +8,7 @@ use zctor_durable::prelude::*;
 use zctor_durable::{KeyReport, Row, serde_json};
 
 use crate::postgres::{Folder, Server};
-use crate::rig::{fails, has, program, succeeds, system};
+use crate::rig::{Node, fails, has, program, succeeds, system};
 use crate::support::{HANG, within};
 
 #[actor(durable, key = i64, appends(Visit))]
@@ -183,5 +183,57 @@ fn key_on_a_server_is_shown_and_purged() {
         );
         look_and_purge(&server.url());
         assert_eq!(server.sql("SELECT count(*) FROM zctor.zctor_nodes"), "1");
+    });
+}
+
+/// `ZCTOR_KEYS` sets the size of the store. Rows are counted, so the machine's speed does not matter.
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn pages_and_purge_read_few_rows_of_a_large_store() {
+    let keys: u64 = std::env::var("ZCTOR_KEYS").map_or(100_000, |keys| keys.parse().unwrap());
+    within(5 + keys / 20_000, move || {
+        let server = Server::start();
+        server.sql(&zctor_durable::postgres::schema_sql("zctor").unwrap());
+        for (table, row) in [
+            ("states", "n, 1, '{\"cents\":1}'"),
+            ("receipts", "n, 'r', 0, 1e15, ''"),
+            ("messages", "true, n, 't', 0, 0, n, 1e15, NULL, 0, ''"),
+        ] {
+            server.sql(&format!("INSERT INTO zctor.zctor_{table} SELECT 'Wallet', {row} FROM generate_series(1, {keys}) n"));
+        }
+        let node = Node::start(server.url());
+        let begun = Instant::now();
+        let report = node.wallets.inspect("77").wait().unwrap();
+        assert!(report.state.is_some() && report.timers.len() == 1 && !report.is_truncated);
+        assert_eq!(node.store.dead_letter_causes().wait().unwrap().causes, []);
+        println!("both pages: {:?}", begun.elapsed());
+        assert!(node.wallets.purge("77").wait().unwrap().had_state);
+        while !zctor_health::collect(&node.system)
+            .rows
+            .iter()
+            .any(|row| row.panel.title == "Durable actors")
+        {
+            std::thread::sleep(Duration::from_millis(10));
+        }
+        // A session reports its counts when it ends.
+        node.stop();
+        let sum = |column: &str, view: &str| -> u64 {
+            let tables = "relname IN ('zctor_states', 'zctor_receipts', 'zctor_messages')";
+            server
+                .sql(&format!(
+                    "SELECT sum({column}) FROM pg_stat_user_{view} WHERE {tables}"
+                ))
+                .parse()
+                .unwrap()
+        };
+        while server.sql("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'zctor'")
+            != "0"
+            || sum("n_tup_del", "tables") < 3
+        {
+            std::thread::sleep(Duration::from_millis(10));
+        }
+        let rows = sum("seq_tup_read", "tables") + sum("idx_tup_read", "indexes");
+        println!("{rows} rows were read in a store of {keys} keys");
+        assert!(rows < 1_000);
     });
 }
