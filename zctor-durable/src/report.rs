@@ -149,8 +149,8 @@ pub struct DeadLetterCause {
     pub examples: Vec<StoredMessage>,
 }
 
-/// The result of [`Durable::purge`](crate::Durable::purge). If a node or the database has failed in the middle,
-/// it covers only the last attempt, and the owner's log has the tells of the others.
+/// The result of [`Durable::purge`](crate::Durable::purge). If the key's owner is lost in the middle, it
+/// lacks what that node has removed. That node's log has the variant and the sender of each such tell.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Purged {
@@ -160,6 +160,15 @@ pub struct Purged {
     pub discarded_tells: u64,
     /// The first 100 of those tells, so that you can refund a deposit, for example.
     pub first_tells: Vec<StoredMessage>,
+}
+
+impl Purged {
+    pub(crate) fn add(&mut self, later: Purged) {
+        self.had_state |= later.had_state;
+        self.discarded_tells += later.discarded_tells;
+        self.first_tells.extend(later.first_tells);
+        self.first_tells.truncate(LISTED);
+    }
 }
 
 impl MessageRole {

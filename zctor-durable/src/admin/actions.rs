@@ -65,11 +65,7 @@ impl Admin {
             message, failure, ..
         }) = locator.find(self.lookup()).await?
         {
-            // A hold would drop the result of a job that is running.
-            if message.due <= self.engine.now() {
-                return Ok(true);
-            }
-            if message.attempts == 0 && failure.is_none() {
+            if message.due > self.engine.now() && message.attempts == 0 && failure.is_none() {
                 return Err(refusal(
                     &message,
                     "is a timer that has not failed, so it cannot be retried",
@@ -82,7 +78,7 @@ impl Admin {
                 return Ok(true);
             }
         }
-        self.change_letter(&locator, letters::revive, "retried")
+        self.change_letter(locator.id(), letters::revive, "retried")
             .await
     }
 
@@ -104,7 +100,7 @@ impl Admin {
                 return Ok(true);
             }
         }
-        self.change_letter(&locator, letters::delete, "discarded")
+        self.change_letter(locator.id(), letters::delete, "discarded")
             .await
     }
 
@@ -129,13 +125,13 @@ impl Admin {
         Ok(is_done)
     }
 
-    async fn change_letter(
+    pub(crate) async fn change_letter(
         &self,
-        locator: &Locator,
+        id: i64,
         take: fn(Message) -> Vec<Write>,
         verb: &str,
     ) -> Result<bool, StoreError> {
-        let taken = self.letters.take(&self.engine, locator.id(), take).await?;
+        let taken = self.letters.take(&self.engine, id, take).await?;
         let log = |message: &Message| {
             self.engine.warn(format_args!(
                 "an operator has {verb} {}, a dead letter",
@@ -185,48 +181,74 @@ impl Admin {
     }
 
     pub(crate) async fn purge(&self, key: &Address) -> Result<Purged, StoreError> {
-        let purge = async {
-            let Repaired {
-                last_id, purged, ..
-            } = self.on_owner(key, Repair::Purge).await?;
-            for kind in self.lookup().summary(key.clone()).await?.kinds {
-                self.withdraw_requests(key, kind, last_id).await?;
-            }
-            self.delete_dead_jobs(key, last_id).await?;
-            self.engine.warn(format_args!("{key} was purged"));
-            Ok(purged)
-        };
-        let failed = |error: StoreError| {
-            StoreError::caused(
-                format_args!("the purge of {key} is incomplete, so repeat it"),
+        let mut purged = Purged::default();
+        if let Err(error) = self.try_purge(key, &mut purged).await {
+            let tells = purged.discarded_tells;
+            let error = StoreError::caused(
+                format_args!(
+                    "the purge of {key} is incomplete, so repeat it (tells discarded so far: {tells})"
+                ),
                 error,
-            )
-        };
-        purge.await.map_err(failed)
+            );
+            self.engine.warn(format_args!("{error}"));
+            return Err(error);
+        }
+        self.engine.warn(format_args!("{key} was purged"));
+        Ok(purged)
     }
 
+    async fn try_purge(&self, key: &Address, purged: &mut Purged) -> Result<(), StoreError> {
+        let last_id = self.repeat(key, Repair::Purge, purged).await?.last_id;
+        let mut running = Vec::new();
+        for kind in self.lookup().summary(key.clone()).await?.kinds {
+            running.extend(self.withdraw_requests(key, kind, last_id).await?);
+        }
+        self.delete_dead_jobs(key, last_id).await?;
+        // These go last, because one may be the caller, which must be tried again after any earlier error.
+        for job in running {
+            if !self
+                .on_owner(&job.message.lane.to, Repair::Abandon(Locator::of(&job)))
+                .await?
+                .is_done
+            {
+                self.letters
+                    .take(&self.engine, job.message.id, letters::delete)
+                    .await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the jobs that stay, because they are running.
     async fn withdraw_requests(
         &self,
         sender: &Address,
         kind: Arc<str>,
         last_id: i64,
-    ) -> Result<(), StoreError> {
-        let mut next = Some(start_of_kind(kind));
+    ) -> Result<Vec<Listed>, StoreError> {
+        let (mut next, mut running) = (Some(start_of_kind(kind)), Vec::new());
         while let Some(from) = next {
             let mut page = self.lookup().sent(sender.as_sender(), from, PAGE).await?;
             page.found.retain(|(_, id)| *id <= last_id);
             for row in self.lookup().at(page.found, SHOWN_BODY).await? {
-                if matches!(
-                    MessageRole::of(&row.message),
-                    MessageRole::Ask | MessageRole::Job
-                ) {
-                    self.on_owner(&row.message.lane.to, Repair::Withdraw(Locator::of(&row)))
-                        .await?;
+                // With a slash in a tag, two enums can share the name of a lane.
+                let is_request = match Body::parse(&row.message.body).header.asker {
+                    Some(asker) => *asker.kind == *sender.kind,
+                    None => MessageRole::of(&row.message) == MessageRole::Job,
+                };
+                let withdraw = Repair::Withdraw(Locator::of(&row));
+                if is_request
+                    && self
+                        .on_owner(&row.message.lane.to, withdraw)
+                        .await?
+                        .is_running
+                {
+                    running.push(row);
                 }
             }
             next = page.next;
         }
-        Ok(())
+        Ok(running)
     }
 
     /// A job may have become a dead letter before it was withdrawn.
@@ -255,6 +277,16 @@ impl Admin {
     }
 
     async fn on_owner(&self, key: &Address, repair: Repair) -> Result<Repaired, StoreError> {
+        self.repeat(key, repair, &mut Purged::default()).await
+    }
+
+    /// Makes attempts on the key's owner, and adds up what they have purged.
+    async fn repeat(
+        &self,
+        key: &Address,
+        repair: Repair,
+        purged: &mut Purged,
+    ) -> Result<Repaired, StoreError> {
         let (engine, mut first_failure) = (&self.engine, None);
         loop {
             let result = match &self.access {
@@ -263,6 +295,14 @@ impl Admin {
                 }
                 Access::Shared(router) => router.repair(key.clone(), repair.clone()).await,
             };
+            let result = result.and_then(|mut repaired| {
+                purged.add(std::mem::take(&mut repaired.purged));
+                repaired
+                    .interruption
+                    .take()
+                    .map(StoreError::new)
+                    .map_or(Ok(repaired), Err)
+            });
             let now = engine.uptime();
             if result.is_ok()
                 || now - *first_failure.get_or_insert(now) >= PATIENCE

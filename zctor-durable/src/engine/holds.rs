@@ -7,7 +7,7 @@
 use std::collections::HashMap;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicI64, AtomicU8, AtomicU32};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use zctor::System;
@@ -22,9 +22,11 @@ const PAUSE: Duration = Duration::from_millis(5);
 const IN_USE: u8 = 1;
 const REVOKED: u8 = 2;
 
+/// None for a key that is held. The map is never iterated, so its random order has no effect.
+type Keys = HashMap<Address, Option<Arc<Flags>>>;
+
 pub(crate) struct Holds {
-    /// None for a key that is held. The map is never iterated, so its random order has no effect.
-    keys: Mutex<HashMap<Address, Option<Arc<Flags>>>>,
+    keys: Mutex<Keys>,
     /// By the hash of the key. A collision costs only a read.
     editions: [AtomicU32; 1024],
     /// The highest ID of a tell that a repair has removed. An offer of it may still be on its way.
@@ -56,26 +58,21 @@ impl Holds {
         self.counter(key).load(SeqCst)
     }
 
-    /// Waits until a key is not held, and replaces its entry.
-    async fn replace(
-        &self,
-        of: &Address,
-        new: Option<Arc<Flags>>,
-        system: &System,
-    ) -> Option<Arc<Flags>> {
+    /// Waits until a key is not held, and returns the locked map.
+    async fn when_free(&self, of: &Address, system: &System) -> MutexGuard<'_, Keys> {
         loop {
             {
-                let mut keys = lock(&self.keys);
+                let keys = lock(&self.keys);
                 // In a system that has ended, no sleep waits, and nothing is committed.
                 if !matches!(keys.get(of), Some(None)) || system.has_ended() {
-                    return keys.insert(of.clone(), new).flatten();
+                    return keys;
                 }
             }
             system.sleep(PAUSE).await;
         }
     }
 
-    /// Returns a pass that is in use. `cancel` gets a value if the work under it is discarded.
+    /// Returns a pass that is in use. A job has `cancel`, which gets a value if the job is discarded.
     pub(crate) async fn pass(
         self: &Arc<Self>,
         of: &Address,
@@ -86,7 +83,9 @@ impl Holds {
             bits: AtomicU8::new(IN_USE),
             cancel: Mutex::new(cancel),
         });
-        self.replace(of, Some(Arc::clone(&flags)), system).await;
+        self.when_free(of, system)
+            .await
+            .insert(of.clone(), Some(Arc::clone(&flags)));
         Pass {
             holds: Arc::clone(self),
             of: of.clone(),
@@ -94,9 +93,23 @@ impl Holds {
         }
     }
 
-    /// Waits until no handler of the key can queue another transaction.
-    pub(super) async fn hold<'a>(&'a self, of: &'a Address, system: &System) -> Hold<'a> {
-        let revoked = self.replace(of, None, system).await;
+    /// Waits until no handler of the key can queue another transaction. With `spares_job`, returns None instead of
+    /// revoking the pass of a running job.
+    pub(super) async fn hold<'a>(
+        &'a self,
+        of: &'a Address,
+        spares_job: bool,
+        system: &System,
+    ) -> Option<Hold<'a>> {
+        let revoked = {
+            let mut keys = self.when_free(of, system).await;
+            if spares_job
+                && matches!(keys.get(of), Some(Some(flags)) if lock(&flags.cancel).is_some())
+            {
+                return None;
+            }
+            keys.insert(of.clone(), None).flatten()
+        };
         let hold = Hold {
             holds: self,
             of,
@@ -108,7 +121,7 @@ impl Holds {
         {
             system.sleep(PAUSE).await;
         }
-        hold
+        Some(hold)
     }
 }
 

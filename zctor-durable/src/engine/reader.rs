@@ -52,6 +52,7 @@ pub(super) async fn survey_after_grace(engine: Arc<Engine>) {
 }
 
 pub(super) async fn survey(engine: Arc<Engine>) {
+    let mut last_took = RETRY;
     while !poll_fn(|cx| engine.surveys.poll_all(cx)).await.is_empty() {
         let begun = engine.system.now();
         let now = engine.now();
@@ -70,12 +71,13 @@ pub(super) async fn survey(engine: Arc<Engine>) {
         // A survey reads every waiting tell, so surveys get at most a fifth of the time. One that has
         // waited through an outage must not keep the health out of date afterwards.
         let took = engine.system.now().saturating_duration_since(begun);
-        if !took.is_zero() {
-            let pause = if has_failed {
-                (4 * took).min(RETRY)
-            } else {
-                4 * took
-            };
+        let usual = took.min(std::mem::replace(&mut last_took, took));
+        let pause = if has_failed {
+            RETRY.min(4 * usual)
+        } else {
+            4 * usual
+        };
+        if !pause.is_zero() {
             engine.system.sleep(pause).await;
         }
     }

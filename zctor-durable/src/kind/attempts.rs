@@ -100,7 +100,7 @@ impl StoredAttempt<'_> {
         Origin::of(self.message, self.engine.traces.hops(self.body.message))
     }
 
-    /// Shows the health how it has ended.
+    /// Records the attempt's result for the health report.
     pub(super) fn record(&self, variant: &'static str, failed: Option<&Failed>) {
         let retries = &self.engine.findings.retries;
         let Some(Failed { error, fate, .. }) = failed else {

@@ -29,7 +29,7 @@ pub(super) async fn attempt(
     // A worker that was retired must not keep a customer from being erased. If a node starts it at this moment,
     // the job runs as if it had begun just before.
     let needs_no_owner = match &repair {
-        Repair::Withdraw(_) => true,
+        Repair::Withdraw(_) | Repair::Abandon(_) => true,
         Repair::Discard(locator) => is_job_key(&key.key, locator.id()),
         Repair::Retry(_) | Repair::Purge => false,
     };

@@ -33,12 +33,12 @@ impl Store {
     /// there is no such dead letter. If two nodes retry it together, both may get true, but the message
     /// is handled once.
     pub fn retry_dead_letter(&self, id: u64) -> Pending<bool> {
-        self.take_dead_letter(id, letters::revive)
+        self.take_dead_letter(id, letters::revive, "retried")
     }
 
     /// Deletes a dead letter. Returns false if there is no such dead letter.
     pub fn discard_dead_letter(&self, id: u64) -> Pending<bool> {
-        self.take_dead_letter(id, letters::delete)
+        self.take_dead_letter(id, letters::delete, "discarded")
     }
 
     /// Groups the dead letters by enum, variant and error.
@@ -105,17 +105,16 @@ impl Store {
         })
     }
 
-    fn take_dead_letter(&self, id: u64, take: fn(Message) -> Vec<Write>) -> Pending<bool> {
-        self.administer(
-            &format!("the change of dead letter {id}"),
-            async move |admin| {
-                Ok(admin
-                    .letters
-                    .take(&admin.engine, id.cast_signed(), take)
-                    .await?
-                    .is_some())
-            },
-        )
+    fn take_dead_letter(
+        &self,
+        id: u64,
+        take: fn(Message) -> Vec<Write>,
+        verb: &'static str,
+    ) -> Pending<bool> {
+        let name = format!("the change of dead letter {id}");
+        self.administer(&name, async move |admin| {
+            admin.change_letter(id.cast_signed(), take, verb).await
+        })
     }
 
     pub(crate) fn administer<T: 'static, F>(

@@ -30,17 +30,16 @@ impl<'a> Edit<'a> {
         engine: &'a Engine,
         tenure: &'a Tenure,
         key: &'a Address,
-    ) -> Result<Edit<'a>, StoreError> {
-        tenure.enter().map_err(StoreError::new)?;
-        let hold = engine.holds.hold(key, &engine.system).await;
+        hold: Hold<'a>,
+    ) -> Edit<'a> {
         engine.barrier().await;
-        Ok(Edit {
+        Edit {
             engine,
             tenure,
             key,
             hold,
             writes: Vec::new(),
-        })
+        }
     }
 
     pub(super) fn remove(

@@ -15,6 +15,7 @@ use super::tenure::Tenure;
 use crate::backend::lookup::Listed;
 use crate::backend::rows::{Address, Failure, Message, Write};
 use crate::error::StoreError;
+use crate::report::Purged;
 
 /// Runs a repair in its own task, because a hold must outlast its commit even if the caller goes away.
 pub(crate) fn start(
@@ -37,10 +38,32 @@ async fn run(
     key: &Address,
     repair: Repair,
 ) -> Result<Repaired, StoreError> {
-    let mut edit = Edit::begin(engine, tenure, key).await?;
-    let (Repair::Retry(locator) | Repair::Discard(locator) | Repair::Withdraw(locator)) = &repair
+    tenure.enter().map_err(StoreError::new)?;
+    let spares_job = matches!(repair, Repair::Retry(_) | Repair::Withdraw(_));
+    let Some(hold) = engine.holds.hold(key, spares_job, &engine.system).await else {
+        return Ok(Repaired {
+            is_done: true,
+            is_running: true,
+            ..Repaired::default()
+        });
+    };
+    let mut edit = Edit::begin(engine, tenure, key, hold).await;
+    let (Repair::Retry(locator)
+    | Repair::Discard(locator)
+    | Repair::Withdraw(locator)
+    | Repair::Abandon(locator)) = &repair
     else {
-        return purge::purge(edit).await;
+        let (mut purged, last_id) = (Purged::default(), engine.ids.next());
+        let interruption = purge::purge(edit, last_id, &mut purged)
+            .await
+            .err()
+            .map(|error| error.to_string());
+        return Ok(Repaired {
+            last_id,
+            purged,
+            interruption,
+            ..Repaired::default()
+        });
     };
     let found = locator.find(&*engine.backend).await?;
     let Some(row) = found.filter(|row| row.message.lane.to == *key) else {
@@ -53,8 +76,7 @@ async fn run(
             edit.remove(&row);
             edit.hold.cancel_job();
         }
-        // A job that is running continues, because it may be the one that purges its asker.
-        Repair::Withdraw(_) | Repair::Purge => edit.remove(&row),
+        Repair::Withdraw(_) | Repair::Abandon(_) | Repair::Purge => edit.remove(&row),
     }
     edit.commit().await?;
     edit.wake(&row.message);

@@ -11,8 +11,10 @@ pub(crate) enum Repair {
     Retry(Locator),
     /// Removes a message, and gives its asker an outcome.
     Discard(Locator),
-    /// Removes a request whose asker was purged.
+    /// Removes a request whose asker was purged, unless it is a running job.
     Withdraw(Locator),
+    /// Like `Withdraw`, even for a running job. Its attempt continues, because it may be the one that purges.
+    Abandon(Locator),
     Purge,
 }
 
@@ -23,4 +25,8 @@ pub(crate) struct Repaired {
     /// A message of the key with a higher ID follows its purge.
     pub(crate) last_id: i64,
     pub(crate) purged: Purged,
+    /// True if nothing was changed, because the message is a running job.
+    pub(crate) is_running: bool,
+    /// The error of a purge that must be repeated. Its `purged` counts all the same.
+    pub(crate) interruption: Option<String>,
 }

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use zctor::extend::guard::plain;
 
 use super::edit::Edit;
-use super::order::Repaired;
 use crate::backend::lookup::{LetterSearch, Listed, SHOWN_BODY, start_of};
 use crate::backend::rows::{Slot, Write};
 use crate::backend::tables::{TableWrite, ViewRows};
@@ -20,13 +19,17 @@ use crate::table::value::Value;
 /// The rows of one commit, which all keys share.
 const BATCH: usize = 256;
 
-pub(super) async fn purge(mut edit: Edit<'_>) -> Result<Repaired, StoreError> {
+/// Rows that are appended after `last_id` belong to the key's next life.
+pub(super) async fn purge(
+    mut edit: Edit<'_>,
+    last_id: i64,
+    purged: &mut Purged,
+) -> Result<(), StoreError> {
     let (engine, key) = (edit.engine, edit.key);
-    let (mut purged, last_id) = (Purged::default(), engine.ids.next());
     // A letter that is retried meanwhile becomes a tell, so the letters go first. The state goes after the
     // tells, which would otherwise create it again if the purge were interrupted.
-    remove_letters(&mut edit, &mut purged).await?;
-    remove_tells(&mut edit, &mut purged).await?;
+    remove_letters(&mut edit, purged).await?;
+    remove_tells(&mut edit, purged).await?;
     purged.had_state = remove_state(&mut edit).await?;
     remove_receipts(&mut edit).await?;
     drop(edit);
@@ -40,11 +43,7 @@ pub(super) async fn purge(mut edit: Edit<'_>) -> Result<Repaired, StoreError> {
             paging::delete(engine, Selection::new(table, None, rows, false, 0), None).await?;
         }
     }
-    Ok(Repaired {
-        is_done: true,
-        last_id,
-        purged,
-    })
+    Ok(())
 }
 
 async fn remove_letters(edit: &mut Edit<'_>, purged: &mut Purged) -> Result<(), StoreError> {

@@ -217,3 +217,26 @@ fn changed_view_writes_the_rows_that_differ_from_the_table() {
         assert_eq!(items(&shelves).await, [(1, 5), (1, 2), (1, 7)]);
     });
 }
+
+#[test]
+fn purge_that_a_lock_interrupts_returns_the_tells_of_all_attempts() {
+    crate::rig::in_memory(async |rig| {
+        let shelves = start::<Shelf>(&rig.open().await).await;
+        edit(&shelves, 1, &[Add(1)]).await;
+        edit(&shelves, 2, &[Tell(1, vec![Fail])]).await;
+        rig.database.set_locked("items", true);
+        let purge = rig.node.spawn(shelves.purge(1));
+        rig.sleep(5 * SECOND).await;
+        rig.database.set_locked("items", false);
+        let purged = purge.await.unwrap().unwrap();
+        assert_eq!(
+            (
+                purged.had_state,
+                purged.discarded_tells,
+                purged.first_tells.len()
+            ),
+            (true, 1, 1)
+        );
+        assert_eq!(items(&shelves).await, []);
+    });
+}
