@@ -79,9 +79,17 @@ impl Builder {
         self
     }
 
-    /// Lets clients pause, resume, stop, kill and restart actors. The default is off.
+    /// Lets clients pause, resume, stop, kill and restart actors, and retry or discard the stored
+    /// messages of durable actors. The default is off.
     pub fn controls(mut self, on: bool) -> Self {
         self.0.controls = on;
+        self
+    }
+
+    /// Lets clients read the stored states and messages of all durable actors. The default is off,
+    /// because they are your customers' data. Keys, variants and errors are shown either way.
+    pub fn show_data(mut self, on: bool) -> Self {
+        self.0.show_data = on;
         self
     }
 

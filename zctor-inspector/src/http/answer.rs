@@ -88,6 +88,7 @@ pub(super) enum Refusal {
     NoSuchFrame,
     NoSuchEvent,
     NoSuchFollow,
+    NoSuchStore,
     /// The path takes only this method.
     Method(&'static str),
     NotRestartable(String),
@@ -97,6 +98,7 @@ pub(super) enum Refusal {
     Body,
     Internal(String),
     Unreachable(String),
+    Unavailable(String),
     TooMany(&'static str),
 }
 
@@ -135,6 +137,7 @@ impl Refusal {
             Self::NoSuchFrame => (404, "no_such_frame", "this frame is not kept"),
             Self::NoSuchEvent => (404, "no_such_event", "this event is not kept"),
             Self::NoSuchFollow => (404, "no_such_follow", "this follow is not kept"),
+            Self::NoSuchStore => (404, "no_such_store", "this store is not open"),
             Self::Method(method) => (405, "method", &format!("this path takes {method}")),
             Self::NotRestartable(text) => (409, "not_restartable", text),
             Self::TracingOff => (
@@ -147,6 +150,7 @@ impl Refusal {
             Self::Body => (413, "body", "requests have no body"),
             Self::Internal(text) => (500, "internal", text),
             Self::Unreachable(text) => (502, "unreachable", text),
+            Self::Unavailable(text) => (503, "unavailable", text),
             Self::TooMany(things) => (
                 503,
                 "too_many",

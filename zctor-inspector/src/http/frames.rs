@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::answer::{Answer, Content, HTML, JSON, Refusal, respond};
 use super::server::{Info, Server};
-use super::{actor, events, follow};
+use super::{actor, events, follow, store};
 use crate::model::encode::encode_open;
 use crate::model::event::Event;
 use crate::model::frame::Point;
@@ -20,6 +20,8 @@ use crate::page;
 struct News<'a> {
     info: &'a Info,
     node: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    stores: Vec<store::Listed>,
     n: u64,
     oldest: u64,
     ended: bool,
@@ -42,6 +44,7 @@ fn news(server: &Server, since: u64) -> [Bytes; 3] {
     let mut head = encode_open(&News {
         info: &server.info,
         node: server.cluster.get().map(|nodes| nodes.name().to_owned()),
+        stores: server.stores.list(&server.system),
         n,
         oldest: history.since(0).next().map_or(n, |moment| moment.point.n),
         ended: server.ended.get(),

@@ -52,7 +52,7 @@ struct Deflated {
 
 impl Gzip {
     /// Compresses a large answer. A stream must not be delayed, and a save would block the thread
-    /// for all its frames, so both stay as they are: they are the answers with a permit.
+    /// for all its frames, as would the megabytes of a store. They are the answers with a permit.
     pub(super) fn compress(&mut self, response: &mut Response<Content>) {
         let content = response.body_mut();
         let length: usize = content.parts.iter().map(Bytes::len).sum();

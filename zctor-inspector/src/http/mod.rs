@@ -18,8 +18,10 @@ mod mounted;
 mod node_reads;
 mod nodes;
 mod probes;
+mod query;
 mod routes;
 mod server;
+mod store;
 mod target;
 
 pub(crate) use self::connection::accept;

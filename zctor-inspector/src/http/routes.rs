@@ -1,4 +1,4 @@
-//! The paths of the API, and their parameters.
+//! The paths of the API.
 
 use std::borrow::Cow;
 use std::rc::Rc;
@@ -8,10 +8,10 @@ use hyper::{Method, Response, Uri};
 use zctor::System;
 
 use super::answer::{Answer, Content, HTML, Refusal, respond, respond_json};
+use super::query::{Query, number};
 use super::server::Server;
 use super::target::Target;
-use super::{actor, events, follow, frames, keys, nodes, probes};
-use crate::model::text::NAME_BYTES;
+use super::{actor, events, follow, frames, keys, nodes, probes, store};
 use crate::{export, page};
 
 /// Answers a client that the guard has admitted.
@@ -29,6 +29,7 @@ async fn route(server: &Rc<Server>, target: &Target) -> Answer {
     let changes = match path[..] {
         ["api", "actors", _, action] => action != "state",
         ["api", "follows"] => true,
+        ["api", "store", action] => !matches!(action, "key" | "causes"),
         _ => false,
     };
     match (changes, &target.method) {
@@ -94,6 +95,9 @@ async fn answer(server: &Rc<Server>, path: &[&str], query: Query<'_>) -> Answer 
         ["api", "actors", id, "state"] => actor::state(server, number("the actor", id)?).await,
         ["api", "actors", id, action] => actor::control(server, number("the actor", id)?, action),
         ["api", "keys"] => keys::search(server, &query.name("search")?).await,
+        ["api", "store", "key"] => store::key(server, &query).await,
+        ["api", "store", "causes"] => store::causes(server, &query).await,
+        ["api", "store", action] => store::control(server, action, &query).await,
         ["api", "events"] => events::stream(server, query.number("since")?, query.number("limit")?),
         ["api", "events", n] => events::one(server, number("the event", n)?).await,
         ["api", "follows"] => {
@@ -131,33 +135,4 @@ fn metrics(server: &Server, by: Option<&str>) -> Answer {
         "text/plain; version=0.0.4; charset=utf-8",
         [text.clone()],
     ))
-}
-
-struct Query<'a>(&'a str);
-
-impl Query<'_> {
-    fn get(&self, key: &str) -> Option<Cow<'_, str>> {
-        form_urlencoded::parse(self.0.as_bytes())
-            .find_map(|(name, value)| (name == key).then_some(value))
-    }
-
-    fn number(&self, key: &str) -> Result<Option<u64>, Refusal> {
-        self.get(key)
-            .map(|text| number(&format!("`{key}`"), &text))
-            .transpose()
-    }
-
-    fn name(&self, key: &str) -> Result<String, Refusal> {
-        match self.get(key) {
-            Some(name) if (1..=NAME_BYTES).contains(&name.len()) => Ok(name.into_owned()),
-            _ => Err(Refusal::BadRequest(format!(
-                "`{key}` must be a name of 1 to {NAME_BYTES} bytes"
-            ))),
-        }
-    }
-}
-
-fn number(what: &str, text: &str) -> Result<u64, Refusal> {
-    text.parse()
-        .map_err(|_| Refusal::BadRequest(format!("{what} must be a whole number")))
 }

@@ -15,6 +15,7 @@ use zctor::{ActorId, Metrics, System};
 use super::answer::Refusal;
 use super::gzip::Gzip;
 use super::leases::Leases;
+use super::store::Stores;
 use crate::model::actor::position;
 use crate::model::encode::{rounded, seconds};
 use crate::model::frame::FRAMES;
@@ -53,6 +54,7 @@ pub(crate) struct Server {
     pub(super) streams: Arc<Semaphore>,
     pub(super) saves: Arc<Semaphore>,
     pub(super) searches: Semaphore,
+    pub(super) stores: Stores,
     /// Admits one job at a time to the thread that looks up symbols, whose queue has no limit.
     pub(super) symbols: Arc<Semaphore>,
 }
@@ -79,6 +81,7 @@ pub(super) struct Info {
     metrics: &'static str,
     tracing: bool,
     controls: bool,
+    show_data: bool,
 }
 
 impl Server {
@@ -106,6 +109,7 @@ impl Server {
             // Any crate of the program may have switched the feature on.
             tracing: system.flows().is_some(),
             controls: settings.controls,
+            show_data: settings.show_data,
         };
         Server {
             settings,
@@ -127,6 +131,7 @@ impl Server {
             streams: Arc::new(Semaphore::new(STREAMS)),
             saves: Arc::new(Semaphore::new(SAVES)),
             searches: Semaphore::new(SEARCHES),
+            stores: Stores::new(),
             symbols: Arc::new(Semaphore::new(1)),
         }
     }

@@ -26,6 +26,9 @@ pub(crate) struct Frame {
     pub(crate) graph: Graph,
     pub(crate) process: Option<Process>,
     pub(crate) panels: Vec<Panel>,
+    /// The protocols of zctor's own actors, which clients hide while those actors are well.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) internal_protocols: Vec<&'static str>,
     /// The active keyed actors that have no row.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) unlisted_keys: u64,
@@ -135,6 +138,10 @@ pub(crate) struct Panel {
     pub(crate) columns: &'static [&'static str],
     pub(crate) rows: Vec<PanelRow>,
     pub(crate) left_out: usize,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) first_page: bool,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) note: Option<&'static str>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize)]

@@ -175,6 +175,7 @@ impl Recorder {
         };
         frame.health = verdict.health;
         (frame.process, frame.panels) = (process, reports::panels(&report));
+        frame.internal_protocols.clone_from(&report.covered);
         self.kinds.describe(&mut frame, &mut point, tick);
         frame.lists = lists::lists(&self.actors, &frame.protocols);
         frame.graph.groups = graph::groups(&self.actors, &unlisted, &frame.protocols);
@@ -277,6 +278,13 @@ impl Recorder {
         });
         let text = format!("got the command `{action}` from the inspector");
         self.events.add(Event::new(at, Kind::Control, actor, text));
+    }
+
+    /// Adds the event of a store's control. It names no key, because events go into saved files.
+    pub(crate) fn note_store_control(&mut self, action: &str) {
+        let text = format!("the store got the command `{action}` from the inspector");
+        self.events
+            .add(Event::new(self.now(), Kind::Control, None, text));
     }
 
     /// Returns the number of the newest event.

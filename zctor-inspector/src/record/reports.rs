@@ -16,17 +16,19 @@ pub(super) fn panels(report: &Report) -> Vec<Panel> {
     let mut rows: Vec<_> = report.rows.iter().collect();
     let mut panels = Vec::<Panel>::new();
     for row in &rows {
-        if panels.iter().all(|panel| panel.title != row.panel.title) {
+        if !panels.iter().any(|panel| is_same(panel, &row.panel)) {
             panels.push(Panel {
                 title: row.panel.title,
                 columns: row.panel.columns,
+                first_page: row.panel.is_on_first_page,
+                note: note(&row.panel),
                 ..Panel::default()
             });
         }
     }
     rows.sort_by_key(|row| Reverse(row.severity));
     for panel in &mut panels {
-        let mut own = rows.iter().filter(|row| row.panel.title == panel.title);
+        let mut own = rows.iter().filter(|row| is_same(panel, &row.panel));
         let shown = own.by_ref().take(ROWS).map(|row| {
             let cells = row.cells.iter().map(|cell| bounded(cell, NAME_BYTES));
             PanelRow {
@@ -34,10 +36,21 @@ pub(super) fn panels(report: &Report) -> Vec<Panel> {
                 cells: cells.collect(),
             }
         });
-        panel.rows = shown.collect();
-        panel.left_out = own.count();
+        (panel.rows, panel.left_out) = (shown.collect(), own.count());
     }
     panels
+}
+
+/// A user's panel may have the title of one on the first page, such as "Database".
+fn is_same(panel: &Panel, reported: &zctor_health::Panel) -> bool {
+    (panel.title, panel.first_page) == (reported.title, reported.is_on_first_page)
+}
+
+fn note(panel: &zctor_health::Panel) -> Option<&'static str> {
+    (panel.is_on_first_page && panel.title == "Enums and workers").then_some(
+        "Rate, latency, failures and watches are this node's. \
+         Waiting, oldest and dead letters are the whole store's.",
+    )
 }
 
 /// Returns an event for each problem of another crate that has begun or ended. The runtime has no

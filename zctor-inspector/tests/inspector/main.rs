@@ -12,4 +12,5 @@ mod keyed;
 mod mounted;
 mod proxied;
 mod starting;
+mod store;
 mod verdict;
