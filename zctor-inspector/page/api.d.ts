@@ -15,6 +15,7 @@ interface Info {
   metrics: "off" | "sampled" | "exact";
   tracing: boolean;
   controls: boolean;
+  show_data?: boolean;
 }
 
 interface Cluster {
@@ -42,6 +43,7 @@ interface ClusterNode {
 
 interface Live {
   node?: string | null;
+  stores?: ListedStore[];
   info: Info;
   n: number;
   oldest: number;
@@ -135,6 +137,8 @@ interface Process {
 
 interface Panel {
   title: string;
+  first_page?: boolean;
+  note?: string;
   columns: string[];
   rows: { severity: Severity; cells: string[] }[];
   left_out: number;
@@ -192,6 +196,7 @@ interface Frame {
   protocols: Protocol[];
   process?: Process | null;
   panels?: Panel[];
+  internal_protocols?: string[];
   lists: {
     mail: { actor: Ref; mail: number; growth: number }[];
     slowest: { protocol: string; message: string; p99: number }[];
@@ -277,4 +282,49 @@ interface Saved {
   backtraces: Record<string, string>;
   actors: Record<string, Detail>;
   follows: Follow[];
+}
+
+type ListedStore = { store: number; kinds: string[] };
+type KeyName = { kind: string; key: string };
+
+interface StoredMessage extends KeyName {
+  id: string;
+  variant: string;
+  role: "tell" | "timer" | "ask" | "job" | "outcome";
+  sender: KeyName | null;
+  timer: string | null;
+  bytes: number;
+  json: string | null;
+  due: number | null;
+  period: number | null;
+  attempts: number;
+  error: string | null;
+  failed_at: number | null;
+}
+
+interface StoredKey extends KeyName {
+  owner: string | null;
+  now: number;
+  state: { version: number; bytes: number; json: string | null } | null;
+  timers: StoredMessage[];
+  tells: StoredMessage[];
+  asks: StoredMessage[];
+  jobs: StoredMessage[];
+  dead_letters: StoredMessage[];
+  is_truncated: boolean;
+}
+
+interface Cause {
+  id: string;
+  kind: string;
+  variant: string;
+  error: string;
+  count: number;
+  last_failed_at: number;
+  examples: StoredMessage[];
+}
+
+interface Causes {
+  causes: Cause[];
+  is_truncated: boolean;
 }

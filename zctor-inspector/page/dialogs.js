@@ -2,6 +2,7 @@
 
 /** @import { Content } from "./dom.js" */
 /** @import { Dialog } from "./state.js" */
+/** @import { Question } from "./store.js" */
 import { control, select } from "./actions.js";
 import { byId, h, patch } from "./dom.js";
 import { FAILURE_KINDS, failingMessages } from "./failures.js";
@@ -52,13 +53,25 @@ function content(dialog) {
       return ["Keys", h("dl.facts", {}, KEY_HELP.map(keyLine))];
     case "event":
       return [`${dialog.event.actor?.name ?? "The system"} at ${clock(dialog.event.at)}`, eventBody(dialog.event)];
+    case "question":
+      return question(dialog.question);
     case "confirm": {
       const [verb, effect] = CONTROLS[dialog.control];
-      const confirm = h("button.button.danger", { onclick: () => control(dialog.actor, dialog.control) }, verb);
-      const cancel = h("button.button", { autofocus: true, onclick: close }, "Cancel");
-      return [`${verb} ${dialog.actor.name}?`, [h("p", {}, effect), h("div.tools", {}, cancel, confirm)]];
+      const run = () => control(dialog.actor, dialog.control);
+      return question({ title: `${verb} ${dialog.actor.name}?`, effect, verb, isHarmful: true, run });
     }
   }
+}
+
+/** @param {Question} asked @returns {[string, Content]} */
+function question({ title, effect, verb, isHarmful, run }) {
+  function onclick() {
+    close();
+    run();
+  }
+  const confirm = h("button.button", { class: isHarmful ? "danger" : "primary", onclick }, verb);
+  const cancel = h("button.button", { autofocus: true, onclick: close }, "Cancel");
+  return [title, [h("p", {}, sentence(effect)), h("div.tools", {}, cancel, confirm)]];
 }
 
 /** @param {string[]} help */

@@ -5,10 +5,11 @@ import { byId, onKey } from "./dom.js";
 import { toggleTheme } from "./header.js";
 import { step, toggleFreeze, travel } from "./history.js";
 import { save } from "./saved.js";
-import { state, tabNames, TABS, update } from "./state.js";
+import { SERVICE, state, tabNames, TABS, update } from "./state.js";
 
 export const KEY_HELP = [
   ["/", "Search; Enter opens the first actor found"],
+  ["0", `${SERVICE}, if the program has a store`],
   ["1 2 3 4 5 6 7", TABS.join(", ")],
   ["↑ ↓ j k", "Move in the tree"],
   ["← →", "Close or open a branch"],
@@ -27,7 +28,7 @@ export const KEY_HELP = [
 export function onPageKey(event) {
   if (state.dialog || event.target instanceof HTMLInputElement || event.target instanceof HTMLSelectElement) return;
   onKey(event, {
-    ...Object.fromEntries(tabNames().map((tab, index) => [index + 1, () => openTab(tab)])),
+    ...Object.fromEntries(tabNames().map((tab) => [TABS.indexOf(tab) + 1, () => openTab(tab)])),
     "/": focusSearch,
     "?": () => update({ dialog: { kind: "keys" } }),
     ",": () => step(-1),

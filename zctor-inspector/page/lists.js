@@ -21,7 +21,9 @@ export function lists(frame) {
     value,
     text: [number(value), growth > 0 && h("span.dim", {}, ` (+${number(growth)})`)],
   }));
-  const slowest = frame.lists.slowest.map(({ protocol, message, p99 }) => ({
+  const hidden = (!state.showsInternal && frame.internal_protocols) || [];
+  const timed = frame.lists.slowest.filter(({ protocol }) => !hidden.includes(protocol));
+  const slowest = timed.map(({ protocol, message, p99 }) => ({
     key: `${protocol}.${message}`,
     name: messageLink(`${protocol}.${message}`),
     value: p99,

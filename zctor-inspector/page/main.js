@@ -17,7 +17,8 @@ import { empty } from "./parts.js";
 import { poll } from "./poll.js";
 import { problems } from "./problems.js";
 import { openSaved, saved } from "./saved.js";
-import { onUpdate, state } from "./state.js";
+import { hasService, onUpdate, state } from "./state.js";
+import { openAddress } from "./store.js";
 import { strip } from "./strip.js";
 import { tabs } from "./tabs.js";
 
@@ -56,7 +57,9 @@ function body() {
   if (connection === "token") return tokenForm();
   if (!frame) return connection === "lost" && empty(state.failure, "Trying again.");
   const side = selected ? actorPanel(selected, frame) : state.tab === "Tree" && lists(frame);
-  return [strip(frame), notices(frame), problems(frame), figures(frame), h("main", {}, tabs(frame), side)];
+  const parts = [figures(frame), h("main", {}, tabs(frame), side)];
+  // The tables of a service say more than the figures of its runtime.
+  return [strip(frame), notices(frame), problems(frame), hasService() ? parts.reverse() : parts];
 }
 
 function tokenForm() {
@@ -104,6 +107,7 @@ async function start() {
     openSaved(saved);
   } else {
     addEventListener("hashchange", connect);
+    addEventListener("hashchange", openAddress);
     document.addEventListener("visibilitychange", connect);
     // The age in the first line grows also while no answer comes.
     setInterval(() => !document.hidden && Date.now() - state.arrived > 1500 && draw(), 1000);

@@ -10,7 +10,7 @@ import { state } from "./state.js";
 
 /** @param {Frame} frame */
 export function panels(frame) {
-  const sections = (frame.panels ?? []).map(panel).filter(Boolean);
+  const sections = ordinary(frame).map(panel).filter(Boolean);
   const none = empty(state.query ? "No row matches" : "No panels at this moment");
   return h("div.view.panels", { id: "view", tabindex: 0 }, sections.length ? sections : none);
 }
@@ -20,8 +20,13 @@ export function panels(frame) {
  * @param {Frame} frame
  */
 export function panelsTone(frame) {
-  const tones = (frame.panels ?? []).flatMap(({ rows }) => rows.map((row) => markTone(row.severity)));
+  const tones = ordinary(frame).flatMap(({ rows }) => rows.map((row) => markTone(row.severity)));
   return tones.find((tone) => tone === "wrong") ?? tones.find(Boolean) ?? null;
+}
+
+/** @param {Frame} frame */
+function ordinary(frame) {
+  return (frame.panels ?? []).filter((each) => !each.first_page);
 }
 
 /** @param {Panel} shown */

@@ -5,7 +5,8 @@ import { json, OTHER_NODE, RequestError } from "./client.js";
 import { keep, kept } from "./history.js";
 import { refreshKeys } from "./key-search.js";
 import { refreshNodes } from "./nodes.js";
-import { emptyRun, state, toast, update } from "./state.js";
+import { emptyRun, offerService, state, toast, update } from "./state.js";
+import { openAddress } from "./store.js";
 
 const MOST_EVENTS = 3000;
 
@@ -43,10 +44,12 @@ async function news() {
 /** @param {Live} live */
 function accept(live) {
   const newest = live.frame ?? state.newest;
+  const hadStores = state.stores.length > 0;
   if (live.frame) keep(live.frame);
   update({
     connection: live.ended ? "ended" : "live",
     info: { ...live.info, controls: live.info.controls && !OTHER_NODE },
+    stores: live.stores ?? [],
     node: live.node ?? null,
     points: [...state.points, ...live.points].filter((point) => point.n >= live.oldest),
     events: [...state.events, ...live.events].slice(-MOST_EVENTS),
@@ -54,6 +57,8 @@ function accept(live) {
     frame: state.moment === null ? newest : state.frame,
     arrived: live.frame ? Date.now() : state.arrived,
   });
+  offerService();
+  if (!hadStores && live.stores) openAddress();
   if (!state.cluster) void refreshNodes();
   void refreshActor();
   void refreshFollow();

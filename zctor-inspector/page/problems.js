@@ -6,7 +6,8 @@ import { number } from "./format.js";
 import { travel } from "./history.js";
 import { actorLink, mark, sentence } from "./parts.js";
 import { problemTone } from "./severity.js";
-import { clock, state, update } from "./state.js";
+import { clock, isLive, state, update } from "./state.js";
+import { acknowledgeLoss, mayAct } from "./store.js";
 
 const AT_FIRST = 2;
 
@@ -70,6 +71,10 @@ function problem(found) {
           event.has_backtrace ? "Backtrace" : "Event",
         ),
       protocol && (!who || count > 1 || found.check === "failures") && tableButton(found.check, protocol),
+      found.check === "store_history" &&
+        isLive() &&
+        mayAct() &&
+        h("button.button", { key: "seen", onclick: acknowledgeLoss }, "I have seen this"),
       who && h("button.button", { onclick: () => select(who) }, "Inspect"),
     ),
   );

@@ -3,7 +3,7 @@
 import { request } from "./client.js";
 import { byId } from "./dom.js";
 import { kept } from "./history.js";
-import { dateOf, state, toast, update } from "./state.js";
+import { dateOf, offerService, state, toast, update } from "./state.js";
 
 /** The document before the first drawing. */
 const BLANK = `<!doctype html>\n${document.documentElement.outerHTML}`;
@@ -17,6 +17,7 @@ export function openSaved({ live, frames, follows }) {
   const newest = live.frame ?? frames[frames.length - 1];
   for (const frame of [...frames, newest]) kept.set(frame.n, frame);
   update({ connection: "saved", info, points, events, newest, frame: newest, follow: follows.at(-1) ?? null });
+  offerService();
 }
 
 /** Downloads the server's history, or that of this page if the server has gone. */

@@ -59,3 +59,12 @@ export function troubleOf(actor, { health, protocols }) {
 export function stateOf({ state, stuck }) {
   return stuck && state === "running" ? "stuck" : state;
 }
+
+/**
+ * Returns true for an actor of zctor itself that needs no attention.
+ * @param {Actor} actor
+ * @param {Frame} frame
+ */
+export function isQuietInternal(actor, frame) {
+  return !!frame.internal_protocols?.includes(actor.protocol) && actor.state !== "paused" && !troubleOf(actor, frame);
+}

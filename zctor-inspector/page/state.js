@@ -1,13 +1,17 @@
 // All that the page shows. Views read `state`; `update` changes it and draws the page again.
 
+/** @import { Lookup, Question } from "./store.js" */
+
 /**
  * @typedef {"connecting" | "live" | "lost" | "ended" | "token" | "saved"} Connection
  * @typedef {"mail" | "rate" | "mean" | "max" | "restarts"} Column
  * @typedef {{ kind: "checks" | "failures" | "keys" | "workers" } | { kind: "event", event: LogEvent }
- *   | { kind: "confirm", actor: Actor, control: Control }} Dialog
+ *   | { kind: "confirm", actor: Actor, control: Control } | { kind: "question", question: Question }} Dialog
  */
 
 export const TABS = ["Tree", "Graph", "Messages", "Follow", "Events", "Kinds", "Panels"];
+/** The tab that comes before the others if the program has a store. */
+export const SERVICE = "Service";
 
 /** Returns the part of the state that holds for one run of the program. */
 export function emptyRun() {
@@ -36,6 +40,9 @@ export function emptyRun() {
     follow: /** @type {Follow | null} */ (null),
     /** The choice on the tab Follow, as `Protocol.Message`. */
     followKind: "",
+    stores: /** @type {ListedStore[]} */ ([]),
+    /** The key or the dead letters on the page. */
+    lookup: /** @type {Lookup | null} */ (null),
     dialog: /** @type {Dialog | null} */ (null),
   };
 }
@@ -51,6 +58,9 @@ export const state = {
   node: /** @type {string | null} */ (null),
   cluster: /** @type {Cluster | null} */ (null),
   tab: TABS[0],
+  keyForm: { store: 0, kind: "", key: "" },
+  /** The tree includes zctor's own actors. */
+  showsInternal: false,
   query: "",
   sort: /** @type {Column | null} */ (null),
   /** The point of the strip under the mouse. */
@@ -63,6 +73,7 @@ export const state = {
 
 let draw = () => {};
 let toastTimer = 0;
+let wasServiceOffered = false;
 
 /** @param {() => void} listener */
 export function onUpdate(listener) {
@@ -87,7 +98,20 @@ export function toast(news) {
 
 /** Returns the tabs on the page. The tab "Panels" is included only if there are panels, or if it is open. */
 export function tabNames() {
-  return TABS.filter((tab) => tab !== "Panels" || tab === state.tab || state.frame?.panels?.length);
+  const hasPanels = state.frame?.panels?.some((panel) => !panel.first_page);
+  const names = TABS.filter((tab) => tab !== "Panels" || tab === state.tab || hasPanels);
+  return hasService() || state.tab === SERVICE ? [SERVICE, ...names] : names;
+}
+
+export function hasService() {
+  return state.stores.length > 0 || !!state.newest?.panels?.some((panel) => panel.first_page);
+}
+
+/** Opens the tab of a service when it first appears, unless the user is looking at something else. */
+export function offerService() {
+  if (wasServiceOffered || !hasService()) return;
+  wasServiceOffered = true;
+  if (state.tab === TABS[0] && !state.query && !state.selected) update({ tab: SERVICE });
 }
 
 /** Returns true if the page shows the present of a running system. */

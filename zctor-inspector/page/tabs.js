@@ -9,7 +9,8 @@ import { kinds } from "./kinds.js";
 import { messages } from "./messages.js";
 import { panels, panelsTone } from "./panels.js";
 import { icon, mark } from "./parts.js";
-import { state, tabNames, TABS, update } from "./state.js";
+import { service } from "./service.js";
+import { SERVICE, state, tabNames, TABS, update } from "./state.js";
 import { goToMatch, tree } from "./tree.js";
 
 /** In the order of `TABS`. */
@@ -40,7 +41,7 @@ export function tabs(frame) {
     h(
       "div.panel",
       { id: "panel", key: state.tab, role: "tabpanel", "aria-labelledby": `tab-${state.tab}` },
-      VIEWS[TABS.indexOf(state.tab)](frame),
+      state.tab === SERVICE ? service(frame) : VIEWS[TABS.indexOf(state.tab)](frame),
     ),
   );
 }
@@ -60,7 +61,7 @@ function searchField() {
   /** @param {string} query */
   function search(query) {
     byId("view")?.scrollTo(0, 0);
-    update({ query, tab: query && state.tab === "Follow" ? "Tree" : state.tab });
+    update({ query, tab: query && ["Follow", SERVICE].includes(state.tab) ? "Tree" : state.tab });
     searchKeysSoon();
   }
   /** @param {boolean} open */
@@ -76,7 +77,7 @@ function searchField() {
   const field = h("input", {
     id: "search",
     type: "search",
-    placeholder: "Search",
+    placeholder: state.tab === SERVICE ? "Search actors" : "Search",
     "aria-label": "Search",
     autocomplete: "off",
     spellcheck: "false",

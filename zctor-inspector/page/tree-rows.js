@@ -2,7 +2,7 @@
 
 /** @import { Column } from "./state.js" */
 import { matcher, searchText } from "./search.js";
-import { troubleOf } from "./severity.js";
+import { isQuietInternal, troubleOf } from "./severity.js";
 
 /**
  * @typedef {object} Row
@@ -23,10 +23,10 @@ const MANY_CHILDREN = 50;
 
 /**
  * @param {Frame} frame
- * @param {{ query: string, sort: Column | null, branches: Map<number, boolean> }} choices
+ * @param {{ query: string, sort: Column | null, branches: Map<number, boolean>, showsInternal: boolean }} choices
  */
-export function treeRows(frame, { query, sort, branches }) {
-  const roots = link(frame, query);
+export function treeRows(frame, { query, sort, branches, showsInternal }) {
+  const roots = link(frame, query, showsInternal);
   for (const row of depthFirst(roots, (each) => each.children).reverse()) addToParent(row);
 
   /** @param {Row[]} siblings */
@@ -48,14 +48,15 @@ export function treeRows(frame, { query, sort, branches }) {
  * Returns the roots, which include actors whose parent is not in the frame.
  * @param {Frame} frame
  * @param {string} query
+ * @param {boolean} showsInternal
  */
-function link(frame, query) {
+function link(frame, query, showsInternal) {
   const matches = matcher(query);
   /** @type {Map<number | undefined, Row>} */
   const rows = new Map();
   for (const actor of frame.actors) {
     const { mail = 0, rate = 0, mean = 0, max = 0, restarts = 0 } = actor;
-    const found = !query || matches(searchText(actor, query));
+    const found = query ? matches(searchText(actor, query)) : showsInternal || !isQuietInternal(actor, frame);
     const branch = { mail, rate, mean, max, restarts };
     rows.set(actor.id, {
       actor,

@@ -8,7 +8,7 @@ import { byId, h, onKey, patch } from "./dom.js";
 import { clamp, duration, number, plural } from "./format.js";
 import { isSearchingKeys } from "./key-search.js";
 import { empty, icon, mark, meter, sampledTag } from "./parts.js";
-import { stateOf } from "./severity.js";
+import { isQuietInternal, stateOf } from "./severity.js";
 import { state, update } from "./state.js";
 import { treeRows } from "./tree-rows.js";
 
@@ -30,7 +30,7 @@ let cache = { inputs: [], rows: [], topRate: 0 };
 
 /** Returns all rows. Scrolling does not compute them again. */
 function rows() {
-  const inputs = [state.frame, state.query, state.sort, state.branches];
+  const inputs = [state.frame, state.query, state.sort, state.branches, state.showsInternal];
   if (inputs.some((input, index) => input !== cache.inputs[index])) {
     const all = state.frame ? treeRows(state.frame, state) : [];
     cache = { inputs, rows: all, topRate: all.reduce((top, row) => Math.max(top, figure(row, "rate")), 0) };
@@ -83,7 +83,7 @@ export function tree(frame, drawn = new Map()) {
     h(
       "footer",
       {},
-      h("span", {}, summary, keysNote(frame)),
+      h("span", {}, summary, keysNote(frame), internalNote(frame)),
       h(
         "span",
         {},
@@ -99,6 +99,14 @@ function noRows(frame) {
   if (isSearchingKeys()) return empty("Searching the keys…");
   if (state.query) return empty("No actor matches", "Search by name, key, protocol, state or `#id`.");
   return frame.unlisted_keys ? empty("All keys are idle", "Search for a key to open it.") : empty("No actors");
+}
+
+/** @param {Frame} frame */
+function internalNote(frame) {
+  const { query, showsInternal } = state;
+  if (query || !frame.actors.some((actor) => isQuietInternal(actor, frame))) return null;
+  const onclick = () => update({ showsInternal: !showsInternal });
+  return [" · ", h("button.link.accent", { onclick }, `${showsInternal ? "Hide" : "Show"} zctor's own actors`)];
 }
 
 /**
