@@ -80,6 +80,8 @@ pub struct Frame {
     pub process: Option<Process>,
     #[serde(default)]
     pub panels: Vec<Panel>,
+    #[serde(default)]
+    pub internal_protocols: Vec<String>,
     pub actors: Vec<Actor>,
     pub left_out: u64,
     #[serde(default)]
@@ -100,6 +102,9 @@ pub struct Panel {
     pub title: String,
     pub columns: Vec<String>,
     pub rows: Vec<PanelRow>,
+    #[serde(default)]
+    pub first_page: bool,
+    pub note: Option<String>,
     pub left_out: u64,
 }
 
@@ -404,6 +409,14 @@ impl Actor {
 }
 
 impl Frame {
+    pub fn has_first_page(&self) -> bool {
+        self.panels.iter().any(|panel| panel.first_page)
+    }
+
+    pub fn is_internal(&self, protocol: &str) -> bool {
+        self.internal_protocols.iter().any(|name| name == protocol)
+    }
+
     pub fn actor(&self, id: u64) -> Option<&Actor> {
         let index = self
             .actors

@@ -29,7 +29,11 @@ pub fn lists(sheet: &mut Sheet, state: &State, frame: &Frame, entries: usize) {
         "Slowest"
     };
     sheet.heading(sheet.columns(title, &["99 %", "mean"]));
-    for entry in lists.slowest.iter().take(entries) {
+    let slowest = lists.slowest.iter();
+    let slowest = Vec::from_iter(
+        slowest.filter(|entry| sheet.is_searched() || !frame.is_internal(&entry.protocol)),
+    );
+    for entry in slowest.iter().take(entries) {
         message_entry(
             sheet,
             &entry.protocol,
@@ -37,7 +41,7 @@ pub fn lists(sheet: &mut Sheet, state: &State, frame: &Frame, entries: usize) {
             &[&time(entry.p99), &time(entry.mean)],
         );
     }
-    if lists.slowest.is_empty() {
+    if slowest.is_empty() {
         sheet.note(if state.has_metrics() {
             "none"
         } else {

@@ -8,6 +8,7 @@ mod actor;
 mod checks;
 mod events;
 mod failures;
+mod first_page;
 mod flows;
 mod header;
 mod help;

@@ -59,7 +59,7 @@ pub fn plain_text(state: &State) -> String {
                 PLAIN_EVENTS,
             ));
             sheets.push(page(Page::Kinds, state, frame, PLAIN_WIDTH));
-            if !frame.panels.is_empty() {
+            if frame.panels.iter().any(|panel| !panel.first_page) {
                 sheets.push(page(Page::Panels, state, frame, PLAIN_WIDTH));
             }
         }

@@ -11,11 +11,13 @@ use crate::text::{count, fit, printable};
 const WIDEST_CELL: usize = 40;
 
 pub fn panels(sheet: &mut Sheet, frame: &Frame) {
-    for shown in &frame.panels {
+    for shown in frame.panels.iter().filter(|panel| !panel.first_page) {
         panel(sheet, shown);
     }
     if frame.panels.is_empty() {
         sheet.note("No crate has added a panel to this inspector.");
+    } else if frame.panels.iter().all(|panel| panel.first_page) {
+        sheet.note("All panels are above the tree.");
     }
 }
 

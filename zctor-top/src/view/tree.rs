@@ -1,7 +1,8 @@
 //! The supervision tree.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
+use super::first_page::first_page;
 use super::severity::Level;
 use super::sheet::{FAINT, PLAIN, Sheet, WARNING, indent};
 use crate::api::{Actor, Frame};
@@ -20,7 +21,13 @@ pub fn tree(sheet: &mut Sheet, state: &State, frame: &Frame) {
         Order::Mean => "Actors by mean time",
         Order::Restarts => "Actors by restarts",
     };
-    sheet.set_title(sheet.columns(name, &["waiting", "/s", "mean", "restarts"]));
+    let title = sheet.columns(name, &["waiting", "/s", "mean", "restarts"]);
+    if frame.has_first_page() && !sheet.is_searched() {
+        first_page(sheet, frame);
+        sheet.heading(title);
+    } else {
+        sheet.set_title(title);
+    }
     let mut actors: Vec<&Actor> = frame.actors.iter().collect();
     actors.sort_by(|a, b| weight(b, state.order).total_cmp(&weight(a, state.order)));
     if sheet.is_searched() {
@@ -36,7 +43,18 @@ pub fn tree(sheet: &mut Sheet, state: &State, frame: &Frame) {
             }
         }
     } else {
+        let parents: HashSet<u64> = actors.iter().filter_map(|actor| actor.parent).collect();
+        actors.retain(|actor| {
+            !frame.is_internal(&actor.protocol)
+                || parents.contains(&actor.id)
+                || actor.state == "paused"
+                || Level::of_actor(frame, actor).is_some()
+        });
+        let hidden = frame.actors.len() - actors.len();
         branches(sheet, state, frame, actors);
+        if hidden > 0 {
+            sheet.note(&format!("zctor's own actors: {hidden} (/ finds them)"));
+        }
     }
     if frame.unlisted_keys > 0 {
         let keys = count(frame.unlisted_keys);

@@ -183,3 +183,30 @@ fn long_first_line_wraps_and_loses_its_overrides() {
     let mut top = top_of(&[("/frame/health", json!({"text": text}))]);
     assert_has(&top.screen(), &["shop a�b fails: שלום and", "end\n1/1"]);
 }
+
+#[test]
+fn first_page_panels_stand_above_the_tree_and_fit_80_columns() {
+    let columns = "Name,Type,Per second,Latency (p99),Failures,Waiting,Oldest,Dead letters,Watches";
+    let cells = "Payments,worker,120,2.1 s,33 %,200,7 min,3,0";
+    let [columns, cells] = [columns, cells].map(|list| Vec::from_iter(list.split(',')));
+    let panel = json!({"title": "Enums and workers", "columns": columns, "first_page": true,
+        "rows": [{"severity": "warning", "cells": cells}], "left_out": 0, "note": "A note."});
+    let mut top = top_of(&[("/frame", json!({"panels": [panel]}))]);
+    top.size = (80, 24);
+    let row = "! Payments worker 120 2.1 s 33 % 200 7 min 3 0\nA note.\n";
+    assert_has(&top.screen(), &["Enums and workers", row, "money"]);
+    assert_eq!(top.app.plain_text().matches("Payments").count(), 1);
+    assert!(!top.keys("/money").contains("Payments"));
+}
+
+#[test]
+fn internal_actor_is_hidden_unless_in_trouble_or_searched() {
+    let internal = ("/frame", json!({"internal_protocols": ["Bank"]}));
+    let mut top = top_of(&[
+        internal.clone(),
+        ("/frame/actors/2", json!({"trouble": null})),
+    ]);
+    assert!(!top.screen().contains("#3"));
+    assert_has(&top.keys("/bank"), &["#3"]);
+    assert_has(&top_of(&[internal]).screen(), &["#3"]);
+}
