@@ -1,6 +1,8 @@
 //! The example `tickets` on three nodes: no seat is sold twice or stays held, each charge has one ID, and
 //! each order ends.
 
+mod inspector_page;
+
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::Command;
