@@ -39,7 +39,11 @@ function shop() {
     ),
     panel("Views that are filling", "Table|Enum|Shards left|Keys written", "orders|Order|12|81,000"),
     panel("Nodes", "Node|Address|Shards|Link", "shop-7d9f8c6b5-x2k4q|10.0.12.7:7400|85|connected"),
-    panel("Database", "Server|Commit time|Commits per second|Status", "db.internal:5432|3.1 ms|420|well"),
+    panel(
+      "Database",
+      "Server|Commit time|Commits per second|Status",
+      "postgres://shop@shop.c9akciq32xyz.databases.example.org:5432/shop?schema=zctor|3.1 ms|420|well",
+    ),
   ];
   const job = { role: "job", key: "made-up", sender: ORDER, attempts: 4, error: "the connection was reset" };
   const letter = message("Send", { ...job, kind: "Mail", failed_at: NOW - 300_000 });
@@ -125,7 +129,7 @@ browserTest("typed key is read once, keeps its numbers, links to others and is n
   await press(page, "Enter");
   const state = '{\n  "card": 18446744073709551615,\n  "note": "a\\",{b}: c",\n  "seats": []\n}';
   assert.equal(await page.locator("[aria-label=State] pre").innerText(), state);
-  await sees(page, "[aria-label=Jobs]", /4 attempts · next in 8 s.*the connection was reset/);
+  await sees(page, "[aria-label=Jobs]", /4 attempts · next due in 8 s.*the connection was reset/);
   assert.ok(page.url().endsWith(ORDER_PATH));
   await assertFits(page, "key");
   await page.waitForResponse(/api\/live/);
@@ -198,4 +202,13 @@ browserTest("markup, controls and huge strings of a key stay text", async (stage
   await page.getByRole("button", { name: "Show all" }).click();
   await page.waitForResponse(/api\/live/);
   await sees(page, "pre", "the end");
+});
+
+browserTest("key in the detail of a problem links to its view", async (stage) => {
+  const answers = shop();
+  withProblems(answers.live, problem({ text: "a job fails", detail: 'packer[1] fails for Order[7] and Event["a b"]' }));
+  const page = await openMock(stage, answers);
+  await page.getByRole("link", { name: "Event" }).click();
+  await sees(page, "#lookup h2", 'Event["a b"]');
+  assert.deepEqual(await page.locator("#problems a").allInnerTexts(), ["Order[7]", 'Event["a b"]']);
 });

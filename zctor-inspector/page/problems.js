@@ -8,6 +8,7 @@ import { actorLink, mark, sentence } from "./parts.js";
 import { problemTone } from "./severity.js";
 import { clock, isLive, state, update } from "./state.js";
 import { acknowledgeLoss, mayAct } from "./store.js";
+import { withKeyLinks } from "./stored-text.js";
 
 const AT_FIRST = 2;
 
@@ -34,6 +35,7 @@ function problem(found) {
   const { who, since, protocol, count = 1 } = found;
   const tone = problemTone(found);
   const event = state.events.find((each) => each.n === found.event);
+  const detail = sentence(found.detail).map((part) => (typeof part === "string" ? withKeyLinks(part) : part));
   const toBeginning = () => travel(state.points.find((point) => point.at >= since)?.n ?? null);
   return h(
     "article.problem",
@@ -47,7 +49,7 @@ function problem(found) {
         { class: found.text.length + found.detail.length > ONE_LINE && "long" },
         h("strong", {}, sentence(found.text)),
         " ",
-        h("span", {}, sentence(found.detail)),
+        h("span", {}, detail),
       ),
       h(
         "p.dim",

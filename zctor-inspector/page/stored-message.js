@@ -34,7 +34,7 @@ export function storedMessage(message, lookup, knownError) {
     timer !== null && `named “${visible(timer)}”`,
     period !== null && `every ${span(period)}`,
     attempts > 0 && plural(attempts, "attempt"),
-    failed_at === null ? [attempts ? "next " : "due ", next] : ["gave up ", when(failed_at, lookup)],
+    failed_at === null ? [attempts ? "next due " : "due ", next] : ["gave up ", when(failed_at, lookup)],
     message.json === null && bytes(message.bytes),
   ].filter(Boolean);
   const tone = failed_at !== null ? "wrong" : error !== null ? "warning" : "info";

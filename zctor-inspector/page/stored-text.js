@@ -1,8 +1,10 @@
 // Customers' keys, errors and JSON as readable text.
 
+import { OTHER_NODE } from "./client.js";
 import { h, patch } from "./dom.js";
 import { bytes } from "./format.js";
-import { state } from "./state.js";
+import { SERVICE, state, update } from "./state.js";
+import { fragmentOf } from "./store.js";
 
 /** Longer JSON is shown on request, because a key may have 500 messages. */
 const AT_FIRST = 4000;
@@ -29,10 +31,27 @@ export function keyName({ kind, key }) {
   return visible(/^-?\d+$/.test(key) ? `${kind}[${key}]` : `${kind}["${key}"]`);
 }
 
+/**
+ * Links the keys that a text names, such as `Order[7]`. A key with escapes stays text.
+ * @param {string} text
+ */
+export function withKeyLinks(text) {
+  if (OTHER_NODE || state.stores.length === 0) return text;
+  return text.split(/\b(\w+\[(?:-?\d+|"[^"\\]*")\])/).map((part, index) => {
+    const kind = part.split("[", 1)[0];
+    const having = state.stores.filter(({ kinds }) => index % 2 && kinds.includes(kind));
+    if (having.length !== 1) return part;
+    const key = part.slice(kind.length + 1, -1).replaceAll('"', "");
+    const place = { store: having[0].store, kind, key };
+    // The fragment may be the current one, while another tab is open.
+    return h("a.accent", { href: fragmentOf(place), onclick: () => update({ tab: SERVICE }) }, part);
+  });
+}
+
 /** @param {string} error */
 export function errorText(error) {
   const lines = error.slice(0, AT_FIRST).split(/\r?\n/).map(visible);
-  return h("p.stored-error", {}, lines.join("\n"), error.length > AT_FIRST && "…");
+  return h("p.stored-error", {}, withKeyLinks(lines.join("\n")), error.length > AT_FIRST && "…");
 }
 
 /**
