@@ -8,6 +8,7 @@ use crate::api::{Frame, Panel};
 use crate::text::{count, fit, printable};
 
 const GAP: &str = "  ";
+const NARROWEST_NAME: usize = 32;
 
 pub fn first_page(sheet: &mut Sheet, frame: &Frame) {
     for panel in frame.panels.iter().filter(|panel| panel.first_page) {
@@ -23,7 +24,7 @@ pub fn first_page(sheet: &mut Sheet, frame: &Frame) {
 fn table(sheet: &mut Sheet, panel: &Panel) {
     let mut heads = vec![panel.columns.clone()];
     let mut widths = column_widths(panel, &heads);
-    if widths.iter().map(|width| GAP.len() + width).sum::<usize>() > sheet.width {
+    if total(&widths) > sheet.width {
         // The heads are wider than the figures, so with two lines of heads a table fits into 80 columns.
         let halves = panel.columns.iter().map(|head| {
             let (upper, lower) = head.rsplit_once(' ').unwrap_or(("", head));
@@ -32,6 +33,11 @@ fn table(sheet: &mut Sheet, panel: &Panel) {
         let (upper, lower): (Vec<_>, Vec<_>) = halves.unzip();
         heads = vec![upper, lower];
         widths = column_widths(panel, &heads);
+    }
+    // A long name, such as the URL of a database, must not push its figures into the next line.
+    let excess = total(&widths).saturating_sub(sheet.width);
+    if let Some(name) = widths.first_mut() {
+        *name = name.saturating_sub(excess).max(NARROWEST_NAME).min(*name);
     }
     let line = |mark: &str, cells: &[String]| {
         let cells = cells.iter().zip(&widths);
@@ -46,6 +52,10 @@ fn table(sheet: &mut Sheet, panel: &Panel) {
             Level::of_row(row.severity).map_or((" ", PLAIN), |level| ("!", level.style()));
         sheet.paragraph(&line(mark, &row.cells), style, None);
     }
+}
+
+fn total(widths: &[usize]) -> usize {
+    widths.iter().map(|width| GAP.len() + width).sum()
 }
 
 fn column_widths(panel: &Panel, heads: &[Vec<String>]) -> Vec<usize> {
