@@ -70,7 +70,8 @@ struct Options {
 
 #[tokio::main]
 async fn main() -> zctor::Result<()> {
-    let (options, system) = (Options::parse(), System::on_tokio()?);
+    let builder = System::builder().metrics(zctor::Metrics::Sampled);
+    let (options, system) = (Options::parse(), builder.on_tokio().build()?);
     let served = serve(&system, options).await;
     // Also after an error, so that the other nodes need not wait for a timeout.
     let stopped = system.shutdown().await;
@@ -82,7 +83,9 @@ async fn serve(system: &System, options: Options) -> zctor::Result<()> {
     let (address, signal) = (listener.local_addr()?, shutdown_signal()?);
     if let Some(address) = &options.inspect {
         let on = options.inspector_controls;
-        let inspector = zctor_inspector::Inspector::builder().controls(on);
+        let inspector = zctor_inspector::Inspector::builder()
+            .controls(on)
+            .show_data(on);
         println!("inspector: {}", inspector.serve(system, address)?.url());
     }
 

@@ -12,9 +12,14 @@ import { click, launch, sees, Stage, until } from "../../../zctor-inspector/brow
 const [shops, inspectors] = [0, 1].map((rest) => process.argv.slice(2).filter((_, index) => index % 2 === rest));
 const SHOTS = process.env.ZCTOR_SHOTS;
 
-/** @param {number} node @param {string} path */
+/** @param {number} node @param {string} path @returns {Promise<string>} */
 async function post(node, path) {
-  return (await fetch(shops[node % shops.length] + path, { method: "POST" })).text();
+  const response = await fetch(shops[node % shops.length] + path, { method: "POST" });
+  const text = await response.text();
+  // On a slow machine a call may time out, and each of these may be repeated.
+  if (response.status === 503) return post(node, path);
+  assert.ok(response.ok, text);
+  return text;
 }
 
 /** @param {Page} page @param {string} name */
@@ -29,9 +34,9 @@ async function shoot(page, name) {
 async function shootUnderLoad(page) {
   for (let event = 10; event < 30; event++) await post(0, `events/${event}/open/100000`);
   let [order, isOpen] = [100, true];
-  const customers = Array.from({ length: 45 }, async (_, index) => {
+  const customers = Array.from({ length: 30 }, async (_, index) => {
     await sleep(index * 300);
-    while (isOpen) await post(index, `orders/${order++}?event=${10 + (order % 20)}&seats=2&customer=c${index}`);
+    while (isOpen) await post(index, `orders/${order++}?event=${10 + (order % 20)}&seats=2&customer=c@example.org`);
   });
   await sleep(50_000);
   await shoot(page, "service");
@@ -67,12 +72,12 @@ try {
   await sees(page, "[aria-label=Database]", "127.0.0.1");
   if (SHOTS) await shootUnderLoad(page);
 
-  const checkout = post(0, "orders/7?event=1&seats=2&customer=<b>ann</b>");
+  const checkout = post(0, "orders/7?event=1&seats=2&customer=<b>ann</b>@example.org");
   await page.getByLabel("Enum", { exact: true }).selectOption("Order");
   await page.getByPlaceholder("Key").fill("7");
   await click(page, "Look up");
   await until(async () => /Payments\.Charge.*attempt.*"cents": 9000/s.test(await read(page, "Jobs")));
-  await sees(page, "[aria-label=State]", '"customer": "<b>ann</b>"');
+  await sees(page, "[aria-label=State]", '"customer": "<b>ann</b>@example.org"');
   await sees(page, "[aria-label=Timers]", /Order\.Expire.*expiry/);
   await shoot(page, "key");
 
@@ -83,11 +88,14 @@ try {
   assert.match(await checkout, /Cancelled|Pending/);
 
   // Without these retries, the refund would become a dead letter only after seven minutes.
-  await until(async () => {
-    if (/Payments\.Refund.*Retry now/s.test(await read(page, "Jobs")))
-      await confirm(page, "Payments.Refund", "Retry now", "Retry");
-    return (await read(page, "Dead letters")).includes("Payments.Refund");
-  });
+  for (let attempts = 1; attempts < 12; attempts++) {
+    await until(async () => {
+      const failed = Number(/Payments\.Refund\D*(\d+) attempt/.exec(await read(page, "Jobs"))?.[1]);
+      if (failed === attempts) await confirm(page, "Payments.Refund", "Retry now", "Retry");
+      return failed >= attempts || (await read(page, "Dead letters")).includes("Payments.Refund");
+    });
+  }
+  await until(async () => (await read(page, "Dead letters")).includes("Payments.Refund"));
 
   await page.goto(`${inspectors[2]}#dead-letters`);
   await page.getByText("Show 1 of 1").click();
