@@ -62,7 +62,10 @@ function view(lookup) {
 /** @param {StoredKey} found @param {Lookup} lookup */
 function oneKey(found, lookup) {
   if (!found.state && LISTS.every(([list]) => found[list].length === 0))
-    return empty("Nothing is stored for this key", "A key must match exactly, with its case and blanks.");
+    return empty(
+      "Nothing is stored for this key",
+      "A key must match exactly, with its case and blanks. Write a key that is not a string as JSON, such as `null` for `()`.",
+    );
   const lists = LISTS.map(([list, title]) =>
     h(
       "section",
