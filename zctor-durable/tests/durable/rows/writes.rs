@@ -220,7 +220,7 @@ fn changed_view_writes_the_rows_that_differ_from_the_table() {
 
 #[test]
 fn purge_that_a_lock_interrupts_returns_the_tells_of_all_attempts() {
-    crate::rig::in_memory(async |rig| {
+    in_memory(async |rig| {
         let shelves = start::<Shelf>(&rig.open().await).await;
         edit(&shelves, 1, &[Add(1)]).await;
         edit(&shelves, 2, &[Tell(1, vec![Fail])]).await;
