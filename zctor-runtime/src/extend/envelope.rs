@@ -2,6 +2,7 @@
 
 use crate::messaging::ask::Ask;
 use crate::messaging::handle::{Handle, tell};
+use crate::messaging::tell_error::TellError;
 use crate::protocol::{Attachment, Kind, Protocol, Variant};
 
 /// A message of the protocol `P` as it is queued: its fields, and the reply port of an ask.
@@ -18,9 +19,11 @@ pub fn envelope<P: Protocol>(message: P) -> Envelope<P> {
 }
 
 /// Queues an envelope like [`Handle::tell`]. Returns false if it was refused, and is dropped.
+///
+/// The metrics do not count a refusal as a failed request, because you may try again.
 #[must_use]
 pub fn deliver<P: Protocol>(handle: &Handle<P>, envelope: Envelope<P>) -> bool {
-    tell(handle, envelope).is_ok()
+    tell(handle, envelope).map_err(TellError::excuse).is_ok()
 }
 
 /// Returns the envelope of an ask that is not sent yet.

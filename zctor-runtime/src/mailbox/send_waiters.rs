@@ -33,6 +33,10 @@ impl SendWaiters {
         })
     }
 
+    pub(crate) fn count(&self) -> u32 {
+        self.count.load(SeqCst)
+    }
+
     /// Registers the waker of a sender under `ticket`. After this the sender has to try once more
     /// before it waits.
     pub(crate) fn wait(&self, ticket: &mut Option<Ticket>, waker: &Waker) {

@@ -235,6 +235,14 @@ impl Refusal {
     }
 }
 
+#[cfg(feature = "extend")]
+impl<P> TellError<P> {
+    /// Drops the error without counting a failed request.
+    pub(crate) fn excuse(mut self) {
+        self.0.facts.refusal.is_discarded = true;
+    }
+}
+
 // The failure is counted this late because `or_drop` comes after the refusal, and a counter that
 // Prometheus reads must never go down.
 impl Drop for Refusal {

@@ -59,6 +59,12 @@ pub struct ActorSnapshot {
     /// The actor's timings, its queued messages by variant, and its current message. `None` if
     /// metrics are off.
     pub metrics: Option<ActorMetrics>,
+    /// The number of senders that wait for a slot in the mailbox.
+    #[doc(hidden)]
+    pub waiting_senders: u32,
+    /// True if an ask is in the mailbox. Always false if metrics are off.
+    #[doc(hidden)]
+    pub has_queued_ask: bool,
 }
 
 /// The role of an actor in a supervision tree.

@@ -42,6 +42,9 @@ pub(super) fn read<'a>(
     let own_budget = || Some(budget(supervisor.as_ref()?.child_table()?, Some(link?.key)));
     let charged_budget = parent.and_then(|parent| parent.restart_budget.or_else(own_budget));
     let state = state(&**actor);
+    let metrics = core.metrics();
+    let mut queued = metrics.iter().flat_map(|metrics| &metrics.mail);
+    let asks = || core.variants().iter().filter(|variant| variant.is_ask());
     ActorSnapshot {
         label: core.label(),
         parent: parent.map(|parent| parent.label.id()),
@@ -67,7 +70,9 @@ pub(super) fn read<'a>(
             .map(|budget| budget.left),
         waits_for: waits(actor),
         breakers: core.breaker_states(),
-        metrics: core.metrics(),
+        waiting_senders: actor.room().map_or(0, |room| room.count()),
+        has_queued_ask: queued.any(|(name, _)| asks().any(|ask| ask.name() == *name)),
+        metrics,
     }
 }
 
