@@ -65,6 +65,14 @@ pub struct Report {
     pub covered: Vec<&'static str>,
     /// True if a component is still starting.
     pub is_starting: bool,
+    /// The protocols whose calls all pass a proxy, which repeats refused attempts. This is not a
+    /// public API.
+    #[doc(hidden)]
+    pub routed: Vec<&'static str>,
+    /// The keyed protocols with failed starts that unknown keys do not explain. This is not a public
+    /// API.
+    #[doc(hidden)]
+    pub broken_factories: Vec<&'static str>,
 }
 
 impl Report {

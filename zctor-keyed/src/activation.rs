@@ -6,11 +6,11 @@ use std::ops::ControlFlow;
 use std::pin::Pin;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::task::{Poll, Waker};
 use std::time::{Duration, Instant};
 
-use zctor::extend::guard::{catch, dispose, lock, plain};
+use zctor::extend::guard::{catch, dispose};
 use zctor::extend::{Activation, Activator, Idle, OnDemand, Unused};
 use zctor::{ExitReason, Failure, Place, System};
 use zctor_health::Registration;
@@ -21,6 +21,7 @@ use crate::directory::Directory;
 use crate::key::{self, KeyedActor, Spelling};
 use crate::line::LEVELS;
 use crate::residents::{Resident, Residents, Sweep, Usage};
+use crate::starts::Starts;
 
 /// At least this many keys may wait for a seat, however low `max_active` is.
 const MIN_LINE: usize = 10_000;
@@ -62,6 +63,7 @@ pub(crate) struct Kind<P: KeyedActor> {
     pub(crate) residents: Residents<Actor<P>>,
     pub(crate) busiest: Busiest,
     pub(crate) counts: Counts,
+    pub(crate) starts: Starts,
     pub(crate) health: OnceLock<Registration>,
     factory: Factory<P>,
     epoch: Instant,
@@ -79,8 +81,6 @@ pub(crate) struct Counts {
     pub(crate) refusals: AtomicU64,
     /// The time of the last refusal, in nanoseconds.
     pub(crate) refused_at: AtomicU64,
-    /// The time and the error of the last start that has failed.
-    pub(crate) last_failure: Mutex<Option<(u64, String)>>,
     remembered: AtomicUsize,
 }
 
@@ -99,6 +99,7 @@ impl<P: KeyedActor> Kind<P> {
             residents: Residents::new(settings.max_active, nanos(settings.start_timeout)),
             busiest: Busiest::default(),
             counts: Counts::default(),
+            starts: Starts::new(matches!(factory, Factory::Later(_))),
             health: OnceLock::new(),
             factory,
             epoch: system.now(),
@@ -203,6 +204,7 @@ impl<P: KeyedActor> Slot<P> {
             let left = limit.saturating_sub(waited());
             if left.is_zero() || kind.system.has_ended() {
                 let max = kind.settings.max_active.unwrap_or_default();
+                kind.starts.timed_out();
                 return give_up(Err(Failure::msg(format!(
                     "the factory was not called, because all of the {max} keys that `max_active` \
                      allows stayed busy for the `start_timeout` of {limit:?}"
@@ -264,6 +266,7 @@ impl<P: KeyedActor> Slot<P> {
             Factory::Later(make) => make(actor.clone()),
         };
         let made = kind.system.timeout(left, state).await.unwrap_or_else(|_| {
+            kind.starts.timed_out();
             let text = format!("it has not started within the `start_timeout` of {limit:?}");
             Err(Failure::msg(text))
         });
@@ -273,6 +276,7 @@ impl<P: KeyedActor> Slot<P> {
     fn started(actor: &Actor<P>, activation: Activation) -> Activation {
         let slot = actor.activator();
         slot.kind.counts.starts.fetch_add(1, Relaxed);
+        slot.kind.starts.succeeded(slot.hash);
         // So the first idle call records a use, even if no message has started the actor.
         slot.is_engaged.store(true, Relaxed);
         activation
@@ -432,8 +436,7 @@ impl<P: KeyedActor> Activator for Slot<P> {
         Slot::remember(actor);
         if matches!(crash.place(), Place::State | Place::Start | Place::Restart) {
             counts.failed_starts.fetch_add(1, Relaxed);
-            let error = plain(&format_args!("{} crashed {crash}", crash.actor()));
-            *lock(&counts.last_failure) = Some((now, error));
+            slot.kind.starts.failed(slot.hash, crash, now);
         } else {
             counts.crashes.fetch_add(1, Relaxed);
         }

@@ -92,8 +92,12 @@ fn describe<P: KeyedActor>(kind: &Kind<P>, report: &mut Report) {
 
     let mut severity = Severity::Ok;
     report.check(STARTS);
-    let failure = lock(&counts.last_failure).clone();
-    if let Some((_, error)) = failure.filter(|(at, _)| age(*at) < RECENT) {
+    let [fault, failure] = [&kind.starts.last_fault, &kind.starts.last_failure]
+        .map(|last| lock(last).clone().filter(|(at, _)| age(*at) < RECENT));
+    if fault.is_some() {
+        report.broken_factories.push(name);
+    }
+    if let Some((_, error)) = fault.or(failure) {
         let problem = Problem::warning(format!("keys of {name} fail to start"));
         report.problem(STARTS, problem.detail(error).explains(name));
         severity = Severity::Warning;

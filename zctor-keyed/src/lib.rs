@@ -67,6 +67,7 @@ mod key;
 mod keyed;
 mod line;
 mod residents;
+mod starts;
 
 pub use builder::{KeyedBuilder, SpawnKeyed};
 pub use context::KeyedContext;
