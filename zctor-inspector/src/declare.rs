@@ -41,6 +41,10 @@ impl Builder {
     ///
     /// These failures are still counted, but are not a problem. Timeouts, crashes and unreachable
     /// actors remain problems. The message is named as for [`long_poll`](Builder::long_poll).
+    ///
+    /// For a keyed actor, this includes the errors that its factory returns for unknown keys. A
+    /// factory is still reported if it panics, times out, or fails for keys that it has started
+    /// before. If no key at all is served for 10 s, errors that do not name their keys are a warning.
     pub fn expect_failures<P: Protocol>(mut self, message: P::Kind) -> Self {
         let expected = &mut self.0.declared.expected_failures;
         expected.insert((P::NAME, message.name()));

@@ -22,12 +22,16 @@ pub(super) fn outcomes(facts: &Facts<'_>) -> Vec<Outcome> {
         (
             Check::OldMail,
             "Old mail",
-            format!("a message waits for {limit}, unless a bounded mailbox moves"),
+            format!(
+                "a message waits for {limit}, unless it is a tell in a bounded mailbox that moves"
+            ),
         ),
         (
             Check::FullMailbox,
             "Full mailboxes",
-            format!("a mailbox is full for {limit}, and stands still or refuses messages"),
+            format!(
+                "a mailbox is full for {limit}, and stands still, refuses messages or makes its callers wait as long"
+            ),
         ),
         (
             Check::Circle,

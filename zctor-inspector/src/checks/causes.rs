@@ -8,6 +8,7 @@ use std::cmp::Reverse;
 
 use super::dependencies::DEPTH;
 use super::merge::Candidate;
+use super::stores;
 use crate::model::health::{Check, Severity};
 
 /// The most symptoms that the detail of a problem names.
@@ -46,7 +47,13 @@ pub(super) fn fold(mut all: Vec<Candidate>) -> Vec<Candidate> {
 /// dependencies the cause lies: the farthest cause is the true one.
 fn distance(cause: &Candidate, symptom: &Candidate, comes_first: bool) -> Option<usize> {
     let (check, ties) = (symptom.key.check, &symptom.ties);
+    if let Some(explains) = stores::explains(cause, symptom) {
+        return explains.then_some(DEPTH + 1);
+    }
     match check {
+        Check::KEYED_STARTS if cause.ties.is_failed_start => {
+            return ties.explains.contains(&cause.key.protocol?).then_some(0);
+        }
         Check::Executor | Check::Added(_) => return None,
         Check::Blocked | Check::FullMailbox | Check::OldMail | Check::Failures
             if cause.key.check == Check::Executor =>
@@ -70,6 +77,7 @@ fn distance(cause: &Candidate, symptom: &Candidate, comes_first: bool) -> Option
     // A warning about one connection must not hide that most requests of its kind fail.
     let is_crashing = matches!(cause.key.check, Check::Restarts | Check::Crashes);
     let is_enough = cause.problem.severity >= symptom.problem.severity
+        || (cause.ties.is_overloaded && (ties.is_timeout || ties.is_unreachable))
         || (is_crashing && (ties.is_crash || check == Check::Breaker));
     // Stalls and restarts are about certain actors, and another actor of the kind is no cause.
     let is_same_actor = !matches!(check, Check::FullMailbox | Check::OldMail | Check::Restarts)
@@ -103,6 +111,8 @@ fn absorb(cause: &mut Candidate, texts: &mut Vec<String>, symptom: Candidate, th
     } else if other.protocol != problem.protocol
         && !symptom.ties.is_crash
         && other.check != Check::Restarts
+        // Those actors wait for their store, so "stuck in a handler" would mislead.
+        && !(other.check == Check::Blocked && stores::is_fault(problem.check))
     {
         texts.push(other.text);
     }

@@ -74,10 +74,10 @@ fn chain(facts: &Facts<'_>, protocol: &str, mut next: Option<&'static str>) -> V
     chain
 }
 
-/// Returns true if a text has the label of an actor of the protocol, such as `Db#7`.
+/// Returns true if a text has the label of an actor of the protocol, such as `Db#7` or `Room[7]`.
 fn names(text: &str, protocol: &str) -> bool {
     let is_in_word = |letter: char| letter.is_alphanumeric() || letter == '_';
     text.match_indices(protocol).any(|(at, _)| {
-        !text[..at].ends_with(is_in_word) && text[at + protocol.len()..].starts_with('#')
+        !text[..at].ends_with(is_in_word) && text[at + protocol.len()..].starts_with(['#', '['])
     })
 }

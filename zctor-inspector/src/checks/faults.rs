@@ -86,6 +86,7 @@ pub(super) fn crashes(facts: &Facts<'_>, protocol: &'static str, kind: &Kind) ->
         ties: Ties {
             depends_on: named_in(facts, protocol, Some(cause)),
             is_crash: true,
+            is_failed_start: example.is_at_start,
             ..Ties::default()
         },
         ..Finding::new(Key::new(Check::Crashes, protocol, ""), since, text, detail)

@@ -1,5 +1,7 @@
 //! The output of a check.
 
+use std::collections::BTreeSet;
+
 use crate::model::actor::{Actor, ActorRef};
 use crate::model::health::{Check, Severity};
 
@@ -54,6 +56,13 @@ pub(super) struct Ties {
     pub(super) is_crash: bool,
     /// True if the finding is about timeouts, or about a breaker that they have opened.
     pub(super) is_timeout: bool,
+    /// True if the finding is about an actor that works, but gets more asks than it can answer.
+    pub(super) is_overloaded: bool,
+    /// True if the finding is about actors that crash before their first message.
+    pub(super) is_failed_start: bool,
+    /// The kinds for which a stalled actor waits, and the kinds that wait for it.
+    pub(super) awaits: Vec<&'static str>,
+    pub(super) delays: BTreeSet<&'static str>,
     /// The symptoms that have become a part of it.
     pub(super) absorbed: Vec<Key>,
 }

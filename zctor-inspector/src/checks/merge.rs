@@ -93,6 +93,10 @@ fn candidate(facts: &Facts<'_>, waits: &Waits, mut equal: Vec<Finding>) -> Candi
         Hurts::Waiters(_) => {
             let (all, path) = waits.behind(&awaited);
             hurts.extend(all.iter().map(|index| facts.actors[*index].reference()));
+            first.ties.delays = all
+                .iter()
+                .map(|index| facts.actors[*index].protocol)
+                .collect();
             chain = waits::chain(facts.actors, &path);
             if let (Some(who), Some(names)) = (&first.who, names(facts, &hurts, first.key.protocol))
                 && count == 1

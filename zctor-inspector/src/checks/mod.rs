@@ -2,11 +2,12 @@
 //!
 //! Begin with [`run`], which has four steps:
 //!
-//! 1. The rules make findings: `stalls.rs`, `requests.rs`, `faults.rs`, `restarts.rs`, `growth.rs`,
-//!    and `added.rs` for other crates. `catalog.rs` lists the checks.
+//! 1. The rules make findings: `stalls.rs`, `overload.rs`, `requests.rs`, `faults.rs`, `restarts.rs`,
+//!    `growth.rs`, and `added.rs` for other crates. `catalog.rs` lists the checks.
 //! 2. `merge.rs` makes one problem of equal findings.
 //! 3. `steady.rs` keeps problems from flapping.
 //! 4. `causes.rs` folds symptoms into their causes, along the `dependencies.rs` of their kinds.
+//!    `stores.rs` has the rules for the problems of durable stores.
 
 mod added;
 mod catalog;
@@ -19,11 +20,13 @@ mod growth;
 #[cfg(test)]
 mod growth_tests;
 mod merge;
+mod overload;
 mod requests;
 mod restarts;
 mod rise;
 mod stalls;
 mod steady;
+mod stores;
 #[cfg(test)]
 mod tests;
 mod waits;
@@ -100,6 +103,7 @@ fn find(facts: &Facts<'_>, waits: &Waits, memory: &Memory) -> Vec<Finding> {
         findings.extend(stalls::unanswered(facts, waits, index));
         findings.extend(stalls::old_mail(facts, waits, index));
         findings.extend(stalls::full_mailbox(facts, waits, index));
+        findings.extend(overload::slow_mailbox(facts, waits, memory, index));
         findings.extend(faults::breaker(facts, actor));
         findings.extend(restarts::restarts(facts, index));
     }

@@ -1,11 +1,17 @@
 //! The checks for work that does not continue.
 
+use super::dependencies::awaited_by;
 use super::facts::Facts;
 use super::finding::{Finding, Hurts, Key};
 use super::waits::{CHAIN, Waits};
 use crate::model::actor::{Actor, Awaited, State, Wait};
 use crate::model::health::Check;
 use crate::model::text::{counted, span};
+
+pub(super) const BEHIND: [&str; 2] = ["is behind with its mail", "are behind with their mail"];
+pub(super) const FULL: [&str; 2] = ["has a full mailbox", "have full mailboxes"];
+/// The router of a durable store repeats a refused call. So many attempts take about 3 s.
+const ATTEMPTS: u64 = 10;
 
 /// Returns true if the actor has work and has not finished any for long, even if another actor is
 /// the cause.
@@ -111,7 +117,7 @@ pub(super) fn unanswered(facts: &Facts<'_>, waits: &Waits, index: usize) -> Opti
     )
 }
 
-/// Finds mail that waits for long. A mailbox with a capacity that moves is backpressure at work.
+/// Finds mail that waits for long. `overload.rs` judges a mailbox with a capacity that moves.
 pub(super) fn old_mail(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<Finding> {
     let actor = &facts.actors[index];
     let stalled = facts.mail_stands_still(actor);
@@ -128,7 +134,7 @@ pub(super) fn old_mail(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option
     let predicate = if stalled {
         ["does not take its mail", "do not take their mail"]
     } else {
-        ["is behind with its mail", "are behind with their mail"]
+        BEHIND
     };
     let detail = format!(
         "{}, the oldest for {}",
@@ -153,7 +159,10 @@ pub(super) fn full_mailbox(facts: &Facts<'_>, waits: &Waits, index: usize) -> Op
         .track
         .full_since
         .filter(|since| facts.is_long_ago(*since))?;
-    let effect = match actor.track.refused {
+    let is_repeated = facts.report.routed.contains(&actor.protocol)
+        && actor.track.refused < actor.track.handled * ATTEMPTS;
+    let refused = if is_repeated { 0 } else { actor.track.refused };
+    let effect = match refused {
         0 if facts.is_stalled(actor) => "none is handled".to_owned(),
         0 if facts.mail_stands_still(actor) => "the oldest is not handled".to_owned(),
         0 => return None,
@@ -165,15 +174,7 @@ pub(super) fn full_mailbox(facts: &Facts<'_>, waits: &Waits, index: usize) -> Op
         counted(actor.capacity?, "place"),
         span(facts.clock.now - since)
     );
-    blame(
-        facts,
-        waits,
-        index,
-        Check::FullMailbox,
-        since,
-        ["has a full mailbox", "have full mailboxes"],
-        detail,
-    )
+    blame(facts, waits, index, Check::FullMailbox, since, FULL, detail)
 }
 
 /// Reports a circle whose members are all stalled. A snapshot is not atomic, so a circle of actors
@@ -209,7 +210,7 @@ pub(super) fn circle(facts: &Facts<'_>, waits: &Waits, circle: &[usize]) -> Opti
 }
 
 /// Turns a symptom of the actor at `index` into a finding about the end of its waits.
-fn blame(
+pub(super) fn blame(
     facts: &Facts<'_>,
     waits: &Waits,
     index: usize,
@@ -238,6 +239,17 @@ fn blame(
     }
     let mut finding = Finding::about(actor, check, since, predicates, detail);
     finding.hurts = Hurts::Waiters(cause);
+    finding.ties.is_overloaded = check != Check::Blocked
+        && !facts.mail_stands_still(actor)
+        && actor.track.asks_since.is_some();
+    // A path of waits ends before a proxy, which has no row.
+    if facts.mostly_waits(actor) {
+        finding.ties.awaits = awaited_by(facts, actor.protocol);
+        finding
+            .ties
+            .awaits
+            .extend(actor.waits_for.iter().map(|wait| wait.protocol));
+    }
     if check != Check::Blocked {
         // A mailbox that moves and one that stands still are the same problem at different times.
         finding.key.topic.clear();
@@ -251,7 +263,7 @@ fn blame(
     Some(finding.critical_if(!is_harmless))
 }
 
-fn waiting(actor: &Actor) -> String {
+pub(super) fn waiting(actor: &Actor) -> String {
     let verb = if actor.mail == 1 { "waits" } else { "wait" };
     format!("{} {verb}", counted(actor.mail, "message"))
 }

@@ -492,3 +492,26 @@ fn chain_of_50_000_waits_is_one_problem() {
         (merge::HURTS, waits::CHAIN)
     );
 }
+
+#[test]
+fn old_mail_of_an_actor_that_waits_for_a_durable_key_is_a_symptom_of_the_store() {
+    let mut all = actors(&["front", "proxy"]);
+    waits(&mut all, 0, 1, Awaited::Answer);
+    all[0].waits_for[0].protocol = "Order";
+    fills(&mut all[0]);
+    for id in ["store_writes", "store_calls"] {
+        for (protocol, problems) in [("Order", 1), ("Invoice", 2)] {
+            let mut report = Report::default();
+            let problem = zctor_health::Problem::critical("slow").explains(protocol);
+            report.problem(zctor_health::Check::new(id, "", ""), problem);
+            let health = check(&Facts {
+                report: &report,
+                ..facts(&all[..1])
+            });
+            assert_eq!(
+                (health.problems[0].check.id(), health.problem_count),
+                (id, problems)
+            );
+        }
+    }
+}

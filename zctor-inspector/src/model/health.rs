@@ -49,6 +49,8 @@ pub(crate) enum Check {
 }
 
 impl Check {
+    pub(crate) const KEYED_STARTS: Check = Check::Added("keyed_starts");
+
     pub(crate) fn id(self) -> &'static str {
         match self {
             Check::Executor => "executor",

@@ -83,6 +83,7 @@ pub(crate) struct Crashes {
 pub(crate) struct Crash {
     pub(crate) who: ActorRef,
     pub(crate) is_panic: bool,
+    pub(crate) is_at_start: bool,
     /// Such as "in the handler of `Pack`, at src/pack.rs:88:9".
     pub(crate) place: String,
     pub(crate) event: Option<u64>,

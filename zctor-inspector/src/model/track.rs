@@ -29,6 +29,14 @@ pub(crate) struct Track {
     pub(crate) oldest: Option<(u64, f64)>,
     pub(crate) mail_since: Option<f64>,
     pub(crate) full_since: Option<f64>,
+    /// The times since which asks have been queued, and senders have waited for a slot, in each frame.
+    pub(crate) asks_since: Option<f64>,
+    pub(crate) senders_since: Option<f64>,
+    /// The senders that wait for a slot, their change within the window, and the seconds that the
+    /// last of them will have waited at least.
+    pub(crate) senders: u64,
+    pub(crate) sender_growth: i64,
+    pub(crate) slot_wait: f64,
     /// The numbers of messages that it handled and that it refused within the window.
     pub(crate) handled: u64,
     pub(crate) refused: u64,
@@ -48,6 +56,7 @@ pub(crate) struct Counts {
     pub(crate) handled: u64,
     pub(crate) returned: u64,
     pub(crate) mail: u64,
+    pub(crate) senders: u64,
     /// The handling time of `timed` messages.
     pub(crate) nanos: u64,
     pub(crate) timed: u64,

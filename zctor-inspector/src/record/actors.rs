@@ -190,7 +190,7 @@ fn describe(row: &mut Actor, actor: &mut ActorSnapshot) {
     }
 }
 
-/// Notes since when the actor is in the same hook, and has the same oldest message.
+/// Notes since when the actor is in the same hook, has the same oldest message, and has callers.
 fn note_standstill(row: &mut Actor, actor: &ActorSnapshot, now: f64) {
     fn since<T: PartialEq>(old: Option<(T, f64)>, new: Option<T>, now: f64) -> Option<(T, f64)> {
         let new = new?;
@@ -200,6 +200,11 @@ fn note_standstill(row: &mut Actor, actor: &ActorSnapshot, now: f64) {
     row.track.hook = since(hook, actor.hook, now);
     let oldest = actor.metrics.as_ref().and_then(|it| it.oldest_mail_key);
     row.track.oldest = since(row.track.oldest, oldest, now);
+    let track = &mut row.track;
+    track.asks_since = actor
+        .has_queued_ask
+        .then(|| track.asks_since.unwrap_or(now));
+    track.senders_since = (actor.waiting_senders > 0).then(|| track.senders_since.unwrap_or(now));
 }
 
 /// Notes if the actor handles a declared long poll, or waits for the reply to one.
@@ -223,6 +228,7 @@ fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Chang
         handled: actor.stats.handled(),
         returned: actor.stats.returned(),
         mail: row.mail,
+        senders: actor.waiting_senders.into(),
         nanos: metrics.map_or(0, |metrics| metrics.handling_total.as_nanos() as u64),
         timed: metrics.map_or(0, |metrics| metrics.handling_count),
     };
@@ -266,6 +272,10 @@ fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Chang
     track.growth = counts.mail.wrapping_sub(past.mail).cast_signed();
     track.refused = counts.returned.saturating_sub(past.returned);
     track.handled = counts.handled.saturating_sub(past.handled);
+    track.senders = counts.senders;
+    track.sender_growth = counts.senders.wrapping_sub(past.senders).cast_signed();
+    // The message in hand counts too, or a slow handler would seem up to twice as slow.
+    track.slot_wait = counts.senders as f64 * tick.window / (track.handled + 1) as f64;
     row.rate = rate(track.handled, tick.window);
     let mean = counts
         .nanos
@@ -312,6 +322,7 @@ fn retire(rows: &mut Vec<Actor>, tick: Tick) {
                 (row.rate, row.oldest_mail, row.track.hook) = (0.0, 0.0, None);
                 row.mail_by_variant.clear();
                 row.breakers.clear();
+                (row.track.asks_since, row.track.senders_since) = (None, None);
                 note_conditions(row, false, tick.now);
                 ended += 1;
                 ended <= ENDED_ACTORS

@@ -1,13 +1,19 @@
 //! The counts of requests that the runtime's metrics give for a variant or a protocol.
 
 use zctor::observe::{self, FailureKind, MessageMetrics, ProtocolMetrics};
+use zctor_health::Report;
 
 use crate::model::frame::Failures;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RequestCounts {
-    /// About all requests: a request that is waiting in a mailbox is not counted yet.
-    pub(super) requests: u64,
+    /// The requests that have reached a handler or a route.
+    arrived: u64,
+    /// At most so many requests have reached neither. The runtime counts returned messages only for
+    /// a whole protocol.
+    turned_away: u64,
+    /// The requests of which `errors` are a part.
+    pub(super) answers: u64,
     pub(super) failures: Failures,
     /// The refusals by actors that had exited.
     pub(super) after_exit: u64,
@@ -16,7 +22,12 @@ pub(super) struct RequestCounts {
 }
 
 impl RequestCounts {
-    pub(super) fn of(message: &MessageMetrics) -> RequestCounts {
+    pub(super) fn of(
+        protocol: &ProtocolMetrics,
+        message: &MessageMetrics,
+        report: &Report,
+    ) -> RequestCounts {
+        let messages = std::slice::from_ref(message);
         RequestCounts {
             // Each replica counts the errors of its whole group, but handles none of its messages.
             errors: if message.handled > 0 {
@@ -24,32 +35,43 @@ impl RequestCounts {
             } else {
                 0
             },
-            skipped: message.skipped,
-            ..RequestCounts::new(message.handled + message.forwarded, message.failures)
+            ..RequestCounts::new(protocol, messages, message.failures, report)
         }
     }
 
-    pub(super) fn of_protocol(protocol: &ProtocolMetrics) -> RequestCounts {
-        let sum = |count: fn(&MessageMetrics) -> u64| protocol.messages.iter().map(count).sum();
-        let arrived = sum(|message| message.handled + message.forwarded);
-        RequestCounts {
-            skipped: sum(|message| message.skipped),
-            ..RequestCounts::new(arrived, protocol.failures)
-        }
+    pub(super) fn of_protocol(protocol: &ProtocolMetrics, report: &Report) -> RequestCounts {
+        RequestCounts::new(protocol, &protocol.messages, protocol.failures, report)
     }
 
     /// Returns the failures of values that a `Recipient` returned before they had a variant. They
     /// are measured against all requests of the protocol.
-    pub(super) fn without_variant(protocol: &ProtocolMetrics) -> RequestCounts {
-        let all = RequestCounts::of_protocol(protocol);
-        let variants = protocol.messages.iter().map(RequestCounts::of);
+    pub(super) fn without_variant(protocol: &ProtocolMetrics, report: &Report) -> RequestCounts {
+        let all = RequestCounts::of_protocol(protocol, report);
+        let variants = protocol.messages.iter();
+        let variants = variants.map(|message| RequestCounts::of(protocol, message, report));
         RequestCounts {
-            requests: all.requests,
+            arrived: all.arrived,
+            turned_away: all.turned_away,
             ..variants.fold(all, RequestCounts::since)
         }
     }
 
-    fn new(arrived: u64, failures: observe::Failures) -> RequestCounts {
+    fn new(
+        protocol: &ProtocolMetrics,
+        messages: &[MessageMetrics],
+        failures: observe::Failures,
+        report: &Report,
+    ) -> RequestCounts {
+        let sum = |count: fn(&MessageMetrics) -> u64| messages.iter().map(count).sum::<u64>();
+        let (handled, forwarded) = (sum(|it| it.handled), sum(|it| it.forwarded));
+        let (arrived, turned_away, answers) = if report.routed.contains(&protocol.name) {
+            // Each call passes a proxy once. The actors also get its further attempts, the calls of
+            // other nodes, stored messages and the queries of watches.
+            (forwarded, 0, handled)
+        } else {
+            let arrived = handled + forwarded;
+            (arrived, protocol.returned + sum(|it| it.dropped), arrived)
+        };
         let after_exit = failures.after_exit();
         let failures = Failures {
             timed_out: failures.of(FailureKind::TimedOut),
@@ -59,11 +81,23 @@ impl RequestCounts {
             unreachable: failures.of(FailureKind::Unreachable),
         };
         RequestCounts {
-            requests: arrived + failures.refused + failures.unreachable,
+            arrived,
+            turned_away,
+            answers,
             failures,
             after_exit,
-            ..RequestCounts::default()
+            errors: 0,
+            skipped: sum(|it| it.skipped),
         }
+    }
+
+    /// Returns about all requests, each once: one that fails after it has arrived is not added again.
+    /// A request that is waiting in a mailbox is not counted yet.
+    pub(super) fn requests(self) -> u64 {
+        self.arrived
+            + self
+                .turned_away
+                .min(self.failures.total() - self.failures.crashed)
     }
 
     pub(super) fn since(self, earlier: RequestCounts) -> RequestCounts {
@@ -77,7 +111,9 @@ impl RequestCounts {
     fn combine(self, other: RequestCounts, operation: fn(u64, u64) -> u64) -> RequestCounts {
         let (left, right) = (self.failures, other.failures);
         RequestCounts {
-            requests: operation(self.requests, other.requests),
+            arrived: operation(self.arrived, other.arrived),
+            turned_away: operation(self.turned_away, other.turned_away),
+            answers: operation(self.answers, other.answers),
             failures: Failures {
                 timed_out: operation(left.timed_out, right.timed_out),
                 cancelled: operation(left.cancelled, right.cancelled),

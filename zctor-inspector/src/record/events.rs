@@ -9,6 +9,7 @@ use zctor::{Crash, EventKind, Events, ExitReason, System};
 use super::actors::{Tick, reference};
 use super::incidents::{self, Occurrence};
 use super::lists::top;
+use super::unknown_keys::UnknownKeys;
 use crate::model::actor::{Actor, position};
 use crate::model::encode::seconds;
 use crate::model::event::{Event, Kind, Level};
@@ -86,6 +87,7 @@ impl EventReader {
         &mut self,
         actors: &mut [Actor],
         kinds: &mut Kinds,
+        unknown_keys: &mut UnknownKeys,
         tick: Tick,
     ) -> (Vec<Event>, u64) {
         for actor in self.pending.iter_mut().flat_map(|event| &mut event.actor) {
@@ -103,10 +105,16 @@ impl EventReader {
             read += 1;
             note_exit(actors, &event);
             let mut draft = draft(actors, &event);
-            if let (Some(draft), EventKind::Crashed(crash)) = (&mut draft, event.kind())
-                && incidents::count_crash(kinds, actors, crash, tick)
-            {
-                draft.example_of = Some(crash.actor().protocol());
+            if let (Some(draft), EventKind::Crashed(crash)) = (&mut draft, event.kind()) {
+                if unknown_keys.excuse(crash, tick) {
+                    draft.event.level = Level::Info;
+                    // Its callers have their answers, although it has handled nothing.
+                    if let Some(index) = position(actors, crash.actor().id().get()) {
+                        actors[index].track.progress_at = tick.now;
+                    }
+                } else if incidents::count_crash(kinds, actors, crash, tick) {
+                    draft.example_of = Some(crash.actor().protocol());
+                }
             }
             drafts.extend(draft);
             // This may drop a user's error.

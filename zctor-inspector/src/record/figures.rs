@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use zctor::observe::{ProtocolMetrics, SystemMetrics, Times};
+use zctor_health::Report;
 
 use super::actors::{Changes, Tick};
 use super::counts::RequestCounts;
@@ -28,6 +29,7 @@ impl Figures {
     pub(super) fn read(
         &mut self,
         metrics: Option<SystemMetrics>,
+        report: &Report,
         actors: &[Actor],
         unlisted: &UnlistedKeys,
         changes: &Changes,
@@ -84,8 +86,12 @@ impl Figures {
             frame.totals.waiting = timing(&new.waiting().since(&first.waiting()));
             frame.totals.ready_wait = timing(&new.ready_wait.since(&first.ready_wait));
             let [now, at_first, at_last] = [new, first, last].map(|metrics| {
-                let protocols = metrics.protocols.iter().map(RequestCounts::of_protocol);
-                protocols.fold(RequestCounts::default(), RequestCounts::plus)
+                // The requests of an internal protocol carry calls that are counted already.
+                let protocols = metrics.protocols.iter();
+                protocols
+                    .filter(|protocol| !report.covered.contains(&protocol.name))
+                    .map(|protocol| RequestCounts::of_protocol(protocol, report))
+                    .fold(RequestCounts::default(), RequestCounts::plus)
             });
             frame.totals.requests = failed_requests(now, at_first, tick.window);
             point.failures = now.since(at_last).failures.total();
@@ -98,6 +104,7 @@ impl Figures {
                     protocols.entry(protocol.name).or_default(),
                     protocol,
                     earlier,
+                    report,
                     tick.window,
                 );
             }
@@ -140,6 +147,15 @@ impl Figures {
     }
 }
 
+/// Returns true if enums with different variants have this name.
+pub(super) fn is_ambiguous(metrics: Option<&SystemMetrics>, name: &str) -> bool {
+    let protocols = metrics.iter().flat_map(|metrics| &metrics.protocols);
+    let named = protocols.filter(|protocol| protocol.name == name);
+    let mut variants = named.map(|protocol| protocol.messages.iter().map(|message| message.name));
+    let first = variants.next();
+    first.is_some_and(|first| variants.any(|other| other.ne(first.clone())))
+}
+
 /// Orders the protocols by name, and merges enums of one name: labels do not tell them apart.
 pub(super) fn by_name(mut metrics: SystemMetrics) -> SystemMetrics {
     metrics.protocols.sort_by_key(|protocol| protocol.name);
@@ -151,6 +167,7 @@ pub(super) fn by_name(mut metrics: SystemMetrics) -> SystemMetrics {
         kept.spawned += other.spawned;
         kept.failures.merge(&other.failures);
         kept.restarts += other.restarts;
+        kept.returned += other.returned;
         kept.dropped += other.dropped;
         for message in other.messages.drain(..) {
             let Some(same) = kept
@@ -211,20 +228,24 @@ fn measure(
     out: &mut Protocol,
     new: &ProtocolMetrics,
     earlier: Option<&ProtocolMetrics>,
+    report: &Report,
     window: f64,
 ) {
-    let before = earlier.map(RequestCounts::of_protocol).unwrap_or_default();
-    out.requests = failed_requests(RequestCounts::of_protocol(new), before, window);
-    let earlier = earlier.iter().flat_map(|protocol| &protocol.messages);
-    let earlier: BTreeMap<_, _> = earlier.map(|message| (message.name, message)).collect();
+    let counts = |protocol| RequestCounts::of_protocol(protocol, report);
+    out.requests = failed_requests(counts(new), earlier.map(counts).unwrap_or_default(), window);
+    let messages = earlier.iter().flat_map(|protocol| &protocol.messages);
+    let messages: BTreeMap<_, _> = messages.map(|message| (message.name, message)).collect();
     let (none, mut all) = (Times::default(), Times::default());
     for message in &new.messages {
-        let old = earlier.get(message.name);
+        let old = messages.get(message.name);
         let handling = message
             .handling
             .since(old.map_or(&none, |old| &old.handling));
         all.merge(&handling);
-        let before = old.copied().map(RequestCounts::of).unwrap_or_default();
+        let before = earlier
+            .zip(old)
+            .map(|(protocol, old)| RequestCounts::of(protocol, old, report))
+            .unwrap_or_default();
         let last_error = message.last_errors.iter().max_by_key(|error| error.at);
         out.messages.push(Message {
             name: message.name,
@@ -239,7 +260,7 @@ fn measure(
             dropped: message.dropped,
             handling: timing(&handling),
             waiting: timing(&message.waiting.since(old.map_or(&none, |old| &old.waiting))),
-            requests: failed_requests(RequestCounts::of(message), before, window),
+            requests: failed_requests(RequestCounts::of(new, message, report), before, window),
             last_error: last_error.map(|error| bounded(&error.text, QUOTE_BYTES)),
         });
     }
@@ -261,10 +282,10 @@ fn failed_requests(now: RequestCounts, earlier: RequestCounts, window: f64) -> F
         failures: Some(now.failures),
         failure_rate: Some(rate(failed, window)),
         failure_share: Some(rounded(
-            failed as f64 / new.requests.max(failed).max(1) as f64,
+            failed as f64 / new.requests().max(failed).max(1) as f64,
         )),
         skipped: now.skipped,
-        request_rate: rate(new.requests, window),
+        request_rate: rate(new.requests(), window),
         error_rate: rate(new.errors, window),
     }
 }

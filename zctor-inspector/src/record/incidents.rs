@@ -1,7 +1,7 @@
 //! Notes the events that the checks need, because they leave no trace in a snapshot.
 
 use zctor::observe::FailedRoot;
-use zctor::{EventKind, ExitReason, ShutdownReason};
+use zctor::{EventKind, ExitReason, Place, ShutdownReason};
 
 use super::actors::{Tick, reference};
 use crate::model::actor::{Actor, ActorRef};
@@ -90,7 +90,7 @@ fn crash_clause(actors: &[Actor], reason: &ExitReason) -> Option<(&'static str, 
 }
 
 /// Returns the error's own text. It comes from a user's `Display`, which `bounded` guards.
-fn cause(crash: &zctor::Crash) -> String {
+pub(super) fn cause(crash: &zctor::Crash) -> String {
     bounded(
         std::fmt::from_fn(|f| f.write_str(&crash.cause())),
         QUOTE_BYTES,
@@ -150,6 +150,7 @@ pub(super) fn count_crash(
         crashes.example = Some(Crash {
             who: reference(actors, crash.actor()),
             is_panic: crash.is_panic(),
+            is_at_start: matches!(crash.place(), Place::State | Place::Start | Place::Restart),
             place: bounded(place, TEXT_BYTES),
             event: None,
         });

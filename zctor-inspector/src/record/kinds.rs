@@ -3,16 +3,19 @@
 use std::collections::BTreeMap;
 
 use zctor::observe::{FailureKind, LastError, MessageMetrics, ProtocolMetrics, SystemMetrics};
+use zctor_health::Report;
 
 use super::actors::{Tick, reference};
 use super::counts::RequestCounts;
 use super::keys::UnlistedKeys;
+use super::unknown_keys::UnknownKeys;
 use crate::model::actor::{Actor, State, find};
 use crate::model::encode::seconds;
 use crate::model::frame::{Frame, Point};
 use crate::model::kind::{Kind, Kinds, Population, Requests};
 use crate::model::limits::{CANCELLATIONS, ERRORS, FAILURES, REPEATED};
 use crate::model::recurrence::Offered;
+use crate::model::share::Share;
 use crate::model::text::UNKNOWN;
 use crate::settings::Declarations;
 
@@ -109,12 +112,11 @@ impl KindReader {
         self.kinds.entry(protocol).or_default()
     }
 
-    /// Notes the requests and losses of each kind.
-    pub(super) fn read_metrics(
+    /// Notes the exits and losses of each kind.
+    pub(super) fn read_totals(
         &mut self,
         metrics: &SystemMetrics,
-        actors: &[Actor],
-        declared: &Declarations,
+        unknown_keys: &UnknownKeys,
         tick: Tick,
     ) {
         for protocol in &metrics.protocols {
@@ -124,14 +126,36 @@ impl KindReader {
                 kind.crashes.wiped_out = None;
             }
             note_totals(kind, excuses, protocol, tick);
+            if unknown_keys.explain_losses(protocol.name) {
+                kind.losses = Share::default();
+            }
+        }
+    }
+
+    /// Notes the requests of each kind. The totals of the frame must have been read.
+    pub(super) fn read_requests(
+        &mut self,
+        metrics: &SystemMetrics,
+        report: &Report,
+        actors: &[Actor],
+        declared: &Declarations,
+        tick: Tick,
+    ) {
+        for protocol in &metrics.protocols {
+            let kind = self.kinds.entry(protocol.name).or_default();
+            let excuses = self.excuses.entry(protocol.name).or_default();
             let variants = protocol.messages.iter().map(|message| {
                 (
                     message.name,
-                    RequestCounts::of(message),
+                    RequestCounts::of(protocol, message, report),
                     &message.last_errors[..],
                 )
             });
-            let others = (UNKNOWN, RequestCounts::without_variant(protocol), &[][..]);
+            let others = (
+                UNKNOWN,
+                RequestCounts::without_variant(protocol, report),
+                &[][..],
+            );
             for (message, counts, errors) in variants.chain([others]) {
                 let key = (protocol.name, message);
                 let before = self.before.insert(key, counts).unwrap_or_default();
@@ -139,6 +163,7 @@ impl KindReader {
                     continue;
                 }
                 let mut new = counts.since(before);
+                let all = new.requests();
                 let after_exit = new.after_exit.min(new.failures.refused);
                 new.failures.refused -= excuse(&mut excuses.refusals, after_exit);
                 if declared.long_polls.contains_key(&key) {
@@ -149,7 +174,7 @@ impl KindReader {
                 }
                 let requests = kind.requests.entry(message).or_default();
                 requests.is_strict = declared.strict_errors.contains(&key);
-                note_requests(requests, before, new, tick);
+                note_requests(requests, before, new, all, tick);
                 note_errors(requests, errors, actors, tick);
             }
         }
@@ -250,22 +275,23 @@ fn note_requests(
     requests: &mut Requests,
     before: RequestCounts,
     mut new: RequestCounts,
+    all: u64,
     tick: Tick,
 ) {
     let cancelled = std::mem::take(&mut new.failures.cancelled);
     requests
         .cancellations
-        .note(tick.clock, cancelled, new.requests, CANCELLATIONS);
-    let (failed, all) = (new.failures.total(), new.requests);
+        .note(tick.clock, cancelled, all, CANCELLATIONS);
+    let failed = new.failures.total();
     requests.failures.note(tick.clock, failed, all, FAILURES);
     if requests.errors.high_since.is_none() {
-        let good = before.requests.saturating_sub(before.errors);
+        let good = before.answers.saturating_sub(before.errors);
         requests.has_worked = good >= GOOD_ANSWERS.max(before.errors);
     }
     requests.errors.note(
         tick.clock,
         new.errors,
-        all,
+        new.answers,
         if requests.is_strict { FAILURES } else { ERRORS },
     );
 

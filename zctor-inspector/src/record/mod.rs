@@ -5,6 +5,8 @@
 //! The folder uses `model` and `checks`.
 
 mod actors;
+#[cfg(test)]
+mod caller_tests;
 mod counts;
 mod events;
 mod figures;
@@ -22,6 +24,7 @@ mod reports;
 mod startup;
 #[cfg(test)]
 mod trouble_tests;
+mod unknown_keys;
 
 use std::cell::OnceCell;
 use std::collections::VecDeque;
@@ -43,6 +46,7 @@ use self::losses::Losses;
 use self::probe::Probe;
 use self::process::{Usage, UsageReader};
 pub(crate) use self::startup::Startup;
+use self::unknown_keys::UnknownKeys;
 use crate::checks::{self, Facts, Verdict};
 use crate::model::actor::{Actor, ActorRef, position};
 use crate::model::encode::seconds;
@@ -67,6 +71,7 @@ pub(crate) struct Recorder {
     losses: Losses,
     keys: KeyReader,
     kinds: KindReader,
+    unknown_keys: UnknownKeys,
     dead_trees: Vec<DeadTree>,
     probe: Probe,
     usage: UsageReader,
@@ -96,6 +101,7 @@ impl Recorder {
             losses: Losses::default(),
             keys: KeyReader::default(),
             kinds: KindReader::default(),
+            unknown_keys: UnknownKeys::default(),
             dead_trees: Vec::new(),
             probe: Probe::default(),
             usage: UsageReader::default(),
@@ -119,14 +125,22 @@ impl Recorder {
             // The baseline of `Losses` must include all losses of the first snapshot.
             metrics = system.metrics();
         }
+        let mut report = zctor_health::collect(system);
+        // A program's own `Gateway` must not go unchecked because a store has an enum of that name.
+        report
+            .covered
+            .retain(|name| !figures::is_ambiguous(metrics.as_ref(), name));
         let metrics = metrics.map(figures::by_name);
+        self.unknown_keys
+            .read(&mut report, metrics.as_ref(), &settings.declared, tick);
         let changes = actors::update(&mut self.actors, snapshot.actors, &settings.declared, tick);
         let unlisted = self.keys.unlisted(&self.actors, metrics.as_ref());
         self.kinds
             .read_rows(&self.actors, &unlisted, &settings.declared, tick);
         if let Some(metrics) = &metrics {
+            self.kinds.read_totals(metrics, &self.unknown_keys, tick);
             self.kinds
-                .read_metrics(metrics, &self.actors, &settings.declared, tick);
+                .read_requests(metrics, &report, &self.actors, &settings.declared, tick);
             for event in self
                 .losses
                 .read(metrics, &self.actors, &unlisted, &changes, tick)
@@ -134,14 +148,16 @@ impl Recorder {
                 self.events.add(event);
             }
         }
-        let (events, crashes) = self
-            .events
-            .read(&mut self.actors, &mut self.kinds.kinds, tick);
+        let (events, crashes) = self.events.read(
+            &mut self.actors,
+            &mut self.kinds.kinds,
+            &mut self.unknown_keys,
+            tick,
+        );
         self.kinds.read_crashes(tick);
         let (roots, declared) = (&snapshot.failed_roots, &settings.declared);
         incidents::update_dead_trees(&mut self.dead_trees, roots, &self.actors, declared);
         let process = usage.map(|usage| self.usage.read(usage, tick.now));
-        let report = zctor_health::collect(system);
 
         let facts = Facts {
             clock: tick.clock,
@@ -164,7 +180,7 @@ impl Recorder {
 
         let (mut frame, point) =
             self.figures
-                .read(metrics, &self.actors, &unlisted, &changes, tick);
+                .read(metrics, &report, &self.actors, &unlisted, &changes, tick);
         let mut point = Point {
             crashes,
             problems: verdict.health.problem_count,
