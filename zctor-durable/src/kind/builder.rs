@@ -13,7 +13,7 @@ use super::actor::{DurableActor, DurableState};
 use super::durable::{Durable, Handles};
 use super::entity::{Entity, Factory};
 use super::inbox::KeyedInbox;
-use super::route::Proxies;
+use super::route::{self, Proxies};
 use super::rows::fill;
 use super::rows::tables::Tables;
 use super::shared::{KindState, Settings};
@@ -72,6 +72,7 @@ pub trait SpawnDurable: Protocol {
             let tables = Arc::new(Tables::of::<Self>()?);
             router.prepare(Self::KIND.into()).await;
             let proxies = Proxies {
+                _health: route::register(&owned.system, Self::NAME),
                 system: owned.system.clone(),
                 router,
                 name: Self::KIND.into(),
@@ -258,6 +259,7 @@ impl<P: DurableActor> DurableBuilder<P> {
                     router.prepare(Arc::clone(&name)).await;
                     let (system, actors) = (store.system.clone(), Some(actors));
                     Handles::Proxies(Arc::new(Proxies {
+                        _health: route::register(&system, P::NAME),
                         system,
                         router,
                         name,

@@ -7,6 +7,7 @@ use zctor::System;
 use zctor::extend::guard::plain;
 use zctor::extend::{self, Caller, Command, Envelope, Route, RouteError, Routed};
 use zctor_codec::WaitingCaller;
+use zctor_health::Registration;
 use zctor_keyed::Keyed;
 
 use super::actor::DurableActor;
@@ -27,6 +28,14 @@ pub(super) struct Proxies<P: DurableActor> {
     pub(super) traffic: Arc<Traffic>,
     /// None if this node only calls.
     pub(super) actors: Option<Keyed<P>>,
+    pub(super) _health: Registration,
+}
+
+/// Lets the inspector count each call at its proxy, and not again for each attempt.
+pub(super) fn register(system: &System, protocol: &'static str) -> Registration {
+    zctor_health::register(system, move |report| {
+        report.routed.push(protocol);
+    })
 }
 
 impl<P: DurableActor> Proxies<P> {

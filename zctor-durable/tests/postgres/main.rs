@@ -6,6 +6,7 @@
 
 #![cfg(unix)]
 
+mod callers;
 mod copy;
 mod delivery;
 mod names;
