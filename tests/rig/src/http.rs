@@ -1,6 +1,6 @@
 //! An HTTP client that tells a request that was never sent from one whose answer was lost.
 
-use std::io::{Read, Write};
+use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
@@ -110,6 +110,17 @@ impl Call {
             let found = String::from_utf8_lossy(&bytes[..length]).into_owned();
             found.contains(text).then_some(()).ok_or(found)
         });
+    }
+
+    /// Returns true if the response has begun, or will never come. It does not wait.
+    pub fn is_answered(&self) -> bool {
+        let Ok(stream) = &self.0 else {
+            return true;
+        };
+        stream.set_nonblocking(true).unwrap();
+        let peeked = stream.peek(&mut [0]);
+        stream.set_nonblocking(false).unwrap();
+        !peeked.is_err_and(|error| error.kind() == ErrorKind::WouldBlock)
     }
 
     pub fn response(self) -> Response {

@@ -48,6 +48,7 @@ struct State {
     next_cut: Option<(Cut, &'static [u8])>,
     /// The bytes per second that each connection may send to the server.
     upload_rate: Option<u32>,
+    latency: Duration,
     accepted: u64,
     is_dropped: bool,
 }
@@ -101,6 +102,11 @@ impl Proxy {
         self.shared.lock().upload_rate = Some(rate);
     }
 
+    /// Holds each request back for this time.
+    pub fn delay(&self, latency: Duration) {
+        self.shared.lock().latency = latency;
+    }
+
     /// Cuts the connection of the next request to PostgreSQL that contains `marker`.
     pub fn cut_next(&self, marker: &'static [u8], cut: Cut) {
         self.shared.lock().next_cut = Some((cut, marker));
@@ -116,6 +122,7 @@ impl Proxy {
         let mut state = self.shared.lock();
         state.faults.clear();
         (state.next_cut, state.upload_rate) = (None, None);
+        state.latency = Duration::ZERO;
         for link in &mut state.links {
             link.is_stalled = false;
         }
@@ -195,6 +202,8 @@ impl Shared {
         thread::scope(|scope| {
             scope.spawn(|| {
                 self.forward(number, client, &server, |bytes| {
+                    let latency = self.lock().latency;
+                    thread::sleep(latency);
                     let rate = self.lock().upload_rate;
                     if let Some(rate) = rate {
                         thread::sleep(Duration::from_secs(bytes.len() as u64) / rate);

@@ -1,6 +1,7 @@
 //! Stands for a payment provider that is slow and unreliable. Replace this file with your provider's client.
 //!
 //! The provider's books are durable actors only so that all copies of the example see the same provider.
+//! To see an outage in the inspector, write `down` or `slow` into the file `provider.txt`.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -36,6 +37,14 @@ impl Provider {
         cents: u64,
         idempotency_key: String,
     ) -> zctor::Result<bool> {
+        let is =
+            |word| std::fs::read_to_string("provider.txt").is_ok_and(|text| text.trim() == word);
+        if is("down") {
+            return Err("the provider is down".into());
+        }
+        while is("slow") {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
         let payment = self.payments.get(order);
         if payment.is_new().await? {
             tokio::time::sleep(self.delay).await;
@@ -55,7 +64,7 @@ enum Payment {
     #[query]
     #[reply(bool)]
     IsNew,
-    /// Replies None if the answer is lost.
+    /// Replies None if the first answer is lost.
     #[reply(Option<bool>)]
     Charge {
         idempotency_key: String,
@@ -90,6 +99,7 @@ impl PaymentActor for PaymentState {
     ) -> Option<bool> {
         let [is_declined, bounces, is_answer_lost] =
             [10, 10, 3].map(|n| ctx.random().is_multiple_of(n));
+        let is_answer_lost = is_answer_lost && self.charges.is_empty();
         let is_accepted = *self.charges.entry(idempotency_key).or_insert_with(|| {
             if !is_declined {
                 self.cents += if bounces { 0 } else { cents };

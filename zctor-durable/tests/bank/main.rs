@@ -20,4 +20,5 @@ mod releases;
 mod row_security;
 mod setup;
 mod tickets;
+mod troubles;
 mod watches;

@@ -19,7 +19,7 @@ const SEATS: u32 = 150;
 /// The shard of the key `1`, which the format of the store fixes.
 const EVENT_SHARD: u8 = 70;
 
-fn program() -> &'static Path {
+pub fn program() -> &'static Path {
     const TICKETS: Example = Example {
         package: "zctor-durable",
         name: "tickets",

@@ -83,6 +83,11 @@ impl Node {
         &self.endpoint.name
     }
 
+    /// Returns the working directory of its processes.
+    pub fn folder(&self) -> &Folder {
+        &self.folder
+    }
+
     /// Returns the port of the accounts.
     pub fn port(&self) -> u16 {
         self.endpoint.port
