@@ -84,3 +84,41 @@ tests:
             exp_annotations:
               summary: silent no longer reports its health
               description: The scrape fails, or the inspector has stopped. No other alert can fire for this instance.
+
+  - name: troubles of a store raise one alert for all nodes, and a flaky worker raises none
+    interval: 30s
+    input_series:
+      - {series: 'zctor_health_check{job="shop",instance="a",check="store_history"}', values: 0 1x10 0x9}
+      - {series: 'zctor_health_check{job="shop",instance="b",check="store_history"}', values: 0 1x10 0x9}
+      - {series: 'zctor_durable_oldest_waiting_seconds{job="shop",instance="a",kind="Payments"}', values: 900+30x11 0x9}
+      - {series: 'zctor_durable_oldest_waiting_seconds{job="shop",instance="b",kind="Payments"}', values: 900+30x11 0x9}
+      - {series: 'zctor_durable_oldest_waiting_seconds{job="shop",instance="a",kind="Mail"}', values: 60x21}
+      - {series: 'zctor_durable_attempts_total{job="shop",instance="a",kind="Payments",outcome="failed"}', values: 0+30x11 330x9}
+      - {series: 'zctor_durable_attempts_total{job="shop",instance="a",kind="Payments",outcome="ok"}', values: 7x21}
+      - {series: 'zctor_durable_attempts_total{job="shop",instance="a",kind="Mail",outcome="failed"}', values: 0+30x21}
+      - {series: 'zctor_durable_attempts_total{job="shop",instance="a",kind="Mail",outcome="ok"}', values: 0+60x21}
+    alert_rule_test:
+      - alertname: ZctorCommitsLost
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: shop}
+            exp_annotations:
+              summary: The database of shop may have lost commits
+              description: Check the changes from before the restore or fail-over, and acknowledge the loss in the inspector.
+      - {alertname: ZctorCommitsLost, eval_time: 10m, exp_alerts: []}
+      - alertname: ZctorStoredWorkFails
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: shop, kind: Payments}
+            exp_annotations:
+              summary: Most stored messages or jobs of Payments fail
+              description: The first line of the inspector's page names the variant and the error.
+      - {alertname: ZctorStoredWorkFails, eval_time: 10m, exp_alerts: []}
+      - alertname: ZctorStoredWorkOld
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: shop, kind: Payments}
+            exp_annotations:
+              summary: Stored work of Payments has waited for 15 minutes
+              description: If its jobs are meant to take that long, raise the limit of this rule.
+      - {alertname: ZctorStoredWorkOld, eval_time: 10m, exp_alerts: []}

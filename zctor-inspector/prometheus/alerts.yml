@@ -47,3 +47,31 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} no longer reports its health"
           description: The scrape fails, or the inspector has stopped. No other alert can fire for this instance.
+
+      - alert: ZctorCommitsLost
+        # The check only warns, because the service works, but someone has to look at the data now.
+        expr: max by (job) (zctor_health_check{check="store_history"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The database of {{ $labels.job }} may have lost commits"
+          description: Check the changes from before the restore or fail-over, and acknowledge the loss in the inspector.
+
+      - alert: ZctorStoredWorkFails
+        # No caller sees these failures, and the messages give up after about 7 minutes.
+        expr: |
+          sum by (job, kind) (rate(zctor_durable_attempts_total{outcome="failed"}[2m]))
+          > 4 * sum by (job, kind) (rate(zctor_durable_attempts_total{outcome="ok"}[2m])) + 0.05
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "Most stored messages or jobs of {{ $labels.kind }} fail"
+          description: The first line of the inspector's page names the variant and the error.
+
+      - alert: ZctorStoredWorkOld
+        # No check reports a job that may simply be a long one. Each node exports the same age.
+        expr: max by (job, kind) (zctor_durable_oldest_waiting_seconds) > 900
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Stored work of {{ $labels.kind }} has waited for 15 minutes"
+          description: If its jobs are meant to take that long, raise the limit of this rule.

@@ -71,3 +71,19 @@ fn attempt_that_a_full_mailbox_refuses_is_no_failed_request() {
         assert_eq!(metrics().failures.total(), 0);
     });
 }
+
+#[test]
+fn each_series_of_the_alert_rules_exists_before_any_failure() {
+    within(10, || {
+        let (system, _notebooks) = start(None);
+        let text = zctor_inspector::prometheus_text(&system);
+        let rules = include_str!("../../../zctor-inspector/prometheus/alerts.yml");
+        let words = rules.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+        for name in words.filter(|word| word.starts_with("zctor_durable_")) {
+            assert!(
+                text.contains(&format!("{name}{{kind=\"Notebook\"")),
+                "{name}"
+            );
+        }
+    });
+}

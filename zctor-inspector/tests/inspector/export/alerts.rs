@@ -32,7 +32,11 @@ fn each_series_of_the_rules_exists_before_any_failure() {
     let words = rules.split(|character: char| !character.is_alphanumeric() && character != '_');
     let names: Vec<_> = words.filter(|word| word.starts_with("zctor_")).collect();
     assert!(names.len() > 5);
-    for name in names {
+    // The tests of zctor-durable look for its series.
+    for name in names
+        .iter()
+        .filter(|name| !name.starts_with("zctor_durable_"))
+    {
         assert!(exists(format!("{name}{{")), "{name}");
     }
 }
