@@ -108,11 +108,19 @@ fn absorb(cause: &mut Candidate, texts: &mut Vec<String>, symptom: Candidate, th
             texts.len()
         };
         texts.insert(position, other.detail);
+    } else if let Check::Added(_) = other.check {
+        match symptom.seen_at >= cause.seen_at {
+            true if stores::is_fault(other.check) => {
+                texts.push(format!("{} ({})", other.text, other.detail))
+            }
+            true => texts.push(other.text),
+            false => {}
+        }
     } else if other.protocol != problem.protocol
         && !symptom.ties.is_crash
         && other.check != Check::Restarts
         // Those actors wait for their store, so "stuck in a handler" would mislead.
-        && !(other.check == Check::Blocked && stores::is_fault(problem.check))
+        && !(other.check == Check::Blocked && other.protocol.is_some_and(|kind| cause.ties.explains.contains(&kind)))
     {
         texts.push(other.text);
     }

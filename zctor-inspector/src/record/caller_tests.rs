@@ -228,3 +228,19 @@ fn fault_of_the_store_is_the_cause_of_stuck_keys_and_slow_calls() {
             .all(|it| !it.problems[0].detail.contains("stuck"))
     );
 }
+
+#[test]
+fn outage_whose_text_changes_is_one_problem_beside_an_older_one() {
+    let mut service = Service::start(Inspector::builder());
+    let _older = service.report("store_timers", "timers are late");
+    service.run(15, |_, _| ());
+    let _symptom = service.report("store_watches", "watches fail");
+    service.run(2, |_, _| ());
+    for text in ["the store waits", "the store fails"] {
+        let _outage = service.report("store_writes", text);
+        for health in service.run(2, |_, _| ()) {
+            let texts = Vec::from_iter(health.problems.iter().map(|it| &*it.text));
+            assert_eq!(texts, ["timers are late", text]);
+        }
+    }
+}
