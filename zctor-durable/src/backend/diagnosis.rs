@@ -25,6 +25,8 @@ pub(crate) enum Cause {
     Snapshot {
         session: String,
     },
+    /// Even a statement that does nothing takes long.
+    Latency,
     /// The search for the cause gets no answer either.
     Silence,
     /// The search for the cause has failed with this error.
@@ -38,6 +40,7 @@ impl fmt::Display for Cause {
             Cause::Lock { session, table: Some(table) } => write!(f, "{session} holds a lock on the table `{table}`; let it finish, or end it"),
             Cause::Lock { session, table: None } => write!(f, "{session} holds a lock on a row of the store; let it finish, or end it"),
             Cause::Snapshot { session } => write!(f, "{session} keeps an old snapshot, so vacuum removes no deleted rows; let it finish, or end it"),
+            Cause::Latency => f.write_str("even an empty round trip to the server takes over 0.2 s, so the network or a pooler is slow, or the server is overloaded"),
             Cause::Silence => f.write_str("the server answers on no other connection either, so the network drops its packets, or it is frozen"),
             Cause::Unknown(error) => write!(f, "the cause cannot be looked up: {error}"),
         }

@@ -124,7 +124,9 @@ impl Committer {
                     Err(Lost::Aborted(error))
                 }
                 Outcome::Refused(error) | Outcome::Exhausted(error) => {
-                    self.engine.note_failure(&error, false);
+                    if self.engine.meters.refused(&error, self.engine.uptime()) {
+                        self.engine.warn(format_args!("{error}"));
+                    }
                     Err(Lost::Refused(error))
                 }
                 Outcome::Blocked(name, error) => {

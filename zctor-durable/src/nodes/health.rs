@@ -50,10 +50,18 @@ const OPEN: Series = Series::gauge(
     "Calls from this node that have no outcome yet.",
 );
 
+struct Trouble {
+    text: String,
+    detail: String,
+    /// Each is timed by itself, because some shard is without an owner throughout a long rebalancing.
+    /// None stands for a whole node.
+    shards: Vec<Option<usize>>,
+}
+
 pub(super) fn register(node: &Arc<Node>) -> Registration {
     let (system, node) = (&node.engine.system, Arc::clone(node));
     // The time at which each present trouble was first seen.
-    let seen = Mutex::new(BTreeMap::<String, Instant>::new());
+    let seen = Mutex::new(BTreeMap::<String, BTreeMap<Option<usize>, Instant>>::new());
     zctor_health::register(system, move |report| {
         let now = node.engine.system.now();
         report.check(SHARDS);
@@ -62,20 +70,31 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
         describe_counts(&node, report);
         describe_moves(&node, now, report);
         let troubles = describe_shards(&node, &node.directory(), report);
+        let seen = &mut *lock(&seen);
+        let (mut before, mut has_lost_shards) = (std::mem::take(seen), false);
+        for Trouble {
+            text,
+            detail,
+            shards,
+        } in troubles
+        {
+            let known = before.remove(&text).unwrap_or_default();
+            let since = |shard| (shard, known.get(&shard).copied().unwrap_or(now));
+            let times = BTreeMap::from_iter(shards.into_iter().map(since));
+            let lasted = now.saturating_duration_since(*times.values().min().unwrap_or(&now));
+            has_lost_shards |= lasted >= GRACE / 2;
+            if lasted >= GRACE {
+                let problem = node
+                    .engine
+                    .explaining(Problem::critical(&text).detail(detail));
+                report.problem(SHARDS, problem.explains_unreachable());
+            }
+            seen.insert(text, times);
+        }
         node.engine
             .findings
             .has_lost_shards
-            .store(!troubles.is_empty(), Relaxed);
-        let seen = &mut *lock(&seen);
-        seen.retain(|text, _| troubles.iter().any(|(other, _)| other == text));
-        for (text, detail) in troubles {
-            if now.saturating_duration_since(*seen.entry(text.clone()).or_insert(now)) >= GRACE {
-                let problem = node
-                    .engine
-                    .explaining(Problem::critical(text).detail(detail));
-                report.problem(SHARDS, problem.explains_unreachable());
-            }
-        }
+            .store(has_lost_shards, Relaxed);
     })
 }
 
@@ -122,12 +141,7 @@ fn describe_counts(node: &Node, report: &mut Report) {
     }
 }
 
-/// Returns the text and the detail of each trouble.
-fn describe_shards(
-    node: &Node,
-    directory: &Directory,
-    report: &mut Report,
-) -> Vec<(String, String)> {
+fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> Vec<Trouble> {
     // A kind that this node calls may have no host left.
     let called = lock(&node.called).clone();
     let hosted = directory.members.iter().flat_map(|it| &it.kinds);
@@ -175,21 +189,29 @@ fn describe_shards(
         if !node.reaches(member) {
             let detail = format!("{total} shards are on {}", node.unreached(member));
             // A node without shards cannot reach the keys of this one.
-            troubles.push(match total {
-                0 => (format!("node `{name}` cannot be reached"), detail),
-                _ => (
-                    format!("the keys on node `{name}` cannot be reached"),
-                    detail,
-                ),
+            let text = match total {
+                0 => format!("node `{name}` cannot be reached"),
+                _ => format!("the keys on node `{name}` cannot be reached"),
+            };
+            troubles.push(Trouble {
+                text,
+                detail,
+                shards: vec![None],
             });
         }
     }
     for (kind, owners) in owners {
-        let free = owners.iter().filter(|owner| owner.is_none()).count();
+        let free = (0..owners.len()).filter(|shard| owners[*shard].is_none());
+        let shards = Vec::from_iter(free.map(Some));
         // Without the database, no node can claim them.
-        if free > 0 && !node.engine.meters.is_failing(node.engine.uptime()) {
+        if !shards.is_empty() && !node.engine.meters.is_failing(node.engine.uptime()) {
             let text = format!("shards of {} have no owner", plain(kind));
-            troubles.push((text, format!("{free} of {}", owners.len())));
+            let detail = format!("{} of {}", shards.len(), owners.len());
+            troubles.push(Trouble {
+                text,
+                detail,
+                shards,
+            });
         }
     }
     troubles

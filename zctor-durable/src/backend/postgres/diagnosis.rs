@@ -1,5 +1,7 @@
 //! Asks the server why the store's statements wait.
 
+use std::time::{Duration, Instant};
+
 use tokio_postgres::{Error, Row};
 use zctor::extend::guard::plain;
 
@@ -8,8 +10,23 @@ use super::errors::Fault;
 use super::statement::Statement;
 use crate::backend::diagnosis::Cause;
 
+const SLOW_TRIP: Duration = Duration::from_millis(200);
+
 /// `schema` is not quoted.
 pub(super) async fn cause(connection: &Connection, schema: &str) -> Result<Option<Cause>, Fault> {
+    let begun = Instant::now();
+    let found = among_sessions(connection, schema).await?;
+    if begun.elapsed() >= SLOW_TRIP && matches!(found, None | Some(Cause::Snapshot { .. })) {
+        let begun = Instant::now();
+        connection.query(&Statement::new("SELECT")).await?;
+        if begun.elapsed() >= SLOW_TRIP {
+            return Ok(Some(Cause::Latency));
+        }
+    }
+    Ok(found)
+}
+
+async fn among_sessions(connection: &Connection, schema: &str) -> Result<Option<Cause>, Fault> {
     let mut select = Statement::new(include_str!("sql/diagnosis.sql"));
     let Some(row) = connection.query(select.bind(schema)).await?.pop() else {
         return Ok(None);

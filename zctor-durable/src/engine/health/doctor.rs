@@ -34,7 +34,13 @@ pub(crate) async fn run(engine: Arc<Engine>) {
         if !is_troubled && counts.wait(now) < WAIT {
             (known, logged) = (None, None);
         } else {
-            let found = look(&engine, database).await;
+            let found = match look(&engine, database).await {
+                // A server that has committed meanwhile is slow, and not silent.
+                Some(Cause::Silence) if engine.meters.counts().commits > counts.commits => {
+                    known.clone().filter(|cause| *cause != Cause::Silence)
+                }
+                found => found,
+            };
             let is_weak = matches!(found, None | Some(Cause::Snapshot { .. }));
             if !is_weak || found == known || engine.uptime() - seen_at >= MEMORY {
                 (known, seen_at) = (found, engine.uptime());

@@ -47,6 +47,8 @@ pub(super) struct Counts {
     error: Option<StoreError>,
     /// True if a heartbeat has met that error too, so that a heartbeat can end it.
     is_routine: bool,
+    /// The time of the first refused transaction since the last commit.
+    refused_since: Option<i64>,
     /// The last error of a scan, until a scan succeeds.
     scan_error: Option<StoreError>,
     load_error: Option<(StoreError, i64)>,
@@ -93,7 +95,9 @@ impl Counts {
     }
 
     pub(super) fn is_slow(&self, now: i64) -> bool {
-        self.recent_seconds >= SLOW.as_secs_f64() && now - self.slow_at < MEMORY
+        // The average follows a slow link only after ten commits, by when actors seem stuck.
+        (self.recent_seconds >= SLOW.as_secs_f64() || self.cause == Some(Cause::Latency))
+            && now - self.slow_at < MEMORY
     }
 
     /// Returns the pace of commits or loads if it is far worse than it has been. Load alone can do that, so this
@@ -124,7 +128,7 @@ impl Counts {
 
     /// Returns true if an error is to be logged.
     fn is_news(&mut self, error: &StoreError, now: i64) -> bool {
-        if self.error(now).is_none() {
+        if self.error(now).is_none() && self.refused_since.is_none() {
             self.logged.clear();
         }
         self.failures += 1;
@@ -164,6 +168,7 @@ impl Meters {
         if rows == 0 {
             return counts.error.take_if(|_| counts.is_routine).is_some();
         }
+        counts.refused_since = None;
         counts.commits += 1;
         counts.time += took;
         counts.rows += rows as u64;
@@ -176,11 +181,21 @@ impl Meters {
         counts.error.take().is_some()
     }
 
-    /// Notes a failed commit. Like the next two, it returns true if the error is to be logged.
+    /// Notes a failed commit. Like the next three, it returns true if the error is to be logged.
     pub(crate) fn failed(&self, error: &StoreError, is_routine: bool, now: i64) -> bool {
         let counts = &mut *lock(&self.0);
         let is_news = counts.is_news(error, now);
         (counts.error, counts.is_routine) = (Some(error.clone()), is_routine);
+        is_news
+    }
+
+    /// Notes a transaction whose own rows are refused. The store fails only if no other one passes.
+    pub(crate) fn refused(&self, error: &StoreError, now: i64) -> bool {
+        let counts = &mut *lock(&self.0);
+        let is_news = counts.is_news(error, now);
+        if now - *counts.refused_since.get_or_insert(now) >= STALL {
+            (counts.error, counts.is_routine) = (Some(error.clone()), false);
+        }
         is_news
     }
 
