@@ -11,9 +11,12 @@ use super::verdicts::{until_named, until_well};
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn stopped_server_is_named() {
-    let shop = Shop::open(2);
+    let shop = Shop::open(1);
     shop.server.stop();
-    until_named(&shop.nodes, &["store_writes", "refused"]);
+    until_named(
+        &shop.nodes,
+        &["store_writes", "check that a PostgreSQL server listens"],
+    );
     shop.server.restart();
     until_well(&shop.nodes, "again");
 }
@@ -31,7 +34,7 @@ fn black_hole_is_named() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn slow_link_is_named() {
-    let shop = Shop::open(2);
+    let shop = Shop::open(1);
     shop.link.delay(Duration::from_millis(800));
     until_named(&shop.nodes, &["commits are slow", "round trip"]);
     shop.link.heal();
@@ -41,7 +44,7 @@ fn slow_link_is_named() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn refused_login_is_named() {
-    let shop = Shop::open(2);
+    let shop = Shop::open(1);
     shop.server.sql("ALTER ROLE shop PASSWORD 'rotated'");
     shop.end_sessions("usename = 'shop'");
     until_named(
@@ -58,7 +61,7 @@ fn refused_login_is_named() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn read_only_server_is_named() {
-    let shop = Shop::open(2);
+    let shop = Shop::open(1);
     shop.server.set("default_transaction_read_only", "on");
     until_named(&shop.nodes, &["store_writes", "read-only"]);
     shop.server.set("default_transaction_read_only", "off");

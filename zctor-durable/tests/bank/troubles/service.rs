@@ -16,7 +16,7 @@ fn set_provider(shop: &Shop, state: &str) {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn failing_jobs_are_named_with_their_error() {
-    let shop = Shop::open(2);
+    let shop = Shop::open(1);
     set_provider(&shop, "down");
     until_named(
         &shop.nodes,
@@ -29,7 +29,7 @@ fn failing_jobs_are_named_with_their_error() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn hanging_jobs_are_named() {
-    let shop = Shop::open(2);
+    let shop = Shop::open(1);
     set_provider(&shop, "slow");
     until_named(
         &shop.nodes,
@@ -42,14 +42,14 @@ fn hanging_jobs_are_named() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn failing_stored_tell_is_named_with_its_error() {
-    let shop = Shop::open(2);
+    let shop = Shop::open(1);
     shop.server.sql(
         "CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql
          AS $$ BEGIN RAISE check_violation USING MESSAGE = 'sales are closed'; END $$;
          CREATE TRIGGER refuse BEFORE UPDATE ON zctor.zctor_states FOR EACH ROW
          WHEN (new.state::json->>'sold' <> old.state::json->>'sold') EXECUTE FUNCTION refuse()",
     );
-    until_named(&shop.nodes, &["store_backlog", "Event", "sales are closed"]);
+    until_named(&shop.nodes, &["`Sell` of Event", "sales are closed"]);
     shop.server.sql("DROP FUNCTION refuse CASCADE");
     until_well(&shop.nodes, "again");
 }
@@ -61,8 +61,8 @@ fn hot_key_is_named() {
     // Each command encodes the whole state, so few callers are too many for this order.
     shop.server.sql(
         "INSERT INTO zctor.zctor_states (kind, key, version, state)
-         SELECT 'Order', '777777', 0, json_build_object('status', 'Unknown',
-             'cart', json_build_object('event', 1, 'seats', 1, 'customer', repeat(chr(10), 2000000)))");
+         SELECT 'Order', '777777', 1, json_build_object('status', 'Unknown',
+             'cart', json_build_object('event', 1, 'seats', 1, 'customer', repeat(chr(10), 500000)))");
     let callers = Clients::start(&shop.nodes, 100, |_| {
         Request::post("/webhooks/payment/777777/true")
     });
@@ -88,7 +88,7 @@ fn frozen_node_is_named() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn crawler_of_unknown_orders_raises_no_alarm() {
-    let shop = Shop::open(2);
+    let shop = Shop::open(1);
     let _crawler = Clients::start(&shop.nodes, 20, |number| {
         Request::get(format!("/orders/{}", 1_000_000 + number))
     });

@@ -55,8 +55,8 @@ impl Drop for Session<'_> {
     }
 }
 
-fn lock_is_named(table: &str) {
-    let shop = Shop::open(2);
+fn lock_is_named(table: &str, nodes: usize) {
+    let shop = Shop::open(nodes);
     let session = Session::begin(&shop, &format!("LOCK zctor.{table}"));
     until_named(&shop.nodes, &["lock", &format!("`{table}`"), &session.name]);
     drop(session);
@@ -66,19 +66,20 @@ fn lock_is_named(table: &str) {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn lock_on_receipts_is_named_with_its_holder() {
-    lock_is_named("zctor_receipts");
+    // Only a call from another node needs a receipt.
+    lock_is_named("zctor_receipts", 2);
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn lock_on_states_is_named_with_its_holder() {
-    lock_is_named("zctor_states");
+    lock_is_named("zctor_states", 1);
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn lock_on_rows_is_named_with_its_holder() {
-    lock_is_named("orders");
+    lock_is_named("orders", 1);
 }
 
 #[test]
@@ -95,7 +96,7 @@ fn lost_standby_is_named() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn old_snapshot_that_slows_calls_is_named() {
-    let shop = Shop::open(2);
+    let shop = Shop::open(1);
     let session = Session::begin(&shop, "SELECT 1");
     // This stands for the dead rows and the transactions of an hour, which would take much processor time.
     shop.server.sql(

@@ -7,7 +7,7 @@ use serde_json::Value;
 use zctor_rig::bank::Node;
 use zctor_rig::patience;
 
-const POLL: Duration = Duration::from_millis(500);
+const POLL: Duration = Duration::from_secs(1);
 
 pub fn seconds(variable: &str) -> Option<Duration> {
     let seconds = env::var(variable).ok()?.parse();
