@@ -10,6 +10,7 @@ use std::fmt;
 
 /// The end of the reason of a rejection for which no handler is to blame. It is a part of the string, so that it
 /// passes between nodes of any release.
+#[cfg_attr(not(feature = "extend"), expect(unreachable_pub))]
 pub const NO_HANDLER: &str = " (no handler ran)";
 
 /// A boxed error of any type, similar to `anyhow::Error`. Handlers can return it, and every zctor

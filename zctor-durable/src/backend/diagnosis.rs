@@ -41,7 +41,7 @@ impl fmt::Display for Cause {
             Cause::Lock { session, table: None } => write!(f, "{session} holds a lock on a row of the store; let it finish, or end it"),
             Cause::Snapshot { session } => write!(f, "{session} keeps an old snapshot, so vacuum removes no deleted rows; let it finish, or end it"),
             Cause::Latency => f.write_str("even an empty round trip to the server takes over 0.2 s, so the network or a pooler is slow, or the server is overloaded"),
-            Cause::Silence => f.write_str("the server answers on no other connection either, so the network drops its packets, or it is frozen"),
+            Cause::Silence => f.write_str("the server answers on no other connection either, so the network drops its packets, or it is frozen or overloaded"),
             Cause::Unknown(error) => write!(f, "the cause cannot be looked up: {error}"),
         }
     }

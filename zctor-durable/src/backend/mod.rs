@@ -241,7 +241,7 @@ pub(crate) struct KindSurvey {
     pub(crate) kind: Arc<str>,
     pub(crate) tells: u64,
     pub(crate) late_timers: u64,
-    /// The lowest ID of a waiting tell, and the error of its last attempt.
+    /// The lowest ID of a waiting tell, and its last error, unless its next attempt has long begun.
     pub(crate) oldest: Option<i64>,
     pub(crate) oldest_error: Option<Arc<str>>,
 }

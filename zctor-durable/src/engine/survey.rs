@@ -27,9 +27,9 @@ pub(crate) struct Findings {
     pub(super) unclaimed: Mutex<BTreeSet<Arc<str>>>,
     /// The workers whose jobs wait for a free slot, and the engine's uptime since which some always have.
     pub(super) saturated: Mutex<BTreeMap<Arc<str>, i64>>,
-    pub(super) ages: Mutex<Ages>,
-    /// True while a shard has no owner that this node reaches.
-    pub(crate) has_lost_shards: AtomicBool,
+    pub(crate) ages: Mutex<Ages>,
+    /// The kinds of which a shard has no owner that this node reaches.
+    pub(crate) unreached: Mutex<BTreeSet<Arc<str>>>,
     pub(crate) retries: Retries,
     /// Spares each tell the lock.
     has_crowded: AtomicBool,

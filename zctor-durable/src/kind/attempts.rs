@@ -14,6 +14,7 @@ use crate::engine::dispatch::suspects;
 use crate::engine::dispatch::turn::{Fate, Ticket};
 use crate::engine::health::retries::Setback;
 use crate::engine::shared::Engine;
+use crate::engine::tenure::Tenure;
 
 /// The delays before a message whose handler has failed is tried again, in milliseconds.
 const MIN_DELAY: i64 = 200;
@@ -35,6 +36,7 @@ const UNIT_REPLY: &[u8] = &[0, 0xc0];
 /// One attempt of a stored message.
 pub(super) struct StoredAttempt<'a> {
     engine: &'a Engine,
+    tenure: &'a Arc<Tenure>,
     message: &'a Message,
     pub(super) body: Body<'a>,
     earlier: Option<&'a Failure>,
@@ -60,6 +62,7 @@ impl StoredAttempt<'_> {
     pub(super) fn of<'a>(ticket: &'a Ticket, engine: &'a Engine) -> StoredAttempt<'a> {
         StoredAttempt {
             engine,
+            tenure: ticket.tenure(),
             message: &ticket.message,
             body: Body::parse(&ticket.message.body),
             earlier: ticket.failure.as_deref(),
@@ -108,6 +111,7 @@ impl StoredAttempt<'_> {
         };
         let now = self.engine.now();
         let setback = Setback {
+            tenure: self.tenure,
             error,
             age: now - self.earlier.map_or(self.begun, |row| row.first_attempt),
             next: (*fate == Fate::Waits).then(|| self.delay() + now - self.begun),

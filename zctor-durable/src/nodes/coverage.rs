@@ -35,6 +35,8 @@ pub(super) struct Coverage {
     /// The highest clock in the last roster, including the revoked nodes.
     highest: i64,
     trusted_since: Option<Instant>,
+    /// The last time that a member's clock has risen although it sends no notices, like an earlier release.
+    pub(super) unannounced_at: Option<Instant>,
 }
 
 impl Coverage {
@@ -70,6 +72,9 @@ impl Coverage {
                 let (_, since) = *peer.awaited.get_or_insert((member.clock, now));
                 // A node of an earlier release, or one without a link, sends no notice.
                 must_sweep |= peer.serial.is_none() || is_older(since, PATIENCE);
+                if peer.serial.is_none() {
+                    self.unannounced_at = Some(now);
+                }
             }
         }
         if must_sweep {

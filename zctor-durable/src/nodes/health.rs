@@ -56,6 +56,8 @@ struct Trouble {
     /// Each is timed by itself, because some shard is without an owner throughout a long rebalancing.
     /// None stands for a whole node.
     shards: Vec<Option<usize>>,
+    /// The kinds whose calls it delays.
+    kinds: Vec<Arc<str>>,
 }
 
 pub(super) fn register(node: &Arc<Node>) -> Registration {
@@ -71,30 +73,38 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
         describe_moves(&node, now, report);
         let troubles = describe_shards(&node, &node.directory(), report);
         let seen = &mut *lock(&seen);
-        let (mut before, mut has_lost_shards) = (std::mem::take(seen), false);
+        let (mut before, mut unreached) = (std::mem::take(seen), BTreeSet::new());
         for Trouble {
             text,
             detail,
             shards,
+            kinds,
         } in troubles
         {
             let known = before.remove(&text).unwrap_or_default();
             let since = |shard| (shard, known.get(&shard).copied().unwrap_or(now));
             let times = BTreeMap::from_iter(shards.into_iter().map(since));
             let lasted = now.saturating_duration_since(*times.values().min().unwrap_or(&now));
-            has_lost_shards |= lasted >= GRACE / 2;
             if lasted >= GRACE {
-                let problem = node
-                    .engine
-                    .explaining(Problem::critical(&text).detail(detail));
+                let (mut problem, traffic) = (
+                    Problem::critical(&text).detail(detail),
+                    node.engine.traffic.all(),
+                );
+                problem.protocols.extend(
+                    kinds
+                        .iter()
+                        .filter_map(|kind| Some(traffic.get(kind)?.protocol)),
+                );
                 report.problem(SHARDS, problem.explains_unreachable());
             }
+            unreached.extend(kinds.into_iter().filter(|_| lasted >= GRACE / 2));
             seen.insert(text, times);
         }
-        node.engine
-            .findings
-            .has_lost_shards
-            .store(has_lost_shards, Relaxed);
+        *lock(&node.engine.findings.unreached) = unreached;
+        let has_old_node = lock(&node.coverage)
+            .unannounced_at
+            .is_some_and(|at| now < at + GRACE);
+        lock(&node.engine.findings.ages).doubts_ids = has_old_node;
     })
 }
 
@@ -197,6 +207,7 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
                 text,
                 detail,
                 shards: vec![None],
+                kinds: member.kinds.iter().filter(|_| total > 0).cloned().collect(),
             });
         }
     }
@@ -211,6 +222,7 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
                 text,
                 detail,
                 shards,
+                kinds: vec![Arc::clone(kind)],
             });
         }
     }

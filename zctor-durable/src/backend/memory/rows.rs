@@ -213,9 +213,15 @@ impl Rows {
             tells,
             late_timers: late.min(MAX_LATE as u64),
             oldest: oldest.get(kind).copied(),
-            oldest_error: oldest
-                .get(kind)
-                .and_then(|id| Some(self.failures.get(id)?.error.clone())),
+            oldest_error: oldest.get(kind).and_then(|id| {
+                Some(
+                    self.failures
+                        .get(id)
+                        .filter(|row| row.due > now - LATE)?
+                        .error
+                        .clone(),
+                )
+            }),
         });
         actors.retain(|_, tells| *tells >= crowded);
         Survey {

@@ -316,7 +316,7 @@ impl Backend for Postgres {
     }
 
     fn name(&self) -> String {
-        self.shared.pool.target.to_string()
+        self.shared.pool.target.server()
     }
 
     fn diagnosis(&self) -> Option<&dyn Diagnosis> {

@@ -81,7 +81,8 @@ pub(super) fn survey(connection: &Connection, now: i64, crowded: u64) -> Result<
     let mut tells = connection.prepare_cached(
         "SELECT count(*), min(position) FROM zctor_messages WHERE kind = ? AND timer = 0",
     )?;
-    let mut error = connection.prepare_cached("SELECT error FROM zctor_failures WHERE id = ?")?;
+    let mut error =
+        connection.prepare_cached("SELECT error FROM zctor_failures WHERE id = ? AND due > ?")?;
     let mut late = connection.prepare_cached(
         "SELECT count(*) FROM (SELECT 1 FROM zctor_messages INDEXED BY zctor_timers
          WHERE kind = ? AND timer = 1 AND due <= ? LIMIT ? + 0)",
@@ -106,7 +107,9 @@ pub(super) fn survey(connection: &Connection, now: i64, crowded: u64) -> Result<
             tells,
             late_timers,
             oldest,
-            oldest_error: error.query_row([oldest], |row| lossy(row, 0)).optional()?,
+            oldest_error: error
+                .query_row((oldest, now - LATE), |row| lossy(row, 0))
+                .optional()?,
         });
     }
     let mut dead = connection.prepare_cached("SELECT kind FROM zctor_dead_letters")?;

@@ -13,6 +13,8 @@ use crate::engine::ids::Ids;
 #[derive(Clone, Default)]
 pub(crate) struct Ages {
     pub(super) surveyed_at: Option<i64>,
+    /// True while a node of an earlier release may be sending. Only a message that stays the oldest ages then.
+    pub(crate) doubts_ids: bool,
     kinds: BTreeMap<Arc<str>, Oldest>,
 }
 
@@ -29,7 +31,7 @@ impl Ages {
         let kinds = survey.kinds.iter().filter_map(|kind| {
             let (id, known) = (kind.oldest?, self.kinds.get(&kind.kind));
             let earliest = known
-                .filter(|known| known.id <= id)
+                .filter(|known| known.id <= id && !self.doubts_ids)
                 .map(|known| known.sent)
                 .or(self.surveyed_at);
             let sent = match known {
@@ -53,5 +55,40 @@ impl Ages {
     pub(super) fn of(&self, kind: &str) -> Option<(i64, i64)> {
         let (oldest, at) = (self.kinds.get(kind)?, self.surveyed_at?);
         Some(((at - oldest.sent).max(0), at - oldest.busy_since))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::backend::{KindSurvey, clock_at};
+
+    #[test]
+    fn flowing_tells_of_an_earlier_release_stay_young_and_a_backlog_ages() {
+        const START: i64 = 1_800_000_000_000;
+        for (doubts_ids, step, age) in [(true, 1, 1_000), (true, 0, 20_000), (false, 1, 20_000)] {
+            let mut ages = Ages {
+                doubts_ids,
+                ..Ages::default()
+            };
+            for second in 0..=20 {
+                let oldest = Some(Ids::highest(clock_at(START) + second * step));
+                let kinds = vec![KindSurvey {
+                    kind: "K".into(),
+                    tells: 1,
+                    late_timers: 0,
+                    oldest,
+                    oldest_error: None,
+                }];
+                ages.update(
+                    &Survey {
+                        kinds,
+                        ..Survey::default()
+                    },
+                    START + second * 1_000,
+                );
+            }
+            assert_eq!(ages.of("K"), Some((age, 20_000)));
+        }
     }
 }

@@ -234,7 +234,9 @@ fn letters(survey: &Survey) -> Option<Problem> {
         .iter()
         .max_by_key(|(_, count)| **count)?;
     let (all, kind) = (survey.dead_letters.values().sum::<u64>(), plain(kind));
-    let detail = format!("{all} in all; `Store::dead_letters` lists them, and {kind} has {most}");
+    let detail = format!(
+        "{all} in all; `Store::dead_letters` lists them, and so does the inspector's first page; {kind} has {most}"
+    );
     Some(Problem::warning("the store has dead letters").detail(detail))
 }
 

@@ -53,7 +53,7 @@ pub(crate) async fn run(engine: Arc<Engine>) {
             && !matches!(cause, Cause::Unknown(_))
         {
             engine.warn(format_args!(
-                "the store {} is held up: {cause}",
+                "the store on {} is delayed: {cause}",
                 engine.backend.name()
             ));
             logged = known.clone();
@@ -72,8 +72,10 @@ async fn look(engine: &Engine, database: &dyn Diagnosis) -> Option<Cause> {
 /// Moves the knowledge of lost commits to the database, where it outlives this process.
 async fn record_loss(engine: &Engine, database: &dyn Diagnosis) {
     if let Some(at) = engine.meters.loss()
-        && !engine.meters.is_failing(engine.uptime())
-        && database.record_loss(Some(at)).await.is_ok()
+        && let Ok(Ok(())) = engine
+            .system
+            .timeout(SILENCE, database.record_loss(Some(at)))
+            .await
     {
         engine.findings.note_loss(at);
         engine.meters.set_loss(None);

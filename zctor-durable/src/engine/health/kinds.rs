@@ -77,8 +77,7 @@ pub(crate) fn describe(engine: &Engine, report: &mut Report) {
     let is_stale = ages
         .surveyed_at
         .is_none_or(|at| engine.now() - at > interval);
-    let is_held_up =
-        counts.is_failing(now) || counts.is_slow(now) || findings.has_lost_shards.load(Relaxed);
+    let is_held_up = counts.is_failing(now) || counts.is_slow(now);
     if let Some((_, first)) = unreadable.first() {
         report.problem(
             ROWS,
@@ -101,7 +100,8 @@ pub(crate) fn describe(engine: &Engine, report: &mut Report) {
                 .get(kind)
                 .map(|traffic| (&**traffic, traffic.read())),
         };
-        let is_blocked = engine.tables.is_reported(kind, engine.system.now());
+        let is_blocked = engine.tables.is_reported(kind, engine.system.now())
+            || lock(&findings.unreached).contains(kind);
         let has_unreadable = unreadable.iter().any(|(of, _)| of.kind == *kind);
         let problems = work.problems(is_held_up || is_blocked, has_unreadable || is_stale);
         let is_well = problems.is_empty() && !is_blocked && !has_unreadable;

@@ -107,7 +107,7 @@ impl Counts {
             now - pace.ended_at < MEMORY
                 && pace
                     .best
-                    .is_some_and(|best| pace.recent >= (5.0 * best).max(20.0))
+                    .is_some_and(|best| pace.recent >= (10.0 * best).max(50.0))
         })
     }
 

@@ -13,6 +13,7 @@ use zctor_health::Problem;
 use super::text::excerpt;
 use crate::backend::rows::{Address, Message};
 use crate::body::is_job_key;
+use crate::engine::tenure::Tenure;
 
 /// Failures are reported once they have lasted so many milliseconds, which is six quick attempts. A shorter fault
 /// of another service is what attempts are for.
@@ -22,8 +23,7 @@ const MIN_TIME: i64 = 6_000;
 const MIN_STREAK: u64 = 5;
 const QUIET: i64 = 10_000;
 
-/// A message is forgotten when the end of its retry is so late. Its key may have moved, or its timer may have
-/// been cancelled.
+/// A message is forgotten when the end of its retry is so late. Its timer may have been cancelled.
 const GRACE: i64 = 5_000;
 
 /// For each variant.
@@ -38,8 +38,8 @@ pub(crate) struct Retries {
 
 #[derive(Default)]
 struct Failing {
-    /// The messages that have been failing for long, by their IDs, and the times at which they are forgotten.
-    messages: BTreeMap<i64, (i64, Arc<str>)>,
+    /// The messages that have been failing for long, by their IDs. Each is forgotten at its time, or with its tenure.
+    messages: BTreeMap<i64, (i64, Arc<Tenure>, Arc<str>)>,
     /// The failures since the last success, and the times of the first and of the last.
     streak: u64,
     first: i64,
@@ -50,6 +50,7 @@ struct Failing {
 
 /// A failed attempt, in milliseconds.
 pub(crate) struct Setback<'a> {
+    pub(crate) tenure: &'a Arc<Tenure>,
     pub(crate) error: &'a str,
     /// The time since the message's first attempt began.
     pub(crate) age: i64,
@@ -99,7 +100,11 @@ impl Retries {
         {
             Some(next) => failing.messages.insert(
                 message.id,
-                (now + next + GRACE, Arc::clone(&failing.last_example)),
+                (
+                    now + next + GRACE,
+                    Arc::clone(setback.tenure),
+                    Arc::clone(&failing.last_example),
+                ),
             ),
             None => failing.messages.remove(&message.id),
         };
@@ -137,13 +142,17 @@ impl Retries {
 
 impl Failing {
     fn detail(&mut self, now: i64) -> Option<String> {
-        self.messages.retain(|_, (until, _)| now < *until);
+        self.messages.retain(|_, (until, tenure, _)| {
+            now < *until && !tenure.is_closed() && tenure.term.end.get().is_none()
+        });
         let is_streak = self.streak >= MIN_STREAK
             && self.last - self.first >= MIN_TIME
             && now - self.last < QUIET;
         match (self.messages.values().next(), self.messages.len()) {
-            (Some((_, example)), 1) => Some(example.to_string()),
-            (Some((_, example)), count) => Some(format!("{example}; at least {count} are failing")),
+            (Some((.., example)), 1) => Some(example.to_string()),
+            (Some((.., example)), count) => {
+                Some(format!("{example}; at least {count} are failing"))
+            }
             (None, _) => is_streak.then(|| {
                 format!(
                     "{}; {} attempts in a row have failed",

@@ -2,7 +2,7 @@
 //!
 //! A call is counted once, on the node of its caller, with the time of all its attempts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -73,8 +73,8 @@ struct State {
     /// The oldest comes first.
     open: BTreeMap<u64, Begun>,
     numbers: u64,
-    /// The longest successful job of each variant.
-    longest: BTreeMap<&'static str, Duration>,
+    /// The number of successful jobs of each variant, and the time of the longest.
+    longest: BTreeMap<&'static str, (u64, Duration)>,
     ended_at: Instant,
 }
 
@@ -108,16 +108,19 @@ struct Begun {
     timeout: Option<Duration>,
 }
 
-/// The oldest open call or running job of one variant.
+/// The oldest open call to one key, or the oldest running job of one variant.
 pub(super) struct Oldest {
     /// For a job, its sender.
     pub(super) key: Arc<str>,
     pub(super) variant: &'static str,
     pub(super) age: Duration,
     pub(super) timeout: Option<Duration>,
-    /// The open calls to its key.
-    pub(super) calls: usize,
-    pub(super) longest_success: Option<Duration>,
+    /// The open calls to its key, or the running jobs of its variant.
+    pub(super) count: usize,
+    /// The age of the third oldest of those.
+    pub(super) third_age: Duration,
+    pub(super) successes: u64,
+    pub(super) longest_success: Duration,
 }
 
 pub(super) struct Reading {
@@ -142,31 +145,41 @@ impl State {
         &mut self.windows[1]
     }
 
-    fn oldest(&self, now: Instant) -> Vec<Oldest> {
-        let age = |begun: &Begun| now.saturating_duration_since(begun.at);
-        // A message can stay in its mailbox after its caller's timeout.
-        let awaited = || {
-            self.open
-                .values()
-                .filter(|begun| begun.timeout.is_none_or(|limit| age(begun) < limit))
-        };
-        let mut oldest = Vec::<Oldest>::new();
-        for begun @ Begun {
+    fn oldest(&self, now: Instant, is_worker: bool) -> Vec<Oldest> {
+        let (mut oldest, mut positions) = (Vec::new(), HashMap::new());
+        for Begun {
+            at,
             key,
             variant,
             timeout,
-            ..
-        } in awaited()
+        } in self.open.values()
         {
-            if oldest.iter().all(|known| known.variant != *variant) {
+            let age = now.saturating_duration_since(*at);
+            // A message can stay in its mailbox after its caller's timeout.
+            if timeout.is_some_and(|limit| age >= limit) {
+                continue;
+            }
+            let position = *positions
+                .entry(if is_worker { *variant } else { &**key })
+                .or_insert(oldest.len());
+            if position == oldest.len() {
+                let (successes, longest_success) =
+                    self.longest.get(variant).copied().unwrap_or_default();
                 oldest.push(Oldest {
                     key: Arc::clone(key),
                     variant,
-                    age: age(begun),
+                    age,
                     timeout: *timeout,
-                    calls: awaited().filter(|other| other.key == *key).count(),
-                    longest_success: self.longest.get(variant).copied(),
+                    count: 0,
+                    third_age: Duration::ZERO,
+                    successes,
+                    longest_success,
                 });
+            }
+            let group = &mut oldest[position];
+            group.count += 1;
+            if group.count == 3 {
+                group.third_age = age;
             }
         }
         oldest
@@ -228,7 +241,7 @@ impl Traffic {
             p99: p99.map(|(at, _)| {
                 Duration::from_secs_f64(((at as f64 + 0.5) / STEPS as f64).exp2() / 1e6)
             }),
-            oldest: state.oldest(now),
+            oldest: state.oldest(now, self.is_worker),
             standstill: now.saturating_duration_since(state.ended_at),
         }
     }
@@ -272,8 +285,8 @@ impl Drop for Open {
         }
         state.totals.attempts[outcome] += 1;
         if !has_failed {
-            let longest = state.longest.entry(begun.variant).or_default();
-            *longest = took.max(*longest);
+            let (count, longest) = state.longest.entry(begun.variant).or_default();
+            (*count, *longest) = (*count + 1, took.max(*longest));
         }
     }
 }

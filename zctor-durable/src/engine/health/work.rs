@@ -51,8 +51,8 @@ pub(super) struct Work<'a> {
 }
 
 impl Work<'_> {
-    /// The flags are true if another problem says why all work is late, and if the age of stored work is
-    /// explained or out of date.
+    /// `is_held_up` is true if another problem says why all of its work is late. `is_age_explained` is true if
+    /// one says why its stored work is old, or if that age is out of date.
     pub(super) fn problems(
         &self,
         is_held_up: bool,
@@ -81,7 +81,8 @@ impl Work<'_> {
         if problems.is_empty() && !is_held_up {
             let old = || self.old_work().filter(|_| !is_age_explained);
             problems.extend(
-                self.slow_jobs()
+                self.unusual_job()
+                    .or_else(|| self.full_worker())
                     .or_else(old)
                     .map(|problem| (BACKLOG, problem)),
             );
@@ -163,13 +164,13 @@ impl Work<'_> {
             let is_in_danger = call
                 .timeout
                 .is_some_and(|limit| call.age >= (limit / 3).max(LONG_WAIT / 2));
-            is_in_danger || call.calls >= 3 && call.age >= LONG_WAIT
+            is_in_danger || call.count >= 3 && call.age >= LONG_WAIT
         };
         let Oldest {
             key,
             variant,
             age,
-            calls,
+            count,
             ..
         } = reading.oldest.iter().find(is_long)?;
         let to = Address {
@@ -177,7 +178,7 @@ impl Work<'_> {
             key: Arc::clone(key),
         };
         let detail = format!(
-            "`{variant}` has waited for {}; open calls from this node to the key: {calls}",
+            "`{variant}` has waited for {}; open calls from this node to the key: {count}",
             duration(*age)
         );
         let problem = Problem::warning(format!("{to} keeps its callers waiting"));
@@ -189,48 +190,50 @@ impl Work<'_> {
         )
     }
 
-    fn slow_jobs(&self) -> Option<Problem> {
-        let ((_, reading), name) = (self.reading(true)?, plain(self.kind));
-        let running = |job: &Oldest| {
-            let sender = Address::of_sender(&job.key)
-                .map_or_else(|| plain(&job.key), |sender| sender.to_string());
-            format!(
-                "`{}` for {sender} has been running for {}",
-                job.variant,
-                duration(job.age)
-            )
+    /// A job may be long by nature, so this needs many short ones before it, or several long ones.
+    fn unusual_job(&self) -> Option<Problem> {
+        let is_unusual = |job: &&Oldest| match job.successes {
+            0 => false,
+            1..20 => job.third_age >= overdue(job),
+            _ => job.age >= overdue(job),
         };
-        for job in &reading.oldest {
-            if let Some(longest) = job
-                .longest_success
-                .filter(|longest| job.age >= OLD.max(5 * *longest))
-            {
-                let detail = format!(
-                    "{}, and no earlier one took over {}",
-                    running(job),
-                    duration(longest)
-                );
-                return Some(
-                    Problem::warning(format!(
-                        "the job `{}` of {name} takes unusually long",
-                        job.variant
-                    ))
-                    .detail(detail),
-                );
-            }
-        }
+        let job = self.reading(true)?.1.oldest.iter().find(is_unusual)?;
+        let problem = Problem::warning(format!(
+            "the job `{}` of {} takes unusually long",
+            job.variant,
+            plain(self.kind)
+        ));
+        Some(problem.detail(format!(
+            "{}, and no earlier one took over {}",
+            running(job),
+            duration(job.longest_success)
+        )))
+    }
+
+    fn full_worker(&self) -> Option<Problem> {
+        let (_, reading) = self.reading(true)?;
         let queued =
             self.engine.uptime() - *lock(&self.engine.findings.saturated).get(self.kind)?;
+        // The count is the whole store's, so it includes the jobs that run on other nodes.
+        let slots = reading
+            .oldest
+            .iter()
+            .map(|job| job.count as u64)
+            .sum::<u64>();
+        let has_backlog = self.stored.is_some_and(|stored| stored.tells >= 5 * slots);
         let is_stuck =
-            |job: &&Oldest| job.longest_success.is_none() && job.age.min(reading.standstill) >= OLD;
+            |job: &&Oldest| has_backlog && job.age.min(reading.standstill) >= overdue(job);
         let advice = match reading.oldest.first().filter(is_stuck) {
-            Some(job) => format!("{}, and none has succeeded yet", running(job)),
+            Some(job) => format!("none is ending, and {}", running(job)),
             None if queued >= LONG_QUEUE => {
                 "raise its `concurrency`, or start it on more nodes".to_owned()
             }
             None => return None,
         };
-        let problem = Problem::warning(format!("the worker {name} cannot keep up with its jobs"));
+        let problem = Problem::warning(format!(
+            "the worker {} cannot keep up with its jobs",
+            plain(self.kind)
+        ));
         Some(problem.detail(format!(
             "jobs have been waiting for a free slot for {}; {advice}",
             age(queued)
@@ -263,4 +266,19 @@ impl Work<'_> {
                 .detail(detail),
         )
     }
+}
+
+/// Returns the time from which a job of this variant takes far longer than the earlier ones.
+fn overdue(job: &Oldest) -> Duration {
+    OLD.max(5 * job.longest_success)
+}
+
+fn running(job: &Oldest) -> String {
+    let sender =
+        Address::of_sender(&job.key).map_or_else(|| plain(&job.key), |sender| sender.to_string());
+    format!(
+        "`{}` for {sender} has been running for {}",
+        job.variant,
+        duration(job.age)
+    )
 }

@@ -109,8 +109,15 @@ fn long_job_is_reported_only_if_it_is_unusual() {
     in_memory_with(3, async |rig| {
         let office = rig.office().await;
         let unusual = ["the job `Work` of Workshop takes unusually long"];
-        for (seconds, problems) in [(20, &[][..]), (60, &[]), (400, &unusual)] {
-            office.plan(&[job(1, seconds * SECOND, End::Reply)]).await;
+        for (jobs, seconds, problems) in [
+            (1, 4, &[][..]),
+            (1, 30, &[]),
+            (3, 90, &[]),
+            (3, 500, &unusual),
+        ] {
+            office
+                .plan(&vec![job(1, seconds * SECOND, End::Reply); jobs])
+                .await;
             rig.report().await;
             rig.sleep((seconds - 3) * SECOND).await;
             assert_eq!(rig.problems().await, problems);

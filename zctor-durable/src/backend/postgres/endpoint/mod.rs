@@ -150,6 +150,15 @@ impl Target {
         let _ = (self.route.latest).compare_exchange(host, next, Relaxed, Relaxed);
     }
 
+    /// Names the host of the list that is in use, and the database.
+    pub(super) fn server(&self) -> String {
+        let server = &self.route.servers[self.route.latest.load(Relaxed)];
+        format!(
+            "PostgreSQL {server}/{}",
+            plain(self.route.config.get_dbname().unwrap_or_default())
+        )
+    }
+
     pub(crate) fn schema(&self) -> &str {
         &self.schema
     }

@@ -33,7 +33,7 @@ BEGIN
     FOREACH of_kind IN ARRAY {schema}.zctor_kinds_1() LOOP
         SELECT 'kind', of_kind, count(*), min(m.position) INTO subject, kind, total, oldest
         FROM {schema}.zctor_messages m WHERE m.kind = of_kind AND NOT m.timer;
-        SELECT f.error INTO detail FROM {schema}.zctor_failures f WHERE f.id = oldest;
+        SELECT f.error INTO detail FROM {schema}.zctor_failures f WHERE f.id = oldest AND f.due > late_by;
         SELECT count(*) INTO late_timers FROM (
             SELECT FROM {schema}.zctor_messages m
             WHERE m.kind = of_kind AND m.timer AND m.position = 0 AND m.due <= late_by
