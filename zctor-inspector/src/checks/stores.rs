@@ -55,7 +55,7 @@ pub(super) fn explains(cause: &Candidate, symptom: &Candidate) -> Option<bool> {
             let rank = |it: &Candidate| (it.problem.severity, it.seen_at);
             cause.seen_at != symptom.seen_at && rank(cause) > rank(symptom)
         }
-        (HISTORY, WRITES) => is_simultaneous && symptom.seen_at < cause.seen_at,
+        (HISTORY, WRITES) | (NODES, Blocked) => is_simultaneous && symptom.seen_at < cause.seen_at,
         // Work of any enum may wait for the one that fails.
         (fault, BACKLOG) if is_fault(fault) => {
             follows && cause.problem.severity == Severity::Critical

@@ -1,4 +1,4 @@
-//! What the callers of keyed actors experience, in simulated time and with the default settings.
+//! Hot keys, unknown keys and faults of a store, in simulated time and with the default settings.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

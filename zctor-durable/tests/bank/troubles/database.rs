@@ -36,7 +36,7 @@ fn black_hole_is_named() {
 fn slow_link_is_named() {
     let shop = Shop::open(1);
     shop.link.delay(Duration::from_millis(800));
-    until_named(&shop.nodes, &["commits are slow", "round trip"]);
+    until_named(&shop.nodes, &["store_writes", "round trip"]);
     shop.link.heal();
     until_well(&shop.nodes, "again");
 }
