@@ -69,6 +69,9 @@ pub struct Report {
     /// public API.
     #[doc(hidden)]
     pub routed: Vec<&'static str>,
+    /// zctor's own protocols, whose actors the inspector shows only if they are in trouble.
+    #[doc(hidden)]
+    pub internal: Vec<&'static str>,
     /// The keyed protocols with failed starts that unknown keys do not explain. This is not a public
     /// API.
     #[doc(hidden)]
@@ -132,6 +135,15 @@ impl Report {
     pub fn covers(&mut self, protocol: &'static str) {
         if !self.covered.contains(&protocol) {
             self.covered.push(protocol);
+        }
+    }
+
+    /// Like [`covers`](Report::covers), for one of zctor's own protocols. This is not a public API.
+    #[doc(hidden)]
+    pub fn covers_own(&mut self, protocol: &'static str) {
+        self.covers(protocol);
+        if !self.internal.contains(&protocol) {
+            self.internal.push(protocol);
         }
     }
 

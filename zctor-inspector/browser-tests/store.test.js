@@ -163,7 +163,7 @@ browserTest("action is sent only after its consequence is confirmed", async (sta
   await confirm(page.locator("#lookup"), "Retry all", "200 dead letters of Mail.Send", "Retry all");
   await sees(page, ".toast", "Retrying 200");
   await confirm(page.locator("#problems"), "I have seen this", "No commit is restored", "End the report");
-  await sees(page, ".toast", "ends on this node");
+  await sees(page, ".toast", "ends on all nodes");
   assert.deepEqual(
     requests.filter((line) => line.startsWith("POST")),
     [

@@ -91,7 +91,7 @@ export async function act(place, action, id) {
 
 export function acknowledgeLoss() {
   async function run() {
-    let news = "The report of the loss ends on this node.";
+    let news = "The report of the loss ends on all nodes.";
     for (const { store } of state.stores) {
       await json(`store/acknowledge-loss?store=${store}`, "POST").catch((error) => (news = error.message));
     }

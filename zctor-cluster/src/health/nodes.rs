@@ -34,7 +34,7 @@ const SEED_TIME: Duration = Duration::from_secs(10);
 pub(super) fn write(report: &mut Report, node: &str, overview: &Overview, is_running: bool) {
     let labels = [("cluster_node", node)];
     report.check(NODES);
-    report.covers("NodeInspector");
+    report.covers_own("NodeInspector");
     report.sample(CONNECTED, &labels, overview.connected as f64);
     report.sample(LOST, &labels, missed(overview).count() as f64);
     report.sample(LOSSES, &labels, overview.losses as f64);

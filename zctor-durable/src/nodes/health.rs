@@ -67,7 +67,7 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
     zctor_health::register(system, move |report| {
         let now = node.engine.system.now();
         report.check(SHARDS);
-        report.covers(Gateway::NAME);
+        report.covers_own(Gateway::NAME);
         describe_status(&node, report);
         describe_counts(&node, report);
         describe_moves(&node, now, report);

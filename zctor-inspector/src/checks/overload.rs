@@ -40,9 +40,8 @@ pub(super) fn slow_mailbox(
     };
     let since = (facts.clock.now - wait).max(asks.or(senders)?);
     let mut finding = blame(facts, waits, index, check, since, predicates, detail)?;
-    if track.sender_growth < 0 {
-        finding.severity = Severity::Warning;
-    }
+    // A batch import looks the same. The problem becomes critical when it explains many failed requests.
+    finding.severity = Severity::Warning;
     // Callers with a short timeout leave before they have waited long, and are reported as that.
     let is_reported = [Check::FullMailbox, Check::OldMail].iter().any(|check| {
         memory

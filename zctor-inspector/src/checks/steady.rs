@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use super::finding::Key;
 use super::merge::Candidate;
-use crate::model::health::Severity;
+use crate::model::health::{Check, Severity};
 
 /// The number of frames for which a problem outlasts its condition.
 pub(super) const HOLD: u64 = 6;
@@ -106,7 +106,17 @@ impl Memory {
         problems.sort_by(|a, b| a.problem.since.total_cmp(&b.problem.since));
         problems.sort_by_cached_key(|each| {
             let position = shown.get(&each.key).copied().unwrap_or(usize::MAX);
-            (Reverse(each.problem.severity), position, each.key.check)
+            // These wait for an operator, and must not keep a new problem off the first line.
+            let is_past = matches!(
+                each.key.check,
+                Check::Added("store_dead_letters" | "store_history")
+            );
+            (
+                Reverse(each.problem.severity),
+                is_past,
+                position,
+                each.key.check,
+            )
         });
         self.order = problems.iter().map(|each| each.key.clone()).collect();
     }

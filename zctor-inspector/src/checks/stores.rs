@@ -20,6 +20,10 @@ const NODES: Check = Check::Added("nodes");
 /// The seconds by which two checks may differ in noticing one trouble.
 const TOGETHER: f64 = 10.0;
 
+/// A stall that began so many seconds apart from a fault has another cause. This is longer, because the problem
+/// of a fault begins anew when its text changes.
+const UNRELATED: f64 = 60.0;
+
 /// Returns true for the checks that find faults of the database or of the nodes.
 pub(super) fn is_fault(check: Check) -> bool {
     matches!(check, WRITES | TABLES | SHARDS)
@@ -43,12 +47,12 @@ pub(super) fn explains(cause: &Candidate, symptom: &Candidate) -> Option<bool> {
     Some(match (cause.key.check, symptom.key.check) {
         // A handler of another enum may wait for the table in a way that no check sees, such as HTTP.
         (TABLES, Blocked | FullMailbox | OldMail | CALLS)
-            if follows && cause.problem.severity == Severity::Critical =>
+            if follows && lag <= UNRELATED && cause.problem.severity == Severity::Critical =>
         {
             true
         }
         (fault, Blocked | FullMailbox | OldMail | CALLS | KEYED_LIMIT) if is_fault(fault) => {
-            is_own || is_waiter
+            lag >= -UNRELATED && (is_own || is_waiter)
         }
         // A problem that is only held gives way to its successor, unless that one is milder.
         (WRITES, WRITES) | (BACKLOG, BACKLOG) => {

@@ -32,10 +32,9 @@ pub(crate) struct Track {
     /// The times since which asks have been queued, and senders have waited for a slot, in each frame.
     pub(crate) asks_since: Option<f64>,
     pub(crate) senders_since: Option<f64>,
-    /// The senders that wait for a slot, their change within the window, and the seconds that the
+    /// The senders that wait for a slot, and the seconds that the
     /// last of them will have waited at least.
     pub(crate) senders: u64,
-    pub(crate) sender_growth: i64,
     pub(crate) slot_wait: f64,
     /// The numbers of messages that it handled and that it refused within the window.
     pub(crate) handled: u64,

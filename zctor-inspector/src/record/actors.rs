@@ -273,7 +273,6 @@ fn count(row: &mut Actor, actor: &ActorSnapshot, tick: Tick, changes: &mut Chang
     track.refused = counts.returned.saturating_sub(past.returned);
     track.handled = counts.handled.saturating_sub(past.handled);
     track.senders = counts.senders;
-    track.sender_growth = counts.senders.wrapping_sub(past.senders).cast_signed();
     // The message in hand counts too, or a slow handler would seem up to twice as slow.
     track.slot_wait = counts.senders as f64 * tick.window / (track.handled + 1) as f64;
     row.rate = rate(track.handled, tick.window);

@@ -89,7 +89,7 @@ impl Figures {
                 // The requests of an internal protocol carry calls that are counted already.
                 let protocols = metrics.protocols.iter();
                 protocols
-                    .filter(|protocol| !report.covered.contains(&protocol.name))
+                    .filter(|protocol| !report.internal.contains(&protocol.name))
                     .map(|protocol| RequestCounts::of_protocol(protocol, report))
                     .fold(RequestCounts::default(), RequestCounts::plus)
             });

@@ -128,7 +128,7 @@ impl Recorder {
         let mut report = zctor_health::collect(system);
         // A program's own `Gateway` must not go unchecked because a store has an enum of that name.
         report
-            .covered
+            .internal
             .retain(|name| !figures::is_ambiguous(metrics.as_ref(), name));
         let metrics = metrics.map(figures::by_name);
         self.unknown_keys
@@ -191,7 +191,7 @@ impl Recorder {
         };
         frame.health = verdict.health;
         (frame.process, frame.panels) = (process, reports::panels(&report));
-        frame.internal_protocols.clone_from(&report.covered);
+        frame.internal_protocols.clone_from(&report.internal);
         self.kinds.describe(&mut frame, &mut point, tick);
         frame.lists = lists::lists(&self.actors, &frame.protocols);
         frame.graph.groups = graph::groups(&self.actors, &unlisted, &frame.protocols);

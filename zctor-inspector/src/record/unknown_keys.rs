@@ -111,7 +111,9 @@ impl UnknownKeys {
         if crash.is_panic() || crash.place() != Place::State {
             return false;
         }
-        let is_general = !cause(crash).contains(key.trim_matches('"'));
+        // With a wrong password no key ever starts, whatever the errors say.
+        let is_general =
+            factory.handled.value == 0 || !cause(crash).contains(key.trim_matches('"'));
         factory.general_errors.note(tick.clock, is_general.into());
         factory.has_failed = true;
         factory.is_excused

@@ -214,7 +214,7 @@ fn frame_marks_first_page_panels_and_internal_protocols() {
     const NODES: Panel = Panel::new("Nodes", &["Node"]);
     let client = Client::new(quick());
     let _registration = zctor_health::register(&client.system, |report| {
-        report.covers("Gateway");
+        report.covers_own("Gateway");
         report.row(NODES.on_first_page(), Severity::Ok, ["a".to_owned()]);
         report.row(NODES, Severity::Ok, ["b".to_owned()]);
     });

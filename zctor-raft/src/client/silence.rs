@@ -83,7 +83,7 @@ impl Monitor {
         let (stored, clock) = (Arc::clone(&silence), system.unowned());
         let registration = zctor_health::register(system, move |report| {
             report.check(MAJORITY);
-            report.covers(RaftEndpoint::NAME);
+            report.covers_own(RaftEndpoint::NAME);
             let now = clock.now();
             let problem = lock(&stored).problem(&group, now);
             if let Some(problem) = problem {

@@ -115,7 +115,7 @@ impl Facts {
         for check in [MAJORITY, LAG, DISK] {
             report.check(check);
         }
-        report.covers(RaftEndpoint::NAME);
+        report.covers_own(RaftEndpoint::NAME);
         let problems = self.problems();
         let worst = problems.iter().map(|(_, problem)| problem.severity).max();
         for found in problems {
