@@ -51,7 +51,7 @@ pub struct Store {
     pub(crate) engine: Arc<Engine>,
     pub(crate) access: Access,
     pub(crate) watches: Arc<Watches>,
-    admin: Admin,
+    pub(crate) admin: Admin,
 }
 
 impl Store {
@@ -139,6 +139,7 @@ impl Store {
             engine: Arc::clone(&publisher.engine),
             access: access.clone(),
             letters: Letters::default(),
+            key_checks: Arc::default(),
         };
         inspector::register(&admin);
         Store {

@@ -1,10 +1,10 @@
 //! [`Admin`]: retries, discards and purges, each with a line in the log.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use zctor::extend::guard::plain;
+use zctor::extend::guard::{catch, lock, plain};
 
 use super::causes::cause_of;
 use super::key;
@@ -26,11 +26,16 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// The messages of one read.
 const PAGE: usize = 128;
 
+/// Fails if a text is no key of an enum.
+type CheckKey = fn(&str) -> Result<(), String>;
+
 #[derive(Clone)]
 pub(crate) struct Admin {
     pub(crate) engine: Arc<Engine>,
     pub(crate) access: Access,
     pub(crate) letters: Letters,
+    /// For the enums that this node runs or calls.
+    pub(crate) key_checks: Arc<Mutex<BTreeMap<Arc<str>, CheckKey>>>,
 }
 
 impl Admin {
@@ -49,14 +54,28 @@ impl Admin {
         key: &Address,
         with_data: bool,
     ) -> Result<KeyReport, StoreError> {
-        key::read(
+        let report = key::read(
             self.lookup(),
             key,
             self.kinds(),
             self.engine.now(),
             with_data,
         )
-        .await
+        .await?;
+        // A key of an earlier type is shown if it has rows. A mistyped one must not look like an unused one.
+        let lists = [&report.timers, &report.tells, &report.dead_letters];
+        let is_unused = report.state.is_none() && lists.iter().all(|list| list.is_empty());
+        let check = lock(&self.key_checks)
+            .get(&key.kind)
+            .copied()
+            .filter(|_| is_unused);
+        match check.map(|check| catch(|| check(&key.key)).flatten()) {
+            Some(Err(error)) => Err(StoreError::invalid_input(format_args!(
+                "{:?} is not a key of {}: {error}",
+                key.key, key.kind
+            ))),
+            _ => Ok(report),
+        }
     }
 
     pub(crate) async fn retry(&self, id: &str) -> Result<bool, StoreError> {
@@ -65,7 +84,10 @@ impl Admin {
             message, failure, ..
         }) = locator.find(self.lookup()).await?
         {
-            if message.due > self.engine.now() && message.attempts == 0 && failure.is_none() {
+            if message.due <= self.engine.now() {
+                return Ok(true);
+            }
+            if message.attempts == 0 && failure.is_none() {
                 return Err(refusal(
                     &message,
                     "is a timer that has not failed, so it cannot be retried",
@@ -198,12 +220,19 @@ impl Admin {
     }
 
     async fn try_purge(&self, key: &Address, purged: &mut Purged) -> Result<(), StoreError> {
-        let last_id = self.repeat(key, Repair::Purge, purged).await?.last_id;
         let mut running = Vec::new();
-        for kind in self.lookup().summary(key.clone()).await?.kinds {
-            running.extend(self.withdraw_requests(key, kind, last_id).await?);
+        // The state must go after the requests (see `engine/repair/purge.rs`), but until then it can send more.
+        for keeps_state in [true, false] {
+            let last_id = self
+                .repeat(key, Repair::Purge { keeps_state }, purged)
+                .await?
+                .last_id;
+            running.clear();
+            for kind in self.lookup().summary(key.clone()).await?.kinds {
+                running.extend(self.withdraw_requests(key, kind, last_id).await?);
+            }
+            self.delete_dead_jobs(key, last_id).await?;
         }
-        self.delete_dead_jobs(key, last_id).await?;
         // These go last, because one may be the caller, which must be tried again after any earlier error.
         for job in running {
             if !self

@@ -6,6 +6,8 @@ pub(crate) struct Traces(());
 impl Traces {
     pub(crate) fn stamp(&self, _: &mut Vec<u8>, _: u8) {}
 
+    pub(crate) fn pass_on(&self, _: &[u8], _: &mut Vec<u8>) {}
+
     pub(crate) fn hops(&self, _: &[u8]) -> u8 {
         0
     }

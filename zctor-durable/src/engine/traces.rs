@@ -44,16 +44,13 @@ impl Traces {
             .0
             .get()
             .and_then(|it| catch(|| it.context(&Span::current())).ok()?);
-        if let Some(context) = context
-            && let Ok(length) = u8::try_from(context.len() + 2)
-        {
-            message.extend(
-                [length, MARK, hops]
-                    .into_iter()
-                    .chain(context.bytes())
-                    .chain(NONE),
-            );
-        }
+        context.inspect(|context| write(message, hops, context));
+    }
+
+    /// Lets the answer that no handler has given continue the trace of its request.
+    pub(crate) fn pass_on(&self, request: &[u8], answer: &mut Vec<u8>) {
+        self.read(request)
+            .inspect(|(_, hops, context)| write(answer, *hops, context));
     }
 
     fn read<'a>(&'a self, message: &'a [u8]) -> Option<(&'a dyn TracePropagator, u8, &'a str)> {
@@ -121,5 +118,16 @@ impl Traces {
     /// Marks the span of the running handler, whose failure the runtime does not see.
     pub(crate) fn failed(&self) {
         Span::current().record("otel.status_code", "error");
+    }
+}
+
+fn write(message: &mut Vec<u8>, hops: u8, context: &str) {
+    if let Ok(length) = u8::try_from(context.len() + 2) {
+        message.extend(
+            [length, MARK, hops]
+                .into_iter()
+                .chain(context.bytes())
+                .chain(NONE),
+        );
     }
 }

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use zctor::extend::guard::{catch, plain};
+use zctor::extend::guard::{catch, lock, plain};
 use zctor::{ActorLabel, Handle};
 use zctor_keyed::{AsKey, Keyed};
 
@@ -43,6 +43,9 @@ pub(super) enum Handles<P: DurableActor> {
 impl<P: DurableActor> Durable<P> {
     pub(super) fn new(store: Store, tables: Arc<Tables>, handles: Handles<P>) -> Self {
         let kind = P::KIND.into();
+        lock(&store.admin.key_checks).insert(Arc::clone(&kind), |text| {
+            json::decode_key::<P::Key>(text).map(drop)
+        });
         Durable(Arc::new(Shared {
             store,
             kind,

@@ -31,7 +31,7 @@ pub(super) async fn attempt(
     let needs_no_owner = match &repair {
         Repair::Withdraw(_) | Repair::Abandon(_) => true,
         Repair::Discard(locator) => is_job_key(&key.key, locator.id()),
-        Repair::Retry(_) | Repair::Purge => false,
+        Repair::Retry(_) | Repair::Purge { .. } => false,
     };
     if needs_no_owner
         && directory.hosts(&key.kind).next().is_none()

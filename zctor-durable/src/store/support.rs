@@ -49,7 +49,8 @@ impl Store {
     }
 
     /// Retries all dead letters of the cause with this [`id`](crate::DeadLetterCause::id), in the order in which they
-    /// were sent, and returns their number. This is logged.
+    /// were sent, and returns their number. This is logged. If two callers retry a letter together, both may count
+    /// it, but it is handled once.
     ///
     /// # Errors
     ///
@@ -67,7 +68,8 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// Fails if the store cannot be read, and [as invalid input](StoreError::is_invalid_input) if it has no such enum.
+    /// Fails if the store cannot be read, and [as invalid input](StoreError::is_invalid_input) if it has no such enum, or
+    /// the text is not of that enum's key type.
     pub fn inspect(&self, kind: &str, key: &str) -> Pending<KeyReport> {
         let key = key::typed(kind, key);
         self.administer("reading a key", async |admin| {
@@ -76,7 +78,8 @@ impl Store {
     }
 
     /// Tries the message with this [`id`](crate::StoredMessage::id) again now, and logs that. A waiting message uses
-    /// its next attempt, and a dead letter gets a new set. Returns false if the message is gone.
+    /// its next attempt, and a dead letter gets a new set. One that is due or running stays as it is. Returns
+    /// false if the message is gone.
     ///
     /// # Errors
     ///

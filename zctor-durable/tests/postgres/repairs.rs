@@ -104,6 +104,16 @@ fn look_and_purge(location: &str) {
         &["its enums are: Customer"],
     );
 
+    for mistyped in ["x", " 2"] {
+        has(
+            &store
+                .inspect("Customer", mistyped)
+                .wait()
+                .unwrap_err()
+                .to_string(),
+            &["is not a key of Customer"],
+        );
+    }
     assert!(customers.purge(-1).wait().unwrap().had_state);
     for (key, count) in [(-1_i64, 0), (2, 1)] {
         let json = succeeds(&mut program(&[

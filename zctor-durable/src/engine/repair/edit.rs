@@ -75,7 +75,8 @@ impl<'a> Edit<'a> {
             plain(body.variant()),
             self.key
         );
-        if let Some(filled) = body.fill(Err(&error)) {
+        if let Some(mut filled) = body.fill(Err(&error)) {
+            self.engine.traces.pass_on(body.message, &mut filled);
             let to = Address {
                 kind: asker.kind.into(),
                 key: asker.key.into(),

@@ -54,7 +54,8 @@ async fn run(
     | Repair::Abandon(locator)) = &repair
     else {
         let (mut purged, last_id) = (Purged::default(), engine.ids.next());
-        let interruption = purge::purge(edit, last_id, &mut purged)
+        let keeps_state = matches!(repair, Repair::Purge { keeps_state: true });
+        let interruption = purge::purge(edit, keeps_state, last_id, &mut purged)
             .await
             .err()
             .map(|error| error.to_string());
@@ -76,7 +77,7 @@ async fn run(
             edit.remove(&row);
             edit.hold.cancel_job();
         }
-        Repair::Withdraw(_) | Repair::Abandon(_) | Repair::Purge => edit.remove(&row),
+        Repair::Withdraw(_) | Repair::Abandon(_) | Repair::Purge { .. } => edit.remove(&row),
     }
     edit.commit().await?;
     edit.wake(&row.message);

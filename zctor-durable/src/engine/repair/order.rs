@@ -15,7 +15,9 @@ pub(crate) enum Repair {
     Withdraw(Locator),
     /// Like `Withdraw`, even for a running job. Its attempt continues, because it may be the one that purges.
     Abandon(Locator),
-    Purge,
+    Purge {
+        keeps_state: bool,
+    },
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]

@@ -1,4 +1,4 @@
-//! Removes all that is stored under one key. `admin/actions.rs` then withdraws the requests that it has sent.
+//! Removes all that is stored under one key. `admin/actions.rs` withdraws the requests that it has sent.
 
 use std::ops::Bound::{Included, Unbounded};
 use std::sync::Arc;
@@ -19,23 +19,21 @@ use crate::table::value::Value;
 /// The rows of one commit, which all keys share.
 const BATCH: usize = 256;
 
-/// Rows that are appended after `last_id` belong to the key's next life.
+/// The state and the rows of views go last. A program finds a customer's keys through them when it repeats a purge
+/// that was interrupted, and a waiting tell would create them again.
 pub(super) async fn purge(
     mut edit: Edit<'_>,
+    keeps_state: bool,
     last_id: i64,
     purged: &mut Purged,
 ) -> Result<(), StoreError> {
     let (engine, key) = (edit.engine, edit.key);
-    // A letter that is retried meanwhile becomes a tell, so the letters go first. The state goes after the
-    // tells, which would otherwise create it again if the purge were interrupted.
+    // A letter that is retried meanwhile becomes a tell, so the letters go first.
     remove_letters(&mut edit, purged).await?;
     remove_tells(&mut edit, purged).await?;
-    purged.had_state = remove_state(&mut edit).await?;
-    remove_receipts(&mut edit).await?;
-    drop(edit);
-    engine.findings.clear_unreadable(key, false);
     for table in engine.tables.of(&key.kind) {
         if let (None, Ok(value)) = (&table.view, table.key_value(&key.key)) {
+            // If the key moves meanwhile, later rows may belong to its next life.
             let rows = Segment {
                 equal: vec![value],
                 range: Some((Unbounded, Included(Value::Integer(last_id)))),
@@ -43,6 +41,13 @@ pub(super) async fn purge(
             paging::delete(engine, Selection::new(table, None, rows, false, 0), None).await?;
         }
     }
+    if keeps_state {
+        return Ok(());
+    }
+    // No receipt may go before the state, or a repeated request could be applied twice.
+    purged.had_state = stage_deletion(&mut edit).await?;
+    remove_receipts(&mut edit).await?;
+    engine.findings.clear_unreadable(key, false);
     Ok(())
 }
 
@@ -117,8 +122,8 @@ fn report(edit: &Edit<'_>, removed: &[Listed], purged: &mut Purged) {
     }
 }
 
-/// Does in one commit what `ctx.delete()` does. Returns true if there was a state.
-async fn remove_state(edit: &mut Edit<'_>) -> Result<bool, StoreError> {
+/// Adds the writes of `ctx.delete()` to the next commit. Returns true if there is a state.
+async fn stage_deletion(edit: &mut Edit<'_>) -> Result<bool, StoreError> {
     let (engine, key) = (edit.engine, edit.key);
     let found = engine
         .read(vec![Read::Actor(key.clone())])
@@ -143,7 +148,6 @@ async fn remove_state(edit: &mut Edit<'_>) -> Result<bool, StoreError> {
         }
     }
     edit.writes.push(Write::State(key.clone(), None));
-    edit.commit().await?;
     Ok(!matches!(found, Some(Found::Actor(None, _))))
 }
 

@@ -34,9 +34,14 @@ pub fn problems(node: &Node) -> Vec<String> {
 pub fn until_named(nodes: &[Node], words: &[&str]) {
     let lasts = seconds("ZCTOR_TROUBLE_SECONDS").unwrap_or(Duration::from_secs(6));
     let is_cause = |problem: &String| words.iter().all(|word| problem.contains(word));
-    until(nodes, "NAMED", lasts, |all| {
+    let took = until(nodes, "NAMED", lasts, |all| {
         all.iter().map(Vec::len).max() == Some(1) && all.iter().flatten().all(is_cause)
     });
+    // Only a soak has the machine to itself.
+    assert!(
+        took.as_secs() <= 15 || seconds("ZCTOR_TROUBLE_SECONDS").is_none(),
+        "named after {took:?}"
+    );
 }
 
 #[track_caller]
@@ -52,9 +57,14 @@ pub fn until_well_for(nodes: &[Node], when: &str, lasts: Duration) {
 }
 
 /// Waits until `holds` has been true throughout the time `lasts`. A stall of the machine is a true
-/// problem, so it only starts that time anew.
+/// problem, so it only starts that time anew. Returns the wait before that time.
 #[track_caller]
-fn until(nodes: &[Node], what: &str, lasts: Duration, holds: impl Fn(&[Vec<String>]) -> bool) {
+fn until(
+    nodes: &[Node],
+    what: &str,
+    lasts: Duration,
+    holds: impl Fn(&[Vec<String>]) -> bool,
+) -> Duration {
     let (begun, thread) = (Instant::now(), thread::current());
     let test = thread
         .name()
@@ -76,7 +86,8 @@ fn until(nodes: &[Node], what: &str, lasts: Duration, holds: impl Fn(&[Vec<Strin
         since = holds(&all).then(|| since.unwrap_or(now));
         match since {
             Some(since) if now >= since + lasts => {
-                return println!("{test}: {what} after {:.0} s", since.as_secs_f64());
+                println!("{test}: {what} after {:.0} s", since.as_secs_f64());
+                return since;
             }
             Some(_) => {}
             None => assert!(now < patience(), "not {what}: {all:#?}"),

@@ -240,3 +240,20 @@ fn purge_that_a_lock_interrupts_returns_the_tells_of_all_attempts() {
         assert_eq!(items(&shelves).await, []);
     });
 }
+
+#[test]
+fn purge_that_fails_keeps_the_key_in_its_view() {
+    in_memory(async |rig| {
+        let shelves = start::<Shelf>(&rig.open().await).await;
+        edit(&shelves, 1, &[Add(1), Log(1, None)]).await;
+        rig.database.set_locked("notes", true);
+        fails_with(shelves.purge(1).await, &["incomplete", "`notes` is locked"]);
+        rig.database.set_locked("notes", false);
+        assert_eq!(items(&shelves).await, [(1, 1)]);
+        shelves.purge(1).await.unwrap();
+        assert_eq!(
+            (items(&shelves).await.len(), notes(&shelves, 1).await.len()),
+            (0, 0)
+        );
+    });
+}

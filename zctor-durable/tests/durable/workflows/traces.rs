@@ -88,10 +88,14 @@ fn workflow_is_one_trace_across_a_restart() {
             let plans = [
                 ask(1, "n", &[crate::notebook::Step::FailIfBroken]),
                 job(2, SECOND, End::Reply),
+                job(3, MINUTE, End::Reply),
                 Plan::At(rig.node.time() + MINUTE),
             ];
             office.plan(&plans).instrument(request()).await;
             rig.sleep(2 * SECOND).await;
+            let long = office.planners.inspect("p").await.unwrap().jobs.remove(0);
+            office.store.discard(&long.id).await.unwrap();
+            rig.sleep(SECOND).await;
             rig.stop().await;
             rig.world.set_broken(false);
             rig.office().await.store.propagate_traces(paths.clone());
@@ -104,6 +108,7 @@ fn workflow_is_one_trace_across_a_restart() {
         " ~/Planner.Rang",
         "/Notebook.Run",
         "/Notebook.Run/Planner.Ran",
+        "/Planner.Worked",
         "/Workshop.Work",
         "/Workshop.Work/Planner.Worked",
     ];
