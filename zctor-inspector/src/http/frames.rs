@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::answer::{Answer, Content, HTML, JSON, Refusal, respond};
 use super::server::{Info, Server};
-use super::{actor, events, follow, store};
+use super::{actor, events, follow, store_list};
 use crate::model::encode::encode_open;
 use crate::model::event::Event;
 use crate::model::frame::Point;
@@ -21,7 +21,7 @@ struct News<'a> {
     info: &'a Info,
     node: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    stores: Vec<store::Listed>,
+    stores: Vec<store_list::Listed>,
     n: u64,
     oldest: u64,
     ended: bool,

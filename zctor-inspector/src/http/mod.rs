@@ -22,6 +22,7 @@ mod query;
 mod routes;
 mod server;
 mod store;
+mod store_list;
 mod target;
 
 pub(crate) use self::connection::accept;

@@ -15,7 +15,7 @@ use zctor::{ActorId, Metrics, System};
 use super::answer::Refusal;
 use super::gzip::Gzip;
 use super::leases::Leases;
-use super::store::Stores;
+use super::store_list::Stores;
 use crate::model::actor::position;
 use crate::model::encode::{rounded, seconds};
 use crate::model::frame::FRAMES;

@@ -2,76 +2,25 @@
 //!
 //! The answers hold customers' data, so they go only to the client that has asked, and are never kept.
 
-use std::cell::{Cell, RefCell};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
-use serde::Serialize;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::spawn_local;
 use tokio::time::timeout;
-use zctor::System;
-use zctor_health::stores::{self, Request, Store};
+use zctor_health::stores::{self, Request};
 
 use super::answer::{Answer, JSON, Refusal, respond};
 use super::query::Query;
 use super::server::Server;
 use crate::model::text::{TEXT_BYTES, bounded};
 
-/// The most requests that the stores work on, or whose answers are being sent.
-const REQUESTS: usize = 4;
 /// Shorter than the page's own timeout, so that the page can say which side is slow.
 const ANSWER_TIME: Duration = Duration::from_secs(10);
 /// An action continues without its client, because a retry of many dead letters should not end halfway.
 const ACTION_TIME: Duration = Duration::from_secs(120);
 const KEY_BYTES: usize = 512;
 const ID_BYTES: usize = 8 << 10;
-
-pub(super) struct Stores {
-    /// A number is never reused, or an open page could send the ID of a message to another store.
-    numbered: RefCell<Vec<(u64, Weak<dyn Store>)>>,
-    next_number: Cell<u64>,
-    requests: Arc<Semaphore>,
-}
-
-#[derive(Serialize)]
-pub(super) struct Listed {
-    store: u64,
-    kinds: Vec<String>,
-}
-
-impl Stores {
-    pub(super) fn new() -> Stores {
-        Stores {
-            numbered: RefCell::default(),
-            next_number: Cell::new(0),
-            requests: Arc::new(Semaphore::new(REQUESTS)),
-        }
-    }
-
-    pub(super) fn list(&self, system: &System) -> Vec<Listed> {
-        let listed = self.open(system).into_iter().map(|(number, store)| Listed {
-            store: number,
-            kinds: store.kinds(),
-        });
-        listed.collect()
-    }
-
-    fn open(&self, system: &System) -> Vec<(u64, Arc<dyn Store>)> {
-        let mut numbered = self.numbered.borrow_mut();
-        numbered.retain(|(_, store)| store.strong_count() > 0);
-        let open = stores::of(system).into_iter().map(|store| {
-            let weak = Arc::downgrade(&store);
-            if let Some((number, _)) = numbered.iter().find(|(_, known)| known.ptr_eq(&weak)) {
-                return (*number, store);
-            }
-            let number = self.next_number.replace(self.next_number.get() + 1);
-            numbered.push((number, weak));
-            (number, store)
-        });
-        open.collect()
-    }
-}
 
 pub(super) async fn key(server: &Server, query: &Query<'_>) -> Answer {
     let request = Request::Key {

@@ -11,8 +11,8 @@ use crate::{MS, SECOND};
 
 /// Returns the number of nodes that a node lists.
 fn members(fleet: &Fleet, name: &str) -> usize {
-    let rows = collect(&fleet.system(name)).rows;
-    rows.iter().filter(|row| row.panel.title == "Nodes").count()
+    let report = format!("{:?}", collect(&fleet.system(name)).rows);
+    report.matches("connected").count() + report.matches("this node").count()
 }
 
 #[test]
