@@ -98,6 +98,9 @@ mod table;
 mod watch;
 
 pub use admin::letters::DeadLetter;
+#[cfg(feature = "postgres")]
+#[doc(hidden)]
+pub use admin::offline::{read_causes, read_key};
 #[cfg(feature = "tracing")]
 pub use engine::traces::TracePropagator;
 pub use error::{Pending, StoreError};

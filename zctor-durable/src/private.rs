@@ -9,8 +9,6 @@ pub use zctor_codec::__private::*;
 pub use zctor_codec::{CodecError, PortSink, PortSource, Remote, Schema};
 pub use zctor_keyed as keyed;
 
-#[cfg(feature = "postgres")]
-pub use crate::admin::offline::{read_causes, read_key};
 pub use crate::kind::actor::Stored;
 pub use crate::kind::ask::{
     Askable, AwaitsStoredRequests, EncodeKey, Job, Receiver, StoredAsk, key_of_ask,

@@ -1,12 +1,13 @@
 //! The reports of a key and of the dead letters. The types are for admin pages, so they use serde.
 
+mod fields;
+
 use serde::{Deserialize, Serialize};
 
 use crate::backend::lookup::{Listed, Lookup, WHOLE_BODY};
 use crate::backend::rows::{Address, Lane, Message};
 use crate::body::{Body, is_job_key};
 use crate::error::StoreError;
-use crate::json;
 use crate::table::text::{hex, unhex};
 
 /// The most messages of each list.
@@ -216,7 +217,7 @@ impl StoredMessage {
             timer: timer.map(str::to_owned),
             bytes: row.bytes,
             json: (with_data && row.is_whole())
-                .then(|| json::of_message(body.message))
+                .then(|| fields::as_json(body.message))
                 .flatten(),
             due: (message.due != 0).then_some(message.due),
             period: message.period,

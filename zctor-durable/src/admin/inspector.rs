@@ -36,14 +36,19 @@ impl stores::Store for Admin {
     }
 
     fn answer(&self, request: Request) -> Answer {
-        let (admin, (done, answered)) = (self.clone(), oneshot::async_channel());
-        let engine = Arc::clone(&self.engine);
-        // In a task, so that a change is completed and logged even if the browser goes away.
-        engine
-            .system
-            .spawn(async move { drop(done.send(answer(&admin, request).await)) });
+        let (admin, engine) = (self.clone(), Arc::clone(&self.engine));
         Box::pin(async move {
-            match answered.await.unwrap_or_else(|_| Err(engine.end())) {
+            let result = if matches!(request, Request::Key { .. } | Request::Causes { .. }) {
+                answer(&admin, request).await
+            } else {
+                // In a task, so that a change is completed and logged even if the browser goes away.
+                let (done, answered) = oneshot::async_channel();
+                engine
+                    .system
+                    .spawn(async move { drop(done.send(answer(&admin, request).await)) });
+                answered.await.unwrap_or_else(|_| Err(engine.end()))
+            };
+            match result {
                 Ok(value) => Ok(value.to_string()),
                 Err(error) if error.is_invalid_input() => Err(Refusal::Invalid(error.to_string())),
                 Err(error) => Err(Refusal::Unavailable(error.to_string())),

@@ -21,7 +21,6 @@
 
 mod dropped;
 mod key;
-mod message;
 mod path;
 mod shape;
 mod state;
@@ -29,7 +28,6 @@ mod state;
 mod tests;
 mod upgrade;
 
-pub(crate) use self::message::of_message;
 pub(crate) use key::{decode_key, encode_key, fnv, shard_of, spelling};
 pub(crate) use state::{encode_state, encode_value, load_state};
 pub(crate) use upgrade::upgrade_state;

@@ -235,7 +235,7 @@ where
     /// Reports a state that cannot be made.
     fn unreadable(&self, address: &Address, has_row: bool, error: &str) -> Miss {
         let text = if has_row {
-            format!("the stored state of {address} cannot be read, and is left as it is: {error}")
+            format!("the stored state of {address:#} cannot be read, and is left as it is: {error}")
         } else {
             format!("the factory of {address} {error}")
         };

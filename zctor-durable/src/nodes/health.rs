@@ -162,10 +162,10 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
     members.sort_by_key(|member| &member.contact.name);
     for member in members {
         let name = plain(&member.contact.name);
-        let (severity, link) = match (node.is(member), node.reaches(member)) {
-            (true, _) => (Severity::Ok, "this node"),
-            (_, true) => (Severity::Ok, "connected"),
-            (_, false) => (Severity::Warning, "not connected"),
+        let (severity, link, state) = match (node.is(member), node.reaches(member)) {
+            (true, _) => (Severity::Ok, "this node", "local"),
+            (_, true) => (Severity::Ok, "connected", "up"),
+            (_, false) => (Severity::Warning, "not connected", "down"),
         };
         let mut total = 0;
         for (kind, owners) in owners.iter().filter(|it| member.kinds.contains(it.0)) {
@@ -186,7 +186,7 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
                 name.clone(),
                 plain(&member.contact.address),
                 total.to_string(),
-                link.to_owned(),
+                state.to_owned(),
             ],
         );
         if member.kinds.is_empty() {

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::table::text::hex;
 
 /// Returns the fields of an encoded message as an object, or None if it is damaged.
-pub(crate) fn of_message(message: &[u8]) -> Option<String> {
+pub(super) fn as_json(message: &[u8]) -> Option<String> {
     // A name that is not UTF-8 has the context of a trace.
     let fields = zctor_codec::fields_of(message)?.into_iter();
     let fields = fields.filter_map(|(name, value)| Some((str::from_utf8(name).ok()?, value)));
@@ -114,7 +114,7 @@ mod tests {
         ]
         .concat();
         let json = r#"{"a":[{"1":"<\""},[[[1,2],null]],18446744073709551615,"000000000000000000000000000000ff",-0.5,{"Ok":true}]}"#;
-        assert_eq!(of_message(&message).unwrap(), json);
-        assert_eq!(of_message(&message[..message.len() - 1]), None);
+        assert_eq!(as_json(&message).unwrap(), json);
+        assert_eq!(as_json(&message[..message.len() - 1]), None);
     }
 }

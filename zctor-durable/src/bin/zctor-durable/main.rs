@@ -10,8 +10,7 @@ use std::process::ExitCode;
 use std::time::UNIX_EPOCH;
 
 use zctor::System;
-use zctor_durable::__private::{read_causes, read_key};
-use zctor_durable::postgres;
+use zctor_durable::{postgres, read_causes, read_key};
 
 const USAGE: &str = "\
 Shows what a store of durable actors holds, and prepares one in PostgreSQL.

@@ -134,15 +134,10 @@ impl Work<'_> {
             .crowded
             .iter()
             .filter(move |(actor, tells)| actor.kind == *self.kind && *tells >= limit);
-        full.map(|(Address { kind, key }, tells)| {
-            // Programs match this text, so its key stays without quotes.
-            Problem::warning(format!(
-                "{}[{}] cannot keep up with its tells",
-                plain(kind),
-                plain(key)
-            ))
-            .plural("durable actors cannot keep up with their tells")
-            .detail(format!("{tells} wait, and further ones are refused"))
+        full.map(|(actor, tells)| {
+            Problem::warning(format!("{actor:#} cannot keep up with its tells"))
+                .plural("durable actors cannot keep up with their tells")
+                .detail(format!("{tells} wait, and further ones are refused"))
         })
     }
 
