@@ -102,7 +102,7 @@ impl Traces {
         span.in_scope(queue)
     }
 
-    /// Gives an attempt of a job a span like that of an actor's handler.
+    /// Traces an attempt of a job with a span like that of an actor's handler.
     pub(crate) fn job<F: Future>(
         &self,
         protocol: &str,
