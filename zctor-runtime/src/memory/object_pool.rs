@@ -54,21 +54,17 @@ use crate::memory::pool_store::PoolStore;
 ///
 /// # When a pool is worth it
 ///
-/// Taking an object and putting it back costs about 40 ns, for two locks and a reference count. A
-/// small allocation costs less, so within a thread a pool does not help below a few kilobytes: new
-/// buffers of 64 bytes are six times as fast. A pool helps with:
+/// Taking an object and putting it back costs two locks and a reference count. A small allocation
+/// costs less, so within a thread a pool does not help below a few kilobytes. A pool helps with:
 ///
 /// - several large buffers at a time, because an allocator that returns their memory to the
-///   operating system must get it back page by page. With 32 buffers of 16 or 64 KiB at a time, new
-///   ones took 30 to 40 times as long. (With one at a time there is no difference);
-/// - buffers that grow while they are written, since a pooled one has grown already: new ones took two
-///   to three times as long, from 4 to 64 KiB;
-/// - buffers that another thread drops, like those in messages: new ones took up to four times as long,
-///   from 1 KiB on;
+///   operating system must get it back page by page;
+/// - buffers that grow while they are written, since a pooled one has grown already;
+/// - buffers that another thread drops, like those in messages;
 /// - all other objects that take long to make.
 ///
-/// The example `pooled_buffers` measured this on two cores with glibc's allocator. With an allocator
-/// that keeps freed memory, a pool saves less.
+/// The example `pooled_buffers` measures these cases on your machine. With an allocator that keeps
+/// freed memory, a pool saves less.
 ///
 /// The capacity limits the idle objects, and not those in use. To limit the buffers on their way to
 /// an actor, bound its mailbox: `#[actor(mailbox = 64)]`.
