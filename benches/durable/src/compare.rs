@@ -99,6 +99,7 @@ pub async fn on_postgres(wanted: &[&str], folder: &Path, options: &Options) {
             ..contender
         });
     }
+    contenders.extend(other_build(&postgres).await);
     let mut columns = take_turns(contenders, &rows, rounds).await;
     drop(postgres);
     columns.extend(take_turns(restate(wanted, folder).await, &rows, rounds).await);
@@ -115,6 +116,20 @@ fn select(names: &[&'static str], wanted: &[&str]) -> Vec<&'static str> {
     }
     let is_wanted = |name: &&str| wanted.is_empty() || wanted.contains(name);
     names.iter().copied().filter(is_wanted).collect()
+}
+
+/// Starts one node of the build of this benchmark that `OTHER_BUILD` names. Separate runs differ by
+/// more than most changes do, so two commits must take turns in one run.
+async fn other_build(postgres: &Postgres) -> Option<Contender> {
+    let (name, program) = ("other build", std::env::var_os("OTHER_BUILD")?);
+    let (mut server, url) = (Server::default(), postgres.create_database(name));
+    server.grow_with(program.as_ref(), 1, &url, &["zctor"]);
+    let tables = Tables::open(&url).await;
+    tables.until_balanced(1).await;
+    Some(Contender {
+        tables: Some(tables),
+        ..Contender::new(name, server).await
+    })
 }
 
 /// Starts Restate, if it is installed and wanted. It goes on working after its last answer, so it
