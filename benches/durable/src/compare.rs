@@ -32,6 +32,23 @@ impl Contender {
         }
     }
 
+    /// Starts nodes of a build of this benchmark, on a new database.
+    async fn zctor(
+        name: &'static str,
+        program: &Path,
+        nodes: usize,
+        postgres: &Postgres,
+    ) -> Contender {
+        let (mut server, url) = (Server::default(), postgres.create_database(name));
+        server.grow_with(program, nodes, &url, &["zctor"]);
+        let tables = Tables::open(&url).await;
+        tables.until_balanced(nodes).await;
+        Contender {
+            tables: Some(tables),
+            ..Contender::new(name, server).await
+        }
+    }
+
     async fn measure(&mut self, row: Row, round: usize) -> Figures {
         let figures = self.bank.measure(row, TIME, round).await;
         // Otherwise the next server would pay for these credits.
@@ -81,25 +98,20 @@ pub async fn on_postgres(wanted: &[&str], folder: &Path, options: &Options) {
     let postgres = Postgres::start();
     let mut contenders = Vec::new();
     for name in names {
-        let (mut server, url) = (Server::default(), postgres.create_database(name));
-        let mut tables = None;
-        if name.starts_with("zctor") {
+        contenders.push(if name.starts_with("zctor") {
             let nodes = if name == "zctor" { 1 } else { 3 };
-            server.grow(nodes, &url, &["zctor"]);
-            let tables = tables.insert(Tables::open(&url).await);
-            tables.until_balanced(nodes).await;
+            Contender::zctor(name, &std::env::current_exe().unwrap(), nodes, &postgres).await
         } else {
-            let mut arguments = vec![name];
+            let (mut server, mut arguments) = (Server::default(), vec![name]);
             arguments.extend(pool.iter().flat_map(|size| ["--pool", size]));
-            server.grow(1, &url, &arguments);
-        }
-        let contender = Contender::new(name, server).await;
-        contenders.push(Contender {
-            tables,
-            ..contender
+            server.grow(1, &postgres.create_database(name), &arguments);
+            Contender::new(name, server).await
         });
     }
-    contenders.extend(other_build(&postgres).await);
+    // Separate runs differ by more than most changes do, so two commits must take turns in one run.
+    if let Some(program) = std::env::var_os("OTHER_BUILD") {
+        contenders.push(Contender::zctor("other build", program.as_ref(), 1, &postgres).await);
+    }
     let mut columns = take_turns(contenders, &rows, rounds).await;
     drop(postgres);
     columns.extend(take_turns(restate(wanted, folder).await, &rows, rounds).await);
@@ -116,20 +128,6 @@ fn select(names: &[&'static str], wanted: &[&str]) -> Vec<&'static str> {
     }
     let is_wanted = |name: &&str| wanted.is_empty() || wanted.contains(name);
     names.iter().copied().filter(is_wanted).collect()
-}
-
-/// Starts one node of the build of this benchmark that `OTHER_BUILD` names. Separate runs differ by
-/// more than most changes do, so two commits must take turns in one run.
-async fn other_build(postgres: &Postgres) -> Option<Contender> {
-    let (name, program) = ("other build", std::env::var_os("OTHER_BUILD")?);
-    let (mut server, url) = (Server::default(), postgres.create_database(name));
-    server.grow_with(program.as_ref(), 1, &url, &["zctor"]);
-    let tables = Tables::open(&url).await;
-    tables.until_balanced(1).await;
-    Some(Contender {
-        tables: Some(tables),
-        ..Contender::new(name, server).await
-    })
 }
 
 /// Starts Restate, if it is installed and wanted. It goes on working after its last answer, so it
