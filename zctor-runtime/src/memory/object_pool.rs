@@ -58,7 +58,7 @@ use crate::memory::pool_store::PoolStore;
 /// costs less, so within a thread a pool does not help below a few kilobytes. A pool helps with:
 ///
 /// - several large buffers at a time, because an allocator that returns their memory to the
-///   operating system must get it back page by page;
+///   operating system must get it back page by page. With one at a time there is no difference;
 /// - buffers that grow while they are written, since a pooled one has grown already;
 /// - buffers that another thread drops, like those in messages;
 /// - all other objects that take long to make.
