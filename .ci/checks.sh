@@ -83,6 +83,12 @@ serves_carts() {
     [ "$answer" = $'1\n2\n["tea", "jam"]' ] && grep -qx 'the cart of "ada" had 2 items' "$output"
 }
 
+reports_duplicates() (
+  # Not in the repository: dupes fails if a file changes, and other steps compile meanwhile.
+  mkdir "$logs/dupes" && cd "$logs/dupes" && echo tea | tee a b >c && echo jam | tee d >e && echo ham >f &&
+    expects '^2 duplicate groups, 5 files, 12 bytes to save$' "$examples/dupes"
+)
+
 install() { # PROGRAM:DEBIAN-PACKAGE...
   local pair missing=()
   for pair; do command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}"); done
