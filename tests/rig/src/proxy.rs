@@ -11,14 +11,13 @@ use std::time::Duration;
 pub use self::cuts::Cut;
 use self::cuts::{Flow, Relay};
 use crate::port::loopback;
-use crate::sockets;
 
 /// The connections that a fault strikes.
 #[derive(Clone, Copy, Debug)]
 pub enum Links {
     All,
-    /// Those that the process with this ID makes. It needs Linux.
-    From(u32),
+    /// Those whose client sends this name in its first bytes, as a node does without TLS.
+    From(&'static str),
 }
 
 #[derive(Clone, Copy)]
@@ -35,6 +34,7 @@ pub struct Proxy {
 struct Shared {
     port: u16,
     target: u16,
+    /// Each link needs this lock to forward, so slow work under it is a black hole for all of them.
     state: Mutex<State>,
     /// Wakes the links in a black hole.
     changed: Condvar,
@@ -55,7 +55,8 @@ struct State {
 
 struct Link {
     number: u64,
-    client_port: u16,
+    /// The first bytes of the client. Empty until they have arrived.
+    greeting: Vec<u8>,
     /// The client's socket, and then the server's.
     sockets: Vec<Arc<TcpStream>>,
     is_stalled: bool,
@@ -153,9 +154,7 @@ impl Shared {
     }
 
     fn strike(&self, state: &mut State, fault: Fault, links: Links) {
-        state
-            .links
-            .retain_mut(|link| link.survives(fault, links, self.port));
+        state.links.retain_mut(|link| link.survives(fault, links));
         self.changed.notify_all();
     }
 
@@ -166,18 +165,18 @@ impl Shared {
             if state.is_dropped {
                 return;
             }
-            let Ok((client, address)) = accepted else {
+            let Ok((client, _)) = accepted else {
                 continue;
             };
             state.accepted += 1;
             let (client, number) = (Arc::new(client), state.accepted);
             let mut link = Link {
                 number,
-                client_port: address.port(),
+                greeting: Vec::new(),
                 sockets: vec![Arc::clone(&client)],
                 is_stalled: false,
             };
-            if (state.faults.iter()).all(|&(fault, links)| link.survives(fault, links, self.port)) {
+            if link.survives_all(&state.faults) {
                 state.links.push(link);
                 let shared = Arc::clone(&self);
                 thread::spawn(move || {
@@ -201,6 +200,7 @@ impl Shared {
         let relay = Relay::new(client, &server);
         thread::scope(|scope| {
             scope.spawn(|| {
+                self.identify(number, client);
                 self.forward(number, client, &server, |bytes| {
                     let latency = self.lock().latency;
                     thread::sleep(latency);
@@ -216,12 +216,25 @@ impl Shared {
         Ok(())
     }
 
+    /// Waits for the first bytes of a client, and applies the faults that name it.
+    fn identify(&self, number: u64, client: &TcpStream) {
+        let mut bytes = [0; 512];
+        let length = client.peek(&mut bytes).unwrap_or(0);
+        let State { links, faults, .. } = &mut *self.lock();
+        links.retain_mut(|link| {
+            if link.number != number {
+                return true;
+            }
+            link.greeting = bytes[..length].to_vec();
+            link.survives_all(faults)
+        });
+    }
+
     fn take_cut(&self, request: &[u8]) -> Option<Cut> {
-        let is_marked = |marker: &[u8]| request.windows(marker.len()).any(|part| part == marker);
         let next = self
             .lock()
             .next_cut
-            .take_if(|(_, marker)| is_marked(marker));
+            .take_if(|(_, marker)| contains(request, marker));
         next.map(|(cut, _)| cut)
     }
 
@@ -270,13 +283,17 @@ impl Shared {
 
 impl Link {
     /// Applies a fault if this link is one of `links`. Returns false if the link must be closed.
-    fn survives(&mut self, fault: Fault, links: Links, proxy_port: u16) -> bool {
+    fn survives(&mut self, fault: Fault, links: Links) -> bool {
         let is_struck = match links {
             Links::All => true,
-            Links::From(pid) => sockets::is_owned_by(pid, self.client_port, proxy_port),
+            Links::From(name) => contains(&self.greeting, name.as_bytes()),
         };
         self.is_stalled |= is_struck && matches!(fault, Fault::BlackHole);
         !(is_struck && matches!(fault, Fault::Refusal))
+    }
+
+    fn survives_all(&mut self, faults: &[(Fault, Links)]) -> bool {
+        (faults.iter()).all(|&(fault, links)| self.survives(fault, links))
     }
 }
 
@@ -287,6 +304,10 @@ impl Drop for Link {
             let _ = socket.shutdown(Shutdown::Both);
         }
     }
+}
+
+fn contains(bytes: &[u8], wanted: &[u8]) -> bool {
+    bytes.windows(wanted.len()).any(|part| part == wanted)
 }
 
 #[cfg(test)]
@@ -314,8 +335,13 @@ mod tests {
         stream
     }
 
-    fn echoes(mut stream: &TcpStream) -> bool {
-        stream.write_all(b"x").is_ok() && stream.read_exact(&mut [0]).is_ok()
+    fn echoes(stream: &TcpStream) -> bool {
+        repeats(stream, "x")
+    }
+
+    fn repeats(mut stream: &TcpStream, text: &str) -> bool {
+        let mut answer = vec![0; text.len()];
+        stream.write_all(text.as_bytes()).is_ok() && stream.read_exact(&mut answer).is_ok()
     }
 
     #[test]
@@ -383,16 +409,22 @@ mod tests {
     }
 
     #[test]
-    #[cfg(target_os = "linux")]
-    fn fault_for_one_process_spares_the_others() {
-        let (proxy, folder) = (echo(), crate::Folder::new());
-        let mut sleep = folder.command("sleep");
-        sleep.arg("1000");
-        let other = crate::process::Process::spawn(sleep, &folder, "KILL");
-        proxy.refuse(Links::From(other.id()));
-        let open = connect(&proxy);
-        assert!(echoes(&open));
-        proxy.refuse(Links::From(std::process::id()));
-        assert!(!echoes(&open) && !echoes(&connect(&proxy)));
+    fn fault_for_one_client_spares_the_others() {
+        for fault in [Proxy::refuse, Proxy::black_hole] {
+            let proxy = echo();
+            let [named, other] = ["I am ada", "I am bob"].map(|greeting| {
+                let stream = connect(&proxy);
+                assert!(repeats(&stream, greeting));
+                stream
+            });
+            assert!(repeats(&other, "I know ada"));
+            fault(&proxy, Links::From("ada"));
+            for (stream, text) in [(named, "x"), (connect(&proxy), "I am ada")] {
+                let moment = Duration::from_millis(100);
+                stream.set_read_timeout(Some(moment)).unwrap();
+                assert!(!repeats(&stream, text));
+            }
+            assert!(echoes(&other) && repeats(&connect(&proxy), "I am bob"));
+        }
     }
 }

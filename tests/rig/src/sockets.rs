@@ -1,41 +1,41 @@
-//! The owners and the queues of connections, from Linux's `/proc`.
+//! The kernel's queues of a port.
 
-use std::fs;
-use std::path::Path;
+use std::process::Command;
 
-/// Returns true if the process `pid` has the connection from the local port `from` to the port `to`.
-pub(crate) fn is_owned_by(pid: u32, from: u16, to: u16) -> bool {
-    // The table is no snapshot: a reading skips lines while other connections close.
-    let Some(inode) = (0..5).find_map(|_| inode(from, to)) else {
-        return false;
-    };
-    let socket = format!("socket:[{inode}]");
-    let files = fs::read_dir(format!("/proc/{pid}/fd"));
-    let mut files = files.into_iter().flatten().flatten();
-    files.any(|file| fs::read_link(file.path()).is_ok_and(|target| target == Path::new(&socket)))
-}
-
-fn inode(from: u16, to: u16) -> Option<String> {
-    let table = fs::read_to_string("/proc/net/tcp").expect("links of one process need Linux");
-    let (from, to) = (format!(":{from:04X}"), format!(":{to:04X}"));
-    table.lines().skip(1).find_map(|line| {
-        let fields = Vec::from_iter(line.split_whitespace());
-        (fields[1].ends_with(&from) && fields[2].ends_with(&to)).then(|| fields[9].to_owned())
-    })
-}
+use crate::process::run;
 
 /// Returns true while the kernel has connections or bytes that the server on `port` has not taken.
 pub(crate) fn has_unread_input(port: u16) -> bool {
-    let port = format!(":{port:04X}");
-    // A reading may skip lines.
-    (0..3).any(|_| {
-        let table = fs::read_to_string("/proc/net/tcp").expect("the queues of a port need Linux");
-        table
-            .lines()
-            .filter(|line| line.contains(&port))
-            .any(|line| {
-                let fields = Vec::from_iter(line.split_whitespace());
-                fields[1].ends_with(&port) && !fields[4].ends_with(":00000000")
-            })
-    })
+    // `ss` lets the kernel select the sockets. /proc/net/tcp lists each connection of the last minute,
+    // which takes seconds under load.
+    let filter = format!("sport = :{port}");
+    let sockets =
+        run(Command::new("ss").args(["--no-header", "--tcp", "--numeric", "--all", &filter]));
+    // The second column is the length of the receive queue.
+    (sockets.lines()).any(|line| line.split_whitespace().nth(1) != Some("0"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{Read, Write};
+    use std::net::{TcpListener, TcpStream};
+
+    use super::*;
+    use crate::port::{free_port, loopback};
+    use crate::wait_until;
+
+    #[test]
+    #[ignore = "needs ss, of iproute2"]
+    fn connections_and_bytes_are_unread_until_server_takes_them() {
+        let port = free_port();
+        let listener = TcpListener::bind(loopback(port)).unwrap();
+        let mut client = TcpStream::connect(loopback(port)).unwrap();
+        wait_until("the connection is queued", || has_unread_input(port));
+        let (mut server, _) = listener.accept().unwrap();
+        assert!(!has_unread_input(port));
+        client.write_all(b"x").unwrap();
+        wait_until("the byte is queued", || has_unread_input(port));
+        server.read_exact(&mut [0]).unwrap();
+        assert!(!has_unread_input(port));
+    }
 }

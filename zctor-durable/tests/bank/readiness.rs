@@ -54,7 +54,7 @@ fn node_that_no_peer_reaches_gives_up_its_keys_until_partition_ends() {
 
     proxies[0].black_hole(Links::All);
     for proxy in &proxies[1..] {
-        proxy.black_hole(Links::From(nodes[0].pid()));
+        proxy.black_hole(Links::From("cut-off"));
     }
     wait_until_others_serve(&nodes, &load);
     proxies.iter().for_each(Proxy::heal);
