@@ -1,7 +1,10 @@
 //! [`Node`]: the processes of `bank` on one set of ports, one after the other.
 
+use std::fmt::Debug;
+use std::iter::Sum;
 use std::path::Path;
 use std::process::{Command, ExitStatus};
+use std::str::FromStr;
 use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
@@ -235,10 +238,21 @@ impl Node {
 
     /// Returns the number of shards that the node believes to own.
     pub fn shards(&self) -> u32 {
+        self.metric("zctor_durable_shards")
+    }
+
+    /// Returns the mean time of the node's commits so far.
+    pub fn commit_time(&self) -> Duration {
+        let commits: u32 = self.metric("zctor_durable_commits_total");
+        Duration::from_secs_f64(self.metric("zctor_durable_commit_seconds_total")) / commits
+    }
+
+    /// Returns the sum of a metric over all its labels.
+    fn metric<T: FromStr<Err: Debug> + Sum>(&self, name: &str) -> T {
         let metrics = self.inspect("/metrics");
         let lines = metrics.body().lines();
-        let series = lines.filter(|line| line.starts_with("zctor_durable_shards{"));
-        let values = series.map(|line| line.rsplit(' ').next().unwrap().parse::<u32>().unwrap());
+        let series = lines.filter(|line| line.split(['{', ' ']).next() == Some(name));
+        let values = series.map(|line| line.rsplit(' ').next().unwrap().parse::<T>().unwrap());
         values.sum()
     }
 

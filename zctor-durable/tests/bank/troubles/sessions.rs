@@ -98,11 +98,14 @@ fn lost_standby_is_named() {
 fn old_snapshot_that_slows_calls_is_named() {
     let shop = Shop::open(1);
     let session = Session::begin(&shop, "SELECT 1");
+    // The node warns at ten times its best commit time, which depends on the machine, or else at 0.5 s.
+    // Only some commits insert a message, so the delay is well above both.
+    let delay = (20.0 * shop.nodes[0].commit_time().as_secs_f64()).clamp(0.2, 0.8);
     // This stands for the dead rows and the transactions of an hour, which would take much processor time.
-    shop.server.sql(
-        "CREATE FUNCTION crawl() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.2); RETURN NULL; END';
+    shop.server.sql(&format!(
+        "CREATE FUNCTION crawl() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep({delay}); RETURN NULL; END';
          CREATE TRIGGER crawl AFTER INSERT ON zctor.zctor_messages EXECUTE FUNCTION crawl();
-         DO 'BEGIN FOR i IN 1..1000 LOOP PERFORM pg_current_xact_id(); COMMIT; END LOOP; END'");
+         DO 'BEGIN FOR i IN 1..1000 LOOP PERFORM pg_current_xact_id(); COMMIT; END LOOP; END'"));
     until_named(
         &shop.nodes,
         &["store_writes", "old snapshot", &session.name],
