@@ -16,7 +16,8 @@ use crate::port::loopback;
 #[derive(Clone, Copy, Debug)]
 pub enum Links {
     All,
-    /// Those whose client sends this name in its first bytes, as a node does without TLS.
+    /// Those whose client has this name in the first 512 bytes of its first write, as a node without TLS
+    /// has. The fault begins when these bytes arrive. A short name may match other bytes.
     From(&'static str),
 }
 
@@ -408,23 +409,38 @@ mod tests {
         }
     }
 
+    /// Returns the links of `ada` and of a client that names her only later.
+    fn ada_and_bob(proxy: &Proxy) -> (TcpStream, TcpStream) {
+        let (ada, bob) = (connect(proxy), connect(proxy));
+        assert!(repeats(&ada, "ada") && repeats(&bob, "bob") && repeats(&bob, "ada"));
+        (ada, bob)
+    }
+
     #[test]
-    fn fault_for_one_client_spares_the_others() {
-        for fault in [Proxy::refuse, Proxy::black_hole] {
-            let proxy = echo();
-            let [named, other] = ["I am ada", "I am bob"].map(|greeting| {
-                let stream = connect(&proxy);
-                assert!(repeats(&stream, greeting));
-                stream
-            });
-            assert!(repeats(&other, "I know ada"));
-            fault(&proxy, Links::From("ada"));
-            for (stream, text) in [(named, "x"), (connect(&proxy), "I am ada")] {
-                let moment = Duration::from_millis(100);
-                stream.set_read_timeout(Some(moment)).unwrap();
-                assert!(!repeats(&stream, text));
-            }
-            assert!(echoes(&other) && repeats(&connect(&proxy), "I am bob"));
+    fn refusal_for_one_client_spares_the_others() {
+        let proxy = echo();
+        let (ada, bob) = ada_and_bob(&proxy);
+        proxy.refuse(Links::From("ada"));
+        assert!(!echoes(&ada) && !repeats(&connect(&proxy), "ada"));
+        assert!(echoes(&bob) && repeats(&connect(&proxy), "bob"));
+    }
+
+    #[test]
+    fn black_hole_for_one_client_spares_the_others() {
+        let proxy = echo();
+        let (ada, bob) = ada_and_bob(&proxy);
+        proxy.black_hole(Links::From("ada"));
+        let streams = [ada, connect(&proxy)];
+        for stream in &streams {
+            let moment = Duration::from_millis(100);
+            stream.set_read_timeout(Some(moment)).unwrap();
+            assert!(!repeats(stream, "ada"));
+        }
+        assert!(echoes(&bob) && repeats(&connect(&proxy), "bob"));
+        proxy.heal();
+        for mut stream in &streams {
+            stream.set_read_timeout(Some(crate::patience())).unwrap();
+            stream.read_exact(&mut [0; 3]).unwrap();
         }
     }
 }

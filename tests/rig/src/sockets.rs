@@ -6,8 +6,8 @@ use crate::process::run;
 
 /// Returns true while the kernel has connections or bytes that the server on `port` has not taken.
 pub(crate) fn has_unread_input(port: u16) -> bool {
-    // `ss` lets the kernel select the sockets. /proc/net/tcp lists each connection of the last minute,
-    // which takes seconds under load.
+    // `ss` lets the kernel select the sockets. Reading /proc/net/tcp takes seconds under load, because
+    // it lists thousands of sockets in TIME_WAIT.
     let filter = format!("sport = :{port}");
     let sockets =
         run(Command::new("ss").args(["--no-header", "--tcp", "--numeric", "--all", &filter]));

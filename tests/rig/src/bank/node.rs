@@ -238,22 +238,18 @@ impl Node {
 
     /// Returns the number of shards that the node believes to own.
     pub fn shards(&self) -> u32 {
-        self.metric("zctor_durable_shards")
+        total(&self.inspect("/metrics"), "zctor_durable_shards")
     }
 
     /// Returns the mean time of the node's commits so far.
     pub fn commit_time(&self) -> Duration {
-        let commits: u32 = self.metric("zctor_durable_commits_total");
-        Duration::from_secs_f64(self.metric("zctor_durable_commit_seconds_total")) / commits
-    }
-
-    /// Returns the sum of a metric over all its labels.
-    fn metric<T: FromStr<Err: Debug> + Sum>(&self, name: &str) -> T {
-        let metrics = self.inspect("/metrics");
-        let lines = metrics.body().lines();
-        let series = lines.filter(|line| line.split(['{', ' ']).next() == Some(name));
-        let values = series.map(|line| line.rsplit(' ').next().unwrap().parse::<T>().unwrap());
-        values.sum()
+        wait_for("a commit is counted", || {
+            let metrics = self.inspect("/metrics");
+            let seconds = total(&metrics, "zctor_durable_commit_seconds_total");
+            let commits = total(&metrics, "zctor_durable_commits_total");
+            let mean = Duration::from_secs_f64(seconds).checked_div(commits);
+            mean.ok_or_else(|| format!("{metrics:?}"))
+        })
     }
 
     fn inspect(&self, path: &str) -> Response {
@@ -280,6 +276,14 @@ impl Drop for Node {
             );
         }
     }
+}
+
+/// Returns the sum of a metric over all its labels.
+fn total<T: FromStr<Err: Debug> + Sum>(metrics: &Response, name: &str) -> T {
+    let lines = metrics.body().lines();
+    let series = lines.filter(|line| line.split(['{', ' ']).next() == Some(name));
+    let values = series.map(|line| line.rsplit(' ').next().unwrap().parse::<T>().unwrap());
+    values.sum()
 }
 
 /// Waits until these nodes own all shards, and each has as many as the others.

@@ -252,3 +252,24 @@ impl Meters {
         (*commits - readings[0].1) as f64 * 1e3 / (now - readings[0].0).max(1_000) as f64
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn is_sluggish(best: i64, recent: i64) -> bool {
+        let (meters, mut now) = (Meters::default(), 0);
+        for millis in [best].into_iter().chain([recent; 50]) {
+            meters.begin(Activity::Commit, now);
+            now += millis;
+            meters.end(Activity::Commit, now);
+        }
+        meters.counts().sluggish(now).is_some()
+    }
+
+    #[test]
+    fn commits_are_sluggish_at_ten_times_their_best_and_at_least_50_ms() {
+        assert!(is_sluggish(30, 310) && !is_sluggish(30, 290));
+        assert!(is_sluggish(1, 55) && !is_sluggish(1, 45));
+    }
+}

@@ -99,7 +99,7 @@ fn old_snapshot_that_slows_calls_is_named() {
     let shop = Shop::open(1);
     let session = Session::begin(&shop, "SELECT 1");
     // The node warns at ten times its best commit time, which depends on the machine, or else at 0.5 s.
-    // Only some commits insert a message, so the delay is well above both.
+    // Only some commits insert a message, so the delay is well above the lower of the two.
     let delay = (20.0 * shop.nodes[0].commit_time().as_secs_f64()).clamp(0.2, 0.8);
     // This stands for the dead rows and the transactions of an hour, which would take much processor time.
     shop.server.sql(&format!(
