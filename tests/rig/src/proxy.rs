@@ -16,8 +16,8 @@ use crate::port::loopback;
 #[derive(Clone, Copy, Debug)]
 pub enum Links {
     All,
-    /// Those whose client has this name in the first 512 bytes of its first write, as a node without TLS
-    /// has. The fault begins when these bytes arrive. A short name may match other bytes.
+    /// The connections whose first write has this name in its first 512 bytes, as the hello of a node
+    /// without TLS does. The fault begins when these bytes arrive. A short name may match other bytes.
     From(&'static str),
 }
 
@@ -345,6 +345,22 @@ mod tests {
         stream.write_all(text.as_bytes()).is_ok() && stream.read_exact(&mut answer).is_ok()
     }
 
+    /// Sends `text` on each stream, and checks that no echo follows for a moment.
+    fn assert_silent(streams: &[TcpStream], text: &str) {
+        for stream in streams {
+            let moment = Duration::from_millis(100);
+            stream.set_read_timeout(Some(moment)).unwrap();
+            assert!(!repeats(stream, text));
+        }
+    }
+
+    fn assert_echo_arrives(streams: &[TcpStream], text: &str) {
+        for mut stream in streams {
+            stream.set_read_timeout(Some(crate::patience())).unwrap();
+            stream.read_exact(&mut vec![0; text.len()]).unwrap();
+        }
+    }
+
     #[test]
     fn cut_closes_open_links_and_refusal_new_ones_too() {
         let proxy = echo();
@@ -365,17 +381,9 @@ mod tests {
         assert!(echoes(&open));
         proxy.black_hole(Links::All);
         let streams = [open, connect(&proxy)];
-        for stream in &streams {
-            stream
-                .set_read_timeout(Some(Duration::from_millis(100)))
-                .unwrap();
-            assert!(!echoes(stream));
-        }
+        assert_silent(&streams, "x");
         proxy.heal();
-        for mut stream in &streams {
-            stream.set_read_timeout(Some(crate::patience())).unwrap();
-            stream.read_exact(&mut [0]).unwrap();
-        }
+        assert_echo_arrives(&streams, "x");
     }
 
     #[test]
@@ -431,16 +439,9 @@ mod tests {
         let (ada, bob) = ada_and_bob(&proxy);
         proxy.black_hole(Links::From("ada"));
         let streams = [ada, connect(&proxy)];
-        for stream in &streams {
-            let moment = Duration::from_millis(100);
-            stream.set_read_timeout(Some(moment)).unwrap();
-            assert!(!repeats(stream, "ada"));
-        }
+        assert_silent(&streams, "ada");
         assert!(echoes(&bob) && repeats(&connect(&proxy), "bob"));
         proxy.heal();
-        for mut stream in &streams {
-            stream.set_read_timeout(Some(crate::patience())).unwrap();
-            stream.read_exact(&mut [0; 3]).unwrap();
-        }
+        assert_echo_arrives(&streams, "ada");
     }
 }
