@@ -18,6 +18,7 @@ extern crate self as zctor_cluster;
 #[path = "private.rs"]
 pub mod __private;
 mod actors;
+mod backports;
 mod cluster;
 mod config;
 mod driver;

@@ -79,6 +79,7 @@ extern crate self as zctor_durable;
 pub mod __private;
 mod admin;
 mod backend;
+mod backports;
 mod body;
 mod engine;
 mod error;

@@ -103,7 +103,7 @@ impl Inspector {
         started
             .recv()
             .map_err(io::Error::other)
-            .flatten()
+            .and_then(|result| result)
             .map_err(ServeError::Thread)?;
         Ok(Inspector {
             address,

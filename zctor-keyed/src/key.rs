@@ -170,7 +170,10 @@ struct Cut(String);
 
 impl Write for Cut {
     fn write_str(&mut self, more: &str) -> fmt::Result {
-        let fits = more.floor_char_boundary(MAX_TEXT - self.0.len());
+        let mut fits = more.len().min(MAX_TEXT - self.0.len());
+        while !more.is_char_boundary(fits) {
+            fits -= 1;
+        }
         self.0.push_str(&more[..fits]);
         if fits < more.len() {
             return Err(fmt::Error);

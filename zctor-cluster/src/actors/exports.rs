@@ -19,6 +19,7 @@ use crate::actors::outbox::Outbox;
 use crate::actors::record::{Exited, Key, Record};
 use crate::actors::route::RemoteActor;
 use crate::actors::tables::{Export, Exports, Host, Lease, Lent, Peer, Tables};
+use crate::backports::take_range;
 
 /// The number of ends that are remembered, for claims that cross them.
 const RECENT_ENDS: usize = 1024;
@@ -224,7 +225,7 @@ impl Tables {
 
     pub(super) fn unlink_all(&mut self, actor: u64) {
         let links = (actor, 0)..=(actor, u64::MAX);
-        self.links.extract_if(links, |_, _| true).for_each(drop);
+        take_range(&mut self.links, links);
     }
 }
 

@@ -208,12 +208,13 @@ impl Tables {
     fn sweep(&mut self) {
         let linked: BTreeSet<u64> = self.links.keys().map(|(_, theirs)| *theirs).collect();
         let is_unused = |import: &Import| import.count == 0 && import.actor.is_unused();
-        let unused = self.imports.extract_if(.., |actor, imports| {
-            !linked.contains(actor) && imports.iter().all(is_unused)
+        self.imports.retain(|&actor, imports| {
+            let is_used = linked.contains(&actor) || !imports.iter().all(is_unused);
+            if !is_used {
+                self.outbox.push(&Record::Forget { actor }, &[]);
+            }
+            is_used
         });
-        for (actor, _) in unused {
-            self.outbox.push(&Record::Forget { actor }, &[]);
-        }
         self.indirect
             .retain(|_, actor| self.imports.contains_key(actor));
         let (cost, room) = (

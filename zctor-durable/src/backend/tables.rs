@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::backports::take_range;
 use crate::table::layout::{Cells, KEY, Table, seq_of};
 use crate::table::value::Value;
 
@@ -76,7 +77,7 @@ impl TableBatch {
                 if may_shrink {
                     let length = rows.len() as i64;
                     let surplus = (key.clone(), length)..=(key.clone(), i64::MAX);
-                    self.put.extract_if(surplus, |_, _| true).for_each(drop);
+                    take_range(&mut self.put, surplus);
                     self.lengths.insert(key, length);
                 }
                 rows.into_iter().for_each(|cells| self.put(cells));

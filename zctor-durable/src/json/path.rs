@@ -1,6 +1,6 @@
 //! The place of a value in a state, for errors.
 
-use std::fmt::{self, Display};
+use std::fmt::Display;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use zctor::extend::guard::plain;
@@ -16,16 +16,11 @@ pub(super) fn at(path: &[Step], reason: impl Display) -> String {
     if path.is_empty() {
         return reason.to_string();
     }
-    let path = fmt::from_fn(|out| {
-        for (index, step) in path.iter().enumerate() {
-            match step {
-                Step::Name(name) if index == 0 => write!(out, "{name}")?,
-                Step::Name(name) => write!(out, ".{name}")?,
-                Step::Index(index) => write!(out, "[{index}]")?,
-            }
-        }
-        Ok(())
-    });
+    let path = String::from_iter(path.iter().enumerate().map(|(index, step)| match step {
+        Step::Name(name) if index == 0 => name.clone(),
+        Step::Name(name) => format!(".{name}"),
+        Step::Index(index) => format!("[{index}]"),
+    }));
     format!("field `{}`: {reason}", plain(&path))
 }
 

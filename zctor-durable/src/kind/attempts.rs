@@ -9,6 +9,7 @@ use super::limits::check_size;
 use super::ports::TakeReply;
 use super::staged::{Origin, Staged};
 use crate::backend::rows::{Address, Dead, Failure, Message, Write};
+use crate::backports::prefix;
 use crate::body::Body;
 use crate::engine::dispatch::suspects;
 use crate::engine::dispatch::turn::{Fate, Ticket};
@@ -217,7 +218,7 @@ impl StoredAttempt<'_> {
             crashes: 0,
             running_on: 0,
             uptime: 0,
-            error: error[..error.floor_char_boundary(MAX_ERROR)].into(),
+            error: prefix(error, MAX_ERROR).into(),
             ..earlier.unwrap_or_else(|| Failure::first(message, self.begun))
         };
         let waiting = Message {
@@ -268,7 +269,7 @@ impl StoredAttempt<'_> {
             "`{}` of {} has given up {after}: {}",
             plain(self.body.variant()),
             message.lane.to,
-            &error[..error.floor_char_boundary(MAX_ERROR)],
+            prefix(&error, MAX_ERROR),
         );
         let consequence = if let Some(filled) = self.body.fill(Err(&text)) {
             self.send(staged, Some(self.wrap(filled)));

@@ -98,7 +98,9 @@ impl Receipts {
 
     /// Forgets the receipts of the transactions before `settled`, which a read finds.
     pub(super) fn settle(&mut self, settled: u64) {
-        while self.open.pop_front_if(|it| it.0 < settled).is_some() {}
+        while self.open.front().is_some_and(|it| it.0 < settled) {
+            self.open.pop_front();
+        }
     }
 
     /// Notes a receipt that the transaction with this number will store.

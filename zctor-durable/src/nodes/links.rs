@@ -39,7 +39,11 @@ impl Links {
     pub(super) fn follow(&mut self, members: &[Member]) {
         let is_member = |process: &i64| members.iter().any(|it| it.contact.process == *process);
         self.tasks.retain(|process, _| is_member(process));
-        let gone = Vec::from_iter(lock(&self.node.gateways).extract_if(.., |it, _| !is_member(it)));
+        let mut gateways = lock(&self.node.gateways);
+        let all = std::mem::take(&mut *gateways).into_iter();
+        let (kept, gone) = all.partition(|(process, _)| is_member(process));
+        *gateways = kept;
+        drop(gateways);
         drop(gone);
         for Member { contact, .. } in members.iter().filter(|it| !self.node.is(it)) {
             if self.tasks.contains_key(&contact.process)

@@ -34,8 +34,10 @@ pub(crate) struct Recurrence(VecDeque<(f64, u64)>);
 impl Recurrence {
     /// Adds the count of a frame, and forgets old frames.
     pub(crate) fn note(&mut self, clock: Clock, count: u64) {
-        let is_old = |(at, _): &mut (f64, u64)| clock.now - *at > clock.memory();
-        while self.0.pop_front_if(is_old).is_some() {}
+        let is_old = |(at, _): &(f64, u64)| clock.now - *at > clock.memory();
+        while self.0.front().is_some_and(is_old) {
+            self.0.pop_front();
+        }
         match self.0.back_mut() {
             _ if count == 0 => {}
             Some((at, sum)) if *at == clock.now => *sum += count,

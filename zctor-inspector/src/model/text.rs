@@ -19,7 +19,10 @@ struct Bounded {
 impl Write for Bounded {
     fn write_str(&mut self, part: &str) -> fmt::Result {
         if !self.cut {
-            let end = part.floor_char_boundary(self.limit - self.text.len());
+            let mut end = part.len().min(self.limit - self.text.len());
+            while !part.is_char_boundary(end) {
+                end -= 1;
+            }
             self.text.push_str(&part[..end]);
             self.cut = end < part.len();
         }
@@ -101,11 +104,14 @@ mod tests {
 
     #[test]
     fn display_that_panics_leaves_its_beginning() {
-        let broken = fmt::from_fn(|f| {
-            f.write_str("half")?;
-            panic!("expected")
-        });
-        assert_eq!(bounded(broken, 10), "half…");
+        struct Broken;
+        impl Display for Broken {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("half")?;
+                panic!("expected")
+            }
+        }
+        assert_eq!(bounded(Broken, 10), "half…");
     }
 
     #[test]

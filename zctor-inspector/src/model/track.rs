@@ -91,7 +91,9 @@ pub(crate) struct RecentFaults(VecDeque<(f64, Faults)>);
 impl RecentFaults {
     /// Adds the faults of a frame, and forgets the old ones.
     pub(crate) fn note(&mut self, now: f64, faults: Faults) {
-        while self.0.pop_front_if(|(at, _)| now - *at > RECENT).is_some() {}
+        while self.0.front().is_some_and(|(at, _)| now - *at > RECENT) {
+            self.0.pop_front();
+        }
         match self.0.back_mut() {
             _ if faults == Faults::default() => {}
             Some((at, last)) if now - *at < BUCKET => last.add(faults),

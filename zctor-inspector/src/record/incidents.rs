@@ -91,10 +91,13 @@ fn crash_clause(actors: &[Actor], reason: &ExitReason) -> Option<(&'static str, 
 
 /// Returns the error's own text. It comes from a user's `Display`, which `bounded` guards.
 pub(super) fn cause(crash: &zctor::Crash) -> String {
-    bounded(
-        std::fmt::from_fn(|f| f.write_str(&crash.cause())),
-        QUOTE_BYTES,
-    )
+    struct Cause<'a>(&'a zctor::Crash);
+    impl std::fmt::Display for Cause<'_> {
+        fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            f.write_str(&self.0.cause())
+        }
+    }
+    bounded(Cause(crash), QUOTE_BYTES)
 }
 
 /// Adds an occurrence to the incident of its kind of actor.

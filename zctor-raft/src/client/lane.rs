@@ -238,13 +238,18 @@ impl Lane {
     /// Returns true if the target still works on the next message, and waits for that request.
     /// A very old one is repeated all the same, in case its answer never comes.
     fn await_again(&mut self, now: Instant) -> bool {
-        let is_next = |_: &u64, it: &mut OpenRequest| {
+        let mut is_next = |it: &OpenRequest| {
             it.node == self.target.node()
                 && it.relay.as_deref() == self.target.relay()
                 && now < it.sent + GIVE_UP_AFTER / 2
                 && self.window.skip(&it.numbers)
         };
-        let Some((request, mut open)) = self.repeated.extract_if(.., is_next).next() else {
+        let next = self
+            .repeated
+            .iter()
+            .find(|(_, open)| is_next(open))
+            .map(|(request, _)| *request);
+        let Some((request, mut open)) = next.and_then(|it| self.repeated.remove_entry(&it)) else {
             return false;
         };
         open.awaited = now;

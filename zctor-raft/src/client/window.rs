@@ -175,9 +175,11 @@ impl Window {
     /// Frees the numbers of settled messages, as far as they are below `applied`.
     pub(super) fn advance(&mut self, applied: u64) {
         while self.first < applied
-            && let Some((_, size)) = self
+            && self
                 .numbered
-                .pop_front_if(|(id, _)| !self.items.contains_key(id))
+                .front()
+                .is_some_and(|(id, _)| !self.items.contains_key(id))
+            && let Some((_, size)) = self.numbered.pop_front()
         {
             self.expected -= size;
             self.first += 1;
@@ -220,11 +222,14 @@ impl Window {
 
     /// Starts the numbers of a new session. Commands that the old one may have applied are given up.
     pub(super) fn renumber(&mut self) {
-        for (id, _) in self.items.extract_if(.., |_, it| it.doubts > 0) {
-            let reason = "its session expired before the reply arrived".to_owned();
-            self.settled
-                .push((id, Err(RouteError::OutcomeUnknown(reason))));
-        }
+        self.items.retain(|&id, item| {
+            if item.doubts > 0 {
+                let reason = "its session expired before the reply arrived".to_owned();
+                self.settled
+                    .push((id, Err(RouteError::OutcomeUnknown(reason))));
+            }
+            item.doubts == 0
+        });
         self.numbered.clear();
         (self.first, self.cursor, self.expected) = (0, 0, 0);
     }

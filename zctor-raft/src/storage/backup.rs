@@ -41,7 +41,9 @@ pub(super) fn write(
 ) -> Result<()> {
     check_not_of_replica(path).at(path)?;
     remove_leftovers(path, now);
-    let unfinished = path.with_added_extension(format!("{random:016x}.new"));
+    let mut name = path.file_name().unwrap_or_default().to_owned();
+    name.push(format!(".{random:016x}.new"));
+    let unfinished = path.with_file_name(name);
     let mut options = File::options();
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);

@@ -23,11 +23,12 @@ impl Spool {
 
 impl Write for Spool {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let chunk = match self.0.last_mut() {
-            Some(chunk) if chunk.len() < chunk.capacity() => chunk,
-            Some(_) => self.0.push_mut(Vec::with_capacity(CHUNK)),
-            None => self.0.push_mut(Vec::with_capacity(FIRST_CHUNK)),
-        };
+        match self.0.last() {
+            Some(chunk) if chunk.len() < chunk.capacity() => {}
+            Some(_) => self.0.push(Vec::with_capacity(CHUNK)),
+            None => self.0.push(Vec::with_capacity(FIRST_CHUNK)),
+        }
+        let chunk = self.0.last_mut().expect("the last chunk has capacity");
         let count = bytes.len().min(chunk.capacity() - chunk.len());
         chunk.extend_from_slice(&bytes[..count]);
         Ok(count)

@@ -29,9 +29,16 @@ use crate::system::inner::SystemInner;
 
 /// The constants of a protocol that an actor needs at run time.
 pub(crate) struct Profile {
-    pub(crate) id: TypeId,
+    /// A function, because `TypeId::of` is `const` only since Rust 1.91.
+    pub(super) type_id: fn() -> TypeId,
     pub(crate) name: &'static str,
     pub(crate) variants: &'static [Variant],
+}
+
+impl Profile {
+    pub(crate) fn id(&self) -> TypeId {
+        (self.type_id)()
+    }
 }
 
 /// The fields keep their order: those that the actor writes for each message are a cache line away
@@ -125,7 +132,7 @@ impl Core {
         let id = system.next_id();
         let meter = system.meter.as_ref().map(|meter| {
             let messages = &mut profile.variants.iter().map(Variant::name);
-            let protocol = meter.protocol(profile.id, profile.name, messages);
+            let protocol = meter.protocol(profile.id(), profile.name, messages);
             let evicts = overflow == Overflow::DropOldest;
             Arc::new(ActorMeter::new(protocol, id.get(), evicts))
         });

@@ -253,7 +253,10 @@ impl<P: Protocol> Cell<P> {
                     return Ok(());
                 }
                 #[cfg(feature = "extend")]
-                (Err(Refused::Closed), _) if let Some(demand) = self.demand() => {
+                (Err(Refused::Closed), _) => {
+                    let Some(demand) = self.demand() else {
+                        return self.deliver_made_remote(Refused::Closed, value, make);
+                    };
                     match demand.enter(self) {
                         Ok(Entry::Open(_)) => {}
                         Ok(Entry::Park(state))

@@ -352,8 +352,12 @@ impl<P: Protocol> Cell<P> {
         // The caller of an ask counts its error itself.
         if !fail.1 {
             let (message, actor) = (kind.name(), self.label());
-            let error = format_args!("`{message}` was not handled: the actor {actor} {reason}");
-            self.count_failures(Some(message), FailureKind::Refused, 1, &error);
+            self.count_failures(
+                Some(message),
+                FailureKind::Refused,
+                1,
+                &format_args!("`{message}` was not handled: the actor {actor} {reason}"),
+            );
         }
     }
 

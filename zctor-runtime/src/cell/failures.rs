@@ -73,8 +73,12 @@ impl Core {
         self.count_failed();
         if let Some(tell) = self.variant_in_hand().filter(|variant| !variant.is_ask()) {
             let count = crash.batch().unwrap_or(1) as u64;
-            let error = format_args!("the actor {} crashed {crash}", crash.actor());
-            self.count_failures(Some(tell.name()), FailureKind::Crashed, count, &error);
+            self.count_failures(
+                Some(tell.name()),
+                FailureKind::Crashed,
+                count,
+                &format_args!("the actor {} crashed {crash}", crash.actor()),
+            );
         }
     }
 

@@ -86,7 +86,7 @@ impl<P: Protocol> Deref for Cell<P> {
 
 impl<P: Protocol> Cell<P> {
     const PROFILE: &'static Profile = &Profile {
-        id: TypeId::of::<P>(),
+        type_id: TypeId::of::<P>,
         name: P::NAME,
         variants: P::VARIANTS,
     };

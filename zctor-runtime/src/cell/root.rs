@@ -33,14 +33,14 @@ impl Core {
     #[cold]
     pub(super) fn root_registered(&self) {
         let unnamed = self.name().is_none().then_some(self.id);
-        self.system.roots.add(self.profile.id, unnamed);
+        self.system.roots.add(self.profile.id(), unnamed);
     }
 
     /// Called when the children of a supervisor have started.
     pub(crate) fn children_started(&self) {
         if self.is_root() {
             let name = self.name().map(|name| &**name);
-            self.system.roots.started(self.profile.id, name);
+            self.system.roots.started(self.profile.id(), name);
         }
     }
 
@@ -65,7 +65,7 @@ impl Core {
         } else {
             RootExit::Orderly
         };
-        self.system.roots.exited(self.profile.id, self.id, exit);
+        self.system.roots.exited(self.profile.id(), self.id, exit);
     }
 }
 

@@ -173,8 +173,12 @@ impl Core {
             }
         }
         if let Some(reason) = reason {
-            let error = format_args!("`{message}` to {} was lost: {reason}", self.label());
-            self.count_failures(Some(message), kind, count, &error);
+            self.count_failures(
+                Some(message),
+                kind,
+                count,
+                &format_args!("`{message}` to {} was lost: {reason}", self.label()),
+            );
         }
         for _ in 0..count {
             self.count_dropped(Some(message));

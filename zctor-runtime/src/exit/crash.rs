@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use crate::failure::{Failure, WithCauses};
 use crate::id::ActorLabel;
+use crate::util::backports::floor_char_boundary;
 use crate::util::catch_panic::{self, Contained};
 
 /// The panic or error that crashed an actor.
@@ -338,8 +339,8 @@ pub(crate) fn truncate(error: &dyn fmt::Display) -> String {
     if text.len() <= MAX_TEXT {
         return text;
     }
-    let head = text.floor_char_boundary(MAX_TEXT / 4);
-    let tail = text.ceil_char_boundary(text.len() - MAX_TEXT / 2);
+    let head = floor_char_boundary(&text, MAX_TEXT / 4);
+    let tail = floor_char_boundary(&text, text.len() - MAX_TEXT / 2);
     format!("{} … {}", &text[..head], &text[tail..])
 }
 

@@ -14,6 +14,11 @@
 //! as a whole, since a place is free when a handler takes the message. There the lock-free ring
 //! saves two locks for each message.
 
+#![allow(
+    unreachable_pub,
+    reason = "Rust 1.88 overlooks the bound of `Protocol::Queue`"
+)]
+
 use std::collections::VecDeque;
 use std::fmt;
 use std::mem::size_of;

@@ -6,6 +6,7 @@ use crate::mailbox::queue::{MailQueue, fill};
 use crate::mailbox::stash::Place;
 use crate::mailbox::state::View;
 use crate::mailbox::{Lane, Mailbox};
+use crate::util::backports::cold_path;
 use crate::util::shrink;
 
 /// The length from which on a queue is taken at once, although it may still be growing.
@@ -410,7 +411,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
 
 fn nothing<T>(view: View) -> Next<T> {
     if view.closed {
-        std::hint::cold_path();
+        cold_path();
         Next::Closed
     } else {
         Next::Nothing

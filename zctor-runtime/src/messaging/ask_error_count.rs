@@ -55,7 +55,10 @@ pub(super) fn count_dropped(actor: &Core, message: &'static str, has_crashed: bo
         };
         return count(&crashed, actor);
     }
-    let error =
-        format_args!("`{message}` was not answered: its caller stopped waiting for {label}");
-    actor.count_failures(Some(message), FailureKind::Cancelled, 1, &error);
+    actor.count_failures(
+        Some(message),
+        FailureKind::Cancelled,
+        1,
+        &format_args!("`{message}` was not answered: its caller stopped waiting for {label}"),
+    );
 }

@@ -250,8 +250,12 @@ impl Drop for Refusal {
         if !self.is_discarded {
             let kind = FailureKind::of_refusal(&self.refused, self.ended.as_ref());
             let message = self.message.unwrap_or_default();
-            let error = format_args!("`{message}` was not delivered: {self}");
-            self.cell.count_failures(self.message, kind, 1, &error);
+            self.cell.count_failures(
+                self.message,
+                kind,
+                1,
+                &format_args!("`{message}` was not delivered: {self}"),
+            );
         }
     }
 }

@@ -176,7 +176,11 @@ impl Stamps {
         let mut queues = lock(&self.queues);
         let stamps = &mut queue_of(&mut queues, variant).stamps;
         let mut found = None;
-        while let Some(stamp) = stamps.pop_front_if(|it| !is_before(number, it.number)) {
+        while stamps
+            .front()
+            .is_some_and(|it| !is_before(number, it.number))
+            && let Some(stamp) = stamps.pop_front()
+        {
             if stamp.number == number && stamp.weight > 0 {
                 // Two senders at the same moment may have stamped one message.
                 let weight = stamp.weight + found.map_or(0, |other: Stamp| other.weight);

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use crate::executor::coarse_clock::nanos;
 use crate::executor::load::worker_index;
+use crate::util::backports::duration_from_nanos;
 use crate::util::lock::lock;
 
 /// The number of bits after the leading one that decide the bucket.
@@ -110,7 +111,7 @@ impl Times {
     /// Returns the sum of the times.
     #[must_use]
     pub fn total(&self) -> Duration {
-        Duration::from_nanos_u128(self.total.min(Duration::MAX.as_nanos()))
+        duration_from_nanos(self.total)
     }
 
     /// Returns the mean of the times.

@@ -119,7 +119,7 @@ impl System {
         edges.sort_unstable();
         let is_alive = |protocol, name: &str| {
             let holder = registry.named(name);
-            holder.is_some_and(|holder| holder.profile.id == protocol && holder.is_root())
+            holder.is_some_and(|holder| holder.profile.id() == protocol && holder.is_root())
         };
         Snapshot {
             failed_roots: self.inner().roots.failed(&is_alive),

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use crate::util::backports::duration_from_nanos;
+
 /// The delay before a restart: `min` before the first, twice as long before each further one, and at
 /// most `max`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -23,7 +25,7 @@ pub(crate) fn delay(backoff: Backoff, attempt: u32, random: u64) -> Duration {
     // 32 random bits are enough.
     let part = (random >> 32) as u32;
     let more = (whole - half).as_nanos() * u128::from(part) / u128::from(u32::MAX);
-    half + Duration::from_nanos_u128(more)
+    half + duration_from_nanos(more)
 }
 
 #[cfg(test)]

@@ -193,7 +193,11 @@ fn slow_trials_close_it_while_callers_keep_coming() {
     for _ in 0..20 {
         calls.extend(bench.begin().ok().map(|call| (call, bench.now)));
         bench.pass(SECOND / 2);
-        while let Some((call, _)) = calls.pop_front_if(|call| bench.now >= call.1 + 3 * SECOND) {
+        while calls
+            .front()
+            .is_some_and(|call| bench.now >= call.1 + 3 * SECOND)
+            && let Some((call, _)) = calls.pop_front()
+        {
             bench.end(call, Outcome::Success);
         }
     }

@@ -127,12 +127,13 @@ impl Phases {
     /// Waits no longer for the hooks of a phase. Returns the work that they have not finished.
     pub(crate) fn give_up(&self, phase: ShutdownPhase) -> Vec<String> {
         let mut state = lock(&self.state);
-        let late = state.hooks.extract_if(.., |key, _| key.0 == phase);
-        let late: Vec<_> = late.collect();
+        let hooks = std::mem::take(&mut state.hooks).into_iter();
+        let (late, others) = hooks.partition(|(key, _)| key.0 == phase);
+        state.hooks = others;
         let waiters = state.waiters.take_all();
         drop(state);
         waiters.wake();
-        late.into_iter().map(|(_, entry)| entry.work).collect()
+        late.into_values().map(|entry| entry.work).collect()
     }
 }
 

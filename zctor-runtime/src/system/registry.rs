@@ -105,7 +105,7 @@ impl Members {
     /// Returns the index of a protocol, if there is one, to add or remove this actor.
     fn index_of(&mut self, actor: &dyn AnyActor) -> Option<&mut ProtocolIndex> {
         let mut indexes = self.protocols.iter_mut();
-        indexes.find(|index| index.protocol == actor.profile.id)
+        indexes.find(|index| index.protocol == actor.profile.id())
     }
 
     /// Returns the index of a protocol, which is made if there is none.
@@ -115,7 +115,7 @@ impl Members {
         let place = place.unwrap_or_else(|| {
             let mut index = ProtocolIndex::new(protocol);
             for actor in self.values() {
-                if actor.profile.id == protocol {
+                if actor.profile.id() == protocol {
                     index.actors.insert(actor.id().get(), ());
                 }
             }

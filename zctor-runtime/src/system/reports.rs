@@ -12,6 +12,7 @@ use crate::failure::Failure;
 use crate::id::ActorLabel;
 use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
+use crate::util::backports::LazyText;
 use crate::util::catch_panic;
 
 impl SystemInner {
@@ -82,15 +83,11 @@ impl SystemInner {
     /// Reports a child that was killed, or did not start or stop.
     #[cold]
     pub(crate) fn report_child(&self, line: impl Fn() -> String) {
-        let text = fmt::from_fn(|f| f.write_str(&line()));
-        self.log.report(LogEntry::warn("child"), &text);
+        self.log.report(LogEntry::warn("child"), &LazyText(line));
     }
 }
 
 /// Displays `value`, or `instead` if that panics: `Display` of an error is the user's code.
 fn or_else(value: &impl fmt::Display, instead: &str) -> impl fmt::Display {
-    fmt::from_fn(move |f| {
-        let text = catch_panic::catch(|| value.to_string());
-        f.write_str(text.as_deref().unwrap_or(instead))
-    })
+    LazyText(move || catch_panic::catch(|| value.to_string()).unwrap_or_else(|| instead.into()))
 }

@@ -239,8 +239,10 @@ async fn finish_phase(
     let done = |cx: &Context<'_>| system.phases.poll_done(phase, &mut ticket, cx);
     if !ready_before(done, vec![Deadline::new(Arc::clone(clock), end)]).await {
         for work in system.phases.give_up(phase) {
-            let text = format_args!("the shutdown waits no longer for {work}");
-            system.report(LogEntry::warn("shutdown"), text);
+            system.report(
+                LogEntry::warn("shutdown"),
+                format_args!("the shutdown waits no longer for {work}"),
+            );
         }
     }
 }

@@ -223,7 +223,9 @@ impl<P: Protocol + Debug + Clone> ModelTest<P> {
         let outcome = runner.run(&sequences, |sequence| {
             let run = || run_sequence(&sequence, self.patience, &state, &model, &step);
             let outcome = capture_panics(run).map_err(|panic| panic.to_string());
-            outcome.flatten().map_err(TestCaseError::fail)
+            outcome
+                .and_then(|result| result)
+                .map_err(TestCaseError::fail)
         });
         let (why, sequence) = match outcome {
             Ok(()) => return Ok(()),

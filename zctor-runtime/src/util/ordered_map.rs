@@ -314,8 +314,11 @@ mod tests {
             assert_eq!(seen, Vec::from_iter(map.clone()));
             let wanted = |key: u64, value: u32| key > 3 && value.is_multiple_of(3);
             let taken = ordered.take_if(|key, value| wanted(key, *value));
-            let expected = map.extract_if(.., |key, value| wanted(*key, *value));
-            assert_eq!(taken, expected.map(|(_, value)| value).collect::<Vec<_>>());
+            let expected;
+            (expected, map) = map
+                .into_iter()
+                .partition(|(key, value)| wanted(*key, *value));
+            assert_eq!(taken, Vec::from_iter(expected.into_values()));
             agree(&ordered, &map);
             assert_eq!(ordered.take_all(), Vec::from_iter(map));
             assert_eq!(ordered.take_all(), []);

@@ -94,7 +94,9 @@ mod tests {
         let mut in_flight = VecDeque::<(Duration, usize, Vec<u8>)>::new();
         let mut rates = vec![0.0; lanes];
         for now in (0..SECONDS * 1000).map(Duration::from_millis) {
-            while let Some((_, lane, message)) = in_flight.pop_front_if(|it| it.0 <= now) {
+            while in_flight.front().is_some_and(|it| it.0 <= now)
+                && let Some((_, lane, message)) = in_flight.pop_front()
+            {
                 let ((sender, receiver), length) = (&mut ends[lane], message.len() - HEADER);
                 receiver.receive(now, &message).unwrap();
                 if receiver.consume(length) {

@@ -173,9 +173,11 @@ impl Pump {
     /// Counts bytes that the pipe has taken.
     async fn advance(&mut self, count: usize) -> Result<(), LinkError> {
         self.delivered += count;
-        if let Some(data) = self
+        if self
             .received
-            .pop_front_if(|data| data.len() == self.delivered)
+            .front()
+            .is_some_and(|data| data.len() == self.delivered)
+            && let Some(data) = self.received.pop_front()
         {
             self.delivered = 0;
             if self.flow.consume(data.len()) {

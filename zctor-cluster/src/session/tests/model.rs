@@ -246,7 +246,11 @@ impl Network {
         let (now, at) = (self.now, self.sockets[socket].host);
         self.report(lane, session, socket);
         while !self.blocked.contains(&(self.sockets[socket ^ 1].host, at))
-            && let Some((_, frame)) = self.sockets[socket].inbound.pop_front_if(|it| it.0 <= now)
+            && self.sockets[socket]
+                .inbound
+                .front()
+                .is_some_and(|it| it.0 <= now)
+            && let Some((_, frame)) = self.sockets[socket].inbound.pop_front()
         {
             match frame.as_deref().map(|frame| session.receive(now, frame)) {
                 None => session.link_ended(now, LinkError::new(LinkErrorKind::Closed, "closed")),

@@ -192,9 +192,11 @@ impl Keys {
 
     /// Returns true if a key waits for a turn.
     pub(super) fn has_ready(&mut self) -> bool {
-        let is_stale = |name: &mut Arc<str>| !self.keys.get(name).is_some_and(|key| key.is_ready);
+        let is_stale = |name: &Arc<str>| !self.keys.get(name).is_some_and(|key| key.is_ready);
         self.ready.iter_mut().any(|queue| {
-            while queue.pop_front_if(is_stale).is_some() {}
+            while queue.front().is_some_and(is_stale) {
+                queue.pop_front();
+            }
             !queue.is_empty()
         })
     }

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use crate::backports::prefix;
+
 pub(crate) fn age(millis: i64) -> String {
     match millis.max(0) / 1_000 {
         seconds @ ..120 => format!("{seconds} s"),
@@ -26,5 +28,5 @@ pub(super) fn rate(per_second: f64) -> String {
 /// Returns as much of a handler's error as a report shows.
 pub(super) fn excerpt(error: &str) -> &str {
     const MAX_BYTES: usize = 500;
-    &error[..error.floor_char_boundary(MAX_BYTES)]
+    prefix(error, MAX_BYTES)
 }

@@ -8,6 +8,7 @@ use std::task::{Context, Poll, Waker};
 
 use zctor::extend::guard::{catch, lock};
 
+use crate::backports::take_range;
 use crate::watch::protocol::{Content, Query};
 
 /// The memory of a feed without its query and reply, roughly.
@@ -136,7 +137,7 @@ impl Feed {
         if answers_read && state.requested > state.served {
             let first = state.served + 1..=state.requested;
             state.served = state.requested;
-            let wakers = Vec::from_iter(state.waiting.extract_if(first, |_, _| true));
+            let wakers = take_range(&mut state.waiting, first);
             drop(state);
             wake(wakers);
         }

@@ -112,7 +112,9 @@ impl Subscriber {
             }
         }
         let due = ..=(self.now, u64::MAX, Timer::Wake);
-        for (_, id, timer) in Vec::from_iter(self.timers.extract_if(due, |_| true).take(SLICE)) {
+        let count = self.timers.range(due).take(SLICE).count();
+        let due = Vec::from_iter((0..count).filter_map(|_| self.timers.pop_first()));
+        for (_, id, timer) in due {
             match timer {
                 Timer::Subscribe => self.subscribe(id),
                 Timer::Doubt => self.show(id, false),

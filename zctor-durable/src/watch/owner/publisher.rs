@@ -124,13 +124,8 @@ impl Task {
         }
         let is_tick = self.alarm.ticks(now);
         let is_gone = |tenure: &Tenure| tenure.is_closed() || tenure.term.end.get().is_some();
-        if is_tick
-            && self
-                .tenures
-                .extract_if(.., |_, tenure| is_gone(tenure))
-                .count()
-                > 0
-        {
+        if is_tick && self.tenures.values().any(|tenure| is_gone(tenure)) {
+            self.tenures.retain(|_, tenure| !is_gone(tenure));
             self.table.drop_closed();
         }
         self.flush(is_tick, now);
@@ -198,12 +193,13 @@ impl Task {
     }
 
     fn flush(&mut self, is_tick: bool, now: Instant) {
-        for (number, _) in self
-            .sessions
-            .extract_if(.., |_, session| session.has_ended(now))
-        {
-            self.table.end_session(number);
-        }
+        self.sessions.retain(|number, session| {
+            let has_ended = session.has_ended(now);
+            if has_ended {
+                self.table.end_session(*number);
+            }
+            !has_ended
+        });
         for (number, update) in std::mem::take(&mut self.table.updates) {
             self.sessions
                 .entry(number)

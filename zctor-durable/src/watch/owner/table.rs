@@ -228,7 +228,9 @@ impl Table {
 
     /// Returns the runs of the next turn.
     pub(super) fn next(&mut self, now: Instant) -> Option<Vec<Due>> {
-        while let Some((_, query, number)) = self.resting.pop_front_if(|(end, ..)| *end <= now) {
+        while self.resting.front().is_some_and(|(end, ..)| *end <= now)
+            && let Some((_, query, number)) = self.resting.pop_front()
+        {
             let entry = self.entries.get_mut(&query);
             if let Some(entry) = entry.filter(|entry| entry.phase == Phase::Resting(number)) {
                 entry.phase = Phase::Parked;

@@ -32,7 +32,7 @@ impl Invariants {
             return;
         };
         let node = &status.node;
-        for [(_, before, _), (index, term, _)] in log.array_windows() {
+        for ((_, before, _), (index, term, _)) in log.iter().zip(log.iter().skip(1)) {
             let known = self.previous.entry((*index, *term)).or_insert(*before);
             assert_eq!(
                 known, before,

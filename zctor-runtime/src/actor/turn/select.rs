@@ -1,7 +1,6 @@
 //! Chooses the source of the next message: the actor's own messages, high-priority mail, or
 //! ordinary mail. Without a message the actor goes idle, or stops if its last handle is gone.
 
-use std::hint::cold_path;
 use std::sync::Arc;
 use std::task::{Poll, ready};
 
@@ -15,6 +14,7 @@ use crate::mailbox::receiver::Next;
 use crate::protocol::Protocol;
 use crate::protocol::variant::used_options;
 use crate::supervision::engine::Engine;
+use crate::util::backports::cold_path;
 
 impl<P: Protocol> Turn<'_, P> {
     /// Puts the next message into `message`: the actor's own, or from the mailbox. Ready without one

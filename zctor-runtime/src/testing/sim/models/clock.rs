@@ -3,6 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use crate::executor::virtual_time;
+use crate::util::backports::duration_from_nanos;
 
 /// The rate of a clock without drift.
 const EXACT: u128 = 1_000_000_000;
@@ -29,7 +30,9 @@ impl Clock {
     fn since_change(&self, now: Duration) -> Duration {
         match self.rate {
             EXACT => now - self.changed,
-            rate => duration((now - self.changed).as_nanos().saturating_mul(rate) / EXACT),
+            rate => {
+                duration_from_nanos((now - self.changed).as_nanos().saturating_mul(rate) / EXACT)
+            }
         }
     }
 
@@ -47,7 +50,7 @@ impl Clock {
     pub(crate) fn reaches(&self, monotonic: Duration) -> Duration {
         let ahead = monotonic.saturating_sub(self.monotonic).as_nanos();
         self.changed
-            .saturating_add(duration((ahead * EXACT).div_ceil(self.rate)))
+            .saturating_add(duration_from_nanos((ahead * EXACT).div_ceil(self.rate)))
     }
 
     pub(crate) fn set_wall(&mut self, now: Duration, wall: SystemTime) {
@@ -58,8 +61,4 @@ impl Clock {
         self.set_wall(now, self.wall(now));
         self.rate = (rate * EXACT as f64).round() as u128;
     }
-}
-
-fn duration(nanos: u128) -> Duration {
-    Duration::from_nanos_u128(nanos.min(Duration::MAX.as_nanos()))
 }

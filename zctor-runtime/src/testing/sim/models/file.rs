@@ -30,7 +30,12 @@ impl File {
 
     /// Makes the changes durable, up to the one with the number `last`.
     pub(super) fn sync(&mut self, last: u64) {
-        while let Some((_, change)) = self.unsynced.pop_front_if(|(number, _)| *number <= last) {
+        while self
+            .unsynced
+            .front()
+            .is_some_and(|(number, _)| *number <= last)
+            && let Some((_, change)) = self.unsynced.pop_front()
+        {
             change.apply(&mut self.durable);
         }
     }

@@ -306,11 +306,12 @@ impl Network {
 
     /// Closes the sockets and listeners of a node. Without power, it cannot tell their peers.
     pub(crate) fn end_process(&mut self, node: usize) {
-        let listeners = self
-            .listeners
-            .extract_if((node, 0)..=(node, u16::MAX), |_, _| true);
-        self.woken
-            .extend(listeners.filter_map(|(_, backlog)| backlog.waker));
+        self.listeners.retain(|(owner, _), backlog| {
+            if *owner == node {
+                self.woken.extend(backlog.waker.take());
+            }
+            *owner != node
+        });
         for id in self.select(|socket| socket.node == node && socket.owned) {
             if self.powered[node] {
                 self.close(id);
