@@ -39,8 +39,8 @@ mod tests {
     fn items_with_a_unique_key_are_held_back() {
         let mut pairs = Pairs::new();
         let mut admit = |key, item| pairs.admit(key, item).collect::<Vec<_>>();
-        assert_eq!(admit(1, 'a'), []);
-        assert_eq!(admit(2, 'b'), []);
+        assert!(admit(1, 'a').is_empty());
+        assert!(admit(2, 'b').is_empty());
         assert_eq!(admit(1, 'c'), ['a', 'c']);
         assert_eq!(admit(1, 'd'), ['d']);
         assert_eq!(admit(2, 'e'), ['b', 'e']);
