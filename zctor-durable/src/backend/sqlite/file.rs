@@ -214,8 +214,7 @@ fn lock(path: &Path) -> Result<File, StoreError> {
         )
         .with_remedy("the process must be allowed to write the folder")
     };
-    let file = File::options().create(true).append(true).open(&name);
-    let file = file.map_err(failed)?;
+    let file = open_lock_file(&name).map_err(failed)?;
     match file.try_lock() {
         Ok(()) => Ok(file),
         Err(TryLockError::Error(error)) => Err(failed(error)),
@@ -224,6 +223,15 @@ fn lock(path: &Path) -> Result<File, StoreError> {
              process first, or clone the `Store` if it is this one"
         ))),
     }
+}
+
+/// Opens or creates a lock file. Windows refuses to lock a file that is open only for appending.
+pub(super) fn open_lock_file(name: &Path) -> std::io::Result<File> {
+    File::options()
+        .write(true)
+        .create(true)
+        .truncate(false)
+        .open(name)
 }
 
 pub(super) fn beside(path: &Path, suffix: &str) -> PathBuf {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use rusqlite::{Connection, OpenFlags, Row};
 
-use super::file::{beside, check_version, explain, is_new};
+use super::file::{beside, check_version, explain, is_new, open_lock_file};
 use super::mistakes::check_owner_of_log;
 use super::tables::schema;
 use crate::error::StoreError;
@@ -117,12 +117,10 @@ fn lock(path: &Path) -> Result<Option<File>, StoreError> {
         [ErrorKind::PermissionDenied, ErrorKind::ReadOnlyFilesystem].contains(&error.kind())
     };
     let file = match File::open(&name) {
-        Err(error) if error.kind() == ErrorKind::NotFound => {
-            match File::options().create(true).append(true).open(&name) {
-                Err(error) if is_read_only(&error) => return Ok(None),
-                created => created,
-            }
-        }
+        Err(error) if error.kind() == ErrorKind::NotFound => match open_lock_file(&name) {
+            Err(error) if is_read_only(&error) => return Ok(None),
+            created => created,
+        },
         opened => opened,
     };
     let file = file.map_err(failed)?;
