@@ -7,7 +7,9 @@ use std::time::Duration;
 use zctor::prelude::*;
 
 use crate::executors;
-use crate::support::{Gate, alone, within};
+#[cfg(target_os = "linux")]
+use crate::support::alone;
+use crate::support::{Gate, within};
 
 #[actor]
 enum Worker {

@@ -1,6 +1,8 @@
 //! Actors with a dedicated thread, which may block it.
 
-use crate::support::{Gate, child_process, eventually, within};
+#[cfg(target_os = "linux")]
+use crate::support::child_process;
+use crate::support::{Gate, eventually, within};
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
@@ -290,6 +292,7 @@ fn system_dropped_on_dedicated_thread_shuts_down() {
 }
 
 /// Runs in a process of its own, which can start few threads, for the next test.
+#[cfg(target_os = "linux")]
 fn runs_out_of_threads() {
     let system = system();
     let mut actors = Vec::new();

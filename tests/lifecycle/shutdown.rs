@@ -1,7 +1,9 @@
 //! A system shuts down within its time limit, and names the actors that did not stop.
 
 use crate::executors;
-use crate::support::{Gate, child_process, eventually, within};
+#[cfg(target_os = "linux")]
+use crate::support::eventually;
+use crate::support::{Gate, child_process, within};
 use std::future::{Future, poll_fn};
 use std::sync::Arc;
 use std::task::{self, Poll, Wake};

@@ -1,9 +1,13 @@
 //! Certificates that are renewed under a running node.
 
-use std::io::{BufRead, BufReader, Read};
-use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::path::Path;
 use std::time::{Duration, SystemTime};
+#[cfg(unix)]
+use std::{
+    io::{BufRead, BufReader, Read},
+    path::PathBuf,
+    process::{Command, Stdio},
+};
 
 use zctor_cluster::link::{Direct, Endpoint, Link, Tls};
 use zctor_cluster::{Cluster, Config};
