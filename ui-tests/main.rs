@@ -1,32 +1,22 @@
 //! Messages of the compiler: correct programs compile and run, and each mistake gives the text of the
 //! `.stderr` file beside it.
 //!
-//! `cargo test -p ui-tests` checks a case from each folder of `fail/`, and with `-- --ignored` all
-//! programs. `TRYBUILD=overwrite cargo test -p ui-tests -- --ignored` writes the `.stderr` files again.
+//! `cargo test` checks the macros' messages for a sample of `fail/`, with any compiler. With `-- --ignored`
+//! it compares the whole output for all programs, which needs the Rust of CI, on Linux.
+//! `TRYBUILD=overwrite cargo test -p ui-tests -- --ignored` writes the `.stderr` files again.
 //! Read each change as a user would.
 
+mod any_compiler;
 mod correct;
 
 use std::fs;
+use std::path::PathBuf;
+
 use trybuild::TestCases;
 
-/// A case from each folder. The messages are short, so that they seldom change with the compiler.
-const SAMPLE: [&str; 14] = [
-    "conflict/batch_with_every",
-    "duplicate/actor",
-    "generics/capacity_of_another_type",
-    "lifetimes/anonymous",
-    "malformed/batch_number",
-    "misplaced/actor_on_struct",
-    "missing/type_of_reply",
-    "name-collision/double_of_another_name",
-    "recovery/argument_of_handlers",
-    "signature/no_self",
-    "supervisor/on_a_struct",
-    "types/type_of_a_field_unknown",
-    "unknown/option",
-    "useless/latest_of_a_tick",
-];
+/// Each case costs a run of the compiler, so the sample has one in this many, from each folder.
+const SAMPLE_STEP: usize = 8;
+const IN_README: &str = "fail/types/handler_with_another_return_type.rs";
 
 /// Returns the names of the folders in `fail/`.
 fn folders() -> impl Iterator<Item = String> {
@@ -37,22 +27,23 @@ fn folders() -> impl Iterator<Item = String> {
         .map(|entry| entry.file_name().into_string().unwrap())
 }
 
-#[test]
-fn one_mistake_of_each_folder_gets_the_expected_message() {
-    let cases = TestCases::new();
-    for folder in folders() {
-        let prefix = format!("{folder}/");
-        let Some(case) = SAMPLE.iter().find(|case| case.starts_with(&prefix)) else {
-            panic!("add a case of fail/{folder} to SAMPLE");
-        };
-        cases.compile_fail(format!("fail/{case}.rs"));
-    }
+/// Returns the programs of a folder in `fail/`, in the order of their names.
+fn cases_in(folder: &str) -> Vec<PathBuf> {
+    let entries = fs::read_dir(format!("fail/{folder}")).unwrap();
+    let mut files = Vec::from_iter(entries.map(|entry| entry.unwrap().path()));
+    files.retain(|file| file.extension().is_some_and(|it| it == "rs"));
+    files.sort();
+    files
 }
 
-/// The compiler generates the messages in `generics` and `types` from our types. Their
-/// `.stderr` files have the output of Rust 1.95, and other versions may word it differently.
 #[test]
-#[ignore = "slow: compiles some 600 programs"]
+fn sample_of_mistakes_gets_the_messages_of_the_macros() {
+    let sample = folders().flat_map(|folder| cases_in(&folder).into_iter().step_by(SAMPLE_STEP));
+    any_compiler::compile_fail(&sample.chain([IN_README.into()]).collect());
+}
+
+#[test]
+#[ignore = "needs the Rust of CI, and compiles some 600 programs"]
 fn all_mistakes_get_the_expected_messages() {
     let cases = TestCases::new();
     for folder in folders() {

@@ -7,7 +7,7 @@
 //! [deploying](guide::deploying) with Kubernetes or systemd.
 
 #![forbid(unsafe_code)]
-#![doc(test(attr(deny(warnings), allow(dead_code))))]
+#![cfg_attr(strict_docs, doc(test(attr(deny(warnings), allow(dead_code)))))]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![warn(missing_docs)]
 

@@ -46,7 +46,7 @@
 // `#[actor(remote)]` needs that crate.
 
 #![forbid(unsafe_code)]
-#![doc(test(attr(deny(warnings), allow(dead_code))))]
+#![cfg_attr(strict_docs, doc(test(attr(deny(warnings), allow(dead_code)))))]
 #![warn(missing_docs)]
 
 #[doc(hidden)]

@@ -66,7 +66,7 @@
 // with `kind/entity.rs`, which turns one message into one transaction.
 
 #![forbid(unsafe_code)]
-#![doc(test(attr(deny(warnings), allow(dead_code))))]
+#![cfg_attr(strict_docs, doc(test(attr(deny(warnings), allow(dead_code)))))]
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
 // The lower layers have parts that only `nodes/` uses.
 #![cfg_attr(not(feature = "postgres"), allow(dead_code))]

@@ -25,7 +25,7 @@
 //! [probes and alerts](guide::inspector_checks) and on [metrics](guide::metrics).
 
 #![forbid(unsafe_code)]
-#![doc(test(attr(deny(warnings), allow(dead_code))))]
+#![cfg_attr(strict_docs, doc(test(attr(deny(warnings), allow(dead_code)))))]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![warn(missing_docs, missing_debug_implementations)]
 

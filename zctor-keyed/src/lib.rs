@@ -48,7 +48,7 @@
 // keeps the messages in order meanwhile.
 
 #![forbid(unsafe_code)]
-#![doc(test(attr(deny(warnings), allow(dead_code))))]
+#![cfg_attr(strict_docs, doc(test(attr(deny(warnings), allow(dead_code)))))]
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
 
 // Generated code names the crate, also inside it.

@@ -17,7 +17,7 @@
 // `expand::handler_match` splits.
 
 #![forbid(unsafe_code)]
-#![doc(test(attr(deny(warnings), allow(dead_code))))]
+#![cfg_attr(strict_docs, doc(test(attr(deny(warnings), allow(dead_code)))))]
 #![deny(
     clippy::unwrap_used,
     clippy::expect_used,

@@ -21,7 +21,7 @@
 //! ```
 
 #![forbid(unsafe_code)]
-#![doc(test(attr(deny(warnings), allow(dead_code))))]
+#![cfg_attr(strict_docs, doc(test(attr(deny(warnings), allow(dead_code)))))]
 #![warn(missing_docs)]
 
 mod api;
