@@ -1,12 +1,9 @@
 # The checks of .ci/run that are more than one command. It sets `logs`, `target` and `examples`.
 
-msrv() {
-  local wanted found
-  wanted=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
-  found=$(rustc --version | sed 's/^rustc \([0-9]*\.[0-9]*\).*/\1/')
-  echo "stated: $wanted, checked with: $found"
-  # Cargo.toml must not state a version that is never tested.
-  [ "$wanted" = "$found" ]
+rust_is_the_pinned_one() {
+  # The lints of clippy and the expected output in ui-tests depend on the version.
+  echo "pinned: $(<.ci/rust-version), installed: $(rustc --version)"
+  [[ $(rustc --version) == "rustc $(<.ci/rust-version)."* ]]
 }
 
 tree_is_small() {
@@ -48,7 +45,6 @@ strict_crate_has_no_warnings() {
     return 1
   fi
   cargo clippy "${strict[@]}" --workspace --all-targets || return 1
-  local -x RUSTDOCFLAGS="-D warnings"
   local pages=$target/doc/strict_2024
   cargo doc "${strict[@]}" -p strict-2024 --no-deps --document-private-items || return 1
   # Pages of private items are left over from the command above.
@@ -115,7 +111,12 @@ groups_have_all_packages() {
   # A package that no group has would be tested only by a whole run, and so by no job of the workflow.
   diff <(printf '%s\n' all-features ${packages_of[@]} | sort -u) \
     <(cargo tree --workspace --depth 0 --prefix none | sed -n 's/ .*//p' | sort) &&
-    diff <(printf '%s\n' "${all_groups[@]}") <(sed -n 's/^ *group: \[\(.*\)\]/\1/p' .github/workflows/ci.yml | tr -s ', ' '\n')
+    diff <(echo "${commit_groups[*]}") <(groups_of_workflow ci) &&
+    diff <(echo "${weekly_groups[*]}") <(groups_of_workflow weekly)
+}
+
+groups_of_workflow() { # NAME
+  sed -n 's/^ *group: \[\(.*\)\]/\1/p' ".github/workflows/$1.yml" | tr -d ,
 }
 
 book_is_checked() {

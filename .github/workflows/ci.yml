@@ -13,47 +13,35 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  run:
-    runs-on: ubuntu-24.04
-    name: ${{ matrix.group }}
-    timeout-minutes: 45
+  linux:
     strategy:
       fail-fast: false
       matrix:
-        group: [sources, core, macros, keyed, cluster, raft, durable, postgres-18, inspector, tutorial, lints, packages, benches]
-    # .ci/run installs Debian's packages as root. This image also has Node.js 20, Python 3.11 and a C compiler.
-    container:
-      image: node:20-bookworm
-      # The tests of a full disk mount a tmpfs.
-      options: --init --shm-size=1g --cap-add SYS_ADMIN --security-opt apparmor=unconfined
-    env:
-      ZCTOR_ADVISORIES: 1
+        group: [sources, core, macros, keyed, cluster, raft, durable, inspector, tutorial, lints, api, compilers, packages, benches]
+    uses: ./.github/workflows/group.yml
+    with:
+      group: ${{ matrix.group }}
+
+  # The commands of README.md, with the latest stable Rust, as a newcomer runs them.
+  systems:
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [windows-latest, macos-latest]
     steps:
+      - name: Check out as Git for Windows does by default
+        if: runner.os == 'Windows'
+        run: |
+          git config --global core.symlinks false
+          git config --global core.autocrlf true
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-          # The tests beside earlier releases build them from the history.
-          fetch-depth: 0
-      - name: Prepare the container
-        run: |
-          git config --global --add safe.directory "$PWD"
-          apt-get update -qq
-          apt-get install -qq -y --no-install-recommends python3-venv
-      - name: Install the minimum Rust version
-        run: |
-          version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
-          curl --proto '=https' --tlsv1.2 -fsS https://sh.rustup.rs -o /tmp/rustup.sh
-          sh /tmp/rustup.sh -y --profile minimal --default-toolchain "$version" --component clippy,rustfmt
-          echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
-      - name: Install micromamba, which installs mdBook, cargo-deny and PostgreSQL 18
-        run: |
-          curl -fsSL https://github.com/mamba-org/micromamba-releases/releases/latest/download/micromamba-linux-64 \
-            -o /usr/local/bin/micromamba
-          chmod +x /usr/local/bin/micromamba
+      - run: rustup update stable --no-self-update
       - uses: Swatinem/rust-cache@v2
         with:
-          # Each group builds its dependencies with other features.
-          key: ${{ matrix.group }}
-          workspaces: ${{ matrix.group == 'benches' && 'benches' || '.' }}
           save-if: ${{ github.ref == 'refs/heads/main' }}
-      - run: bash .ci/run ${{ matrix.group }}
+      - run: cargo test --no-fail-fast
+      - run: cargo test --workspace --no-fail-fast

@@ -1,0 +1,19 @@
+name: Weekly
+
+on:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  linux:
+    strategy:
+      fail-fast: false
+      matrix:
+        group: [long, postgres-18, versions]
+    uses: ./.github/workflows/group.yml
+    with:
+      group: ${{ matrix.group }}
