@@ -1,4 +1,4 @@
-//! A chat without a server. Run `cargo run --example chat` in two terminals, and type.
+//! A chat without a server. Run `cargo run -p zctor-cluster --example chat` in two terminals, and type.
 //!
 //! Each process is a node. A room is an actor on one of them, found by its name (`room.rs`). When
 //! that node dies, the name is free, and the next node that needs the room starts it (`guest.rs`).
