@@ -322,7 +322,7 @@ pub mod guide {
 #[doc(hidden)]
 pub use guide::common_mistakes;
 
-/// The program in README.md, as a doc test. It needs the feature `tokio`.
+/// The programs in README.md, as doc tests. They need the feature `tokio`.
 #[cfg(all(doctest, feature = "tokio"))]
 #[doc = include_str!("../README.md")]
 struct Readme;

@@ -6,10 +6,10 @@ enum Counter {
     Get,
 }
 
-struct Tally(i64);
+struct CounterState(i64);
 
 #[handlers]
-impl CounterActor for Tally {
+impl CounterActor for CounterState {
     fn get(&self) -> bool {
         self.0 > 0
     }

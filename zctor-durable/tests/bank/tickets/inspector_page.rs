@@ -1,8 +1,7 @@
-//! The inspector's page in Chromium, on three nodes of `tickets`. This also takes the picture of the README:
+//! The inspector's page in Chromium, on three nodes of `tickets`. To take screenshots too:
 //!
 //! ```sh
 //! ZCTOR_SHOTS=/tmp/shots cargo test -p zctor-durable --test bank inspector_page -- --ignored
-//! cp /tmp/shots/service-1280.png docs/inspector.png
 //! ```
 
 use std::path::Path;
