@@ -122,6 +122,7 @@ impl Config {
     ///
     /// The default is 10 seconds, or twice the [failure timeout](Self::failure_timeout) if that is
     /// longer: a restarted node may have to wait until its earlier process is declared dead.
+    /// Over NATS, a shorter timeout does not end that wait for a node that may start alone.
     pub fn join_timeout(mut self, timeout: Duration) -> Self {
         self.join_timeout = Some(timeout);
         self

@@ -11,7 +11,9 @@ use super::seeds::Outcome;
 use super::targets::Targets;
 
 pub(super) struct Joining {
-    pub(super) deadline: Duration,
+    deadline: Duration,
+    /// True if the deadline has passed, and the join waits only for the dial of its own address.
+    is_overdue: bool,
     /// The peers that have sent their list of peers, and so count this node as joined.
     pub(super) welcomed_by: BTreeSet<String>,
     /// The address of a node that knows a running node with this node's name.
@@ -24,10 +26,16 @@ impl Joining {
     pub(super) fn new(deadline: Duration) -> Self {
         Self {
             deadline,
+            is_overdue: false,
             welcomed_by: BTreeSet::new(),
             name_refused_by: None,
             is_in: false,
         }
+    }
+
+    /// Returns the time at which the join must be decided again, even if nothing happens.
+    pub(super) fn deadline(&self) -> Option<Duration> {
+        (!self.is_overdue).then_some(self.deadline)
     }
 
     /// Returns the result of the join, once there is one.
@@ -45,6 +53,10 @@ impl Joining {
         let welcomed = |it: &Outcome<'_>| it.name.is_some_and(|it| self.welcomed_by.contains(it));
         let others = || seeds.iter().filter(|it| !it.is_own);
         self.is_in |= seeds.iter().any(welcomed);
+        self.is_overdue = now >= self.deadline;
+        if seeds.iter().any(|it| self.may_find_namesake(local, it)) {
+            return None;
+        }
         let is_in = self.is_in;
         if is_in {
             // The other nodes get a moment, so that a join usually returns with all of them.
@@ -88,5 +100,21 @@ impl Joining {
             node,
             seeds: errors,
         }))
+    }
+
+    /// Returns true if `seed` is this node's own address, and another node with its name may yet
+    /// answer there.
+    fn may_find_namesake(&self, local: &Hello, seed: &Outcome<'_>) -> bool {
+        let has_other_name = seed.name.is_some_and(|name| name != local.node.name());
+        if seed.address != local.address || has_other_name {
+            return false;
+        }
+        match seed.failure {
+            // The dial has a separate timeout, after which a namesake is considered dead.
+            None => true,
+            // A broken connection says nothing about the name.
+            Some(end @ End::Link(_)) => !end.is_lasting() && !self.is_overdue,
+            Some(_) => false,
+        }
     }
 }

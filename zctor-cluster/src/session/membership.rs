@@ -153,7 +153,7 @@ impl Membership {
             .chain(target)
             .min()
             .filter(|_| !self.leaving);
-        let join = self.joining.as_ref().map(|joining| joining.deadline);
+        let join = self.joining.as_ref().and_then(Joining::deadline);
         let gossip = (self.holders.len() > 1).then_some(self.next_gossip);
         [dial, join, gossip].into_iter().flatten().min()
     }

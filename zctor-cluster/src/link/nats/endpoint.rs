@@ -1,5 +1,7 @@
 //! Connects to a NATS server, and opens and accepts lanes through it.
 
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -11,9 +13,10 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 use zctor::extend::guard::lock;
 
+use super::claim::Claim;
 use super::connect::Connector;
 use super::flow::{ACCEPT, OPEN, SUBSCRIPTION_CAPACITY};
-use super::pump::{Inbox, disconnected, lost};
+use super::pump::{Inbox, disconnected, lost, subscribe};
 use super::subjects::{Subjects, WITH_BUDGET, check_seed};
 use crate::link::io_thread::IoThread;
 use crate::link::traits::LaneResult;
@@ -26,6 +29,7 @@ const PING_INTERVAL: Duration = Duration::from_secs(3);
 /// The time for a server to return the first message.
 const SERVER_TIME: Duration = Duration::from_secs(10);
 /// The time by which a node delays a lane to its own name, so that a namesake answers first.
+/// This is for one that has just started on another server, which the claim may have missed.
 const OWN_NAME_DELAY: Duration = Duration::from_millis(250);
 
 pub(super) struct NatsEndpoint {
@@ -39,6 +43,9 @@ struct Connection {
     subjects: Subjects,
     /// The beginning of the IDs of this endpoint's lanes.
     instance: String,
+    /// True while another client may have this node's name. The node then leaves a lane to its own
+    /// name for that client to accept, however slow the client is.
+    is_contested: AtomicBool,
     disconnects: watch::Receiver<LinkError>,
     thread: IoThread,
 }
@@ -50,7 +57,8 @@ impl NatsEndpoint {
         subjects: Subjects,
         thread: IoThread,
     ) -> Result<Box<dyn Endpoint>, LinkError> {
-        let requests = subjects.of(&node, "open")?;
+        // An invalid name needs no connection.
+        subjects.of(&node, "open")?;
         let server = connector.name();
         let (accept, mut accepted) = mpsc::channel(BACKLOG);
         let (disconnect, disconnects) =
@@ -62,21 +70,23 @@ impl NatsEndpoint {
                 .ping_interval(PING_INTERVAL)
         };
         let client = connector.connect(&configure).await?;
-        let requests = subscribe(&client, requests).await?;
         let instance = unique_token(&client);
         let connection = Arc::new(Connection {
             client,
             node,
             subjects,
             instance,
+            is_contested: AtomicBool::new(true),
             disconnects,
             thread,
         });
+        let (claim, requests) = connection.claim(None).await?;
         tokio::select! {
             biased;
             Some(Err(error)) = accepted.recv() => return Err(connection.with_advice(error)),
-            echo = timeout(SERVER_TIME, connection.echo()) => {
-                echo.map_err(|_| unreachable(format!("{server} delivers no messages")))??;
+            answer = timeout(SERVER_TIME, claim.is_contested()) => {
+                let silent = |_| unreachable(format!("{server} delivers no messages"));
+                connection.is_contested.store(answer.map_err(silent)??, Relaxed);
             }
         }
         let listener = Arc::clone(&connection);
@@ -117,11 +127,20 @@ impl Endpoint for NatsEndpoint {
             } else {
                 disconnects.mark_changed();
             }
-            tokio::select! {
+            // The caller drops this future after the failure timeout. A namesake that was silent for
+            // so long is considered dead: the server needs minutes to notice a lost machine.
+            let timed_out = scopeguard::guard((), |()| {
+                if peer == connection.node {
+                    connection.is_contested.store(false, Relaxed);
+                }
+            });
+            let result = tokio::select! {
                 biased;
                 error = disconnected(disconnects) => Err(unreachable(error.to_string())),
                 result = connection.open(&peer) => result,
-            }
+            };
+            scopeguard::ScopeGuard::into_inner(timed_out);
+            result
         })
     }
 
@@ -150,12 +169,31 @@ impl Connection {
         })
     }
 
-    /// Sends a message to this node. When it is back, the server has all earlier subscriptions.
-    async fn echo(&self) -> Result<(), LinkError> {
-        let mut inbox = self.inbox().await?;
-        inbox.publish(&inbox.subject, Vec::new()).await?;
-        inbox.messages.next().await;
-        Ok(())
+    async fn claim(
+        &self,
+        earlier: Option<&mut Subscriber>,
+    ) -> Result<(Claim, Subscriber), LinkError> {
+        let token = unique_token(&self.client);
+        Claim::send(&self.client, &self.subjects, &self.node, token, earlier).await
+    }
+
+    /// Returns true if the name is uncontested. Asks the server again if it was contested, because
+    /// the other node may have exited since.
+    async fn has_name(&self, requests: &mut Subscriber) -> bool {
+        let mut disconnects = self.disconnects.clone();
+        disconnects.mark_unchanged();
+        if self.is_contested.load(Relaxed)
+            && let Ok((claim, renewed)) = self.claim(Some(requests)).await
+        {
+            *requests = renewed;
+            tokio::select! {
+                _ = disconnected(disconnects) => {}
+                answer = timeout(SERVER_TIME, claim.is_contested()) => {
+                    self.is_contested.fetch_and(answer != Ok(Ok(false)), Relaxed);
+                }
+            }
+        }
+        !self.is_contested.load(Relaxed)
     }
 
     fn with_advice(&self, error: LinkError) -> LinkError {
@@ -173,12 +211,14 @@ impl Connection {
         let subject = self.subjects.of(peer, "open")?;
         let mut inbox = self.inbox().await?;
         // A request to a node that is just leaving is lost, and the server answers the next one.
-        // Only the first asks for a lane.
-        let mut request = OPEN.to_vec();
+        // Only the first asks for a lane, except that each makes `serve` check a contested name.
+        let repeats = peer == self.node && self.is_contested.load(Relaxed);
+        let mut request = OPEN;
         let answer = loop {
-            inbox
-                .publish(&subject, std::mem::take(&mut request))
-                .await?;
+            inbox.publish(&subject, request.to_vec()).await?;
+            if !repeats {
+                request = &[];
+            }
             if let Ok(answer) = timeout(Duration::from_secs(1), inbox.messages.next()).await {
                 break answer;
             }
@@ -206,6 +246,9 @@ impl Connection {
                 return;
             };
             if to.contains(&self.instance) {
+                if !self.has_name(&mut requests).await {
+                    continue;
+                }
                 let (this, to, peer) = (Arc::clone(self), to.clone(), peer.to_owned());
                 tokio::spawn(async move {
                     tokio::time::sleep(OWN_NAME_DELAY).await;
@@ -264,11 +307,6 @@ fn report_events(
         }
         std::future::ready(())
     })
-}
-
-async fn subscribe(client: &Client, subject: Subject) -> Result<Subscriber, LinkError> {
-    let subscribed = client.subscribe(subject.clone()).await;
-    subscribed.map_err(|error| lost(format!("cannot subscribe to `{subject}`: {error}")))
 }
 
 fn unique_token(client: &Client) -> String {

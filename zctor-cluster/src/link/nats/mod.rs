@@ -5,9 +5,11 @@
 //! `budget.rs` lowers that limit on a slow connection, and `pump.rs` moves the bytes between a lane
 //! and the client. `subjects.rs` names the subjects.
 //!
-//! `connect.rs` chooses the server, at the start and after a loss.
+//! `connect.rs` chooses the server, at the start and after a loss. `claim.rs` asks it whether
+//! another node has this node's name.
 
 mod budget;
+mod claim;
 mod config;
 mod connect;
 mod credentials;

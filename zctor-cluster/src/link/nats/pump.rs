@@ -34,11 +34,7 @@ pub(super) struct Inbox {
 
 impl Inbox {
     pub(super) async fn publish(&self, to: &Subject, payload: Vec<u8>) -> Result<(), LinkError> {
-        let sent = self
-            .client
-            .publish_with_reply(to.clone(), self.subject.clone(), payload.into());
-        sent.await
-            .map_err(|error| lost(format!("cannot publish to `{to}`: {error}")))
+        publish(&self.client, to.clone(), self.subject.clone(), payload).await
     }
 
     /// Starts the pump of a lane to the subject `to` of the node `peer`.
@@ -59,6 +55,22 @@ impl Inbox {
         handle.spawn(pump.run(pump_end));
         Framed::lane(lane_end, peer, None)
     }
+}
+
+pub(super) async fn publish(
+    client: &Client,
+    to: Subject,
+    reply: Subject,
+    payload: Vec<u8>,
+) -> Result<(), LinkError> {
+    let sent = client.publish_with_reply(to.clone(), reply, payload.into());
+    sent.await
+        .map_err(|error| lost(format!("cannot publish to `{to}`: {error}")))
+}
+
+pub(super) async fn subscribe(client: &Client, subject: Subject) -> Result<Subscriber, LinkError> {
+    let subscribed = client.subscribe(subject.clone()).await;
+    subscribed.map_err(|error| lost(format!("cannot subscribe to `{subject}`: {error}")))
 }
 
 /// Waits until the client has lost its server.

@@ -3,6 +3,7 @@
 //! A node is asked for lanes at `PREFIX.NODE.open`. Each end of a lane receives at
 //! `PREFIX.NODE.ID`, with a random ID, and gives that as the reply subject of its messages.
 //! The ID ends in [`WITH_BUDGET`], which nodes of earlier releases neither write nor read.
+//! Nodes that start under one name find each other at `PREFIX.NODE.claim`.
 
 use async_nats::Subject;
 

@@ -2,6 +2,7 @@
 
 mod lost_nodes;
 mod model;
+mod namesakes;
 mod one_session;
 mod several_nodes;
 

@@ -13,6 +13,8 @@ mod nats_choice;
 #[cfg(feature = "nats")]
 mod nats_credentials;
 #[cfg(feature = "nats")]
+mod nats_names;
+#[cfg(feature = "nats")]
 mod nats_proxy;
 #[cfg(feature = "nats")]
 pub mod nats_server;

@@ -9,7 +9,6 @@ use zctor_cluster::link::LinkErrorKind::{
     Authentication, Closed, Config, Insecure, Lost, Unreachable,
 };
 use zctor_cluster::link::{Endpoint, Lane, Link, Nats};
-use zctor_cluster::{Cluster, ClusterError, JoinError};
 
 use super::certificates::Authority;
 use super::conformance::{self, Case, suite};
@@ -18,7 +17,6 @@ use super::nats_server::Server;
 use super::support::{
     Folder, accept, assert_fails, assert_reaches, connect, exchange, receive, send, within,
 };
-use crate::executors;
 
 async fn listen(url: &str, node: &str) -> Box<dyn Endpoint> {
     Nats::new(url).listen(node).await.unwrap()
@@ -379,31 +377,5 @@ fn refused_reconnect_is_reported_with_its_reason() {
             .is_err_and(|error| error.to_string().contains(reason))
         {}
         assert_fails(a.open("b").await, Unreachable, &["cannot connect again"]);
-    });
-}
-
-#[test]
-#[ignore = "needs nats-server"]
-fn taken_name_fails_the_join_of_a_node_that_may_start_alone() {
-    within(async {
-        let server = Server::start("");
-        let systems = [(); 2].map(|()| executors::system());
-        let config = || zctor_cluster::Config::new("a", Nats::new(server.url()));
-        let _first = Cluster::join(&systems[0], config().seed("a"))
-            .await
-            .unwrap();
-        for config in [config().seed("a"), config()] {
-            // On a busy machine the first node can answer too late.
-            let error = loop {
-                match Cluster::join(&systems[1], config.clone()).await {
-                    Ok(second) => second.leave().await.unwrap(),
-                    Err(error) => break error,
-                }
-            };
-            assert!(
-                matches!(error, ClusterError::Join(JoinError::NameTaken { .. })),
-                "{error}"
-            );
-        }
     });
 }

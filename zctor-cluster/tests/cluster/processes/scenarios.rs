@@ -33,6 +33,7 @@ on_both_links! {
     both_directions_full_of_large_messages_lose_nothing
     node_that_leaves_and_exits_delivers_its_tells
     second_process_with_a_name_is_refused_and_the_first_stays
+    frozen_node_keeps_its_name_if_it_thaws_within_the_failure_timeout
 }
 
 #[cfg(feature = "nats")]
@@ -138,6 +139,17 @@ fn second_process_with_a_name_is_refused_and_the_first_stays(mut site: Site) {
         .expect("refused");
     assert!(error.contains("`b`") && error.contains("name"), "{error}");
     a.run("count", "Ok(");
+}
+
+fn frozen_node_keeps_its_name_if_it_thaws_within_the_failure_timeout(site: Site) {
+    let a = site.start("a", "");
+    a.freeze();
+    let mut second = site.spawn(&[], "a", "127.0.0.1:0", &a.address);
+    // The length of the freeze. The result must not depend on it.
+    std::thread::sleep(std::time::Duration::from_secs(2));
+    a.thaw();
+    let first_line = second.expect("");
+    assert!(first_line.contains("the name is taken"), "{first_line}");
 }
 
 #[test]
