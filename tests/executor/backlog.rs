@@ -60,15 +60,17 @@ fn slow_messages_end_a_turn_early_even_after_fast_ones() {
     });
 }
 
+/// Returns the status of each thread of this process.
+#[cfg(target_os = "linux")]
+fn threads() -> impl Iterator<Item = String> {
+    let threads = std::fs::read_dir("/proc/self/task").unwrap();
+    threads.filter_map(|it| std::fs::read_to_string(it.ok()?.path().join("status")).ok())
+}
+
 /// Returns the number of times that the monitor thread has gone to sleep.
 #[cfg(target_os = "linux")]
 fn sleeps_of_the_monitor() -> u128 {
-    let threads = std::fs::read_dir("/proc/self/task").unwrap();
-    let status =
-        threads.filter_map(|it| std::fs::read_to_string(it.ok()?.path().join("status")).ok());
-    let status = status
-        .filter(|it| it.contains("zctor-driver"))
-        .collect::<String>();
+    let status = threads().find(|it| it.contains("zctor-driver")).unwrap();
     let count = status
         .lines()
         .find_map(|it| it.strip_prefix("voluntary_ctxt_switches:"));
@@ -81,16 +83,18 @@ fn monitor_thread_does_not_tick_for_ten_messages_a_second() {
     alone(30, || {
         let system = executors::system();
         let worker = Worker::spawn(&system, WorkerState::default());
-        // A tick every 2 ms would be 50 for each message. The quietest gap is judged, since a worker
-        // that loses its processor in a handler is rightly watched.
-        let gap = |_| {
-            std::thread::sleep(Duration::from_millis(50));
-            let before = sleeps_of_the_monitor();
+        for _ in 0..10 {
             worker.done().wait().unwrap();
-            std::thread::sleep(Duration::from_millis(50));
-            sleeps_of_the_monitor() - before
-        };
-        let fewest = (0..10).map(gap).min().unwrap();
-        assert!(fewest <= 2, "{fewest}");
+            // A worker that loses its processor in a task is rightly watched.
+            crate::support::eventually("only this thread is awake", || {
+                threads().filter(|it| !it.contains("(sleeping)")).count() == 1
+            });
+            let before = sleeps_of_the_monitor();
+            std::thread::sleep(Duration::from_millis(100));
+            // Ticks would be 50. However long this thread sleeps, the monitor thread only finishes
+            // its tick and takes the four steps to its deep sleep. `pace.rs` tests the exact counts.
+            let sleeps = sleeps_of_the_monitor() - before;
+            assert!(sleeps <= 5, "{sleeps}");
+        }
     });
 }

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::thread;
 use std::time::Duration;
 use zctor::prelude::*;
-use zctor::{ExitReason, NotSpawned, ShutdownError};
+use zctor::{ExitReason, ShutdownError};
 
 #[actor(thread = dedicated)]
 enum Own {
@@ -291,10 +291,14 @@ fn system_dropped_on_dedicated_thread_shuts_down() {
     });
 }
 
+#[cfg(target_os = "linux")]
+const HUGE_STACK: usize = 512 << 20;
+
 /// Runs in a process of its own, which can start few threads, for the next test.
 #[cfg(target_os = "linux")]
 fn runs_out_of_threads() {
-    let system = system();
+    let builder = System::builder().workers(1).stack_size(HUGE_STACK);
+    let system = builder.build().unwrap();
     let mut actors = Vec::new();
     let refused = loop {
         match Own::builder(Desk::default())
@@ -307,7 +311,7 @@ fn runs_out_of_threads() {
         assert!(actors.len() < 5_000, "the limit holds");
     };
     assert!(
-        matches!(refused.reason(), NotSpawned::NoThread(_)),
+        matches!(refused.reason(), zctor::NotSpawned::NoThread(_)),
         "{refused}"
     );
     println!("{refused}");
@@ -341,29 +345,25 @@ fn runs_out_of_threads() {
 fn spawn_without_a_free_thread_returns_error() {
     within(60, || {
         let child = child_process(runs_out_of_threads);
-        let (success, text, errors) = loop {
-            let output = std::process::Command::new("sh")
-                .arg("-c")
-                .arg("ulimit -v 300000; exec \"$0\" \"$@\"")
-                .arg(child.get_program())
-                .args(child.get_args())
-                .envs(
-                    child
-                        .get_envs()
-                        .filter_map(|(name, value)| Some((name, value?))),
-                )
-                .env("MALLOC_ARENA_MAX", "1")
-                .output()
-                .unwrap();
-            let text = String::from_utf8_lossy(&output.stdout).into_owned();
-            let errors = String::from_utf8_lossy(&output.stderr).into_owned();
-            // If the last memory goes to a thread that has begun, the standard library ends the
-            // process. A few kilobytes decide.
-            if !errors.contains("alternative stack") {
-                break (output.status.success(), text, errors);
-            }
-        };
-        assert!(success, "{text}{errors}");
+        // The standard library aborts if a thread gets its stack, but not the few kilobytes that it
+        // needs next. So the limit is far from a multiple of the stack, whatever else is mapped.
+        let kibibytes = (5 * HUGE_STACK + HUGE_STACK * 3 / 4) >> 10;
+        let output = std::process::Command::new("sh")
+            .arg("-c")
+            .arg(format!("ulimit -v {kibibytes}; exec \"$0\" \"$@\""))
+            .arg(child.get_program())
+            .args(child.get_args())
+            .envs(
+                child
+                    .get_envs()
+                    .filter_map(|(name, value)| Some((name, value?))),
+            )
+            .env("MALLOC_ARENA_MAX", "1")
+            .output()
+            .unwrap();
+        let text = String::from_utf8_lossy(&output.stdout);
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{text}{errors}");
         assert!(
             text.contains("it cannot have a thread of its own"),
             "{text}"

@@ -1,5 +1,6 @@
 //! Real threads: a node whose workers are all taken by its users is still heard by the others.
 
+use std::sync::atomic::{AtomicI64, Ordering::SeqCst};
 use std::sync::{Arc, RwLock};
 use std::time::Duration;
 
@@ -14,49 +15,55 @@ const LIMIT: Duration = Duration::from_secs(120);
 
 #[actor]
 enum Hog {
-    /// Takes this long, for as long as the lock is held.
-    Work(Duration),
+    Work,
 }
 
-struct HogState(Arc<RwLock<()>>);
+#[derive(Clone)]
+struct HogState {
+    /// The number of messages, of all hogs, that still take a millisecond.
+    short: Arc<AtomicI64>,
+    /// Each later message blocks its worker for as long as this is locked.
+    long: Arc<RwLock<()>>,
+}
 
 #[handlers]
 impl HogActor for HogState {
-    fn work(&mut self, value: Duration) {
-        if self.0.try_read().is_err() {
-            std::thread::sleep(value);
+    fn work(&mut self) {
+        if self.short.fetch_sub(1, SeqCst) > 0 {
+            std::thread::sleep(Duration::from_millis(1));
+        } else {
+            drop(self.long.read());
         }
     }
 }
 
 #[test]
 fn node_answers_its_peers_ahead_of_a_backlog_of_short_or_long_messages() -> zctor::Result<()> {
-    for (actors, millis) in [(2_000, 1), (1_000, 500)] {
-        let (busy, idle) = (
-            executors::builder_with(2).quiet().build()?,
-            executors::system(),
-        );
+    const HOGS: i64 = 2_000;
+    for short in [HOGS / 2, 0] {
+        // No spare thread replaces a blocked worker.
+        let busy = executors::builder_with(2).blocked_after(LIMIT * 10);
+        let busy = busy.quiet().build()?;
+        let idle = executors::system();
         let config = |name| Config::new(name, Direct::new("127.0.0.1:0")).failure_timeout(LIMIT);
         let a = Cluster::join(&busy, config("a")).wait()?;
         a.register("store", &store(&a))?;
-        let lock = Arc::new(RwLock::new(()));
-        let working = lock.write().unwrap();
-        let hogs: Vec<_> = (0..actors)
-            .map(|_| Hog::spawn(&busy, HogState(Arc::clone(&lock))))
+        let state = HogState {
+            short: Arc::new(short.into()),
+            long: Arc::default(),
+        };
+        let working = state.long.write().unwrap();
+        let hogs: Vec<_> = (0..HOGS)
+            .map(|_| Hog::spawn(&busy, state.clone()))
             .collect();
         for hog in &hogs {
-            (0..200).try_for_each(|_| hog.work(Duration::from_millis(millis)))?;
+            (0..20).try_for_each(|_| hog.work())?;
         }
-        // Behind the backlog, each of these round trips would wait for a turn of every actor.
-        let handled = || hogs.iter().map(|hog| hog.stats().handled()).sum::<u64>();
+        // Half of the hogs get no turn, so an answer that waited behind them would never come.
         let b = Cluster::join(&idle, config("b").seed(a.address())).wait()?;
-        let mut fewest = u64::MAX;
         for _ in 0..10 {
-            let before = handled();
             b.lookup_on::<Store>("a", "store").timeout(LIMIT).wait()?;
-            fewest = fewest.min(handled() - before);
         }
-        assert!(fewest < actors / 2, "{fewest} messages went first");
         drop(working);
     }
     Ok(())

@@ -6,7 +6,7 @@ use zctor_cluster::link::{Direct, Endpoint, Link, Opening, Tls};
 use zctor_cluster::{Cluster, Config};
 
 use super::certificates::Authority;
-use super::support::{accept, receive, send, within};
+use super::support::{PATIENCE, accept, receive, send, within};
 use crate::executors;
 
 async fn refusal(config: Config) -> String {
@@ -56,20 +56,13 @@ fn name_that_the_certificate_does_not_have_is_refused_by_the_peer() {
     within(async {
         let (authority, system) = (Authority::new(), executors::system());
         let link = |name| Direct::new("127.0.0.1:0").tls(authority.tls(name));
-        let a = Cluster::join(&system, Config::new("a", link("a")))
+        let a = Cluster::join(&system, crate::joining::config("a", link("a")))
             .await
             .unwrap();
         let config = Config::new("claimed", Renamed(link("certified"))).seed(a.address());
-        let mut error = String::new();
-        // On a busy machine the time can be over before the seed has answered.
-        for millis in [500, 4000, 32_000] {
-            error = refusal(config.clone().join_timeout(Duration::from_millis(millis))).await;
-            assert!(a.nodes().is_empty());
-            if error.contains("certificate") {
-                return;
-            }
-        }
-        panic!("{error}");
+        let error = refusal(config.failure_timeout(PATIENCE * 10)).await;
+        assert!(error.contains("certificate"), "{error}");
+        assert!(a.nodes().is_empty());
     });
 }
 

@@ -181,3 +181,17 @@ fn shared_tasks_that_yield_leave_turns_to_local_ones() {
     };
     assert_eq!((0..100).filter(is_local).count(), 50);
 }
+
+#[test]
+fn services_go_ahead_of_actors_in_every_second_tick() {
+    let (queue, [local]) = queue();
+    for _ in 0..4 {
+        local.deque.push(task(1));
+        queue.services.push(task(2));
+    }
+    for expected in [2, 1, 2, 1] {
+        let taken = next(&local).unwrap();
+        assert_eq!(taken.metadata().actor(), Some(ActorId::new(expected)));
+        queue.ticker.tick();
+    }
+}
