@@ -17,7 +17,7 @@ mod nats;
 mod renewal;
 #[cfg(feature = "test")]
 mod simulated;
-mod tls;
+pub(crate) mod tls;
 mod traits;
 pub(crate) mod typed;
 

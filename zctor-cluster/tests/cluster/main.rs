@@ -2,6 +2,8 @@
 
 #[path = "../../../tests/support/executors.rs"]
 mod executors;
+#[path = "../../../tests/support/mod.rs"]
+mod support;
 
 mod actors;
 mod codec;

@@ -6,7 +6,7 @@ use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, 
 
 use crate::postgres::{Folder, Server};
 use crate::rig::{Node, connects, has, is_refused, succeeds};
-use crate::support::within;
+use crate::support::{alone, within};
 
 const ONLY_TLS: &str = "hostssl all all 127.0.0.1/32 password";
 
@@ -277,5 +277,43 @@ fn fall_back_to_plain_text_is_logged_once_with_its_cause() {
             is_refused(&db.url("db.test", "sslmode=require"), &["P-521", "P-256"]);
         }
         assert_eq!(warnings(db.url("db.test", "sslmode=disable")), [""; 0]);
+    });
+}
+
+#[allow(deprecated, reason = "the store uses ring too")]
+fn install_provider(change: fn(&mut rustls::crypto::CryptoProvider)) {
+    let mut provider = rustls::crypto::ring::default_provider();
+    change(&mut provider);
+    provider.install_default().unwrap();
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn installed_provider_verifies_the_server() {
+    alone(5, || {
+        let db = Secured::start(ONLY_TLS);
+        let verified = db.url("db.test", "sslmode=verify-full&sslrootcert=$/ca.crt");
+        connects(&verified);
+        // This provider can verify a handshake, but no chain of certificates.
+        install_provider(|it| it.signature_verification_algorithms.all = &[]);
+        connects(&db.url("db.test", "sslmode=require"));
+        is_refused(&verified, &["unsupported algorithm", "CryptoProvider"]);
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn provider_without_ciphers_fails_require_and_leaves_prefer_encrypted() {
+    alone(5, || {
+        install_provider(|it| {
+            it.cipher_suites.clear();
+            it.kx_groups.clear();
+        });
+        let db = Secured::start(ONLY_TLS);
+        is_refused(
+            &db.url("db.test", "sslmode=require"),
+            &["CryptoProvider", "cipher suite"],
+        );
+        connects(&db.url("db.test", "sslmode=prefer"));
     });
 }

@@ -14,7 +14,8 @@ use super::subjects::Subjects;
 use crate::link::io_thread::IoThread;
 use crate::link::loopback::loopback;
 use crate::link::renewal::{Owner, Text};
-use crate::link::tls::{authorities, provider};
+use crate::link::tls::authorities;
+use crate::link::tls::provider::{provider, unusable_provider};
 use crate::link::typed::{is_padding, masked, setting};
 use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
 
@@ -218,9 +219,9 @@ fn parse_server(url: &str) -> Result<ServerAddr, &'static str> {
 
 impl Encryption {
     async fn config(&self, owner: Owner) -> Result<ClientConfig, LinkError> {
-        let builder = ClientConfig::builder_with_provider(provider())
+        let builder = ClientConfig::builder_with_provider(provider()?)
             .with_safe_default_protocol_versions()
-            .expect("ring supports the default versions");
+            .map_err(|error| unusable_provider("TLS 1.2 or 1.3", &error))?;
         Ok(match self {
             Self::Platform => {
                 // The client reports errors of this store, if it comes to a handshake.

@@ -15,6 +15,9 @@ use crate::link::renewal::{Owner, Role, Source, Text};
 /// certificates can join the cluster. The first DNS name in a certificate's `subjectAltName` must
 /// be the node's name.
 ///
+/// The cryptography comes from the `CryptoProvider` of rustls that is installed when the
+/// credentials are read, or from *ring* if none is.
+///
 /// ```no_run
 /// use zctor_cluster::link::{Direct, Tls};
 ///

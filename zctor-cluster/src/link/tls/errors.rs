@@ -5,6 +5,7 @@ use std::io;
 use rustls::pki_types::UnixTime;
 use rustls::{AlertDescription as Alert, CertificateError as Bad, Error, InvalidMessage};
 
+use super::provider::provider_hint;
 use super::verifier::Wildcard;
 use crate::link::renewal::span;
 use crate::link::{LinkError, LinkErrorKind};
@@ -40,6 +41,13 @@ pub(in crate::link) fn explain(error: &io::Error, peer: &str) -> Option<LinkErro
         Error::InvalidMessage(InvalidMessage::InvalidContentType) => (
             Protocol,
             format!("this node uses TLS and {peer} does not: configure both alike"),
+        ),
+        Error::PeerIncompatible(_)
+        | Error::AlertReceived(
+            Alert::HandshakeFailure | Alert::InsufficientSecurity | Alert::ProtocolVersion,
+        ) => (
+            Protocol,
+            format!("TLS with {peer} failed: {error}{}", provider_hint()),
         ),
         _ => (Protocol, format!("TLS with {peer} failed: {error}")),
     };
@@ -87,6 +95,13 @@ pub(super) fn fault(error: &Error) -> String {
             }
             _ => format!("cannot be used: {other}"),
         },
+        Bad::UnsupportedSignatureAlgorithmContext { .. }
+        | Bad::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
+            format!(
+                "cannot be used: it is signed with an unsupported algorithm{}",
+                provider_hint()
+            )
+        }
         _ => format!("cannot be used: {bad}"),
     }
 }

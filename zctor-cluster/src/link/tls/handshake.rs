@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rustls::pki_types::ServerName;
-use rustls::version::TLS13;
 use rustls::{ClientConfig, ServerConfig};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio_rustls::{TlsAcceptor, TlsConnector, TlsStream};
@@ -30,9 +29,8 @@ impl Tls {
     ) -> Result<(TlsStream<S>, String), LinkError> {
         let identity = self.source.current();
         let verifier = identity.verifier();
-        let config = ClientConfig::builder_with_provider(identity.provider.clone())
-            .with_protocol_versions(&[&TLS13])
-            .expect("ring supports TLS 1.3")
+        let config = identity
+            .configure(ClientConfig::builder_with_provider)?
             .dangerous()
             .with_custom_certificate_verifier(verifier.clone())
             .with_client_cert_resolver(identity.resolver());
@@ -55,9 +53,8 @@ impl Tls {
     ) -> Result<(TlsStream<S>, String), LinkError> {
         let identity = self.source.current();
         let verifier = identity.verifier();
-        let mut config = ServerConfig::builder_with_provider(identity.provider.clone())
-            .with_protocol_versions(&[&TLS13])
-            .expect("ring supports TLS 1.3")
+        let mut config = identity
+            .configure(ServerConfig::builder_with_provider)?
             .with_client_cert_verifier(verifier.clone())
             .with_cert_resolver(identity.resolver());
         config.send_tls13_tickets = 0;

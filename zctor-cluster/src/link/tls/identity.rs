@@ -3,21 +3,26 @@
 use std::sync::{Arc, OnceLock};
 
 use rustls::client::WebPkiServerVerifier;
-use rustls::crypto::{CryptoProvider, ring};
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::UnixTime;
 use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{CertificateError, Error};
+use rustls::version::TLS13;
+use rustls::{
+    CertificateError, ClientConfig, ConfigBuilder, ConfigSide, Error, InconsistentKeys,
+    WantsVerifier, WantsVersions,
+};
 
 use super::errors::fault;
 use super::pem;
+use super::provider::{provider, provider_hint, unusable_provider};
 use super::verifier::Verifier;
 use crate::link::renewal::{Renewable, Text, Validity};
 use crate::link::{LinkError, LinkErrorKind};
 
 pub(super) struct Identity {
-    pub(super) provider: Arc<CryptoProvider>,
+    provider: Arc<CryptoProvider>,
     pub(super) servers: Arc<WebPkiServerVerifier>,
     clients: Arc<dyn ClientCertVerifier>,
     pub(super) key: Arc<CertifiedKey>,
@@ -30,19 +35,23 @@ impl Renewable for Identity {
 
     fn parse(texts: &[Text]) -> Result<Self, LinkError> {
         let (authority, certificate, key) = (&texts[0], &texts[1], &texts[2]);
-        let provider = provider();
+        let provider = provider()?;
         let roots = Arc::new(pem::authorities(authority)?);
         let chain = pem::certificates(certificate)?;
-        let signer = provider.key_provider.load_private_key(pem::key(key)?).map_err(|_| {
-            key.error("is not a valid key for ECDSA (P-256, P-384), Ed25519 or RSA (2048 to 4096 bits)")
+        let signer = provider.key_provider.load_private_key(pem::key(key)?);
+        let signer = signer.map_err(|_| {
+            let kinds = "ECDSA (P-256, P-384), Ed25519 or RSA (2048 to 4096 bits)";
+            key.error(format!("is not a valid key for {kinds}{}", provider_hint()))
         })?;
         let certified = CertifiedKey::new(chain, signer);
-        certified.keys_match().map_err(|error| match error {
-            Error::InconsistentKeys(_) => {
-                key.error(format!("does not belong to {}", certificate.name))
+        match certified.keys_match() {
+            // A provider need not reveal the public key. A wrong key then fails each handshake.
+            Ok(()) | Err(Error::InconsistentKeys(InconsistentKeys::Unknown)) => {}
+            Err(Error::InconsistentKeys(_)) => {
+                return Err(key.error(format!("does not belong to {}", certificate.name)));
             }
-            error => certificate.error(fault(&error)),
-        })?;
+            Err(error) => return Err(certificate.error(fault(&error))),
+        }
         let unusable = |error| authority.error(format!("cannot be used: {error}"));
         let servers = WebPkiServerVerifier::builder_with_provider(roots.clone(), provider.clone());
         let clients = WebPkiClientVerifier::builder_with_provider(roots, provider.clone());
@@ -81,8 +90,19 @@ impl Renewable for Identity {
 }
 
 impl Identity {
-    /// Checks the node's own certificate as its peers will.
+    /// Begins the configuration of one side of a direct link.
+    pub(super) fn configure<S: ConfigSide>(
+        &self,
+        builder: fn(Arc<CryptoProvider>) -> ConfigBuilder<S, WantsVersions>,
+    ) -> Result<ConfigBuilder<S, WantsVerifier>, LinkError> {
+        builder(self.provider.clone())
+            .with_protocol_versions(&[&TLS13])
+            .map_err(|error| unusable_provider("TLS 1.3", &error))
+    }
+
+    /// Checks the provider, and the node's own certificate as its peers will.
     pub(super) fn check(&self, node: &str, now: u64) -> Result<(), LinkError> {
+        self.configure(ClientConfig::builder_with_provider)?;
         let (verifier, now) = (self.verifier(), at(now));
         let (own, chain) = (&self.key.cert[0], &self.key.cert[1..]);
         let verified = verifier
@@ -114,13 +134,4 @@ impl Identity {
 
 fn at(seconds: u64) -> UnixTime {
     UnixTime::since_unix_epoch(std::time::Duration::from_secs(seconds))
-}
-
-/// Returns the algorithms of the links, whatever the default of the process is.
-#[allow(
-    deprecated,
-    reason = "ring has no post-quantum key exchange, but is a far smaller build than aws-lc"
-)]
-pub(in crate::link) fn provider() -> Arc<CryptoProvider> {
-    Arc::new(ring::default_provider())
 }

@@ -7,9 +7,10 @@ mod errors;
 mod handshake;
 mod identity;
 mod pem;
+pub(crate) mod provider;
 mod verifier;
 
 pub use credentials::Tls;
 pub(super) use errors::explain;
 #[cfg(feature = "nats")]
-pub(super) use {identity::provider, pem::authorities};
+pub(super) use pem::authorities;

@@ -19,6 +19,7 @@ mod nats_proxy;
 #[cfg(feature = "nats")]
 pub mod nats_server;
 mod pem;
+mod providers;
 mod renewal;
 mod simulated;
 pub mod support;

@@ -8,6 +8,7 @@ use std::{fmt, io};
 use rustls::{AlertDescription, CertificateError};
 use tokio_postgres::error::{DbError, SqlState};
 use zctor::extend::guard::plain;
+use zctor_cluster::__private::provider_hint;
 
 use super::password::NoPassword;
 
@@ -106,6 +107,7 @@ fn remedy_for_server(error: &DbError) -> &'static str {
 
 fn explain_tls(error: &rustls::Error) -> String {
     use CertificateError::*;
+    let hint = provider_hint();
     let remedy = match error {
         rustls::Error::InvalidCertificate(UnknownIssuer | BadSignature) => {
             return "the server's certificate has an unknown issuer; set `sslrootcert` to the file \
@@ -126,14 +128,14 @@ fn explain_tls(error: &rustls::Error) -> String {
         ) => {
             return format!(
                 "TLS has failed: the server's certificate is signed with an unsupported algorithm; \
-                 its authorities must sign with SHA-256 or SHA-384, and {KEYS}"
+                 its authorities must sign with SHA-256 or SHA-384, and {KEYS}{hint}"
             );
         }
         rustls::Error::AlertReceived(
             AlertDescription::HandshakeFailure | AlertDescription::InsufficientSecurity,
         ) => &format!(
             "the server's certificate must {KEYS}, and its `ssl_ecdh_curve` and `ssl_ciphers` must \
-             allow X25519, P-256 or P-384 with AES-GCM or ChaCha20"
+             allow X25519, P-256 or P-384 with AES-GCM or ChaCha20{hint}"
         ),
         rustls::Error::InvalidCertificate(_) => {
             "the server needs an X.509 version 3 certificate that is not an authority's, or else \
@@ -146,7 +148,7 @@ fn explain_tls(error: &rustls::Error) -> String {
             | AlertDescription::CertificateRequired
             | AlertDescription::DecryptError,
         ) => "give a certificate that the server trusts, with `sslcert` and `sslkey`",
-        _ => "the server must support TLS 1.2 or 1.3",
+        _ => &format!("the server must support TLS 1.2 or 1.3{hint}"),
     };
     format!("TLS has failed: {}; {remedy}", plain(error))
 }

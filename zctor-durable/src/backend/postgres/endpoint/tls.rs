@@ -4,11 +4,13 @@ use std::env;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rustls::crypto::{CryptoProvider, ring};
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConfig, InconsistentKeys};
+use zctor_cluster::__private::{built_in_provider, provider, provider_hint, unusable_provider};
+use zctor_cluster::link::LinkError;
 
 use super::parameters::Parameters;
 use super::verifier::{Trust, Verifier};
@@ -109,12 +111,7 @@ impl Tls {
 
     /// Reads the files, unless TLS is disabled. This blocks.
     pub(super) fn load(&self) -> Result<ClientConfig, String> {
-        // The process may have no default provider, or two to choose from.
-        #[allow(
-            deprecated,
-            reason = "zctor-cluster uses ring too, which is a far smaller build"
-        )]
-        let provider = Arc::new(ring::default_provider());
+        let provider = self.provider().map_err(|error| error.to_string())?;
         let is_used = self.mode != Mode::Disable;
         let verifier = Verifier {
             trust: if is_used { self.trust()? } else { None },
@@ -123,7 +120,7 @@ impl Tls {
         };
         let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
-            .map_err(|error| error.to_string())?
+            .map_err(|error| unusable_provider("TLS 1.2 or 1.3", &error).to_string())?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier));
         let mut config = match self.identity.as_ref().filter(|_| is_used) {
@@ -136,6 +133,32 @@ impl Tls {
         // As libpq does. `sslnegotiation=direct` needs it.
         config.alpn_protocols = vec![b"postgresql".to_vec()];
         Ok(config)
+    }
+
+    fn provider(&self) -> Result<Arc<CryptoProvider>, LinkError> {
+        let mut provider = provider()?;
+        // After a failed handshake `prefer` uses plain text, so a strict provider would turn the
+        // encryption off. Where plain text is allowed, ring's algorithms are the second choice.
+        if !self.is_required()
+            && let Some(ring) = built_in_provider()
+        {
+            let own = Arc::make_mut(&mut provider);
+            for suite in ring.cipher_suites {
+                if own
+                    .cipher_suites
+                    .iter()
+                    .all(|it| it.suite() != suite.suite())
+                {
+                    own.cipher_suites.push(suite);
+                }
+            }
+            for group in ring.kx_groups {
+                if own.kx_groups.iter().all(|it| it.name() != group.name()) {
+                    own.kx_groups.push(group);
+                }
+            }
+        }
+        Ok(provider)
     }
 
     fn trust(&self) -> Result<Option<Trust>, String> {
@@ -186,7 +209,7 @@ fn identity(chain: &Path, file: &Path, provider: &CryptoProvider) -> Result<Cert
     let key = PrivateKeyDer::from_pem_file(file)
         .map_err(|error| unreadable("sslkey", file, "a key without a passphrase", &error))?;
     let key = (provider.key_provider.load_private_key(key))
-        .map_err(|error| format!("cannot use `sslkey` {file:?}: {error}"))?;
+        .map_err(|error| format!("cannot use `sslkey` {file:?}: {error}{}", provider_hint()))?;
     let identity = CertifiedKey::new(certificates("sslcert", chain)?, key);
     // Other errors are left to the server, which accepts version 1 certificates too.
     match identity.keys_match() {
