@@ -103,6 +103,11 @@ impl ThreadSet {
         let all = state.live.is_empty();
         let handles = std::mem::take(&mut state.handles);
         drop(state);
+        // Windows lets no thread exit while another destroys its thread-locals, so a join would
+        // deadlock if the system is dropped by one of them. The wait above has covered the threads' work.
+        if cfg!(windows) {
+            return;
+        }
         for handle in handles {
             if all || handle.is_finished() {
                 // Its result says nothing: every panic is caught.
