@@ -19,7 +19,7 @@ use crate::backend::postgres::statement::Statement;
 use crate::table::layout::Table;
 use crate::table::migration::{Existing, ExistingColumn, plan};
 
-/// A statement that has met a lock is tried this many times, with this pause, in which the running nodes continue.
+/// A statement that has met a lock is tried again this many times, with this pause, in which the running nodes continue.
 const ATTEMPTS: u32 = 5;
 const PAUSE: Duration = Duration::from_secs(2);
 
@@ -40,7 +40,8 @@ pub(in crate::backend::postgres) async fn prepare(
     table: Arc<Table>,
 ) -> Result<(), Fault> {
     let (schema, name) = (target.schema(), &table.name);
-    for _ in 0..=ATTEMPTS {
+    // The last round only checks the result of the round before.
+    for may_alter in (0..=ATTEMPTS).map(|_| true).chain([false]) {
         if let Some(found) = inspect(connection, schema, &table).await? {
             let additions = plan(&table, &found.existing).map_err(Fault::Unfit)?;
             if found.has_row_security {
@@ -55,6 +56,9 @@ pub(in crate::backend::postgres) async fn prepare(
                 }
                 return Ok(());
             }
+        }
+        if !may_alter {
+            break;
         }
         match connection
             .run_script(&ddl::sql(schema, [&*table], Indexed::New), CREATION)

@@ -4,6 +4,7 @@ use super::rig::{Frozen, SERVER, assert_says, eventually, join, new_store};
 use crate::backend::tests::orders::{filling, order, orders};
 use crate::backend::tests::rig::{block_on, claim, state};
 use crate::backend::{Backend, Failed};
+use crate::error::StoreError;
 
 #[test]
 #[ignore = "needs PostgreSQL"]
@@ -64,24 +65,48 @@ fn column_that_waits_for_a_reader_lets_commits_pass() {
     let ((schema, url), view) = (new_store(), orders(&["status"]));
     let node = join(&url, 1);
     node.start(&view);
-    let reader = Frozen::after(&SERVER, &format!("SELECT FROM {schema}.orders"));
-    let wider = orders(&["status", "more"]);
-    let prepare = || node.backend.prepare_table(wider.clone(), 0);
-    let holds = format!(
-        "SELECT count(*) FROM pg_locks
-         WHERE relation = '{schema}.orders'::regclass AND mode = 'ShareUpdateExclusiveLock' AND granted"
+    // A start gives up after a number of pauses. Here its first pause lasts until the reader has finished.
+    SERVER.sql(&format!(
+        "CREATE TABLE {schema}.gate ();
+         CREATE FUNCTION {schema}.pg_sleep(float8) RETURNS void LANGUAGE plpgsql SET lock_timeout = 0
+         AS $$ BEGIN LOCK TABLE {schema}.gate; END $$;
+         ALTER FUNCTION {schema}.zctor_lock_table_1 SET search_path = {schema}, pg_catalog"
+    ));
+    let reader = Frozen::after(
+        &SERVER,
+        &format!("SELECT FROM {schema}.orders, {schema}.gate"),
     );
-    let mut start = prepare();
-    eventually(|| {
-        // On a slow machine the start may give up first.
-        if futures_util::FutureExt::now_or_never(&mut start).is_some() {
-            start = prepare();
-        }
-        SERVER.sql(&holds) == "1"
-    });
+    let wider = orders(&["status", "more"]);
+    let start = node.backend.prepare_table(wider.clone(), 0);
+    let pauses = format!(
+        "SELECT count(*) FROM pg_locks WHERE relation = '{schema}.gate'::regclass AND NOT granted"
+    );
+    eventually(|| SERVER.sql(&pauses) == "1");
     node.write(&[order(&view, 1, &[1])]);
     assert!(reader.runs("COMMIT"));
-    block_on(start).or_else(|_| block_on(prepare())).unwrap();
+    block_on(start).unwrap();
     node.write(&[order(&wider, 2, &[1, 1])]);
     node.write(&[order(&view, 3, &[1])]);
+}
+
+/// Adds a column to a table that is in use during so many attempts.
+fn add_column_after(failures: u32) -> Result<(), StoreError> {
+    let (schema, url) = new_store();
+    let node = join(&url, 1);
+    node.start(&orders(&["status"]));
+    SERVER.sql(&format!(
+        "CREATE SEQUENCE {schema}.attempts;
+         CREATE OR REPLACE FUNCTION {schema}.zctor_lock_table_1(of_table regclass) RETURNS void LANGUAGE plpgsql
+         AS $$ BEGIN IF nextval('{schema}.attempts') <= {failures} THEN RAISE lock_not_available; END IF; END $$"
+    ));
+    block_on(node.backend.prepare_table(orders(&["status", "more"]), 0))
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn start_fails_only_if_its_last_attempt_to_add_a_column_fails() {
+    let too_late = std::thread::spawn(|| add_column_after(6));
+    add_column_after(5).unwrap();
+    let error = too_late.join().unwrap().unwrap_err();
+    assert_says(&error, &["another session keeps using it"]);
 }
