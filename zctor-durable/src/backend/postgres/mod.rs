@@ -44,7 +44,7 @@ use self::io_thread::IoThread;
 use self::pool::{Pool, Purpose};
 use self::statement::Scope;
 use super::batch::Batch;
-use super::delivery::{LanePage, LaneRead, Page, Scan};
+use super::delivery::{Index, LanePage, LaneRead, Page, Scan};
 use super::diagnosis::Diagnosis;
 use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
 use super::rows::{Address, Dead};
@@ -76,6 +76,8 @@ enum Via {
     Own(Purpose),
     /// Any that is free while a commit has its own.
     Spare,
+    /// The connection of surveys, ahead of the calls that wait for it.
+    Urgent,
     Tables,
 }
 
@@ -144,6 +146,7 @@ impl Postgres {
                 let turn = match via {
                     Via::Own(purpose) => shared.pool.turn(purpose).boxed(),
                     Via::Spare => shared.pool.spare_turn().boxed(),
+                    Via::Urgent => shared.pool.urgent_turn().boxed(),
                     Via::Tables => shared.table_pool.spare_turn().boxed(),
                 };
                 match select(wanted.closed().boxed(), turn).await {
@@ -233,12 +236,16 @@ impl Backend for Postgres {
     }
 
     fn scan(&self, scan: Scan) -> Answer<Page> {
-        let purpose = if delivery::is_long(&scan) {
-            Purpose::Survey
+        // A node that gains shards scans three indexes for each enum. None of an enum's timers fires before
+        // their scan has ended, whereas new tells need no scan.
+        let via = if !delivery::is_long(&scan) {
+            Via::Own(Purpose::Load)
+        } else if scan.index == Index::Timers {
+            Via::Urgent
         } else {
-            Purpose::Load
+            Via::Own(Purpose::Survey)
         };
-        self.ask(purpose, "read", move |connection, shared| {
+        self.ask(via, "read", move |connection, shared| {
             Box::pin(async move { delivery::scan(connection, shared.scope(), &scan).await })
         })
     }

@@ -44,6 +44,8 @@ pub(super) struct Pool {
     pub(super) target: Target,
     /// Each has the duration of its last turn.
     turns: [sync::Mutex<Duration>; 3],
+    /// Lets only one ordinary call at a time wait for the turn of surveys, so that urgent ones overtake the rest.
+    survey_gate: sync::Mutex<()>,
     shared: Arc<Shared>,
 }
 
@@ -73,11 +75,25 @@ impl Pool {
         Pool {
             target,
             turns: Default::default(),
+            survey_gate: sync::Mutex::default(),
             shared,
         }
     }
 
     pub(super) async fn turn(&self, purpose: Purpose) -> Turn<'_> {
+        let _gate = match purpose {
+            Purpose::Survey => Some(self.survey_gate.lock().await),
+            Purpose::Write | Purpose::Load => None,
+        };
+        self.enqueue(purpose).await
+    }
+
+    /// Returns the turn of surveys, ahead of all but one of the ordinary calls that wait for it.
+    pub(super) async fn urgent_turn(&self) -> Turn<'_> {
+        self.enqueue(Purpose::Survey).await
+    }
+
+    async fn enqueue(&self, purpose: Purpose) -> Turn<'_> {
         Turn {
             shared: &self.shared,
             purpose,

@@ -8,6 +8,7 @@ mod locks;
 mod opening;
 mod plans;
 pub(super) mod rig;
+mod scans;
 mod table_locks;
 mod table_plans;
 mod table_starts;
