@@ -3,6 +3,7 @@
 //! It never waits, so requests enter the mailbox of their key in the order in which they arrived.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -121,7 +122,8 @@ impl GatewayActor for GatewayState {
         }
         let status = lock(&self.0.status);
         let is_serving = matches!(status.comparison, Comparison::Passed { .. })
-            && status.term.end.get().is_none();
+            && status.term.end.get().is_none()
+            && !self.0.has_left.load(Relaxed);
         is_serving.then(|| Standing {
             process: self.0.contact.process,
             node: status.term.node,

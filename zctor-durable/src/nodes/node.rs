@@ -1,7 +1,7 @@
 //! [`Node`]: the state that the tasks of one node share.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -29,6 +29,8 @@ pub(super) struct Node {
     /// The names of the store's database and schema.
     pub(super) place: String,
     pub(super) status: Mutex<Status>,
+    /// Set when the node has left the roster in its shutdown.
+    pub(super) has_left: AtomicBool,
     /// The kinds whose actors run here.
     pub(super) hosted: Mutex<BTreeMap<Arc<str>, Arc<dyn Inbox>>>,
     /// The kinds for which this node has handles.
@@ -75,6 +77,7 @@ impl Node {
             contact,
             place,
             status: Mutex::new(status),
+            has_left: AtomicBool::new(false),
             hosted: Mutex::default(),
             called: Mutex::default(),
             directory: Mutex::default(),

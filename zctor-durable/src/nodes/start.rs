@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::pin::pin;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -86,7 +87,13 @@ pub(crate) async fn join(
         let partitions = partitions::watch(&watched.0, &*watched.1, failure_timeout);
         let checks = future::join(lookout.run(&gateway), partitions);
         select(pin!(manager.run(pace)), pin!(checks)).await;
-        gateway.stop();
+        if watched.0.engine.system.is_shutting_down() {
+            // The other nodes tell the gateway until they have read the roster, and would log each refusal as
+            // a lost tell. So it stays until the system ends.
+            watched.0.has_left.store(true, Relaxed);
+        } else {
+            gateway.stop();
+        }
     });
 
     registered.map_err(|error| StoreError::caused("the store cannot use this cluster", error))?;
