@@ -224,7 +224,7 @@ impl Engine {
 
     /// Returns true if an enum with this stored name runs here or on another node.
     pub(crate) fn is_claimed(&self, kind: &str) -> bool {
-        lock(&self.kinds).contains_key(kind) || self.findings.is_hosted(kind)
+        lock(&self.kinds).contains_key(kind) || self.findings.is_hosted(kind, self.system.now())
     }
 
     /// Returns the limit of waiting tells for a kind. One that does not run here has the lowest.

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicI64};
 use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
 
 use zctor::extend::guard::lock;
 
 use super::health::ages::Ages;
+use super::health::lateness::Lateness;
 use super::health::retries::Retries;
 use crate::backend::Survey;
 use crate::backend::rows::Address;
@@ -18,16 +20,22 @@ const MAX_UNREADABLE: usize = 100;
 /// The milliseconds for which a survey counts as fresh.
 const FRESH: i64 = 1_000;
 
+/// The time in which the only host of a kind is expected back from a restart.
+const RESTART: Duration = Duration::from_secs(10);
+
 #[derive(Default)]
 pub(crate) struct Findings {
     survey: Mutex<Arc<Survey>>,
     /// The kinds that run on any node of a shared store.
     hosted: Mutex<BTreeSet<Arc<str>>>,
+    /// The time at which each kind has last lost its only host.
+    abandoned_at: Mutex<BTreeMap<Arc<str>, Instant>>,
     /// The kinds that were reported because no enum claims them.
     pub(super) unclaimed: Mutex<BTreeSet<Arc<str>>>,
     /// The workers whose jobs wait for a free slot, and the engine's uptime since which some always have.
     pub(super) saturated: Mutex<BTreeMap<Arc<str>, i64>>,
     pub(crate) ages: Mutex<Ages>,
+    pub(crate) lateness: Mutex<Lateness>,
     /// The kinds of which a shard has no owner that this node reaches.
     pub(crate) unreached: Mutex<BTreeSet<Arc<str>>>,
     pub(crate) retries: Retries,
@@ -49,6 +57,7 @@ impl Findings {
 
     pub(super) fn update(&self, survey: Survey, now: i64) {
         lock(&self.ages).update(&survey, now);
+        lock(&self.lateness).update(&survey, now);
         self.has_crowded.store(!survey.crowded.is_empty(), Relaxed);
         *lock(&self.survey) = Arc::new(survey);
     }
@@ -57,12 +66,20 @@ impl Findings {
         lock(&self.hosted).clone()
     }
 
-    pub(super) fn is_hosted(&self, kind: &str) -> bool {
-        lock(&self.hosted).contains(kind)
+    /// Returns true if a kind has a host, or has lost one that may only be restarting.
+    pub(super) fn is_hosted(&self, kind: &str, now: Instant) -> bool {
+        let hosted = lock(&self.hosted);
+        let is_recent = |at: &Instant| now.saturating_duration_since(*at) < RESTART;
+        hosted.contains(kind) || lock(&self.abandoned_at).get(kind).is_some_and(is_recent)
     }
 
-    pub(crate) fn set_hosted(&self, kinds: BTreeSet<Arc<str>>) {
-        *lock(&self.hosted) = kinds;
+    pub(crate) fn set_hosted(&self, kinds: BTreeSet<Arc<str>>, now: Instant) {
+        let hosted = &mut *lock(&self.hosted);
+        let abandoned = hosted
+            .difference(&kinds)
+            .map(|kind| (Arc::clone(kind), now));
+        lock(&self.abandoned_at).extend(abandoned);
+        *hosted = kinds;
     }
 
     /// Returns true about once a second. The caller then requests a survey.

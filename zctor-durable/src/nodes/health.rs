@@ -50,12 +50,19 @@ const OPEN: Series = Series::gauge(
     "Calls from this node that have no outcome yet.",
 );
 
+/// One absence. Reports can be minutes apart, so a second move of a shard, or a new process under an old
+/// name, must not pass for the absence that the last report has seen.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Missing {
+    Link { process: i64 },
+    Owner { shard: u8, epoch: i64 },
+}
+
 struct Trouble {
     text: String,
     detail: String,
     /// Each is timed by itself, because some shard is without an owner throughout a long rebalancing.
-    /// None stands for a whole node.
-    shards: Vec<Option<usize>>,
+    missing: Vec<Missing>,
     /// The kinds whose calls it delays.
     kinds: Vec<Arc<str>>,
 }
@@ -63,7 +70,7 @@ struct Trouble {
 pub(super) fn register(node: &Arc<Node>) -> Registration {
     let (system, node) = (&node.engine.system, Arc::clone(node));
     // The time at which each present trouble was first seen.
-    let seen = Mutex::new(BTreeMap::<String, BTreeMap<Option<usize>, Instant>>::new());
+    let seen = Mutex::new(BTreeMap::<String, BTreeMap<Missing, Instant>>::new());
     zctor_health::register(system, move |report| {
         let now = node.engine.system.now();
         report.check(SHARDS);
@@ -77,13 +84,13 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
         for Trouble {
             text,
             detail,
-            shards,
+            missing,
             kinds,
         } in troubles
         {
             let known = before.remove(&text).unwrap_or_default();
-            let since = |shard| (shard, known.get(&shard).copied().unwrap_or(now));
-            let times = BTreeMap::from_iter(shards.into_iter().map(since));
+            let since = |it| (it, known.get(&it).copied().unwrap_or(now));
+            let times = BTreeMap::from_iter(missing.into_iter().map(since));
             let lasted = now.saturating_duration_since(*times.values().min().unwrap_or(&now));
             if lasted >= GRACE {
                 let (mut problem, traffic) = (
@@ -206,14 +213,19 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
             troubles.push(Trouble {
                 text,
                 detail,
-                shards: vec![None],
+                missing: vec![Missing::Link {
+                    process: member.contact.process,
+                }],
                 kinds: member.kinds.iter().filter(|_| total > 0).cloned().collect(),
             });
         }
     }
     for (kind, owners) in owners {
-        let free = (0..owners.len()).filter(|shard| owners[*shard].is_none());
-        let shards = Vec::from_iter(free.map(Some));
+        let free = (0..=u8::MAX).filter(|shard| owners[usize::from(*shard)].is_none());
+        let shards = Vec::from_iter(free.map(|shard| Missing::Owner {
+            shard,
+            epoch: directory.holder(kind, shard).epoch,
+        }));
         // Without the database, no node can claim them.
         if !shards.is_empty() && !node.engine.meters.is_failing(node.engine.uptime()) {
             let text = format!("shards of {} have no owner", plain(kind));
@@ -221,7 +233,7 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
             troubles.push(Trouble {
                 text,
                 detail,
-                shards,
+                missing: shards,
                 kinds: vec![Arc::clone(kind)],
             });
         }

@@ -273,7 +273,7 @@ impl ShardManager {
             .members
             .iter()
             .flat_map(|it| it.kinds.iter().cloned());
-        node.engine.findings.set_hosted(hosted.collect());
+        node.engine.findings.set_hosted(hosted.collect(), at);
         if has_moved && self.term.end.get().is_none() {
             // The tells of a key that arrives must sort after those that it has sent elsewhere.
             node.engine.ids.pass(roster.clock);
@@ -289,6 +289,7 @@ impl ShardManager {
         self.note_read(number, &directory, roster.timeline);
         if has_moved {
             lock(&node.moves).record(&directory, at);
+            lock(&node.engine.findings.lateness).note_move(node.engine.now());
             node.changed.notify_waiters();
         }
         Ok(())

@@ -95,8 +95,10 @@ impl Counts {
     }
 
     pub(super) fn is_slow(&self, now: i64) -> bool {
+        // One slow commit must not weigh more in a new process, whose first commits meet cold caches.
+        let seconds = self.recent_seconds * self.commits.min(10) as f64 / 10.0;
         // The average follows a slow link only after ten commits, by when actors seem stuck.
-        (self.recent_seconds >= SLOW.as_secs_f64() || self.cause == Some(Cause::Latency))
+        (seconds >= SLOW.as_secs_f64() || self.cause == Some(Cause::Latency))
             && now - self.slow_at < MEMORY
     }
 
@@ -265,6 +267,16 @@ mod tests {
             meters.end(Activity::Commit, now);
         }
         meters.counts().sluggish(now).is_some()
+    }
+
+    #[test]
+    fn new_process_is_slow_after_several_slow_commits_and_not_after_its_first() {
+        let meters = Meters::default();
+        let verdicts = [(); 3].map(|()| {
+            meters.committed(4 * SLOW, 1, 0);
+            meters.counts().is_slow(0)
+        });
+        assert_eq!(verdicts, [false, false, true]);
     }
 
     #[test]

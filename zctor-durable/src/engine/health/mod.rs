@@ -8,6 +8,7 @@ pub(super) mod ages;
 pub(super) mod database;
 pub(super) mod doctor;
 pub(super) mod kinds;
+pub(crate) mod lateness;
 pub(super) mod meters;
 pub(crate) mod retries;
 pub(crate) mod text;

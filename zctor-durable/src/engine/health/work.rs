@@ -21,7 +21,7 @@ pub(super) const BACKLOG: Check = Check::new(
 pub(super) const TIMERS: Check = Check::new(
     "store_timers",
     "Late timers",
-    "a stored timer is more than 5 s late",
+    "a stored timer is more than 5 s late, and around a move of shards that lasts for 10 s",
 );
 pub(super) const ROWS: Check = Check::new(
     "store_rows",
@@ -144,7 +144,8 @@ impl Work<'_> {
     fn late_timers(&self) -> Option<Problem> {
         let late = self
             .stored
-            .filter(|stored| stored.late_timers > 0)?
+            .filter(|stored| stored.late_timers > 0)
+            .filter(|_| lock(&self.engine.findings.lateness).is_problem(self.kind))?
             .late_timers;
         let problem = Problem::warning(format!("timers of {} are late", plain(self.kind)));
         Some(problem.detail(format!("{late} by more than 5 s")))

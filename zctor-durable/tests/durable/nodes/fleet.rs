@@ -215,7 +215,12 @@ fn run_seed(seed: u64, test: Test<'_>) {
 
 /// Runs a test with a few seeds, on a database whose calls take up to 4 ms.
 pub fn on_fleet(test: impl AsyncFn(Fleet)) {
-    for seed in 0..rounds(3) {
+    on_fleets(3, test);
+}
+
+/// Like [`on_fleet`], with so many seeds in a long run.
+pub fn on_fleets(seeds: u64, test: impl AsyncFn(Fleet)) {
+    for seed in 0..rounds(seeds) {
         run_seed(seed, &|fleet| {
             // The lowest rate only delays.
             fleet.database.set_fault_rate(1e-12);

@@ -201,3 +201,94 @@ fn lost_commits_are_reported_until_they_are_acknowledged() {
         assert_eq!(problems_after(&fleet, "a", 1).await, [""; 0]);
     });
 }
+
+async fn assert_well_for(fleet: &Fleet, name: &str, seconds: u32) {
+    for second in 0..seconds {
+        assert_eq!(
+            collect(&fleet.system(name)).problems,
+            [],
+            "after {second} s"
+        );
+        fleet.sleep(SECOND).await;
+    }
+}
+
+#[test]
+fn timer_that_waits_for_the_move_of_its_shard_is_no_problem() {
+    on_fleet(async |fleet| {
+        let [a, _] = fleet.hosts(["a", "b"]).await;
+        let [key] = &a.keys().await;
+        fleet.sleep(11 * SECOND).await;
+        run(&a.notebooks, key, &[Later(SECOND, vec![Write(1)])]).await;
+        a.node
+            .spawn(a.notebooks.get(key).linger(vec![], 9 * SECOND));
+        fleet.sleep(100 * MS).await;
+        let inspect = async {
+            assert_well_for(&fleet, "b", 8).await;
+            assert_eq!(fleet.series("b", "late_timers"), 1);
+            assert_well_for(&fleet, "b", 12).await;
+        };
+        tokio::join!(fleet.shut_down("a"), inspect);
+    });
+}
+
+#[test]
+fn moves_delay_the_report_of_a_stuck_timer_by_at_most_10_seconds() {
+    for (has_moves, seconds) in [(false, 8), (true, 18)] {
+        on_fleet(async |fleet| {
+            let [a] = fleet.hosts(["a"]).await;
+            fleet.sleep(11 * SECOND).await;
+            run(&a.notebooks, "n", &[SlowTimer(MS, 25 * SECOND, vec![])]).await;
+            let restarts = async {
+                for _ in (0..4).filter(|_| has_moves) {
+                    fleet.host("b").await;
+                    fleet.sleep(4 * SECOND).await;
+                    fleet.shut_down("b").await;
+                }
+            };
+            let (problems, ()) = tokio::join!(problems_after(&fleet, "a", seconds), restarts);
+            is_one(&problems, &["timers of Notebook are late"]);
+        });
+    }
+}
+
+#[test]
+fn two_reports_that_each_meet_a_move_find_no_problem() {
+    on_fleet(async |fleet| {
+        fleet.caller("web").await;
+        for _ in 0..2 {
+            fleet.hosts(["a"]).await;
+            fleet.sleep(6 * SECOND).await;
+            fleet.shut_down("a").await;
+            fleet.sleep(SECOND).await;
+            assert_eq!(fleet.shard_problems("web"), [""; 0]);
+        }
+    });
+}
+
+#[test]
+fn kind_is_unclaimed_only_if_its_last_host_stays_away_for_10_seconds() {
+    on_fleet(async |fleet| {
+        let [a] = fleet.hosts(["a"]).await;
+        let _store = fleet.join("other").await;
+        run(&a.notebooks, "n", &[Write(1)]).await;
+        fleet.sleep(30 * SECOND).await;
+        fleet.shut_down("a").await;
+        assert_well_for(&fleet, "other", 9).await;
+        let problems = problems_after(&fleet, "other", 2).await;
+        is_one(&problems, &["no enum claims the stored kind Notebook"]);
+    });
+}
+
+#[test]
+fn crawler_of_unknown_keys_is_no_problem() {
+    on_fleet(async |fleet| {
+        let [a] = fleet.hosts(["a"]).await;
+        for second in 0..20 {
+            for number in 0..20 {
+                lines(&a.notebooks, &format!("{second}-{number}")).await;
+            }
+            assert_well_for(&fleet, "a", 1).await;
+        }
+    });
+}

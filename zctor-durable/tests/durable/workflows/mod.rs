@@ -11,4 +11,5 @@ mod repairs;
 mod times;
 #[cfg(feature = "tracing")]
 mod traces;
+mod updates;
 mod workshop;
