@@ -103,6 +103,13 @@ impl Database {
         (rows.is_complete(name), integers.collect())
     }
 
+    /// Returns the number of calls that have read stored messages for their delivery.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn lane_reads(&self) -> u64 {
+        lock(&self.0).lane_reads
+    }
+
     /// Begins a new timeline, as the promotion of a standby does.
     #[doc(hidden)]
     pub fn promote(&self) {

@@ -41,6 +41,7 @@ pub(crate) struct Tables {
     /// The share of calls that meet a fault.
     pub(crate) fault_rate: f64,
     pub(crate) is_down: bool,
+    pub(crate) lane_reads: u64,
     /// The names of the nodes whose calls all fail.
     pub(crate) cut_off: BTreeSet<String>,
     /// The names of the nodes whose calls reach another database.
@@ -261,6 +262,7 @@ impl Backend for Memory {
     }
 
     fn lanes(&self, read: LaneRead) -> Answer<Vec<LanePage>> {
+        lock(&self.tables).lane_reads += 1;
         self.query_on(false, move |rows| rows.lanes(&read))
     }
 

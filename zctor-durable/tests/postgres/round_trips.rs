@@ -2,7 +2,7 @@
 
 use zctor_durable::prelude::*;
 
-use crate::delivery::{Host, wait_for_two_owners};
+use crate::delivery::Host;
 use crate::notebook::Step::{self, Write};
 use crate::notebook::tell;
 use crate::postgres::proxy::{Links, Proxy};
@@ -86,26 +86,31 @@ fn key_with_very_many_receipts_reads_for_its_waiting_calls_together() {
     });
 }
 
+/// Between nodes, a notice that is 250 ms late causes a read, so `nodes::offers` counts those in the simulation.
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn tells_in_a_row_are_not_read_back() {
     within(20, || {
         let server = server();
-        let hosts = [(); 2].map(|()| Host::start(&server.url()));
-        wait_for_two_owners(&server);
+        // The sweep after the claims may run at any time, and a tell that it finds is read. So it finds none.
+        Node::start(server.url()).stop();
+        server.sql(
+            "DROP FUNCTION zctor.zctor_scan_tells_1;
+             CREATE FUNCTION zctor.zctor_scan_tells_1(text, bytea, text, text, bigint, bigint)
+             RETURNS TABLE (key text, lane text) LANGUAGE plpgsql AS 'BEGIN END'",
+        );
+        let host = Host::start(&server.url());
         let chain = (0..20).fold(vec![Write(1)], |rest: Vec<Step>, key| {
             vec![tell(&key.to_string(), &rest)]
         });
-        // A sweep after a move may find a tell first, and so may one on a slow machine.
-        eventually("a chain needs no read", || {
-            let run = || {
-                hosts[0].run("start", &chain);
-                eventually("all tells arrive", || {
-                    server.sql("SELECT count(*) FROM zctor.zctor_messages") == "0"
-                });
-            };
-            calls(&server, "zctor_scan_lanes_1", run) == 0
+        let reads = calls(&server, "zctor_scan_lanes_1", || {
+            host.run("start", &chain);
+            eventually("all tells arrive", || {
+                server.sql("SELECT count(*) FROM zctor.zctor_messages") == "0"
+            });
         });
-        hosts.into_iter().for_each(|host| host.node.stop());
+        assert_eq!(reads, 0);
+        assert_eq!(host.run("0", &[]), [1]);
+        host.node.stop();
     });
 }

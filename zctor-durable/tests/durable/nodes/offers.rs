@@ -6,6 +6,30 @@ use crate::notebook::{lines, run, tell};
 use crate::{MINUTE, SECOND};
 
 #[test]
+fn chain_of_tells_between_nodes_needs_no_read() {
+    on_fleet(async |fleet| {
+        let [a, b] = fleet.hosts(["a", "b"]).await;
+        let pairs = a.keys::<5>().await.into_iter().zip(b.keys::<5>().await);
+        let keys = Vec::from_iter(pairs.flat_map(<[_; 2]>::from));
+        let chain = keys.iter().fold(Write(1), |rest, key| tell(key, &[rest]));
+        let reads = async |step| {
+            let before = fleet.database.lane_reads();
+            run(&a.notebooks, "start", &[step]).await;
+            fleet.sleep(2 * SECOND).await;
+            fleet.database.lane_reads() - before
+        };
+        // The first notice after a move brings no tells, and causes a sweep.
+        reads(chain.clone()).await;
+        for _ in 0..3 {
+            fleet.dawdle().await;
+            assert_eq!(reads(chain.clone()).await, 0);
+        }
+        assert_eq!(reads(Later(SECOND, vec![])).await, 1, "a timer is read");
+        assert_eq!(lines(&b.notebooks, &keys[0]).await, [1; 4]);
+    });
+}
+
+#[test]
 fn late_notice_does_not_repeat_a_tell_that_a_sweep_has_found() {
     on_fleet(async |fleet| {
         let [a, b] = fleet.hosts(["a", "b"]).await;
