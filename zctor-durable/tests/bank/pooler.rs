@@ -18,22 +18,14 @@ fn transfers_through_pgpool_with_lagging_standby_succeed_and_are_exact() {
         answers.contains("on") && answers.contains("off")
     });
 
-    // A refused start is repeated, so that it does not hide what happens to the balances.
-    let mut refusals = Vec::new();
-    let mut start = |node: &mut Node| {
-        wait_until("a node starts", || {
-            let start = node.try_start(current(), &pgpool.url());
-            start.map_err(|refusal| refusals.push(refusal)).is_ok()
-        });
-    };
     let mut nodes = ["a", "b"].map(Node::linked);
-    start(&mut nodes[0]);
+    nodes[0].start(current(), &pgpool.url());
     let balancer = Balancer::of(&nodes[..1]);
     let mut load = Load::start(&balancer);
     load.visit_all_shards();
 
     // With a long lag, shards move while the standby has their old owner and old states.
-    start(&mut nodes[1]);
+    nodes[1].start(current(), &pgpool.url());
     balancer.admit(&nodes[1]);
     wait_for_even_shards(&nodes);
     load.visit_all_shards();
@@ -44,5 +36,4 @@ fn transfers_through_pgpool_with_lagging_standby_succeed_and_are_exact() {
     standby.catch_up_with(&primary);
     load.wait_for_more(100);
     load.audit(&primary);
-    assert!(refusals.is_empty(), "starts have failed: {refusals:#?}");
 }

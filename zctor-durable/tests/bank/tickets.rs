@@ -181,22 +181,41 @@ fn kills_and_freezes_beside_the_last_release_leave_no_order_open() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn orders_that_expire_during_their_charge_are_refunded() {
+fn orders_whose_hold_is_shorter_than_a_charge_end_with_exact_payments() {
     let mut shop = Shop::open(
         Server::start(),
         &["--wait=0", "--provider-delay=4", "--hold=2"],
     );
-    // On a slow machine, a whole round may expire before its charges begin.
-    wait_for("a card was charged and refunded", || {
-        shop.order(20, 0..3);
-        shop.restart(1, Node::kill);
-        shop.audit();
-        let refunds = "SELECT sum((state::json->>'refunded_cents')::int) FROM zctor.zctor_states WHERE kind = 'Payment'";
-        shop.server
-            .sql(refunds)
-            .parse::<std::num::NonZeroU32>()
-            .map_err(|error| error.to_string())
-    });
+    shop.order(20, 0..3);
+    shop.restart(1, Node::kill);
+    shop.audit();
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn orders_that_expire_during_their_charge_are_refunded() {
+    // A short hold could expire before any charge has begun, so the test itself makes the timers due.
+    let mut shop = Shop::open(Server::start(), &["--wait=0", "--provider-delay=0"]);
+    for node in &shop.nodes {
+        node.folder().write("provider.txt", "slow");
+    }
+    shop.order(20, 0..3);
+    let expiries = "kind = 'Order' AND lane LIKE '%expiry'";
+    let unexpired = format!("SELECT count(*) FROM zctor.zctor_messages WHERE {expiries}");
+    shop.wait_for_sql(&unexpired, "20");
+    let owners =
+        "SELECT count(DISTINCT node) FROM zctor.zctor_shards WHERE kind = 'Order' AND node <> 0";
+    shop.wait_for_sql(owners, "3");
+    shop.server.sql(&format!(
+        "UPDATE zctor.zctor_messages SET due = 1 WHERE {expiries}"
+    ));
+    // Only a node that gains shards reads its timers again.
+    shop.nodes[1..].iter().for_each(Node::kill);
+    shop.wait_for_sql(&unexpired, "0");
+    shop.nodes[0].folder().write("provider.txt", "up");
+    assert_eq!(shop.audit(), 0);
+    let refunds = "SELECT sum((state::json->>'refunded_cents')::int) > 0 FROM zctor.zctor_states WHERE kind = 'Payment'";
+    assert_eq!(shop.server.sql(refunds), "t");
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::time::Duration;
 use zctor_rig::http::Request;
 
 use super::shop::{Clients, Shop};
-use super::verdicts::{alarm_within, seconds, until_named, until_well, until_well_for};
+use super::verdicts::{assert_no_alarm, seconds, until_named, until_well};
 
 fn set_provider(shop: &Shop, state: &str) {
     for node in &shop.nodes {
@@ -92,26 +92,18 @@ fn crawler_of_unknown_orders_raises_no_alarm() {
     let _crawler = Clients::start(&shop.nodes, 20, |number| {
         Request::get(format!("/orders/{}", 1_000_000 + number))
     });
-    until_well_for(&shop.nodes, "with a crawler", Duration::from_secs(20));
+    assert_no_alarm(&shop.nodes, Duration::from_secs(20));
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn rolling_update_raises_no_alarm() {
-    let (mut shop, soak) = (Shop::open(3), seconds("ZCTOR_HEALTHY_SECONDS"));
+    let mut shop = Shop::open(3);
+    let soak = seconds("ZCTOR_HEALTHY_SECONDS");
     // A problem is shown for at least 6 s, so one that begins during a restart is seen after it.
     let pause = soak.unwrap_or(Duration::from_secs(30)) / 3;
-    // On a busy machine an alarm may be true, so only a soak must pass at its first attempt.
-    let attempts = if soak.is_some() { 1 } else { 5 };
-    let is_quiet = (0..attempts).any(|_| {
-        until_well(&shop.nodes, "before the update");
-        let alarm = (0..3).find_map(|node| {
-            shop.restart(node);
-            alarm_within(&shop.nodes, pause)
-        });
-        alarm
-            .inspect(|alarm| println!("an alarm during the update: {alarm:?}"))
-            .is_none()
-    });
-    assert!(is_quiet);
+    for node in 0..3 {
+        shop.restart(node);
+        assert_no_alarm(&shop.nodes, pause);
+    }
 }

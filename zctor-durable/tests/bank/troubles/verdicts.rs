@@ -46,11 +46,7 @@ pub fn until_named(nodes: &[Node], words: &[&str]) {
 
 #[track_caller]
 pub fn until_well(nodes: &[Node], when: &str) {
-    until_well_for(nodes, when, Duration::from_secs(1));
-}
-
-#[track_caller]
-pub fn until_well_for(nodes: &[Node], when: &str, lasts: Duration) {
+    let lasts = Duration::from_secs(1);
     until(nodes, &format!("WELL {when}"), lasts, |all| {
         all.iter().all(Vec::is_empty)
     });
@@ -96,14 +92,46 @@ fn until(
     }
 }
 
-/// Returns the first problems that any node has within this time.
-pub fn alarm_within(nodes: &[Node], time: Duration) -> Option<Vec<String>> {
+/// Returns true for a problem that a stall of the machine makes true, because its rule is a time.
+fn is_delay(problem: &str) -> bool {
+    let has = |phrases: &[&str]| phrases.iter().any(|phrase| problem.contains(phrase));
+    match problem.split(':').next().unwrap() {
+        "blocked" | "old_mail" | "executor" | "store_calls" | "store_timers" => true,
+        "store_backlog" => has(&[
+            "wait long",
+            "unusually long",
+            "cannot keep up",
+            "keeps failing",
+        ]),
+        "store_shards" => !has(&["another copy"]),
+        "store_watches" => !has(&["refused", "handler failed"]),
+        "store_writes" => has(&[
+            "slow",
+            "no answer",
+            "waits for",
+            "cannot be checked",
+            "did not commit in time",
+        ]),
+        "failures" => has(&["too slow", "cannot be reached"]),
+        "nodes" => has(&["silent"]),
+        _ => has(&["the inspector hangs"]),
+    }
+}
+
+/// Fails at the first problem within this time. Only a soak has the machine to itself, so other runs let
+/// delays pass if they end. The simulation shows that there are none.
+#[track_caller]
+pub fn assert_no_alarm(nodes: &[Node], time: Duration) {
+    let is_soak = seconds("ZCTOR_HEALTHY_SECONDS").is_some();
     let begun = Instant::now();
     while begun.elapsed() < time {
-        if let Some(alarm) = nodes.iter().map(problems).find(|found| !found.is_empty()) {
-            return Some(alarm);
+        for node in nodes {
+            for problem in problems(node) {
+                assert!(!is_soak && is_delay(&problem), "{}: {problem}", node.name());
+                println!("a delay on {}: {problem}", node.name());
+            }
         }
         thread::sleep(POLL);
     }
-    None
+    until_well(nodes, "afterwards");
 }

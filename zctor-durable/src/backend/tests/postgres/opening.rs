@@ -37,6 +37,7 @@ fn nodes_that_start_together_create_one_store() {
 fn store_works_through_pgbouncer() {
     let bouncer = Bouncer::start(&SERVER);
     let url = &format!("{}?schema={}", bouncer.url(), new_schema());
+    let claims = &std::sync::Mutex::new(());
     thread::scope(|scope| {
         for process in 0..6 {
             scope.spawn(move || {
@@ -54,9 +55,10 @@ fn store_works_through_pgbouncer() {
                     assert_eq!(node.wait(node.backend.survey(0, 9)).kinds.len(), 1);
                     node.write(&[Write::Message(message.slot(), None)]);
                 }
-                while node.holder(process as u8) != (node.session.node, 1) {
-                    node.change([claim(process as u8, 0)]);
-                }
+                // A claim is skipped while another node inserts the rows of the kind's shards.
+                let _turn = claims.lock().unwrap();
+                node.change([claim(process as u8, 0)]);
+                assert_eq!(node.holder(process as u8), (node.session.node, 1));
             });
         }
     });
