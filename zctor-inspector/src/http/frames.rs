@@ -114,3 +114,30 @@ pub(super) async fn save(server: &Server) -> Answer {
     response.headers_mut().insert(CONTENT_DISPOSITION, file);
     Ok(response)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::nodes::Membership;
+    use crate::settings::Settings;
+    use crate::verdict::Verdict;
+
+    #[test]
+    fn news_after_the_last_frame_says_that_the_system_has_ended() {
+        let system = zctor::System::new().unwrap();
+        let verdict = Verdict::new(&system);
+        let server = Server::new(
+            system.unowned(),
+            Settings::default(),
+            Membership::default(),
+            verdict,
+        );
+        let read =
+            || serde_json::from_slice::<serde_json::Value>(&news(&server, 0).concat()).unwrap();
+        assert_eq!(read()["ended"], false);
+        system.shutdown().wait().unwrap();
+        server.take_frame(true);
+        assert_eq!(read()["ended"], true);
+        assert_eq!(read()["oldest"], 1);
+    }
+}

@@ -24,6 +24,9 @@ enum Item {
     },
     #[reply((), deferred)]
     Ignore,
+    Feed {
+        consumer: ItemHandle,
+    },
 }
 
 struct ItemState;
@@ -39,6 +42,10 @@ impl ItemActor for ItemState {
     }
 
     fn ignore(&mut self, _reply: Reply<()>) {}
+
+    async fn feed(&mut self, consumer: ItemHandle) {
+        while consumer.note(50).await.is_ok() {}
+    }
 }
 
 type Load = fn(u64) -> Result<ItemState, &'static str>;
@@ -158,6 +165,16 @@ fn backpressure_with_promptly_served_senders_is_well() {
         system.spawn(async move { while busy.take(20).await.is_ok() {} });
     }
     assert_all(&service.run(20, |_, _| ()), "All well");
+}
+
+#[test]
+fn handler_under_lasting_backpressure_is_well() {
+    let mut service = Service::start(Inspector::builder());
+    let consumer = service.items.get(2u64);
+    service.items.get(1u64).feed(consumer).wait().unwrap();
+    assert_all(&service.run(20, |_, _| ()), "All well");
+    let mut actors = service.recorder.actors.iter();
+    assert!(actors.any(|actor| !actor.waits_for.is_empty()));
 }
 
 #[test]

@@ -144,7 +144,7 @@ fn blocked_actor_is_named_with_its_chain_until_it_goes_on() {
 }
 
 #[test]
-fn lasting_backpressure_is_well_until_the_consumer_pauses() {
+fn paused_consumer_holds_up_its_producer() {
     let client = impatient();
     let [producer, consumer] = ["producer", "consumer"].map(|name| {
         Belt::builder(Machine)
@@ -154,14 +154,7 @@ fn lasting_backpressure_is_well_until_the_consumer_pauses() {
     });
     producer.feed(consumer.clone()).wait().unwrap();
     let is_full = |frame: &Value| frame["actors"][0]["waits_for"][0]["kind"] == "capacity";
-    let since = client.frame(is_full)["at"].as_f64().unwrap();
-    // A run of frames, three times as long as the limit. A stall of the machine starts it anew.
-    client.until("/api/live", |news| {
-        let points = items(&news["points"]).iter().rev();
-        let well = points
-            .take_while(|point| point["problems"] == 0 && point["at"].as_f64() > Some(since + 0.2));
-        is_full(&news["frame"]) && well.count() >= 15
-    });
+    client.frame(is_full);
 
     client.system.pause_actor(consumer.id());
     let problem = problem(&client, "full_mailbox", "consumer holds up producer");

@@ -2,7 +2,7 @@
 
 use std::io::Write;
 use std::net::{TcpListener, TcpStream};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use zctor::Spawn;
 use zctor_inspector::{ServeError, serve};
@@ -100,8 +100,13 @@ fn inspector_keeps_neither_actor_nor_system_running() {
     });
     drop(watched);
     client.frame(|frame| frame["totals"]["actors"] == 0);
+    let end = Instant::now();
     drop(client.system);
     eventually(|| (!client.inspector.is_running()).then_some(()));
+    assert!(
+        end.elapsed() >= Duration::from_secs(3),
+        "clients need time to learn of the end"
+    );
 }
 
 #[test]
