@@ -22,7 +22,6 @@ pub(crate) struct Lateness {
 
 impl Lateness {
     /// Notes that a node has joined or left, or that shards have moved.
-    #[cfg(feature = "postgres")]
     pub(crate) fn note_move(&mut self, now: i64) {
         self.moved_at = Some(now);
     }

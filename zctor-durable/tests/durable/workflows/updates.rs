@@ -18,7 +18,7 @@ use super::planner::{Planner, ask, job, planners};
 use super::workshop::{End, Workshop, WorkshopState};
 use crate::nodes::fleet::{Fleet, on_fleets};
 use crate::notebook::Step::{Later, Write};
-use crate::notebook::{Notebook, NotebookState, World};
+use crate::notebook::{Notebook, NotebookState, World, run, tell};
 use crate::{MS, SECOND};
 
 #[derive(Clone)]
@@ -190,5 +190,31 @@ fn rolling_update_raises_no_alarm() {
         // Stored work that the update has left behind is reported after 10 s.
         service.fleet.sleep(12 * SECOND).await;
         assert_eq!(*service.alarms.lock().unwrap(), BTreeSet::new());
+    });
+}
+
+#[test]
+fn notices_on_their_way_to_a_node_that_leaves_are_not_lost() {
+    on_fleets(3, async |fleet| {
+        let service = Service {
+            says_goodbye: true,
+            alarms: Arc::default(),
+            fleet: fleet.clone(),
+        };
+        let a = fleet.host("a").await;
+        let b = service.start("b".to_owned()).await;
+        fleet.until_even("Notebook", &["a", "b"]).await;
+        let route = a.node.route_to(&fleet.sim.node("b"));
+        route.set_delay(200 * MS..=200 * MS);
+        let [key] = a.keys().await;
+        let tells = async {
+            for number in 0..100 {
+                run(&a.notebooks, &key, &[tell(&number.to_string(), &[])]).await;
+                fleet.sleep(20 * MS).await;
+            }
+        };
+        tokio::join!(tells, service.stop(b));
+        fleet.sleep(SECOND).await;
+        assert_eq!(alarms(&fleet.system("a"), true), [""; 0]);
     });
 }
