@@ -1,4 +1,4 @@
-//! The names that generated code and zctor-durable use, as `zctor_cluster::__private`.
+//! The names that generated code uses, as `zctor_cluster::__private`.
 
 pub use core::default::Default;
 pub use core::primitive::u8;
@@ -11,6 +11,3 @@ pub use zctor_codec::__private::{
 pub use zctor_codec::{CodecError, PortSink, PortSource, Remote, ReplyCodec, Schema};
 
 pub use crate::actors::handles::{deserialize_handle, serialize_handle};
-pub use crate::link::tls::provider::{
-    built_in_provider, provider, provider_hint, unusable_provider,
-};

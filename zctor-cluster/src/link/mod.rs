@@ -17,7 +17,7 @@ mod nats;
 mod renewal;
 #[cfg(feature = "test")]
 mod simulated;
-pub(crate) mod tls;
+mod tls;
 mod traits;
 pub(crate) mod typed;
 

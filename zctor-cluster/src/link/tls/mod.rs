@@ -7,7 +7,7 @@ mod errors;
 mod handshake;
 mod identity;
 mod pem;
-pub(crate) mod provider;
+pub(super) mod provider;
 mod verifier;
 
 pub use credentials::Tls;

@@ -1,4 +1,4 @@
-//! Chooses the cryptography of the links, and of zctor-durable's connections to PostgreSQL.
+//! Chooses the cryptography of the links.
 //!
 //! Only this file may name ring, because `--cfg zctor_without_ring` removes it. That is not a Cargo
 //! feature, because a feature can only add: ring would have to be a default feature, and programs
@@ -13,7 +13,7 @@ use crate::link::{LinkError, LinkErrorKind};
 /// Returns the provider that the program has installed, or else the built-in one.
 ///
 /// It installs none, because the program's own `install_default` would then fail.
-pub fn provider() -> Result<Arc<CryptoProvider>, LinkError> {
+pub(in crate::link) fn provider() -> Result<Arc<CryptoProvider>, LinkError> {
     let installed = CryptoProvider::get_default().cloned();
     let missing = "zctor is built with `--cfg zctor_without_ring`, and rustls has no \
         CryptoProvider installed: call `install_default` on one at the start of `main`";
@@ -27,7 +27,7 @@ pub fn provider() -> Result<Arc<CryptoProvider>, LinkError> {
     deprecated,
     reason = "ring has no post-quantum key exchange, but is a far smaller build than aws-lc"
 )]
-pub fn built_in_provider() -> Option<CryptoProvider> {
+fn built_in_provider() -> Option<CryptoProvider> {
     // The path is not in a `use`, which would fail in rustdoc: rustdoc does not get `RUSTFLAGS`.
     #[cfg(not(zctor_without_ring))]
     return Some(rustls::crypto::ring::default_provider());
@@ -37,7 +37,7 @@ pub fn built_in_provider() -> Option<CryptoProvider> {
 
 /// Returns the end of an error that a missing algorithm can cause. It is empty unless the program
 /// has installed a provider.
-pub fn provider_hint() -> &'static str {
+pub(in crate::link) fn provider_hint() -> &'static str {
     match CryptoProvider::get_default() {
         Some(_) => "; only the algorithms of the installed CryptoProvider of rustls are available",
         None => "",
@@ -45,7 +45,7 @@ pub fn provider_hint() -> &'static str {
 }
 
 /// Returns the error for a provider with which rustls cannot configure `protocol`.
-pub fn unusable_provider(protocol: &str, error: &rustls::Error) -> LinkError {
+pub(in crate::link) fn unusable_provider(protocol: &str, error: &rustls::Error) -> LinkError {
     let message = format!(
         "the installed CryptoProvider of rustls does not support {protocol} ({error}): \
          install one that has a cipher suite and a key exchange group for it"

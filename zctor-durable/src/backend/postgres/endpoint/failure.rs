@@ -8,9 +8,9 @@ use std::{fmt, io};
 use rustls::{AlertDescription, CertificateError};
 use tokio_postgres::error::{DbError, SqlState};
 use zctor::extend::guard::plain;
-use zctor_cluster::__private::provider_hint;
 
 use super::password::NoPassword;
+use super::provider::provider_hint;
 
 /// The algorithms of ring. libpq has more, so `psql` may connect where a store cannot.
 const KEYS: &str =

@@ -7,6 +7,7 @@ mod connect;
 mod failure;
 mod parameters;
 mod password;
+mod provider;
 mod server;
 mod syntax;
 #[cfg(test)]

@@ -9,10 +9,9 @@ use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConfig, InconsistentKeys};
-use zctor_cluster::__private::{built_in_provider, provider, provider_hint, unusable_provider};
-use zctor_cluster::link::LinkError;
 
 use super::parameters::Parameters;
+use super::provider::{provider, provider_hint};
 use super::verifier::{Trust, Verifier};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -111,7 +110,7 @@ impl Tls {
 
     /// Reads the files, unless TLS is disabled. This blocks.
     pub(super) fn load(&self) -> Result<ClientConfig, String> {
-        let provider = self.provider().map_err(|error| error.to_string())?;
+        let provider = provider(self.is_required())?;
         let is_used = self.mode != Mode::Disable;
         let verifier = Verifier {
             trust: if is_used { self.trust()? } else { None },
@@ -120,7 +119,12 @@ impl Tls {
         };
         let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
-            .map_err(|error| unusable_provider("TLS 1.2 or 1.3", &error).to_string())?
+            .map_err(|error| {
+                format!(
+                    "the installed CryptoProvider of rustls does not support TLS 1.2 or 1.3 \
+                     ({error}): install one that has a cipher suite and a key exchange group for it"
+                )
+            })?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier));
         let mut config = match self.identity.as_ref().filter(|_| is_used) {
@@ -133,32 +137,6 @@ impl Tls {
         // As libpq does. `sslnegotiation=direct` needs it.
         config.alpn_protocols = vec![b"postgresql".to_vec()];
         Ok(config)
-    }
-
-    fn provider(&self) -> Result<Arc<CryptoProvider>, LinkError> {
-        let mut provider = provider()?;
-        // After a failed handshake `prefer` uses plain text, so a strict provider would turn the
-        // encryption off. Where plain text is allowed, ring's algorithms are the second choice.
-        if !self.is_required()
-            && let Some(ring) = built_in_provider()
-        {
-            let own = Arc::make_mut(&mut provider);
-            for suite in ring.cipher_suites {
-                if own
-                    .cipher_suites
-                    .iter()
-                    .all(|it| it.suite() != suite.suite())
-                {
-                    own.cipher_suites.push(suite);
-                }
-            }
-            for group in ring.kx_groups {
-                if own.kx_groups.iter().all(|it| it.name() != group.name()) {
-                    own.kx_groups.push(group);
-                }
-            }
-        }
-        Ok(provider)
     }
 
     fn trust(&self) -> Result<Option<Trust>, String> {
