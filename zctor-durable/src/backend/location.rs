@@ -212,6 +212,7 @@ mod tests {
             ("psql 'postgresql://ada:secret@db/shop?sslmode=require&channel_binding=require'", Ok("ada@db:5432/shop")),
             ("postgresql://postgres.abc:secret@db:6543/postgres?pgbouncer=true", Ok("postgres.abc@db:6543/postgres")),
             ("postgres://ada:secret@db:5432", Ok("ada@db:5432/ada")),
+            #[cfg(unix)]
             ("postgresql://ada:secret@/shop?host=/cloudsql/a:b:c", Ok("ada@[/cloudsql/a:b:c]:5432/shop")),
             ("psql \"host=db port=5432 dbname=shop user=ada password=secret sslmode=require\"", Ok("ada@db:5432/shop")),
             ("username = ada\npassword = secret\nhost = db\nport = 25060\ndatabase = shop\nsslmode = require", Ok("ada@db:25060/shop")),

@@ -31,7 +31,9 @@ fn timer_fires_at_its_time_after_a_restart() {
 fn time_in_the_past_fires_immediately_and_a_distant_one_never() {
     in_memory(async |rig| {
         let office = rig.office().await;
-        let distant = UNIX_EPOCH + Duration::from_secs(1 << 62);
+        // The clock of Windows ends in the year 30828.
+        let seconds = if cfg!(windows) { 1 << 39 } else { 1 << 62 };
+        let distant = UNIX_EPOCH + Duration::from_secs(seconds);
         for (time, rung) in [(UNIX_EPOCH, 1), (rig.node.time() - HOUR, 2), (distant, 2)] {
             office.plan(&[Plan::At(time)]).await;
             rig.sleep(10 * MS).await;

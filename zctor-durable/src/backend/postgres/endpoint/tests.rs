@@ -34,7 +34,9 @@ fn servers_user_and_database_are_read() {
         ("postgres://ada@a:1,b,c:3/shop", "ada@a:1,b:5432,c:3/shop?schema=zctor"),
         ("postgres://ada@a,b/shop?port=7", "ada@a:7,b:7/shop?schema=zctor"),
         ("postgres://ada@[::1]:7,[fd00::2]/shop", "ada@[::1]:7,[fd00::2]:5432/shop?schema=zctor"),
+        #[cfg(unix)]
         ("postgres://ada@%2Frun%2Fdb/shop", "ada@[/run/db]:5432/shop?schema=zctor"),
+        #[cfg(unix)]
         ("postgres:///shop?host=/sql/a:b:c&user=ada", "ada@[/sql/a:b:c]:5432/shop?schema=zctor"),
         ("postgres://ada@corp:x@db/my%20shop?schema=My%20App", "ada@corp@db:5432/my shop?schema=My App"),
         ("postgres://db/shop?user=ada@corp&", "ada@corp@db:5432/shop?schema=zctor"),
