@@ -308,6 +308,7 @@ fn provider_without_ciphers_fails_require_and_leaves_prefer_encrypted() {
         install_provider(|it| {
             it.cipher_suites.clear();
             it.kx_groups.clear();
+            it.signature_verification_algorithms.mapping = &[];
         });
         let db = Secured::start(ONLY_TLS);
         is_refused(

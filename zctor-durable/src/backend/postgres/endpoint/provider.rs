@@ -4,7 +4,8 @@
 
 use std::sync::Arc;
 
-use rustls::crypto::CryptoProvider;
+use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms};
+use rustls::pki_types::SignatureVerificationAlgorithm;
 
 /// Returns the provider that the program has installed, or else ring.
 pub(super) fn provider(is_tls_required: bool) -> Result<Arc<CryptoProvider>, &'static str> {
@@ -20,6 +21,7 @@ pub(super) fn provider(is_tls_required: bool) -> Result<Arc<CryptoProvider>, &'s
         let CryptoProvider {
             cipher_suites,
             kx_groups,
+            signature_verification_algorithms: signatures,
             ..
         } = Arc::make_mut(&mut installed);
         for suite in ring.cipher_suites {
@@ -32,8 +34,22 @@ pub(super) fn provider(is_tls_required: bool) -> Result<Arc<CryptoProvider>, &'s
                 kx_groups.push(group);
             }
         }
+        // These lists are static, so they can be replaced but not extended.
+        if !includes(signatures, &ring.signature_verification_algorithms) {
+            *signatures = ring.signature_verification_algorithms;
+        }
     }
     Ok(installed)
+}
+
+/// Returns true if `own` can verify each handshake and certificate that `other` can.
+fn includes(own: &WebPkiSupportedAlgorithms, other: &WebPkiSupportedAlgorithms) -> bool {
+    let schemes = own.supported_schemes();
+    let id =
+        |it: &&dyn SignatureVerificationAlgorithm| (it.public_key_alg_id(), it.signature_alg_id());
+    let ids = Vec::from_iter(own.all.iter().map(id));
+    other.mapping.iter().all(|(it, _)| schemes.contains(it))
+        && other.all.iter().all(|it| ids.contains(&id(it)))
 }
 
 #[allow(deprecated, reason = "ring is a far smaller build than aws-lc")]
