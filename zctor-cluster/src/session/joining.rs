@@ -113,7 +113,7 @@ impl Joining {
             // The dial has a separate timeout, after which a namesake is considered dead.
             None => true,
             // A broken connection says nothing about the name.
-            Some(end @ End::Link(_)) => !end.is_lasting() && !self.is_overdue,
+            Some(end @ End::Link(_)) => !end.is_lasting() && (seed.is_dialing || !self.is_overdue),
             Some(_) => false,
         }
     }

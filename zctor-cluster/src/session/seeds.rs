@@ -66,6 +66,7 @@ pub(super) struct Outcome<'a> {
     pub(super) address: &'a str,
     pub(super) name: Option<&'a str>,
     pub(super) is_own: bool,
+    pub(super) is_dialing: bool,
     pub(super) failure: Option<&'a End>,
     pub(super) has_failed: bool,
     /// True if further dials cannot help.
@@ -185,6 +186,7 @@ impl Seeds {
                 address,
                 name: it.name.as_deref().or(owner),
                 is_own: it.is_own,
+                is_dialing: it.retry.is_running,
                 failure: it.retry.failure.as_ref(),
                 has_failed: match it.leads_here() {
                     true => it.is_exact || it.returns >= RETURNS,
@@ -198,6 +200,7 @@ impl Seeds {
                     address: text,
                     name: owner,
                     is_own: false,
+                    is_dialing: false,
                     failure: lookup.failure.as_ref(),
                     has_failed: lookup.has_failed(),
                     refuses: lookup.failure.as_ref().is_some_and(End::is_lasting),

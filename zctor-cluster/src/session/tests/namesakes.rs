@@ -56,9 +56,10 @@ fn broken_dial_of_the_own_address_is_repeated() {
     let lost = End::Link(LinkError::new(LinkErrorKind::Lost, "no server"));
     node.event(Duration::ZERO, 1, Event::Ended(lost));
     assert_eq!(result(&mut node, DEADLINE / 2), None);
-    node.event(DEADLINE / 2, 2, Event::Ended(End::SameName));
+    assert_eq!(result(&mut node, DEADLINE), None);
+    node.event(DEADLINE, 2, Event::Ended(End::SameName));
     assert!(matches!(
-        result(&mut node, DEADLINE / 2),
+        result(&mut node, DEADLINE),
         Some(Err(JoinError::NameTaken { .. }))
     ));
 }
