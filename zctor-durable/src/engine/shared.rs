@@ -222,7 +222,7 @@ impl Engine {
         !kinds.contains_key(kind) && kinds.insert(Arc::clone(kind), max_backlog).is_none()
     }
 
-    /// Returns true if an enum with this stored name runs here or on another node.
+    /// Returns true if an enum with this stored name runs on any node, or its only node may be restarting.
     pub(crate) fn is_claimed(&self, kind: &str) -> bool {
         lock(&self.kinds).contains_key(kind) || self.findings.is_hosted(kind, self.system.now())
     }

@@ -73,13 +73,19 @@ impl Findings {
         hosted.contains(kind) || lock(&self.abandoned_at).get(kind).is_some_and(is_recent)
     }
 
-    pub(crate) fn set_hosted(&self, kinds: BTreeSet<Arc<str>>, now: Instant) {
+    /// Returns true if the only host of a kind has just failed to come back in time.
+    pub(crate) fn set_hosted(&self, kinds: BTreeSet<Arc<str>>, now: Instant) -> bool {
         let hosted = &mut *lock(&self.hosted);
         let abandoned = hosted
             .difference(&kinds)
             .map(|kind| (Arc::clone(kind), now));
-        lock(&self.abandoned_at).extend(abandoned);
+        let mut abandoned_at = lock(&self.abandoned_at);
+        abandoned_at.extend(abandoned);
+        abandoned_at.retain(|kind, _| !kinds.contains(kind));
         *hosted = kinds;
+        let awaited = abandoned_at.len();
+        abandoned_at.retain(|_, at| now.saturating_duration_since(*at) < RESTART);
+        abandoned_at.len() < awaited
     }
 
     /// Returns true about once a second. The caller then requests a survey.

@@ -50,12 +50,42 @@ const OPEN: Series = Series::gauge(
     "Calls from this node that have no outcome yet.",
 );
 
-/// One absence. Reports can be minutes apart, so a second move of a shard, or a new process under an old
-/// name, must not pass for the absence that the last report has seen.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Missing {
-    Link { process: i64 },
-    Owner { shard: u8, epoch: i64 },
+/// A shard without an owner, or a node that cannot be reached.
+struct Missing {
+    /// None stands for a whole node.
+    shard: Option<u8>,
+    /// The epoch of the shard, or the process of the node.
+    incarnation: i64,
+}
+
+/// The consecutive reports that have missed one shard or node.
+#[derive(Clone, Copy)]
+struct Absence {
+    since: Instant,
+    incarnation: i64,
+    reports: u32,
+}
+
+impl Absence {
+    fn new(since: Instant, incarnation: i64) -> Absence {
+        Absence {
+            since,
+            incarnation,
+            reports: 0,
+        }
+    }
+
+    /// Counts a report, and returns for how long the absence is known to have lasted.
+    ///
+    /// Reports can be minutes apart, so two that miss different incarnations may each have met a brief
+    /// move. Three in a row are a node that keeps crashing.
+    fn note(&mut self, incarnation: i64, now: Instant) -> Duration {
+        self.reports = self.reports.saturating_add(1);
+        if incarnation != self.incarnation && self.reports < 3 {
+            return Duration::ZERO;
+        }
+        now.saturating_duration_since(self.since)
+    }
 }
 
 struct Trouble {
@@ -69,8 +99,8 @@ struct Trouble {
 
 pub(super) fn register(node: &Arc<Node>) -> Registration {
     let (system, node) = (&node.engine.system, Arc::clone(node));
-    // The time at which each present trouble was first seen.
-    let seen = Mutex::new(BTreeMap::<String, BTreeMap<Missing, Instant>>::new());
+    // The absences of the last report, by the text of their problem.
+    let seen = Mutex::new(BTreeMap::<String, BTreeMap<Option<u8>, Absence>>::new());
     zctor_health::register(system, move |report| {
         let now = node.engine.system.now();
         report.check(SHARDS);
@@ -89,9 +119,13 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
         } in troubles
         {
             let known = before.remove(&text).unwrap_or_default();
-            let since = |it| (it, known.get(&it).copied().unwrap_or(now));
-            let times = BTreeMap::from_iter(missing.into_iter().map(since));
-            let lasted = now.saturating_duration_since(*times.values().min().unwrap_or(&now));
+            let mut absences = BTreeMap::new();
+            let mut lasted = Duration::ZERO;
+            for Missing { shard, incarnation } in missing {
+                let mut absence = *known.get(&shard).unwrap_or(&Absence::new(now, incarnation));
+                lasted = lasted.max(absence.note(incarnation, now));
+                absences.insert(shard, absence);
+            }
             if lasted >= GRACE {
                 let (mut problem, traffic) = (
                     Problem::critical(&text).detail(detail),
@@ -105,7 +139,7 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
                 report.problem(SHARDS, problem.explains_unreachable());
             }
             unreached.extend(kinds.into_iter().filter(|_| lasted >= GRACE / 2));
-            seen.insert(text, times);
+            seen.insert(text, absences);
         }
         *lock(&node.engine.findings.unreached) = unreached;
         let has_old_node = lock(&node.coverage)
@@ -213,8 +247,9 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
             troubles.push(Trouble {
                 text,
                 detail,
-                missing: vec![Missing::Link {
-                    process: member.contact.process,
+                missing: vec![Missing {
+                    shard: None,
+                    incarnation: member.contact.process,
                 }],
                 kinds: member.kinds.iter().filter(|_| total > 0).cloned().collect(),
             });
@@ -222,9 +257,9 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
     }
     for (kind, owners) in owners {
         let free = (0..=u8::MAX).filter(|shard| owners[usize::from(*shard)].is_none());
-        let shards = Vec::from_iter(free.map(|shard| Missing::Owner {
-            shard,
-            epoch: directory.holder(kind, shard).epoch,
+        let shards = Vec::from_iter(free.map(|shard| Missing {
+            shard: Some(shard),
+            incarnation: directory.holder(kind, shard).epoch,
         }));
         // Without the database, no node can claim them.
         if !shards.is_empty() && !node.engine.meters.is_failing(node.engine.uptime()) {

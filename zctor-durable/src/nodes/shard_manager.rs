@@ -273,7 +273,10 @@ impl ShardManager {
             .members
             .iter()
             .flat_map(|it| it.kinds.iter().cloned());
-        node.engine.findings.set_hosted(hosted.collect(), at);
+        if node.engine.findings.set_hosted(hosted.collect(), at) {
+            // A tell that was stored meanwhile has requested no survey, and must be reported even without an inspector.
+            node.engine.request_survey();
+        }
         if has_moved && self.term.end.get().is_none() {
             // The tells of a key that arrives must sort after those that it has sent elsewhere.
             node.engine.ids.pass(roster.clock);

@@ -21,7 +21,7 @@ pub(super) const BACKLOG: Check = Check::new(
 pub(super) const TIMERS: Check = Check::new(
     "store_timers",
     "Late timers",
-    "a stored timer is more than 5 s late, and around a move of shards that lasts for 10 s",
+    "a stored timer is more than 5 s late; after a move of shards, timers get 10 s to catch up",
 );
 pub(super) const ROWS: Check = Check::new(
     "store_rows",

@@ -253,15 +253,16 @@ fn moves_delay_the_report_of_a_stuck_timer_by_at_most_10_seconds() {
 }
 
 #[test]
-fn two_reports_that_each_meet_a_move_find_no_problem() {
+fn reports_that_each_meet_a_restart_find_a_problem_only_the_third_time() {
     on_fleet(async |fleet| {
         fleet.caller("web").await;
-        for _ in 0..2 {
+        for expected in [0, 0, 1] {
             fleet.hosts(["a"]).await;
             fleet.sleep(6 * SECOND).await;
             fleet.shut_down("a").await;
             fleet.sleep(SECOND).await;
-            assert_eq!(fleet.shard_problems("web"), [""; 0]);
+            let problems = fleet.shard_problems("web");
+            assert_eq!(problems.len(), expected, "{problems:?}");
         }
     });
 }
@@ -277,6 +278,22 @@ fn kind_is_unclaimed_only_if_its_last_host_stays_away_for_10_seconds() {
         assert_well_for(&fleet, "other", 9).await;
         let problems = problems_after(&fleet, "other", 2).await;
         is_one(&problems, &["no enum claims the stored kind Notebook"]);
+    });
+}
+
+#[test]
+fn kind_that_stays_without_a_host_is_surveyed_without_an_inspector() {
+    on_fleet(async |fleet| {
+        let [a] = fleet.hosts(["a"]).await;
+        let _store = fleet.join("other").await;
+        fleet.sleep(30 * SECOND).await;
+        run(&a.notebooks, "n", &[Write(1)]).await;
+        fleet.shut_down("a").await;
+        fleet.sleep(15 * SECOND).await;
+        // A report shows only the surveys before it.
+        let problems = collect(&fleet.system("other")).problems;
+        let texts = Vec::from_iter(problems.into_iter().map(|(_, problem)| problem.text));
+        is_one(&texts, &["no enum claims the stored kind Notebook"]);
     });
 }
 
