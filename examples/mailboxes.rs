@@ -29,10 +29,10 @@ enum LockFree {
 }
 
 /// The state of both receivers.
-struct Sum(u32);
+struct SumState(u32);
 
 #[handlers]
-impl FlumeActor for Sum {
+impl FlumeActor for SumState {
     fn add(&mut self, number: u32) {
         self.0 += number;
     }
@@ -42,7 +42,7 @@ impl FlumeActor for Sum {
 }
 
 #[handlers]
-impl LockFreeActor for Sum {
+impl LockFreeActor for SumState {
     fn add(&mut self, number: u32) {
         self.0 += number;
     }
@@ -90,9 +90,9 @@ fn main() -> zctor::Result<()> {
     let system = System::new()?;
     let producer = Producer::spawn(&system, ProducerState);
     for _ in 0..ROUNDS {
-        let flume = Flume::spawn(&system, Sum(0));
+        let flume = Flume::spawn(&system, SumState(0));
         measure("flume", || producer.feed_flume(flume).wait())?;
-        let lock_free = LockFree::spawn(&system, Sum(0));
+        let lock_free = LockFree::spawn(&system, SumState(0));
         measure("lock-free", || producer.feed_lock_free(lock_free).wait())?;
     }
     system.shutdown().wait()

@@ -62,6 +62,9 @@ fn errors_of_macros(output: &str) -> Vec<Vec<&str>> {
         lines[start..=start + count].to_vec()
     });
     let mut errors = Vec::from_iter(errors.filter(|error| error.len() > 1));
+    // The headline of `#[diagnostic::on_unimplemented]` on the traits for handlers.
+    let is_ours = |line: &&str| line.starts_with("error[E0277]: the handler ");
+    errors.extend(lines.into_iter().filter(is_ours).map(|line| vec![line]));
     errors.sort();
     errors
 }

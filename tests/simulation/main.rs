@@ -52,7 +52,7 @@ fn promise<F, O>(
                 .step_limit(50_000);
             how(explorer).check(&scenario);
         };
-        // A short run takes the first seeds of each schedule of a long run, which is what CI tests.
+        // A short run takes the first seeds of each schedule of a long run.
         let (pct, round_robin) = (long / 2, long - long / 8);
         explore(0..seeds / 2, Schedule::Random);
         explore(

@@ -214,7 +214,7 @@ fn explore(troubles: &'static [Trouble]) {
                 .check(|sim| scenario(sim, troubles));
         };
         explore(0..seeds / 2, Schedule::Random);
-        // A short run takes the first seeds of each schedule of a long run, which is what CI tests.
+        // A short run takes the first seeds of each schedule of a long run.
         let first = seeds.max(SEEDS) / 2;
         explore(first..first + seeds / 2, Schedule::pct(3, 1_000));
     });

@@ -105,7 +105,7 @@ fn inspector_keeps_neither_actor_nor_system_running() {
     eventually(|| (!client.inspector.is_running()).then_some(()));
     assert!(
         end.elapsed() >= Duration::from_secs(3),
-        "clients need time to learn of the end"
+        "clients need time to learn of the exit"
     );
 }
 

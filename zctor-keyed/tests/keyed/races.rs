@@ -35,7 +35,7 @@ fn explore(troubles: &'static [Trouble], shuts_down: bool) {
             explorer.step_limit(50_000).check(scenario);
         };
         explore(0..seeds / 2, Schedule::Random);
-        // A short run takes the first seeds of each schedule of a long run, which is what CI tests.
+        // A short run takes the first seeds of each schedule of a long run.
         let first = seeds.max(SEEDS) / 2;
         explore(first..first + seeds / 2, Schedule::pct(3, 100));
     });

@@ -35,7 +35,7 @@ fn explore_with<F: Future<Output = ()>>(
         Ok(times) => seeds * times.parse::<u64>().expect("a number"),
         Err(_) => seeds.div_ceil(20),
     };
-    // A short run takes the first seeds of each schedule of a long run, which is what CI tests.
+    // A short run takes the first seeds of each schedule of a long run.
     let long = count.max(seeds);
     let pct = long - long / 3;
     for (seeds, schedule) in [

@@ -119,7 +119,7 @@ fn is_delay(problem: &str) -> bool {
 }
 
 /// Fails at the first problem within this time. Only a soak has the machine to itself, so other runs let
-/// delays pass if they end. The simulation shows that there are none.
+/// delays pass if they end. The simulation shows that the store and the cluster report none.
 #[track_caller]
 pub fn assert_no_alarm(nodes: &[Node], time: Duration) {
     let is_soak = seconds("ZCTOR_HEALTHY_SECONDS").is_some();

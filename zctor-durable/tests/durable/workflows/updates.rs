@@ -135,8 +135,7 @@ impl Service {
     }
 
     /// Replaces each pod in one of the ways of Kubernetes.
-    async fn update(&self, pods: Vec<Pod>) -> Vec<Pod> {
-        let manner = self.fleet.sim.random() % 3;
+    async fn update(&self, pods: Vec<Pod>, manner: u8) -> Vec<Pod> {
         let mut new_pods = Vec::new();
         for old in pods {
             let name = old.name.clone();
@@ -175,9 +174,16 @@ impl Service {
 
 #[test]
 fn rolling_update_raises_no_alarm() {
-    on_fleets(20, async |fleet| {
+    for manner in 0..3 {
+        explore_update(manner, true);
+        explore_update(manner, false);
+    }
+}
+
+fn explore_update(manner: u8, says_goodbye: bool) {
+    on_fleets(4, async |fleet| {
         let service = Service {
-            says_goodbye: fleet.sim.random().is_multiple_of(2),
+            says_goodbye,
             alarms: Arc::default(),
             fleet,
         };
@@ -186,7 +192,7 @@ fn rolling_update_raises_no_alarm() {
             pods.push(service.start(name.to_owned()).await);
         }
         service.fleet.dawdle().await;
-        let _pods = service.update(pods).await;
+        let _pods = service.update(pods, manner).await;
         // Stored work that the update has left behind is reported after 10 s.
         service.fleet.sleep(12 * SECOND).await;
         assert_eq!(*service.alarms.lock().unwrap(), BTreeSet::new());

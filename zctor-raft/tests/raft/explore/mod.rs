@@ -33,10 +33,17 @@ const ELECTION: Duration = Duration::from_millis(300);
 ///
 /// `Explorer` would shrink a failed run for many minutes, and cannot leave out faults of nodes.
 fn explore(seeds: u64, plan: Plan) {
-    let variable = |name| Some(std::env::var(name).ok()?.parse::<u64>().expect("a number"));
     let count = variable("ZCTOR_LONG_TESTS").map_or(1, |times| seeds * times);
+    run_seeds(0..count, plan);
+}
+
+fn variable(name: &str) -> Option<u64> {
+    Some(std::env::var(name).ok()?.parse().expect("a number"))
+}
+
+fn run_seeds(seeds: std::ops::Range<u64>, plan: Plan) {
     let only = variable("ZCTOR_SIM_SEED");
-    for seed in only.map_or(0..count, |seed| seed..seed + 1) {
+    for seed in only.map_or(seeds, |seed| seed..seed + 1) {
         let schedule = match seed % 3 {
             2 => Schedule::pct(3, 10_000),
             _ => Schedule::Random,
@@ -71,6 +78,12 @@ const THREE: Plan = Plan {
 #[test]
 fn three_replicas_survive_all_faults() {
     explore(6, THREE);
+}
+
+/// A short run of the other tests has only a random schedule.
+#[test]
+fn three_replicas_survive_a_schedule_by_priorities() {
+    run_seeds(2..3, THREE);
 }
 
 #[test]
