@@ -8,7 +8,7 @@ use zctor_rig::bank::Node;
 use zctor_rig::http::Request;
 use zctor_rig::{Server, run, wait_until};
 
-use crate::setup::{balance, current, deposit, released, transfer};
+use crate::setup::{balance, current, deposit, first_release, transfer};
 use crate::tickets::stalled_shop;
 
 /// Returns one field of the rows of all pages.
@@ -32,7 +32,7 @@ fn column(node: &Node, path: &str, pointer: &str) -> Value {
 #[ignore = "needs the Git history"]
 fn statement_on_released_sqlite_file_has_each_later_change_once() {
     let mut node = Node::new("bank");
-    node.start(released(), "bank.db");
+    node.start(first_release(), "bank.db");
     node.answer(&deposit("ann", 100));
     node.terminate();
     node.start(current(), "bank.db");

@@ -1,4 +1,4 @@
-//! The last release on a file with open asks, as after a rollback.
+//! The first release on a file with open asks, as after a rollback.
 
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
@@ -7,7 +7,7 @@ use zctor_durable::prelude::*;
 use zctor_rig::bank::{Node, Tables};
 use zctor_rig::{Folder, patience, wait_until};
 
-use crate::setup::{File, deposit, released};
+use crate::setup::{File, deposit, first_release};
 
 /// A later version of the wallet of `bank`.
 #[actor(durable, key = String)]
@@ -81,7 +81,7 @@ fn wallets(store: &Store) -> Durable<Wallet> {
 
 #[test]
 #[ignore = "needs the Git history"]
-fn last_release_serves_keys_with_open_asks_and_leaves_the_asks_waiting() {
+fn first_release_serves_keys_with_open_asks_and_leaves_the_asks_waiting() {
     let folder = Folder::new();
     let file = File(folder.path().join("bank.db").display().to_string());
     let rows = "SELECT kind || ' ' || count(*) FROM zctor_messages GROUP BY kind";
@@ -107,7 +107,7 @@ fn last_release_serves_keys_with_open_asks_and_leaves_the_asks_waiting() {
     drop(sql);
 
     let mut node = Node::new("bank");
-    node.start(released(), &file.0);
+    node.start(first_release(), &file.0);
     wait_until("it has met both", || {
         node.log().matches("stored ask").count() >= 2
     });

@@ -1,4 +1,4 @@
-//! Nodes of the last release beside today's, and each on the store that the other has created.
+//! Nodes of earlier releases beside today's, and each on the store that the other has created.
 
 use std::path::Path;
 use std::process::Command;
@@ -6,18 +6,24 @@ use std::process::Command;
 use zctor_rig::bank::{Balancer, Load, Node, Tables, wait_for_even_shards};
 use zctor_rig::{Folder, Server};
 
-use crate::setup::{File, current, released, service_role, start_all};
+use crate::setup::{File, current, first_release, last_release, service_role, start_all};
 
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
 fn update_and_rollback_on_released_schema_keep_balances() {
-    roll_there_and_back(released(), current(), Node::linked);
+    roll_there_and_back(first_release(), current(), Node::linked);
 }
 
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
 fn rollback_and_update_on_current_schema_keep_balances() {
-    roll_there_and_back(current(), released(), Node::new);
+    roll_there_and_back(current(), first_release(), Node::new);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn update_from_last_release_and_rollback_keep_balances() {
+    roll_there_and_back(last_release(), current(), Node::linked);
 }
 
 fn roll_there_and_back(founder: &Path, other: &Path, node: fn(&str) -> Node) {
@@ -52,13 +58,19 @@ fn roll_there_and_back(founder: &Path, other: &Path, node: fn(&str) -> Node) {
 #[test]
 #[ignore = "needs the Git history"]
 fn released_file_survives_update_and_rollback() {
-    take_turns_on_one_file(released(), current());
+    take_turns_on_one_file(first_release(), current());
 }
 
 #[test]
 #[ignore = "needs the Git history"]
 fn current_file_survives_rollback_and_update() {
-    take_turns_on_one_file(current(), released());
+    take_turns_on_one_file(current(), first_release());
+}
+
+#[test]
+#[ignore = "needs the Git history"]
+fn file_of_last_release_survives_update_and_rollback() {
+    take_turns_on_one_file(last_release(), current());
 }
 
 fn take_turns_on_one_file(founder: &Path, other: &Path) {
@@ -88,7 +100,7 @@ fn take_turns_on_one_file(founder: &Path, other: &Path) {
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
 fn role_without_right_to_upgrade_starts_after_administrator_has() {
-    let (released, current) = (released(), current());
+    let (released, current) = (first_release(), current());
     let server = Server::start();
     let mut nodes = ["old-0", "old-1", "new"].map(Node::linked);
     let [old @ .., new] = &mut nodes;

@@ -1,4 +1,4 @@
-//! The two programs, and steps that several tests share.
+//! The programs of this tree and of two releases, and steps that several tests share.
 
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -9,8 +9,9 @@ use zctor_rig::bank::{Node, Tables};
 use zctor_rig::examples::Example;
 use zctor_rig::http::Request;
 
-/// The commit of the last release.
-const RELEASE: &str = "66d0c4b";
+/// The first release with durable actors. It has no asks, jobs, watches or rows.
+const FIRST_RELEASE: &str = "66d0c4b";
+const LAST_RELEASE: &str = include_str!("../../../.ci/last-release").trim_ascii();
 
 const BANK: Example = Example {
     package: "zctor-durable",
@@ -22,9 +23,15 @@ pub fn current() -> &'static Path {
     &PROGRAM
 }
 
-pub fn released() -> &'static Path {
+pub fn first_release() -> &'static Path {
     static PROGRAM: LazyLock<PathBuf> =
-        LazyLock::new(|| BANK.released(RELEASE, "ZCTOR_RELEASED_BANK"));
+        LazyLock::new(|| BANK.released(FIRST_RELEASE, "ZCTOR_RELEASED_BANK"));
+    &PROGRAM
+}
+
+pub fn last_release() -> &'static Path {
+    static PROGRAM: LazyLock<PathBuf> =
+        LazyLock::new(|| BANK.released(LAST_RELEASE, "ZCTOR_LAST_BANK"));
     &PROGRAM
 }
 

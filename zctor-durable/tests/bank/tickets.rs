@@ -13,7 +13,7 @@ use zctor_rig::examples::Example;
 use zctor_rig::http::{Request, Response};
 use zctor_rig::{Server, run, wait_for, wait_until};
 
-use crate::setup::{deposit, released, start_all};
+use crate::setup::{deposit, first_release, start_all};
 
 const SEATS: u32 = 150;
 /// The shard of the key `1`, which the format of the store fixes.
@@ -153,10 +153,10 @@ impl Shop {
 
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
-fn kills_and_freezes_beside_the_last_release_leave_no_order_open() {
+fn kills_and_freezes_beside_the_first_release_leave_no_order_open() {
     // It creates the store, and stays while the others come and go.
     let (server, mut bank) = (Server::start(), Node::new("bank"));
-    bank.start(released(), &server.url());
+    bank.start(first_release(), &server.url());
     let mut shop = Shop::open(server, &["--wait=0", "--provider-delay=1"]);
     for victim in [0, 2] {
         let others = if victim == 0 { 1..3 } else { 0..2 };
@@ -174,7 +174,7 @@ fn kills_and_freezes_beside_the_last_release_leave_no_order_open() {
     assert_eq!(bank.answer(&deposit("bob", 5)).number(), Some(5));
     // It also starts beside the tables, and leaves them as they are.
     bank.terminate();
-    bank.start(released(), &shop.server.url());
+    bank.start(first_release(), &shop.server.url());
     shop.audit();
     assert_eq!(bank.answer(&deposit("ann", 5)).number(), Some(5));
 }
