@@ -48,6 +48,7 @@ jobs:
         with:
           # Each group builds its dependencies with other features.
           key: ${{ inputs.group }}
+          workspaces: ${{ inputs.group == 'benches' && 'benches -> ../target/checks' || '.' }}
           cache-directories: ~/.cache/zctor
           save-if: ${{ github.ref == 'refs/heads/main' }}
       - run: bash .ci/run ${{ inputs.group }}
