@@ -1,11 +1,12 @@
-//! Processes of the examples `bank` and `tickets` under faults, and beside those of the last release.
+//! Processes of the examples `bank` and `tickets` under faults, and beside nodes of earlier releases.
 //!
 //! The tests need Linux, the packages `postgresql`, `pgbouncer`, `pgpool2` and `procps`, and the Git
 //! history. The page of `tickets` needs `chromium` and `npm`, and `faults::full_disk` needs root:
 //!
 //!     cargo test -p zctor-durable --test bank -- --ignored
 //!
-//! They build the programs, unless `ZCTOR_BANK`, `ZCTOR_RELEASED_BANK` and `ZCTOR_TICKETS` name them.
+//! They build the programs, unless `ZCTOR_BANK`, `ZCTOR_TICKETS`, `ZCTOR_RELEASED_BANK` (version 0.1.2) and
+//! `ZCTOR_LAST_BANK` (the last release) name them.
 //! `faults/mod.rs`, and `tests/rig` in the root of the repository, list more variables.
 
 #![cfg(target_os = "linux")]
