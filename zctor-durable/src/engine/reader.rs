@@ -68,18 +68,22 @@ pub(super) async fn survey(engine: Arc<Engine>) {
             }
             engine.findings.update(survey, now);
         }
-        // A survey reads every waiting tell, so surveys get at most a fifth of the time. One that has
-        // waited through an outage must not keep the health out of date afterwards.
         let took = engine.system.now().saturating_duration_since(begun);
-        let usual = took.min(std::mem::replace(&mut last_took, took));
-        let pause = if has_failed {
-            RETRY.min(4 * usual)
-        } else {
-            4 * usual
-        };
+        let pause = pause_after_survey(took, has_failed, &mut last_took);
         if !pause.is_zero() {
             engine.system.sleep(pause).await;
         }
+    }
+}
+
+/// A survey reads every waiting tell, so surveys get at most a fifth of the time. One that has waited
+/// through an outage must not keep the health out of date afterwards, so the pause depends on the faster
+/// of the last two that succeeded.
+fn pause_after_survey(took: Duration, has_failed: bool, last_took: &mut Duration) -> Duration {
+    if has_failed {
+        RETRY.min(4 * took)
+    } else {
+        4 * took.min(std::mem::replace(last_took, took))
     }
 }
 
@@ -101,5 +105,22 @@ fn report_unclaimed(engine: &Engine, survey: &Survey) {
                  actors or its worker, or give a renamed enum `#[tag({name:?})]`"
             ));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn surveys_that_wait_for_a_lock_do_not_delay_the_first_one_after_it() {
+        let mut last_took = Duration::from_millis(5);
+        let mut pause = |took, has_failed| {
+            pause_after_survey(Duration::from_millis(took), has_failed, &mut last_took).as_millis()
+        };
+        assert_eq!(pause(3_000, true), 3_000);
+        assert_eq!(pause(2_900, false), 20);
+        // Now the store is large.
+        assert_eq!(pause(2_900, false), 11_600);
     }
 }
