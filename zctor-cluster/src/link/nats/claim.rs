@@ -48,7 +48,7 @@ impl Claim {
 
     /// Waits until the server has the subscription. Returns true if another client claims the name,
     /// or listens to it: a namesake, a dead node that the server has not noticed, or a wildcard.
-    pub(super) async fn is_contested(mut self) -> Result<bool, LinkError> {
+    pub(super) async fn finds_rival(mut self) -> Result<bool, LinkError> {
         let mut has_listener = true;
         let mut has_rival = false;
         let mut own_claims = 0;

@@ -84,7 +84,7 @@ impl NatsEndpoint {
         tokio::select! {
             biased;
             Some(Err(error)) = accepted.recv() => return Err(connection.with_advice(error)),
-            answer = timeout(SERVER_TIME, claim.is_contested()) => {
+            answer = timeout(SERVER_TIME, claim.finds_rival()) => {
                 let silent = |_| unreachable(format!("{server} delivers no messages"));
                 connection.is_contested.store(answer.map_err(silent)??, Relaxed);
             }
@@ -188,7 +188,7 @@ impl Connection {
             *requests = renewed;
             tokio::select! {
                 _ = disconnected(disconnects) => {}
-                answer = timeout(SERVER_TIME, claim.is_contested()) => {
+                answer = timeout(SERVER_TIME, claim.finds_rival()) => {
                     self.is_contested.fetch_and(answer != Ok(Ok(false)), Relaxed);
                 }
             }
