@@ -381,7 +381,7 @@ fn expect_after_restart(
 }
 
 fn print(printer: &PrinterHandle, pages: usize) {
-    (0..pages).for_each(|_| printer.print([0; _]).unwrap());
+    (0..pages).for_each(|_| printer.print([0; size_of::<Page>()]).unwrap());
 }
 
 #[test]

@@ -654,7 +654,8 @@ fn report_has_the_panic_that_ended_the_run() {
         let explorer = Explorer::new(0..1);
         let resumed = explorer.run(|_| async {
             let _ = std::panic::catch_unwind(|| panic!("something else"));
-            std::panic::resume_unwind(Box::new("the real one")) as ()
+            let resume: fn() = || std::panic::resume_unwind(Box::new("the real one"));
+            resume();
         });
         assert_eq!(resumed.unwrap_err().failure(), "the real one");
     });

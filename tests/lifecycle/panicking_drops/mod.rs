@@ -21,7 +21,11 @@ fn quiet() {
     ONCE.call_once(|| {
         let before = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
-            let text = info.payload_as_str().unwrap_or_default();
+            let payload = info.payload();
+            let formatted = payload.downcast_ref().map(String::as_str);
+            let text = formatted
+                .or(payload.downcast_ref().copied())
+                .unwrap_or_default();
             if !["on purpose", "is not content"]
                 .iter()
                 .any(|known| text.contains(known))

@@ -253,7 +253,7 @@ mod tests {
             "src/password=x",
         ] {
             let location = parse(name);
-            let is_same = matches!(&location, Ok(Location::File(path)) if path == name);
+            let is_same = matches!(&location, Ok(Location::File(path)) if path.as_os_str() == name);
             assert!(is_same, "{name}: {location:?}");
         }
         for url in ["sqlite://host=db user=a", "file:a.db?password=x"] {
