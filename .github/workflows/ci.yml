@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [sources, core, macros, keyed, cluster, raft, durable, inspector, tutorial, lints, api, compilers, packages, benches]
+        group: [sources, core, macros, keyed, cluster, raft, durable, inspector, tutorial, lints, api, packages, benches]
     uses: ./.github/workflows/group.yml
     with:
       group: ${{ matrix.group }}

@@ -53,6 +53,10 @@ impl Example {
             .current_dir(workspace)
             .args(["build", "--example", name]);
         cargo.args(self.options()).arg("--target-dir").arg(target());
+        if workspace != repository() {
+            // Optimizing the runtime of a release takes longer than its few tests.
+            cargo.arg("--config=profile.test.package.zctor-runtime.opt-level=0");
+        }
         // Cargo sets these for a test. Build scripts such as ring's would run again for them.
         for (name, _) in env::vars_os() {
             let prefixes = ["CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_BIN_", "OUT_DIR"];
