@@ -5,6 +5,7 @@ mod budget;
 mod fairness;
 mod mistakes;
 mod paused_clock;
+mod sharing;
 mod threads;
 
 use std::sync::Arc;

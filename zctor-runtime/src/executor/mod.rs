@@ -27,6 +27,7 @@ pub(crate) mod load;
 pub(crate) mod message_hooks;
 #[cfg(feature = "tokio")]
 pub(crate) mod on_tokio;
+mod steal_backoff;
 pub(crate) mod task;
 pub(crate) mod threads;
 pub(crate) mod ticker;

@@ -12,16 +12,14 @@ use tokio::task::coop;
 
 use crate::executor::Executor;
 use crate::executor::block_on::as_worker;
-use crate::executor::load::{set_worker_index, worker_index};
+use crate::executor::load::{handled, set_worker_index, worker_index};
 use crate::executor::on_tokio::runners::{Runner, Runners};
 use crate::executor::on_tokio::seat::{Local, Seat, Seats};
+use crate::executor::on_tokio::sharing::Sharing;
 use crate::executor::task::Runnable;
 use crate::executor::threads::{BorrowedThreads, Progress, ThreadExecutor};
 use crate::executor::ticker::Ticker;
 use crate::util::catch_panic;
-
-/// The most idle runners that a thread keeps. Others end, and are spawned again for the next burst.
-const IDLE_RUNNERS: usize = 64;
 
 /// The most tasks that a runner polls before it yields. They are not counted by tokio's budget,
 /// because the handlers need that.
@@ -31,6 +29,7 @@ const CHAIN: usize = 128;
 pub(super) struct Host {
     pub(super) seats: Arc<Seats>,
     runners: Runners,
+    sharing: Sharing,
     ticker: Arc<Ticker>,
     pub(super) own: ThreadExecutor,
 }
@@ -40,6 +39,7 @@ impl Host {
         Host {
             seats: Seats::new(runtime),
             runners: Runners::default(),
+            sharing: Sharing::new(),
             ticker: own.ticker(),
             own,
         }
@@ -52,7 +52,8 @@ impl Host {
             return self.own.schedule(task, yielded);
         }
         let Some(local) = self.seats.local() else {
-            return self.spawn_runner(self.runners.add(task));
+            self.spawn_runner(task);
+            return;
         };
         if !local.is_running.get() {
             self.hand_over(&local, task);
@@ -61,7 +62,7 @@ impl Host {
         } else {
             local.has_filled_slot.set(true);
             if let Some(earlier) = local.seat.slot.swap(Some(task)) {
-                self.hand_over(&local, earlier);
+                self.set_aside(&local, earlier);
             }
             // The current task may block this thread, and then only the monitor thread can help.
             if !self.seats.has_one_thread {
@@ -70,19 +71,45 @@ impl Host {
         }
     }
 
+    /// Shares a task that the current runner does not poll next, or adds it to the backlog.
+    #[inline(never)]
+    fn set_aside(self: &Arc<Host>, local: &Local, task: Runnable) {
+        if local.has_backlog.get() || self.sharing.is_paused(&self.seats, local) {
+            local.has_backlog.set(true);
+            local.seat.backlog.push(task);
+        } else {
+            self.hand_over(local, task);
+        }
+    }
+
+    /// Takes the oldest task of the backlog. If the pause is over, shares all others.
+    #[inline(never)]
+    fn pop_backlog(self: &Arc<Host>, local: &Local) -> Option<Runnable> {
+        local.has_backlog.set(false);
+        let oldest = local.seat.backlog.pop()?;
+        if self.sharing.is_paused(&self.seats, local) {
+            local.has_backlog.set(true);
+            self.ticker.demand();
+        } else {
+            for task in local.seat.backlog.take() {
+                self.hand_over(local, task);
+            }
+        }
+        Some(oldest)
+    }
+
     /// Gives a task to an idle runner of this thread, or to a new one.
-    #[inline]
+    #[inline(always)]
     fn hand_over(self: &Arc<Host>, local: &Local, task: Runnable) {
-        let idle = local.idle_runners.borrow_mut().pop();
-        let Some(runner) = idle else {
-            let runner = self.runners.add(task);
+        // The list is borrowed if a drop inside of `put` or `wake` has woken this task.
+        if let Ok(mut idle) = local.idle_runners.try_borrow_mut()
+            && let Some(runner) = idle.pop()
+        {
+            self.put(runner, task);
             local.seat.kept.woken(runner.number);
-            return self.spawn_runner(runner);
-        };
-        self.put(&runner, task);
-        local.seat.kept.woken(runner.number);
-        runner.wake();
-        local.last_woken.set(Some(runner));
+            return runner.wake();
+        }
+        local.seat.kept.woken(self.spawn_runner(task));
     }
 
     /// Puts a task into the empty hand of a runner, unless the system leaves the host just now.
@@ -92,25 +119,31 @@ impl Host {
         // the later swap sees all that came before the earlier one.
         runner.hand.swap(Some(task));
         if self.seats.is_closed() {
-            self.take_home(runner.hand.take());
+            self.take_home(runner);
         }
     }
 
+    /// Gives a task to a new runner, and returns the runner's number.
     #[cold]
-    fn spawn_runner(self: &Arc<Host>, runner: Arc<Runner>) {
+    fn spawn_runner(self: &Arc<Host>, task: Runnable) -> u64 {
         let task = RunnerTask {
             host: Arc::clone(self),
-            runner,
+            runner: self.runners.add(task),
+            has_backlog: false,
             has_finished: false,
         };
+        let number = task.runner.number;
         // Otherwise the drop of `task` takes care of its hand.
         if !self.seats.is_closed() {
             self.seats.runtime.spawn(task);
         }
+        number
     }
 
-    fn take_home(&self, task: Option<Runnable>) {
-        if let Some(task) = task {
+    /// Moves the tasks of a runner to our own threads.
+    #[cold]
+    fn take_home(&self, runner: &Runner) {
+        for task in runner.take_tasks().into_iter().flatten() {
             self.own.schedule(task, false);
         }
     }
@@ -122,11 +155,12 @@ impl Host {
         }
         fence(SeqCst);
         for (_, runner) in self.runners.take_all() {
-            self.take_home(runner.hand.take());
+            self.take_home(&runner);
             runner.retire();
         }
         for seat in self.seats.all() {
-            self.take_home(seat.slot.take());
+            seat.take_tasks()
+                .for_each(|it| self.own.schedule(it, false));
         }
     }
 
@@ -143,7 +177,7 @@ impl Host {
     #[inline]
     fn run(self: &Arc<Host>, local: &Local, mut task: Runnable) -> Option<Runnable> {
         let began = self.ticker.count();
-        for _ in 0..CHAIN {
+        for polled in 1.. {
             self.poll_task(local, task);
             let next = match local.has_filled_slot.take() {
                 true => local.seat.slot.take(),
@@ -151,16 +185,31 @@ impl Host {
             };
             if let Some(yielded) = local.yielded.take() {
                 if let Some(next) = next {
-                    self.hand_over(local, next);
+                    self.set_aside(local, next);
                 }
-                return Some(yielded);
+                task = yielded;
+                break;
             }
-            task = next?;
-            if self.ticker.count() != began || !coop::has_budget_remaining() {
+            if next.is_none() && !local.has_backlog.get() {
+                return None;
+            }
+            let must_yield =
+                polled == CHAIN || self.ticker.count() != began || !coop::has_budget_remaining();
+            task = match next {
+                Some(next) => next,
+                None if must_yield => return self.pop_backlog(local),
+                None => self.pop_backlog(local)?,
+            };
+            if must_yield {
                 break;
             }
         }
-        Some(task)
+        if !local.has_backlog.get() {
+            return Some(task);
+        }
+        // Otherwise two actors that keep waking each other would starve the backlog.
+        local.seat.backlog.push(task);
+        self.pop_backlog(local)
     }
 
     #[inline]
@@ -181,8 +230,8 @@ impl Host {
     /// Gives other workers the tasks that wait for a thread which makes no progress.
     fn rescue(self: &Arc<Host>, seat: &Seat) {
         let kept = seat.kept.take().filter_map(|it| self.runners.rob(it));
-        for task in kept.chain(seat.slot.take()) {
-            self.spawn_runner(self.runners.add(task));
+        for task in kept.flatten().chain(seat.take_tasks()) {
+            self.spawn_runner(task);
         }
     }
 }
@@ -209,37 +258,42 @@ impl BorrowedThreads for Host {
 struct RunnerTask {
     host: Arc<Host>,
     runner: Arc<Runner>,
+    has_backlog: bool,
     has_finished: bool,
 }
 
 impl RunnerTask {
     /// Polls the task in the runner's hand. Returns false if the runner is needed no more.
     #[inline]
-    fn work(&self, cx: &mut Context<'_>) -> bool {
+    fn work(&mut self, cx: &mut Context<'_>) -> bool {
         let RunnerTask { host, runner, .. } = self;
         runner.begin(cx.waker());
         let Some(task) = runner.hand.take() else {
             return !runner.is_retired();
         };
         let local = host.seats.sit();
+        if std::mem::take(&mut self.has_backlog) {
+            runner.backlog.move_to(&local.seat.backlog);
+            local.has_backlog.set(true);
+        }
         let outer = worker_index();
         set_worker_index(local.seat.row);
         let next = as_worker(|| host.run(&local, task));
         set_worker_index(outer);
+        local.seat.rate.set_handled(handled());
         if let Some(next) = next {
+            // Another worker may steal the runner, so the backlog cannot stay at the seat.
+            if local.has_backlog.take() {
+                local.seat.backlog.move_to(&runner.backlog);
+                self.has_backlog = true;
+            }
             host.put(runner, next);
             local.seat.kept.yielded(runner.number);
             // Unlike a plain wake, this lets tokio poll its sockets and timers first.
             let _ = pin!(tokio::task::yield_now()).poll(cx);
             return true;
         }
-        let mut idle = local.idle_runners.borrow_mut();
-        let stays = idle.len() < IDLE_RUNNERS && !host.seats.is_closed();
-        if stays {
-            let same = local.last_woken.take().filter(|it| Arc::ptr_eq(it, runner));
-            idle.push(same.unwrap_or_else(|| Arc::clone(runner)));
-        }
-        stays
+        !host.seats.is_closed() && local.idle_runners.borrow_mut().push(runner)
     }
 }
 
@@ -261,6 +315,10 @@ impl Drop for RunnerTask {
             self.host.leave_dropped_runtime();
         }
         self.host.runners.remove(&self.runner);
-        self.host.take_home(self.runner.hand.take());
+        self.host.take_home(&self.runner);
     }
 }
+
+#[cfg(test)]
+#[path = "backlog_tests.rs"]
+mod tests;

@@ -12,14 +12,15 @@
 //! Everything else runs on a [`ThreadExecutor`](crate::executor::threads::ThreadExecutor) of ours:
 //! timers, services, dedicated threads, blocking work, and the actors once they have left the host.
 //!
-//! Begin with `runners.rs`. `host.rs` decides where a task goes, and `seat.rs` has the state of one
-//! thread of the host.
+//! Begin with `runners.rs`. `host.rs` decides where a task goes, `sharing.rs` whether other workers
+//! get any, and `seat.rs` has the state of one thread of the host.
 
 mod clock;
 mod executor;
 mod host;
 mod runners;
 mod seat;
+mod sharing;
 
 pub(crate) use self::executor::start;
 pub(crate) use self::seat::{is_in_runner, would_stall_a_host};

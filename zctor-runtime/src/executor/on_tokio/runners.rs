@@ -4,6 +4,7 @@
 //! that thread gives it the next task. Any thread may take the task out of its hand, and then has
 //! to retire it, because no list has it.
 
+use std::collections::VecDeque;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::fence;
@@ -13,12 +14,41 @@ use std::task::Waker;
 use crossbeam_utils::atomic::AtomicCell;
 
 use crate::executor::task::Runnable;
-use crate::util::lock::lock;
+use crate::util::lock::{SpinMutex, lock, spin_lock};
 use crate::util::ordered_map::OrderedMap;
+
+/// The tasks that wait for one runner, because sharing them does not pay: see `sharing.rs`.
+#[derive(Default)]
+pub(super) struct Backlog(SpinMutex<VecDeque<Runnable>>);
+
+impl Backlog {
+    pub(super) fn push(&self, task: Runnable) {
+        spin_lock(&self.0).push_back(task);
+    }
+
+    pub(super) fn pop(&self) -> Option<Runnable> {
+        spin_lock(&self.0).pop_front()
+    }
+
+    pub(super) fn take(&self) -> VecDeque<Runnable> {
+        std::mem::take(&mut spin_lock(&self.0))
+    }
+
+    /// Moves all tasks to another backlog, behind the tasks that it has.
+    pub(super) fn move_to(&self, other: &Backlog) {
+        let mut tasks = self.take();
+        match &mut *spin_lock(&other.0) {
+            other if other.is_empty() => *other = tasks,
+            other => other.append(&mut tasks),
+        }
+    }
+}
 
 pub(super) struct Runner {
     pub(super) number: u64,
     pub(super) hand: AtomicCell<Option<Runnable>>,
+    /// Filled before the hand when the runner yields. The thread that empties the hand takes it too.
+    pub(super) backlog: Backlog,
     /// Set in the first poll.
     waker: OnceLock<Waker>,
     is_retired: AtomicBool,
@@ -41,6 +71,11 @@ impl Runner {
         }
     }
 
+    /// Takes the task in the hand, and the backlog. None if another thread was first.
+    pub(super) fn take_tasks(&self) -> Option<impl Iterator<Item = Runnable> + use<>> {
+        Some(std::iter::once(self.hand.take()?).chain(self.backlog.take()))
+    }
+
     /// Ends the tokio task, without a task of ours.
     pub(super) fn retire(&self) {
         self.is_retired.store(true, SeqCst);
@@ -50,6 +85,44 @@ impl Runner {
 
     pub(super) fn is_retired(&self) -> bool {
         self.is_retired.load(SeqCst)
+    }
+}
+
+/// The idle runners of one thread, as a stack. A woken runner stays above the top: it usually comes
+/// back next, and then needs no new reference.
+#[derive(Default)]
+pub(super) struct IdleRunners {
+    stack: Vec<Arc<Runner>>,
+    idle: usize,
+}
+
+impl IdleRunners {
+    /// Further runners end, and are spawned again for the next burst.
+    const CAPACITY: usize = 64;
+
+    #[inline]
+    pub(super) fn pop(&mut self) -> Option<&Runner> {
+        self.idle = self.idle.checked_sub(1)?;
+        Some(&self.stack[self.idle])
+    }
+
+    /// Adds a runner. Returns false if there are enough.
+    #[inline]
+    pub(super) fn push(&mut self, runner: &Arc<Runner>) -> bool {
+        match self.stack.get_mut(self.idle) {
+            Some(woken) if Arc::ptr_eq(woken, runner) => {}
+            Some(woken) => *woken = Arc::clone(runner),
+            None if self.idle < Self::CAPACITY => self.stack.push(Arc::clone(runner)),
+            None => return false,
+        }
+        self.idle += 1;
+        true
+    }
+}
+
+impl Drop for IdleRunners {
+    fn drop(&mut self) {
+        self.stack[..self.idle].iter().for_each(|it| it.retire());
     }
 }
 
@@ -65,6 +138,7 @@ impl Runners {
         let runner = Arc::new(Runner {
             number: *made,
             hand: AtomicCell::new(Some(task)),
+            backlog: Backlog::default(),
             waker: OnceLock::new(),
             is_retired: AtomicBool::new(false),
         });
@@ -76,12 +150,10 @@ impl Runners {
         lock(&self.0).0.remove(&runner.number);
     }
 
-    /// Takes the task of a runner that tokio has not polled yet.
-    pub(super) fn rob(&self, number: u64) -> Option<Runnable> {
+    /// Takes the tasks of a runner that tokio has not polled yet.
+    pub(super) fn rob(&self, number: u64) -> Option<impl Iterator<Item = Runnable> + use<>> {
         let runner = lock(&self.0).0.get(&number).cloned()?;
-        let task = runner.hand.take()?;
-        runner.retire();
-        Some(task)
+        runner.take_tasks().inspect(|_| runner.retire())
     }
 
     pub(super) fn take_all(&self) -> Vec<(u64, Arc<Runner>)> {

@@ -6,13 +6,14 @@ use std::rc::Rc;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex, mpsc};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crossbeam_utils::CachePadded;
 use crossbeam_utils::atomic::AtomicCell;
 use tokio::runtime::{Handle, RuntimeFlavor};
 
-use crate::executor::on_tokio::runners::Runner;
+use crate::executor::on_tokio::runners::{Backlog, IdleRunners};
+use crate::executor::steal_backoff::MessageRate;
 use crate::executor::task::Runnable;
 use crate::executor::threads::Progress;
 use crate::util::lock::{SpinMutex, lock, spin_lock};
@@ -33,6 +34,9 @@ pub(super) struct Seat {
     pub(super) progress: Progress,
     /// The task that the current task has scheduled last. The same runner polls it next.
     pub(super) slot: AtomicCell<Option<Runnable>>,
+    /// The backlog of the runner that this thread polls.
+    pub(super) backlog: Backlog,
+    pub(super) rate: MessageRate,
     /// The runners that tokio may keep for this thread, where no other worker can steal them.
     pub(super) kept: KeptRunners,
     /// The turn of `progress` in which the monitor thread has last woken another worker.
@@ -40,6 +44,13 @@ pub(super) struct Seat {
     has_thread_ended: AtomicBool,
     /// The row of this thread in the counters of the metrics, or `usize::MAX`.
     pub(super) row: usize,
+}
+
+impl Seat {
+    /// Takes the tasks that wait for the current task.
+    pub(super) fn take_tasks(&self) -> impl Iterator<Item = Runnable> + use<> {
+        self.backlog.take().into_iter().chain(self.slot.take())
+    }
 }
 
 /// The runners that may wait for one thread: the last one that it has woken, and those that have
@@ -78,14 +89,16 @@ pub(super) type SeatRef = Arc<CachePadded<Seat>>;
 pub(super) struct Local {
     seats: Arc<Seats>,
     pub(super) seat: SeatRef,
-    pub(super) idle_runners: RefCell<Vec<Arc<Runner>>>,
-    /// The runner that was last taken from that list. Most often it comes back next, and then needs
-    /// no new reference.
-    pub(super) last_woken: Cell<Option<Arc<Runner>>>,
+    pub(super) idle_runners: RefCell<IdleRunners>,
     /// A runner is polling a task on this thread.
     pub(super) is_running: Cell<bool>,
     /// The slot was filled during the current task. It saves an atomic swap after most tasks.
     pub(super) has_filled_slot: Cell<bool>,
+    /// False if the seat's backlog is certainly empty, which saves its lock.
+    pub(super) has_backlog: Cell<bool>,
+    /// The last decision of `sharing.rs` for this thread, and the time at which it expires.
+    pub(super) keeps: Cell<bool>,
+    pub(super) decided_until: Cell<Instant>,
     /// The current task, if it was woken while it ran.
     pub(super) yielded: Cell<Option<Runnable>>,
 }
@@ -93,7 +106,6 @@ pub(super) struct Local {
 impl Drop for Local {
     fn drop(&mut self) {
         self.seat.has_thread_ended.store(true, SeqCst);
-        self.idle_runners.take().iter().for_each(|it| it.retire());
     }
 }
 
@@ -124,8 +136,9 @@ impl Seats {
     pub(super) fn local(self: &Arc<Seats>) -> Option<Rc<Local>> {
         let find = |locals: &RefCell<Vec<Rc<Local>>>| {
             let locals = locals.try_borrow().ok()?;
-            let local = locals.iter().find(|it| Arc::ptr_eq(&it.seats, self));
-            local.cloned()
+            let is_ours = |local: &&Rc<Local>| Arc::ptr_eq(&local.seats, self);
+            let first = locals.first().filter(is_ours);
+            first.or_else(|| locals.iter().find(is_ours)).cloned()
         };
         LOCALS.try_with(find).ok().flatten()
     }
@@ -157,9 +170,11 @@ impl Seats {
             seats: Arc::clone(self),
             seat,
             idle_runners: RefCell::default(),
-            last_woken: Cell::new(None),
             is_running: Cell::new(false),
             has_filled_slot: Cell::new(false),
+            has_backlog: Cell::new(false),
+            keeps: Cell::new(false),
+            decided_until: Cell::new(Instant::now()),
             yielded: Cell::new(None),
         });
         forget_closed();

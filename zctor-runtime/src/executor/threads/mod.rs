@@ -19,7 +19,6 @@ mod search_budget;
 mod service_queue;
 mod stall_detector;
 mod standby;
-mod steal_backoff;
 mod thread_checks;
 mod thread_set;
 mod worker;

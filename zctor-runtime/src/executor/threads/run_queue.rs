@@ -15,7 +15,7 @@
 //! - A searcher that finds no task first counts itself as asleep, and then looks at the queues once
 //!   more. Either it sees the task, or the thread that queued the task sees it asleep.
 //!
-//! While steals do not pay (`steal_backoff.rs`) a thief *pauses*: it sleeps for a limited time, and
+//! While steals do not pay (`../steal_backoff.rs`) a thief *pauses*: it sleeps for a limited time, and
 //! searches after it. Meanwhile the tasks of a worker with a high message rate wake no other.
 //!
 //! Other workers do not steal from a slot. If the worker is blocked, the monitor thread gives them
@@ -36,10 +36,10 @@ use crossbeam_utils::sync::{Parker, Unparker};
 
 use crate::executor::coarse_clock::CoarseClock;
 use crate::executor::load::Measuring;
+use crate::executor::steal_backoff::StealBackoff;
 use crate::executor::task::Runnable;
 use crate::executor::threads::quiescence::Activity;
 use crate::executor::threads::service_queue::ServiceQueue;
-use crate::executor::threads::steal_backoff::StealBackoff;
 use crate::executor::threads::thread_set::ThreadSet;
 use crate::executor::threads::workers::{OwnParts, Worker, WorkerRef, Workers};
 use crate::executor::ticker::Ticker;
@@ -51,6 +51,8 @@ const ASLEEP: usize = 1;
 const BACK_OFF_SPINS: u32 = 64;
 /// The shared queue goes first after so many other tasks, and after a yield.
 pub(super) const SHARED_FIRST: u32 = 60;
+/// The least messages a second of a worker that keeps its tasks during a pause.
+pub(super) const HIGH_RATE: f64 = 1.5e6;
 
 pub(crate) struct RunQueue {
     /// Tasks from threads that are no workers, and of blocked workers.
@@ -89,7 +91,7 @@ impl RunQueue {
             idle: AtomicUsize::new(0),
             sleepers: Mutex::default(),
             paused: AtomicBool::new(false),
-            steal_backoff: Mutex::new(StealBackoff::new(Instant::now())).into(),
+            steal_backoff: Mutex::new(StealBackoff::new(Instant::now(), HIGH_RATE)).into(),
             closed: AtomicBool::new(false),
             ticker: Arc::new(Ticker::new(Some(monitor))),
             threads,

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use crate::executor::task::Runnable;
-use crate::executor::threads::run_queue::{LocalQueue, RunQueue, retry};
+use crate::executor::threads::run_queue::{HIGH_RATE, LocalQueue, RunQueue, retry};
 use crate::executor::threads::search_budget::SearchBudget;
 use crate::util::lock::lock;
 
@@ -84,7 +84,9 @@ pub(super) fn steal(local: &LocalQueue) -> Found {
 fn pause_end(queue: &RunQueue) -> Option<Instant> {
     let rate = |passed| {
         let mut sum = 0.0;
-        queue.workers.for_each(|it| sum += it.rate.sample(passed));
+        queue
+            .workers
+            .for_each(|it| sum += it.rate.sample(passed, HIGH_RATE));
         sum
     };
     let now = Instant::now();
