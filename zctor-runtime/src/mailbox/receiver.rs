@@ -191,12 +191,6 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         !std::mem::take(&mut self.woke_to_queue)
     }
 
-    /// Returns true if [`next_drained`](Inbox::next_drained) has a message.
-    #[inline]
-    pub(crate) fn has_drained(&self) -> bool {
-        self.drained.as_ref().is_some_and(|it| it.len() > 0)
-    }
-
     /// Like [`next`](Inbox::next), but only for messages that have left the queue already.
     #[inline]
     pub(crate) fn next_drained(&mut self) -> Option<T> {

@@ -62,20 +62,22 @@ use crate::util::cold_option::ColdOption;
 /// ```
 #[must_use = "it does nothing unless it is awaited, waited for with `.wait()`, or sent with `.send()`"]
 #[doc(alias = "call")]
+#[repr(C)]
 pub struct Ask<P: Protocol, T, E = Infallible> {
     /// Has the message until it is queued, and keeps the actor alive.
     delivery: Delivery<P>,
-    /// Dropped by [`Answer::abandon`].
-    answer: ManuallyDrop<Answer<T, E>>,
     /// Its circuit breaker and its rate limit.
     guard: ColdOption<Box<Guard<E>>>,
     held: HeldError<AskError<E>>,
+    /// Dropped by [`Answer::abandon`].
+    answer: ManuallyDrop<Answer<T, E>>,
 }
 
 // Nothing in it is pinned.
 impl<P: Protocol, T, E> Unpin for Ask<P, T, E> {}
 
 /// Returns an ask: generated methods such as `oracle.answer()` call this.
+#[inline]
 pub fn ask<P: Protocol, T, E>(
     handle: &Handle<P>,
     limit: Option<Duration>,
@@ -297,27 +299,19 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         if let Some(error) = self.held.take() {
             return Poll::Ready(Err(error));
         }
-        let polled = match self.guard.is_some() {
-            true => self.poll_guarded(cx),
-            false => self.poll_answer(cx),
-        };
-        self.held.pass(polled, cx)
-    }
-
-    #[cold]
-    #[inline(never)]
-    fn poll_guarded(&mut self, cx: &mut Context<'_>) -> Poll<Result<T, AskError<E>>> {
-        if let Some(guard) = &mut *self.guard {
-            ready!(pass(guard, &mut self.delivery, &mut self.answer, cx))?;
+        if let Some(guard) = &mut *self.guard
+            && let Err(error) = ready!(pass(guard, &mut self.delivery, &mut self.answer, cx))
+        {
+            return self.held.pass(Poll::Ready(Err(error)), cx);
         }
         let result = ready!(self.poll_answer(cx));
         if let Some(guard) = &mut *self.guard {
             guard.report(&result);
         }
-        Poll::Ready(result)
+        self.held.pass(Poll::Ready(result), cx)
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn poll_answer(&mut self, cx: &mut Context<'_>) -> Poll<Result<T, AskError<E>>> {
         // Most asks have no time limit, and their actors no bounded mailbox.
         if self.delivery.is_pending()
@@ -332,6 +326,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 }
 
 /// Waits until the message has passed its circuit breaker and its rate limit.
+#[cold]
 fn pass<T, E>(
     guard: &mut Guard<E>,
     delivery: &mut dyn AnyDelivery,
@@ -370,7 +365,7 @@ fn queue_now<T, E>(
 impl<P: Protocol, T, E> Future for Ask<P, T, E> {
     type Output = Result<T, AskError<E>>;
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.get_mut();
         // Most asks have none, and pay only for this check.

@@ -58,7 +58,7 @@ impl Drop for Entry {
 
 impl Listing {
     /// Leaves a waker, and returns true, if `waits` holds. It is tested under the lock of the waker.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn register(
         &self,
         callers: &Arc<Callers>,

@@ -24,16 +24,19 @@ use crate::util::cold_option::ColdOption;
 
 /// The waiting side of an ask. It does not depend on the protocol: the message is in a
 /// [`Delivery`](crate::messaging::send::Delivery) until it is queued.
+// The times come last, here and in `Ask`. Fields behind their padding are zeroed by a misaligned
+// write, which stalls the first poll.
+#[repr(C)]
 pub(crate) struct Answer<T, E> {
     reply: Receiver<Outcome<T, E>>,
     rare: ColdOption<Box<Rare>>,
+    note: Note,
+    /// Set only for an ask with a deferred reply.
+    handed_over: ColdOption<HandedOver>,
     pub(crate) message: &'static str,
     pub(crate) limit: Option<Duration>,
     /// None until the time begins to count.
     deadline: ColdOption<Deadline>,
-    note: Note,
-    /// Set only for an ask with a deferred reply.
-    handed_over: ColdOption<HandedOver>,
 }
 
 /// The state that few asks have.

@@ -15,10 +15,10 @@ use crate::messaging::callers::{Callers, Listing};
 use crate::util::catch_panic;
 use crate::util::lock::{SpinMutex, spin_lock};
 
-/// The limits of a thread's cache: types of values, slots for each type, and bytes of a value.
+/// The limits of a thread's cache: types of values, bytes of the slots of each type, and bytes of a value.
 const CACHED_TYPES: usize = 32;
-const CACHED_SLOTS: usize = 16;
-const CACHED_BYTES: usize = 1024;
+const CACHED_BYTES: usize = 18 << 10;
+const LARGEST_VALUE: usize = 1024;
 
 thread_local! {
     static CACHE: RefCell<Cache> = const { RefCell::new(Vec::new()) };
@@ -69,7 +69,8 @@ pub(crate) struct Sender<V>(Arc<Slot<V>>);
 /// The receiving end. None once it was ready or closed.
 pub(crate) struct Receiver<V>(Option<Arc<Slot<V>>>);
 
-#[inline]
+// Not inlined, so that the method of the handle is: it then builds its `Ask` in the caller's future.
+#[inline(never)]
 pub(crate) fn channel<V: 'static>() -> (Sender<V>, Receiver<V>) {
     let slot = with_cached(Vec::pop).flatten().unwrap_or_else(allocate);
     (Sender(Arc::clone(&slot)), Receiver(Some(slot)))
@@ -77,7 +78,7 @@ pub(crate) fn channel<V: 'static>() -> (Sender<V>, Receiver<V>) {
 
 #[cold]
 fn allocate<V: 'static>() -> Arc<Slot<V>> {
-    if size_of::<V>() <= CACHED_BYTES {
+    if size_of::<V>() <= LARGEST_VALUE {
         add_type(TypeId::of::<V>(), || Box::new(EmptySlots::<V>::new()));
     }
     Arc::new(Slot {
@@ -94,7 +95,7 @@ fn allocate<V: 'static>() -> Arc<Slot<V>> {
 
 fn cache<V: 'static>(slot: Arc<Slot<V>>) {
     with_cached(move |slots| {
-        if slots.len() < CACHED_SLOTS {
+        if slots.len() < const { CACHED_BYTES / size_of::<Slot<V>>() } {
             slots.push(slot);
         }
     });
@@ -218,19 +219,26 @@ impl<V> Receiver<V> {
         Some(value)
     }
 
-    /// Ready with the value, or with None if the sender had none. With `callers`, that list can wake
-    /// the receiver too.
+    /// Leaves the waker and returns true, unless the sender has finished. With `callers`, that list
+    /// can wake the receiver too.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn waits(&self, callers: Option<&Arc<Callers>>, cx: &Context<'_>) -> bool {
+        match (&self.0, callers) {
+            (Some(slot), None) => !slot.is_sent() && slot.register(cx),
+            (Some(slot), Some(callers)) => !slot.is_sent() && slot.register_in(callers, cx),
+            (None, _) => false,
+        }
+    }
+
+    /// Ready with the value, or with None if the sender had none. See [`waits`](Receiver::waits).
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn poll(
         &mut self,
         callers: Option<&Arc<Callers>>,
         cx: &Context<'_>,
     ) -> Poll<Option<V>> {
-        let waits = |slot: &Slot<V>| match callers {
-            None => slot.register(cx),
-            Some(callers) => slot.register_in(callers, cx),
-        };
-        let Some(slot) = self.0.take_if(|slot| slot.is_sent() || !waits(slot)) else {
+        let waits = self.waits(callers, cx);
+        let Some(slot) = self.0.take_if(|_| !waits) else {
             return Poll::Pending;
         };
         let value = spin_lock(&slot.content).value.take();
@@ -275,7 +283,7 @@ impl<V> Slot<V> {
     }
 
     /// Like [`register`](Slot::register), in the place that `callers` lists.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn register_in(&self, callers: &Arc<Callers>, cx: &Context<'_>) -> bool {
         let listing = self.listing.get().unwrap_or_else(|| self.add_listing());
         listing.register(callers, cx.waker(), || !self.is_sent())
@@ -377,7 +385,7 @@ mod tests {
         }
         assert_eq!(
             with_cached::<u8, _>(|slots| slots.len()),
-            Some(CACHED_SLOTS)
+            Some(CACHED_BYTES / size_of::<Slot<u8>>())
         );
     }
 

@@ -47,9 +47,11 @@ impl<P: Protocol> Turn<'_, P> {
         }
         self.left -= 1;
         // In a burst, most messages take this short way.
-        if const { takes_mail_in_order::<P, S>() } && !ctx.has_own() && self.inbox.has_drained() {
+        if const { takes_mail_in_order::<P, S>() }
+            && !ctx.has_own()
+            && fill(message, self.inbox.next_drained())
+        {
             self.from = Origin::Mail;
-            fill(message, self.inbox.next_drained());
             return Poll::Ready(());
         }
         // After a message of the actor's own the mailbox has a turn: an actor that keeps itself
