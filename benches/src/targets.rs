@@ -39,9 +39,9 @@ const fn on_tokio(row: &'static str, rival: &'static str, at_most: f64) -> Targe
 
 const TARGETS: &[Target] = &[
     on_tokio("task-ask", "kameo", 0.55),
-    on_tokio("task-ask", "mpsc", 1.3),
+    on_tokio("task-ask", "mpsc", 1.15),
     on_tokio("task-ask-64", "kameo", 0.55),
-    on_tokio("task-ask-64", "mpsc", 1.3),
+    on_tokio("task-ask-64", "mpsc", 1.15),
     on_tokio("task-io", "mpsc", 1.05),
     on_tokio("task-io-64", "mpsc", 1.05),
     on_tokio("task-http", "mpsc", 1.05),
@@ -52,6 +52,7 @@ const TARGETS: &[Target] = &[
     on_tokio("ping-pong", "ractor", 0.5),
     on_tokio("ring", "kameo", 0.5),
     on_tokio("ring", "ractor", 0.5),
+    on_tokio("chameneos", "ractor", 0.5),
     on_tokio("trickle", "mpsc", 1.5),
     part("trickle", "mpsc", 1.5),
     part("tell-1", "flume", 1.2),
@@ -104,8 +105,16 @@ fn targets() -> impl Iterator<Item = Target> {
         .iter()
         .chain(CURVE)
         .flat_map(move |row| rivals.map(|rival| part(row.name, rival, 1.0)));
+    let ahead_on_tokio = PROGRAMS
+        .iter()
+        .flat_map(|row| ["kameo", "ractor"].map(|rival| on_tokio(row.name, rival, 1.0)));
     let tails = LATENCY.iter().map(|row| part(row.name, "mpsc", 1.0));
-    TARGETS.iter().copied().chain(ahead).chain(tails)
+    TARGETS
+        .iter()
+        .copied()
+        .chain(ahead)
+        .chain(ahead_on_tokio)
+        .chain(tails)
 }
 
 fn verdict(met: bool) -> &'static str {

@@ -8,6 +8,7 @@
 //! Each library runs as two processes on 127.0.0.1, over TCP without encryption. The *caller* listens
 //! and measures (`caller.rs`). The *server* dials it and has the actor. This process starts both,
 //! and kills the server (`round.rs`). Libraries take turns, and the table has the medians.
+//! `OTHER_BUILD` names this program as built at another commit, whose zctor then takes turns too.
 
 mod caller;
 mod libraries;
@@ -48,13 +49,16 @@ fn node(name: &str, role: &str, port: &str) -> Result<()> {
 fn compare(arguments: &[String]) -> Result<()> {
     let (quick, names): (Vec<_>, Vec<_>) = arguments.iter().partition(|word| *word == "--quick");
     let (rounds, millis) = if quick.is_empty() { (5, 700) } else { (1, 300) };
-    let chosen: Vec<_> = match names.is_empty() {
+    let mut chosen: Vec<_> = match names.is_empty() {
         true => ALL.iter().collect(),
         false => names
             .iter()
             .map(|name| libraries::named(name))
             .collect::<Result<_>>()?,
     };
+    if std::env::var_os("OTHER_BUILD").is_some() {
+        chosen.push(&libraries::OTHER_BUILD);
+    }
     let mut columns: Vec<_> = chosen
         .iter()
         .map(|library| (library.name, round::Samples::default()))

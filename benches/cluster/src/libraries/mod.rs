@@ -9,6 +9,7 @@ mod kameo;
 mod ractor;
 mod zctor;
 
+use std::path::Path;
 use std::process::Command;
 
 use crate::Result;
@@ -26,6 +27,8 @@ pub enum Program {
         caller: Node,
         server: Node,
     },
+    /// zctor in the build of this benchmark that `OTHER_BUILD` names.
+    OtherBuild,
     #[cfg(feature = "erlang")]
     Erlang,
 }
@@ -56,6 +59,11 @@ pub const ALL: &[Library] = &[
     },
 ];
 
+pub const OTHER_BUILD: Library = Library {
+    name: "other build",
+    program: Program::OtherBuild,
+};
+
 pub fn named(name: &str) -> Result<&'static Library> {
     ALL.iter()
         .find(|library| library.name == name)
@@ -73,12 +81,16 @@ impl Library {
     /// Returns the commands that start the caller and the server.
     pub fn commands(&self, port: u16) -> Result<[Command; 2]> {
         let this = std::env::current_exe()?;
-        match self.program {
-            Program::Rust { .. } => Ok(["caller", "server"].map(|role| {
-                let mut command = Command::new(&this);
-                command.args(["--node", self.name, role, &port.to_string()]);
+        let nodes = |program: &Path, name| {
+            ["caller", "server"].map(|role| {
+                let mut command = Command::new(program);
+                command.args(["--node", name, role, &port.to_string()]);
                 command
-            })),
+            })
+        };
+        match self.program {
+            Program::Rust { .. } => Ok(nodes(&this, self.name)),
+            Program::OtherBuild => Ok(nodes(std::env::var("OTHER_BUILD")?.as_ref(), "zctor")),
             #[cfg(feature = "erlang")]
             Program::Erlang => erlang::commands(this.parent().ok_or("no folder")?, port),
         }

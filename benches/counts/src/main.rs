@@ -1,0 +1,69 @@
+//! Counts the instructions of a message and the bytes of an actor, and exits with 1 above a limit.
+//!
+//! ```sh
+//! cargo run --release --manifest-path benches/counts/Cargo.toml   # needs valgrind
+//! ```
+//!
+//! Unlike times, these counts are the same on a busy machine, so CI checks them. The limits are for
+//! x86-64 and the Rust of `.ci/rust-version`. On other processors only the bytes are checked.
+
+#![forbid(unsafe_code)]
+
+mod callgrind;
+mod work;
+
+use std::process::ExitCode;
+
+use work::Executor::{self, Own, Tokio};
+use work::Work;
+
+/// Each limit is about 2 % above the measured count. Lower it when you have saved instructions.
+const INSTRUCTIONS: [(&str, Work, Executor, u64); 7] = [
+    ("tell to a busy actor", Work::Burst, Own, 212),
+    ("tell to an idle actor", Work::PingPong, Own, 457),
+    ("ask from an actor", Work::ActorAsks, Own, 1_480),
+    ("tell to a busy actor on tokio", Work::Burst, Tokio, 222),
+    ("tell to an idle actor on tokio", Work::PingPong, Tokio, 484),
+    ("ask from an actor on tokio", Work::ActorAsks, Tokio, 1_535),
+    ("ask from a task on tokio", Work::TaskAsks, Tokio, 1_595),
+];
+
+const IDLE_BYTES: u64 = 528;
+
+const MESSAGES: u64 = 20_000;
+
+fn main() -> zctor::Result<ExitCode> {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    if let [name, messages] = &arguments[..]
+        && let Some((_, work, executor, _)) = INSTRUCTIONS.iter().find(|row| row.0 == name)
+    {
+        work::run(*work, *executor, messages.parse()?)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    if !arguments.is_empty() {
+        return Err("this program takes no arguments".into());
+    }
+    let mut passes = report("idle actor", work::idle_bytes()?, "bytes", IDLE_BYTES);
+    for (name, _, _, limit) in INSTRUCTIONS {
+        // The start of the process cancels in the difference of two runs.
+        let few = callgrind::instructions(name, MESSAGES)?;
+        let many = callgrind::instructions(name, 2 * MESSAGES)?;
+        let count = many.saturating_sub(few) / MESSAGES;
+        passes &= report(name, count, "instructions", limit) || !cfg!(target_arch = "x86_64");
+    }
+    Ok(ExitCode::from(u8::from(!passes)))
+}
+
+/// Prints a count, and returns true if it passes. One far below its limit fails too, because such a
+/// limit guards nothing.
+fn report(name: &str, count: u64, unit: &str, limit: u64) -> bool {
+    let problem = if count > limit {
+        ": TOO MANY"
+    } else if count < limit * 9 / 10 {
+        concat!(": LOWER THE LIMIT in benches/", file!())
+    } else {
+        ""
+    };
+    println!("{name}: {count} {unit}, limit {limit}{problem}");
+    problem.is_empty()
+}

@@ -1,0 +1,145 @@
+//! The work that is counted. All messages stay on one worker, so no count depends on a race.
+
+use std::sync::mpsc::{Sender, channel};
+
+use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};
+use zctor::prelude::*;
+
+#[global_allocator]
+static HEAP: &StatsAlloc<std::alloc::System> = &INSTRUMENTED_SYSTEM;
+
+#[derive(Clone, Copy)]
+pub enum Executor {
+    Own,
+    Tokio,
+}
+
+#[derive(Clone, Copy)]
+pub enum Work {
+    Burst,
+    PingPong,
+    ActorAsks,
+    TaskAsks,
+}
+
+#[actor]
+enum Counter {
+    Add(u64),
+    #[reply(u64)]
+    Total,
+}
+
+struct CounterState(u64);
+
+#[handlers]
+impl CounterActor for CounterState {
+    fn add(&mut self, value: u64) {
+        self.0 += value;
+    }
+    fn total(&self) -> u64 {
+        self.0
+    }
+}
+
+#[actor]
+enum Player {
+    Meet(PlayerHandle),
+    Ball(u64),
+}
+
+struct PlayerState {
+    peer: Option<PlayerHandle>,
+    done: Sender<()>,
+}
+
+#[handlers]
+impl PlayerActor for PlayerState {
+    fn meet(&mut self, peer: PlayerHandle) {
+        self.peer = Some(peer);
+    }
+    fn ball(&mut self, left: u64) -> zctor::Result<()> {
+        match &self.peer {
+            Some(peer) if left > 0 => peer.ball(left - 1)?,
+            _ => self.done.send(())?,
+        }
+        Ok(())
+    }
+}
+
+#[actor]
+enum Driver {
+    #[reply(u64)]
+    Burst(CounterHandle, u64),
+    #[reply(())]
+    Repeat(CounterHandle, u64),
+}
+
+struct DriverState;
+
+#[handlers]
+impl DriverActor for DriverState {
+    async fn burst(&mut self, counter: CounterHandle, times: u64) -> zctor::Result<u64> {
+        for _ in 0..times {
+            counter.add(1)?;
+        }
+        Ok(counter.total().await?)
+    }
+    async fn repeat(&mut self, counter: CounterHandle, times: u64) -> zctor::Result<()> {
+        ask(counter, times).await
+    }
+}
+
+async fn ask(counter: CounterHandle, times: u64) -> zctor::Result<()> {
+    for _ in 0..times {
+        assert_eq!(counter.total().await?, 0);
+    }
+    Ok(())
+}
+
+fn builder() -> zctor::SystemBuilder {
+    // Under valgrind a burst may take so long that a second worker would replace the first.
+    System::builder().blocked_after(std::time::Duration::from_secs(3600))
+}
+
+pub fn run(work: Work, executor: Executor, messages: u64) -> zctor::Result<()> {
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(1)
+        .build()?;
+    let system = match executor {
+        Executor::Own => builder().workers(1).build()?,
+        Executor::Tokio => runtime.block_on(async { builder().on_tokio().build() })?,
+    };
+    let counter = Counter::spawn(&system, CounterState(0));
+    let driver = Driver::spawn(&system, DriverState);
+    match work {
+        Work::Burst => assert_eq!(driver.burst(counter, messages).wait()?, messages),
+        Work::ActorAsks => driver.repeat(counter, messages).wait()?,
+        Work::TaskAsks => runtime.block_on(runtime.spawn(ask(counter, messages)))??,
+        Work::PingPong => {
+            let (done, finished) = channel();
+            let spawn = |done| Player::spawn(&system, PlayerState { peer: None, done });
+            let [first, second] = [done.clone(), done].map(spawn);
+            second.meet(first.clone())?;
+            first.meet(second)?;
+            first.ball(messages)?;
+            finished.recv()?;
+        }
+    }
+    system.shutdown().wait()
+}
+
+/// Returns the bytes of an actor that has answered one ask, with its share of the registry.
+pub fn idle_bytes() -> zctor::Result<u64> {
+    const ACTORS: usize = 10_000;
+    let system = builder().workers(1).build()?;
+    let driver = Driver::spawn(&system, DriverState);
+    let mut counters = Vec::with_capacity(ACTORS);
+    let region = Region::new(HEAP);
+    for _ in 0..ACTORS {
+        let counter = Counter::spawn(&system, CounterState(0));
+        driver.repeat(counter.clone(), 1).wait()?;
+        counters.push(counter);
+    }
+    let change = region.change();
+    Ok(((change.bytes_allocated - change.bytes_deallocated) / ACTORS) as u64)
+}
