@@ -521,15 +521,15 @@ pub fn on_unimplemented(_: TokenStream, item: TokenStream) -> TokenStream {
 /// | option of `#[row(…)]` | meaning |
 /// |---|---|
 /// | `table = "orders"` | the name of the table; required. It cannot begin with `zctor_`, `sqlite_` or `pg_` |
-/// | `index(customer, placed)` | an index on up to 8 fields, and the constant `BY_CUSTOMER_PLACED` for typed reads. Repeat it for each index |
+/// | `index = [customer, placed]` | an index on up to 8 fields, and the constant `BY_CUSTOMER_PLACED` for typed reads. Repeat it for each index |
 /// | `crate = path` | the path to zctor-durable, if it is re-exported |
 ///
 /// The names of the table and its fields have at most 63 lowercase ASCII letters, digits and `_`, and may be
 /// keywords of SQL. A row has at most 90 fields. Each table also has the columns `key` and `seq`, so no field
 /// can have those names, or the name of a system column of PostgreSQL, such as `xmin`.
 ///
-/// If two indexes share a field, add `#[allow(clippy::duplicated_attributes)]` to the struct, because Clippy
-/// takes the repeated name for a mistake.
+/// `index(customer, placed)` means the same as `index = [customer, placed]`. Prefer the brackets, because
+/// Clippy warns of a name that is repeated in parentheses.
 #[cfg(any(test, feature = "durable"))]
 #[proc_macro_derive(Row, attributes(row))]
 pub fn row(item: TokenStream) -> TokenStream {

@@ -55,6 +55,12 @@ struct Generic<'a, T> { value: &'a T }
 #[zctor::actor(durable, key = u8, appends(WithoutSerde, Borrowed, OrderStep, Event))]
 enum Shop { Open }
 
+#[derive(Row)]
+#[row(table = "guesses", index("a", "b"), index = (b, a), index = [b desc], table)]
+struct Guesses { a: u8, b: u8 }
+
 fn main() {
     let _ = Indexes::BY_CUSTMER_PLACED;
+    let _ = (Indexes::BY_CUSTOMER_PLACED, Indexes::BY_CUSTOMER);
+    let _ = (Guesses::BY_A_B, Guesses::BY_B_A, Guesses::BY_B);
 }

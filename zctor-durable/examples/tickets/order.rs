@@ -74,8 +74,7 @@ impl Status {
 
 /// An order as it is now. Each commit keeps this table in step with the states.
 #[derive(Row, Serialize, Deserialize)]
-#[row(table = "orders", index(customer, placed), index(is_unpaid, placed))]
-#[allow(clippy::duplicated_attributes, reason = "two indexes share a field")]
+#[row(table = "orders", index = [customer, placed], index = [is_unpaid, placed])]
 pub struct OrderRow {
     customer: String,
     event: u64,

@@ -25,7 +25,7 @@ const MAX_INDEXED_BYTES: usize = 2_000;
 /// use std::time::SystemTime;
 ///
 /// #[derive(zctor_durable::Row)]
-/// #[row(table = "orders", index(customer, placed))]
+/// #[row(table = "orders", index = [customer, placed])]
 /// struct OrderRow {
 ///     customer: String,
 ///     placed: SystemTime,
@@ -86,7 +86,7 @@ pub trait Row: Sized + Send + 'static {
 
 /// An index of the table of the [`Row`](trait@Row) `R`, for typed reads.
 ///
-/// `#[row(index(customer, placed))]` generates the constant `R::BY_CUSTOMER_PLACED`. `C` has the types of
+/// `#[row(index = [customer, placed])]` generates the constant `R::BY_CUSTOMER_PLACED`. `C` has the types of
 /// those fields as nested pairs, such as `(String, (SystemTime, ()))`.
 pub struct Index<R, C>(pub(crate) usize, PhantomData<fn() -> (R, C)>);
 

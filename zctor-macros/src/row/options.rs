@@ -1,6 +1,6 @@
 //! The options of `#[row(…)]`.
 
-use proc_macro2::{Ident, TokenStream};
+use proc_macro2::{Delimiter, Ident, TokenStream, TokenTree};
 use syn::ext::IdentExt;
 use syn::parse::Parser;
 use syn::{Attribute, LitStr, Meta, Path};
@@ -8,7 +8,7 @@ use syn::{Attribute, LitStr, Meta, Path};
 use crate::diag::Report;
 use crate::model::declared::Given;
 use crate::parse::assignment::set;
-use crate::parse::list::{Entry, Form, entries};
+use crate::parse::list::{Entry, Form, entries, single};
 use crate::parse::options::each_option;
 use crate::parse::value;
 use crate::wording::row as say;
@@ -19,6 +19,8 @@ pub(super) struct Options {
     pub(super) root: Option<Given<Path>>,
     /// The tokens of each index, and its fields.
     pub(super) indexes: Vec<(TokenStream, Vec<Ident>)>,
+    /// The text of each reported option, which may have been meant as an index.
+    pub(super) reported: Vec<String>,
     /// True if an option could not be parsed. It may have been meant as `table`.
     pub(super) uncertain: bool,
 }
@@ -48,10 +50,14 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
         }
         (Some(key), form) if key == "index" => match index(form) {
             Some(fields) => options.indexes.push((entry.tokens, fields)),
-            None => report.on(entry.tokens, say::malformed_index()),
+            None => {
+                options.reported.push(entry.tokens.to_string());
+                report.on(entry.tokens, say::malformed_index());
+            }
         },
         (key, _) => {
             options.uncertain = true;
+            options.reported.push(entry.tokens.to_string());
             let name = key.map(|key| key.to_string()).unwrap_or_default();
             report.on(entry.tokens, say::not_an_option(&name));
         }
@@ -66,9 +72,16 @@ fn table(name: &TokenStream, report: &mut Report) -> Option<LitStr> {
     table
 }
 
+/// Reads `index = [a, b]` or `index(a, b)`. In the second form, Clippy takes a field in two indexes for a
+/// duplicated attribute, and a derive cannot allow a lint on its input.
 fn index(form: Form) -> Option<Vec<Ident>> {
-    let Form::List(list) = form else {
-        return None;
+    let list = match form {
+        Form::List(list) => list,
+        Form::Value(value) => match single(&value)? {
+            TokenTree::Group(list) if list.delimiter() == Delimiter::Bracket => list.stream(),
+            _ => return None,
+        },
+        _ => return None,
     };
     let mut fields = Vec::new();
     for entry in entries(list) {

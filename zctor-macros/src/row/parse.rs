@@ -2,7 +2,7 @@
 
 use proc_macro2::{Ident, Span};
 use quote::{ToTokens, quote};
-use syn::{Data, DataStruct, DeriveInput, Fields, LitStr};
+use syn::{Data, DataStruct, DeriveInput, Fields, LitStr, Type};
 
 use super::model::{Field, Index, Row};
 use super::options::options;
@@ -11,6 +11,7 @@ use crate::manifest;
 use crate::model::names::{snake_case, unraw};
 use crate::parse::list::report_duplicate;
 use crate::validate::references;
+use crate::wording::near::nearest;
 use crate::wording::{durable, row as say};
 
 /// PostgreSQL cuts a longer name.
@@ -55,11 +56,22 @@ pub(super) fn row(item: &DeriveInput, report: &mut Report) -> Row {
     if !row.is_sound {
         report.on(&item.generics.params, say::generic());
     }
+    let mut reported = options.reported;
     for field in &fields.named {
+        if field.attrs.iter().any(|attr| attr.path().is_ident("row")) {
+            reported.extend(field.ident.iter().map(|name| format!("index({name})")));
+        }
         add_field(&mut row, field, report);
     }
     for (tokens, names) in options.indexes {
         let index = index(&names, &row.fields, report);
+        if index
+            .fields
+            .iter()
+            .any(|it| matches!(it.ty, Type::Verbatim(_)))
+        {
+            reported.push(tokens.to_string());
+        }
         match row
             .indexes
             .iter()
@@ -69,7 +81,25 @@ pub(super) fn row(item: &DeriveInput, report: &mut Report) -> Row {
             false => row.indexes.push(index),
         }
     }
+    for option in reported {
+        guess_index(&mut row, &option);
+    }
     row
+}
+
+/// Adds the index that a reported option may mean, so that uses of its constant cause no further errors.
+fn guess_index(row: &mut Row, option: &str) {
+    let columns = Vec::from_iter(row.fields.iter().map(|field| &*field.column));
+    let words = option.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+    let names = Vec::from_iter(words.skip(1).filter_map(|word| {
+        let column = nearest(word, &columns)?;
+        let field = row.fields.iter().find(|field| field.column == column)?;
+        Some(field.ident.clone())
+    }));
+    let index = index(&names, &row.fields, &mut Report::discarded());
+    if !names.is_empty() && row.indexes.iter().all(|it| it.constant != index.constant) {
+        row.indexes.push(index);
+    }
 }
 
 fn table(literal: &LitStr, report: &mut Report) -> String {

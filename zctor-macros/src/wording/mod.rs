@@ -11,7 +11,7 @@ pub(crate) mod handlers;
 pub(crate) mod item;
 pub(crate) mod keyed;
 pub(crate) mod marks;
-mod near;
+pub(crate) mod near;
 pub(crate) mod options;
 pub(crate) mod remote;
 pub(crate) mod replicated;

@@ -20,23 +20,24 @@ pub(crate) fn without_table(row: &str, table: &str) -> Message {
 }
 
 pub(crate) fn not_an_option(name: &str) -> Message {
-    let help = match name {
+    let message = match name {
         "unique" | "unique_index" | "primary_key" => {
-            Some("to keep a value unique, ask an actor that has the value as its key".to_owned())
+            Message::new("a table cannot have a unique index")
+                .help("to keep a value unique, ask an actor that has the value as its key")
         }
-        _ => nearest(name, &["table", "index", "crate"])
-            .filter(|near| *near != name)
-            .map(|near| format!("did you mean `{near}`?")),
+        "" | "table" | "crate" => Message::new("expected an option of `#[row(…)]`"),
+        _ => Message::new(format!("unknown option `{name}` of `#[row]`")).maybe_help(
+            nearest(name, &["table", "index", "crate"])
+                .map(|near| format!("did you mean `{near}`?")),
+        ),
     };
-    Message::new("expected an option of `#[row(…)]`")
-        .maybe_help(help)
-        .help("the options are `table = \"name\"`, `index(field, …)` and `crate = path`")
+    message.help("the options are `table = \"name\"`, `index = [field, …]` and `crate = path`")
 }
 
 pub(crate) fn on_field(field: &str) -> Message {
     Message::new("a field has no `#[row]` options")
         .help(format!(
-            "for an index, add `index({field})` to the `#[row(…)]` of the struct"
+            "for an index, add `index = [{field}]` to the `#[row(…)]` of the struct"
         ))
         .note("each field is a column with the same name")
 }
@@ -81,8 +82,10 @@ pub(crate) fn too_many_fields(of: &str, most: usize) -> Message {
 }
 
 pub(crate) fn malformed_index() -> Message {
-    Message::new("`index` takes the names of fields")
-        .help("write `index(customer, placed)`, and one more `index(…)` for each further index")
+    Message::new("`index` takes a list of the names of fields")
+        .help(
+            "write `index = [customer, placed]`, and one more `index = […]` for each further index",
+        )
         .note("an index can be read in both directions")
 }
 

@@ -15,8 +15,7 @@ pub struct Entry {
 
 /// Each deposit changes both indexes.
 #[derive(Row, Serialize, Deserialize)]
-#[allow(clippy::duplicated_attributes)] // `cents` is in two indexes
-#[row(table = "balances", index(cents), index(tier, cents))]
+#[row(table = "balances", index = [cents], index = [tier, cents])]
 pub struct Balance {
     pub tier: i64,
     pub cents: i64,

@@ -22,12 +22,11 @@ pub enum Edit {
 }
 
 #[derive(Debug, PartialEq, Row)]
-#[allow(clippy::duplicated_attributes)]
 #[row(
     table = "notes",
-    index(number),
-    index(text, number),
-    index(number, text)
+    index = [number],
+    index = [text, number],
+    index = [number, text]
 )]
 pub struct Note {
     pub number: u32,
@@ -35,13 +34,13 @@ pub struct Note {
 }
 
 #[derive(Debug, Row, Serialize, Deserialize)]
-#[row(table = "items", index(item))]
+#[row(table = "items", index = [item])]
 pub struct Item {
     pub item: u64,
 }
 
 #[derive(Debug, Row, Serialize, Deserialize)]
-#[row(table = "items", index(double))]
+#[row(table = "items", index = [double])]
 pub struct NextItem {
     pub item: u64,
     pub double: Option<u64>,
