@@ -10,6 +10,7 @@ use zctor::{Failure, HandledBy, Protocol, System};
 
 use crate::activation::{Actor, Factory, Kind, Settings};
 use crate::health;
+use crate::if_keyed::{IfKeyed, IsKeyed};
 use crate::key::{KeyedActor, Spelling};
 use crate::keyed::Keyed;
 
@@ -29,6 +30,8 @@ macro_rules! needs_no_store {
 }
 
 /// The functions of an enum with `#[actor(key = …)]` that make its [`Keyed`].
+///
+/// Read `IfKeyed<Self>` as `Self`. A generic caller needs the bounds `P: KeyedActor + HandledBy<S>`.
 pub trait SpawnKeyed: Protocol {
     /// Returns the actors of this enum, one for each key. `factory` gets a key and returns its
     /// state. It runs in the key's actor each time that the actor starts, and must not block.
@@ -37,10 +40,11 @@ pub trait SpawnKeyed: Protocol {
     #[must_use]
     fn keyed<S>(
         system: &System,
-        factory: impl Fn(<Self as KeyedActor>::Key) -> S + Send + Sync + 'static,
-    ) -> Keyed<Self>
+        factory: impl Fn(<IfKeyed<Self> as KeyedActor>::Key) -> S + Send + Sync + 'static,
+    ) -> Keyed<IfKeyed<Self>>
     where
-        Self: KeyedActor + HandledBy<S>,
+        (): IsKeyed<Self>,
+        IfKeyed<Self>: HandledBy<S>,
         S: Send + 'static,
     {
         needs_no_store!(Self, "keyed");
@@ -88,10 +92,11 @@ pub trait SpawnKeyed: Protocol {
     #[must_use]
     fn keyed_from<S, E, F>(
         system: &System,
-        factory: impl Fn(<Self as KeyedActor>::Key) -> F + Send + Sync + 'static,
-    ) -> Keyed<Self>
+        factory: impl Fn(<IfKeyed<Self> as KeyedActor>::Key) -> F + Send + Sync + 'static,
+    ) -> Keyed<IfKeyed<Self>>
     where
-        Self: KeyedActor + HandledBy<S>,
+        (): IsKeyed<Self>,
+        IfKeyed<Self>: HandledBy<S>,
         F: Future<Output = Result<S, E>> + Send + 'static,
         S: Send + 'static,
         E: Into<Failure>,
@@ -101,14 +106,15 @@ pub trait SpawnKeyed: Protocol {
     }
 
     /// Returns a builder, for settings that are known only when the program runs.
-    fn keyed_builder() -> KeyedBuilder<Self>
+    fn keyed_builder() -> KeyedBuilder<IfKeyed<Self>>
     where
-        Self: KeyedActor,
+        (): IsKeyed<Self>,
+        IfKeyed<Self>: KeyedActor,
     {
         KeyedBuilder {
             settings: Settings {
-                idle: Self::IDLE,
-                max_active: Self::MAX_ACTIVE.map(|max| max.max(1)),
+                idle: IfKeyed::<Self>::IDLE,
+                max_active: IfKeyed::<Self>::MAX_ACTIVE.map(|max| max.max(1)),
                 start_timeout: Duration::from_secs(30),
             },
             protocol: PhantomData,

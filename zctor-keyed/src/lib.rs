@@ -63,6 +63,7 @@ mod directory;
 #[cfg(any(doc, doctest))]
 pub mod guide;
 mod health;
+mod if_keyed;
 mod key;
 mod keyed;
 mod line;
@@ -71,6 +72,8 @@ mod starts;
 
 pub use builder::{KeyedBuilder, SpawnKeyed};
 pub use context::KeyedContext;
+#[doc(hidden)]
+pub use if_keyed::IfKeyed;
 #[doc(hidden)]
 pub use key::text as key_text;
 pub use key::{AsKey, Key, KeyedActor};

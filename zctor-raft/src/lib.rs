@@ -69,6 +69,8 @@ pub use storage::{Storage, StorageError};
 pub use replica::{Config, Pending, Replica, ReplicaError, Role, Status};
 
 pub use machine::{Changes, Halt, HaltKind};
+#[doc(hidden)]
+pub use typed::StateOf as __StateOf;
 pub use typed::{Replicated, Snapshot, connect, replicate, replicate_checked};
 #[doc(hidden)]
 pub use zctor_cluster as __cluster;

@@ -16,7 +16,7 @@ impl RoomActor for RoomState {
 }
 
 fn without_key(system: &System) {
-    let _ = Room::keyed(system, |_| RoomState);
+    let _ = Room::keyed(system, |_| RoomState).get(7).touch();
 }
 
 #[actor(key = u64)]
@@ -26,6 +26,10 @@ enum Customer {
 
 fn wrong_key(customers: &Keyed<Customer>) {
     let _ = customers.get("ada");
+}
+
+fn builder_without_key(system: &System) {
+    let _ = Room::keyed_builder().build(system, |_| RoomState).get(7).touch();
 }
 
 fn main() {}

@@ -16,4 +16,8 @@ fn start(cluster: &zctor_cluster::Cluster, config: zctor_raft::Config) {
     let _ = Ledger::replicate(cluster, "ledger", config, Books);
 }
 
+fn future_as_state(cluster: &zctor_cluster::Cluster, config: zctor_raft::Config) {
+    let _ = Ledger::replicate(cluster, "ledger", config, async { Books });
+}
+
 fn main() {}

@@ -9,4 +9,4 @@ mod spool;
 mod start;
 
 pub use snapshot::Snapshot;
-pub use start::{Replicated, connect, replicate, replicate_checked};
+pub use start::{Replicated, StateOf, connect, replicate, replicate_checked};

@@ -66,8 +66,7 @@ where
     P: Replicated + HandledBy<S>,
     S: Snapshot,
 {
-    let machine = machine::<P, S>(cluster.system(), name, state, None);
-    replica::start(cluster, name, config, machine)
+    state.start(cluster, name, config, None)
 }
 
 /// Like [`replicate`], but checks that handlers are deterministic.
@@ -92,8 +91,7 @@ where
     P: Replicated + HandledBy<S>,
     S: Snapshot + PartialEq,
 {
-    let machine = machine::<P, S>(cluster.system(), name, state, Some(S::eq));
-    replica::start(cluster, name, config, machine)
+    state.start(cluster, name, config, Some(S::eq))
 }
 
 /// Returns a handle to the group `name`, even on a node without a replica. For an enum `Ledger`,
@@ -104,4 +102,36 @@ where
 #[must_use]
 pub fn connect<P: Replicated>(cluster: &Cluster, name: &str) -> P::Handle {
     client::handle::<P>(cluster, name, Peers::new(cluster, name))
+}
+
+/// Joins the bounds of a state, because a future or a closure would fail each of them with a separate error.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be the state of the replicated actor `{P}`",
+    label = "a state needs `#[derive(Serialize, Deserialize)]`, and the `#[handlers]` of `{P}`",
+    note = "pass the state itself, and no future or factory",
+    note = "for a large state, implement `zctor_raft::Snapshot` instead of serde's traits"
+)]
+pub trait StateOf<P: Replicated>: Sized {
+    /// Starts a replica, which compares the state with a copy if it has `equals`.
+    fn start(
+        self,
+        cluster: &Cluster,
+        name: &str,
+        config: Config,
+        equals: Option<fn(&Self, &Self) -> bool>,
+    ) -> Pending<Replica<P>>;
+}
+
+#[diagnostic::do_not_recommend]
+impl<P: Replicated + HandledBy<S>, S: Snapshot> StateOf<P> for S {
+    fn start(
+        self,
+        cluster: &Cluster,
+        name: &str,
+        config: Config,
+        equals: Option<fn(&S, &S) -> bool>,
+    ) -> Pending<Replica<P>> {
+        let machine = machine::<P, S>(cluster.system(), name, self, equals);
+        replica::start(cluster, name, config, machine)
+    }
 }
