@@ -12,6 +12,7 @@ use zctor_keyed::{KeyedActor, KeyedBuilder, SpawnKeyed};
 use super::actor::{DurableActor, DurableState};
 use super::durable::{Durable, Handles};
 use super::entity::{Entity, Factory};
+use super::if_durable::{IfDurable, IsDurable};
 use super::inbox::KeyedInbox;
 use super::route::{self, Proxies};
 use super::rows::fill;
@@ -24,6 +25,9 @@ use crate::json;
 use crate::store::Store;
 
 /// The functions of an enum with `#[actor(durable)]` that make its [`Durable`].
+///
+/// Read `IfDurable<Self>` as `Self`. A generic caller needs the bounds `P: DurableActor + HandledBy<S>` and
+/// `S: DurableState`.
 pub trait SpawnDurable: Protocol {
     /// Starts the actors of this enum on a store. `factory` returns the state of a key that has no
     /// stored state. It must not block.
@@ -37,11 +41,11 @@ pub trait SpawnDurable: Protocol {
     /// the enum's [tables](crate::guide::rows) cannot be created, or differs from its type.
     fn durable<S>(
         store: &Store,
-        factory: impl Fn(<Self as KeyedActor>::Key) -> S + Send + Sync + 'static,
-    ) -> Pending<Durable<Self>>
+        factory: impl Fn(<IfDurable<Self> as KeyedActor>::Key) -> S + Send + Sync + 'static,
+    ) -> Pending<Durable<IfDurable<Self>>>
     where
-        Self: DurableActor + HandledBy<S>,
-        S: DurableState,
+        (): IsDurable<Self>,
+        IfDurable<Self>: HasState<S>,
     {
         Self::durable_builder().build(store, factory)
     }
@@ -56,58 +60,89 @@ pub trait SpawnDurable: Protocol {
     /// Fails if the store is a SQLite file or in memory, because such a store has no other nodes.
     #[doc(alias = "caller")]
     #[doc(alias = "proxy")]
-    fn durable_client(store: &Store) -> Pending<Durable<Self>>
+    fn durable_client(store: &Store) -> Pending<Durable<IfDurable<Self>>>
     where
-        Self: DurableActor,
+        (): IsDurable<Self>,
+        IfDurable<Self>: DurableActor,
     {
-        let (owned, call) = (store.clone(), format!("the client of `{}`", Self::NAME));
-        Pending::named(&store.system, call, async move {
-            let Access::Shared(router) = owned.access.clone() else {
-                return Err(StoreError::new(format_args!(
-                    "this store has one process, so no other runs the actors of `{0}`; start them \
-                     with `{0}::durable`, or open a `postgres://` URL",
-                    Self::NAME
-                )));
-            };
-            let tables = Arc::new(Tables::of::<Self>()?);
-            router.prepare(Self::KIND.into()).await;
-            let proxies = Proxies {
-                _health: route::register(&owned.system, Self::NAME),
-                system: owned.system.clone(),
-                router,
-                name: Self::KIND.into(),
-                actors: None,
-                engine: Arc::clone(&owned.engine),
-                traffic: owned.engine.traffic.add(
-                    Self::KIND,
-                    Self::NAME,
-                    false,
-                    &owned.engine.system,
-                ),
-            };
-            Ok(Durable::new(
-                owned,
-                tables,
-                Handles::Proxies(Arc::new(proxies)),
-            ))
-        })
+        client(store)
     }
 
     /// Returns a builder, for resources, the version of the state, and limits.
-    fn durable_builder() -> DurableBuilder<Self>
+    fn durable_builder() -> DurableBuilder<IfDurable<Self>>
     where
-        Self: DurableActor,
+        (): IsDurable<Self>,
+        IfDurable<Self>: DurableActor,
     {
         DurableBuilder {
-            keyed: Self::keyed_builder(),
+            keyed: IfDurable::<Self>::keyed_builder(),
             timer_rate: 10_000,
-            max_active: Self::MAX_ACTIVE.unwrap_or(usize::MAX),
+            max_active: IfDurable::<Self>::MAX_ACTIVE.unwrap_or(usize::MAX),
             settings: Settings::default(),
         }
     }
 }
 
 impl<P: Protocol> SpawnDurable for P {}
+
+fn client<P: DurableActor>(store: &Store) -> Pending<Durable<P>> {
+    let (owned, call) = (store.clone(), format!("the client of `{}`", P::NAME));
+    Pending::named(&store.system, call, async move {
+        let Access::Shared(router) = owned.access.clone() else {
+            return Err(StoreError::new(format_args!(
+                "this store has one process, so no other runs the actors of `{0}`; start them \
+                 with `{0}::durable`, or open a `postgres://` URL",
+                P::NAME
+            )));
+        };
+        let tables = Arc::new(Tables::of::<P>()?);
+        router.prepare(P::KIND.into()).await;
+        let proxies = Proxies {
+            _health: route::register(&owned.system, P::NAME),
+            system: owned.system.clone(),
+            router,
+            name: P::KIND.into(),
+            actors: None,
+            engine: Arc::clone(&owned.engine),
+            traffic: owned
+                .engine
+                .traffic
+                .add(P::KIND, P::NAME, false, &owned.engine.system),
+        };
+        Ok(Durable::new(
+            owned,
+            tables,
+            Handles::Proxies(Arc::new(proxies)),
+        ))
+    })
+}
+
+/// Joins the bounds of a state, because a future or a `Result` would fail each of them with a separate error.
+#[diagnostic::on_unimplemented(
+    message = "the factory returns `{S}`, which cannot be the state of the durable actor `{Self}`",
+    label = "a state needs `#[derive(Serialize, Deserialize)]`, and the `#[handlers]` of `{Self}`",
+    note = "the factory cannot be async or fail: start with an empty state, and fill it in a handler or with a job",
+    note = "store the keys of other actors, not their handles; give a client or a handle to `.resource(…)` of the builder, and read it with `ctx.resource()`"
+)]
+pub trait HasState<S>: DurableActor {
+    /// Starts the actors.
+    fn start(
+        builder: DurableBuilder<Self>,
+        store: &Store,
+        factory: impl Fn(Self::Key) -> S + Send + Sync + 'static,
+    ) -> Pending<Durable<Self>>;
+}
+
+#[diagnostic::do_not_recommend]
+impl<P: DurableActor + HandledBy<S>, S: DurableState> HasState<S> for P {
+    fn start(
+        builder: DurableBuilder<P>,
+        store: &Store,
+        factory: impl Fn(P::Key) -> S + Send + Sync + 'static,
+    ) -> Pending<Durable<P>> {
+        builder.start(store, factory)
+    }
+}
 
 /// The settings of the actors of one enum. [`durable_builder`](SpawnDurable::durable_builder)
 /// returns it.
@@ -210,6 +245,17 @@ impl<P: DurableActor> DurableBuilder<P> {
 
     /// Like [`SpawnDurable::durable`], with these settings.
     pub fn build<S>(
+        self,
+        store: &Store,
+        factory: impl Fn(P::Key) -> S + Send + Sync + 'static,
+    ) -> Pending<Durable<P>>
+    where
+        P: HasState<S>,
+    {
+        P::start(self, store, factory)
+    }
+
+    fn start<S>(
         self,
         store: &Store,
         factory: impl Fn(P::Key) -> S + Send + Sync + 'static,

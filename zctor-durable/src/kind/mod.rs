@@ -14,6 +14,7 @@ pub(crate) mod durable;
 mod entity;
 mod guarded;
 pub(crate) mod handled;
+pub(crate) mod if_durable;
 mod inbox;
 mod input;
 mod limits;
