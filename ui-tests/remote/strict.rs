@@ -364,6 +364,60 @@ pub mod workflows {
         P::durable(store, factory)
     }
 
+    /// Infers the enum from the result, and the state from the bounds.
+    pub fn inferred<P: DurableActor + zctor::HandledBy<S>, S: DurableState + From<u8>>(
+        store: &Store,
+    ) -> [Pending<Durable<P>>; 4] {
+        [
+            zctor_durable::SpawnDurable::durable(store, |_| S::from(0)),
+            zctor_durable::SpawnDurable::durable_client(store),
+            P::durable::<S>(store, |_| 0.into()),
+            P::durable_builder().build(store, |_| 0.into()),
+        ]
+    }
+
+    /// Infers the same for a keyed actor.
+    #[must_use]
+    pub fn keyed<P: zctor_keyed::KeyedActor + zctor::HandledBy<S>, S: From<u8> + Send + 'static>(
+        system: &System,
+    ) -> [zctor_keyed::Keyed<P>; 2] {
+        use zctor_keyed::SpawnKeyed;
+        [
+            SpawnKeyed::keyed(system, |_| S::from(0)),
+            P::keyed(system, |_| 0.into()),
+        ]
+    }
+
+    /// Infers the type of the key in a closure.
+    pub fn by_key(store: &Store) -> Pending<Durable<Order>> {
+        Order::durable(store, |key| u8::from(key.is_empty()))
+    }
+
+    /// Has the name of a method that only reports a mistake.
+    pub trait Succeeded {
+        /// Is found first, even with this receiver.
+        fn is_ok(&mut self) -> bool {
+            true
+        }
+    }
+
+    impl Succeeded for Outcome<u8> {}
+
+    /// Calls the user's method.
+    #[must_use]
+    pub fn succeeded(mut outcome: Outcome<u8>) -> bool {
+        outcome.is_ok()
+    }
+
+    /// Reads with only the bounds of the standard library.
+    pub fn read<P, R>(
+        rows: zctor_durable::Rows<P, R, (u8, ())>,
+        range: impl std::ops::RangeBounds<u8>,
+        cursor: impl Into<Option<String>>,
+    ) -> zctor_durable::Rows<P, R, ()> {
+        rows.range(range).after(None).after(cursor)
+    }
+
     // The generated impl, which only refuses a handle in a state, must not conflict with this one.
     impl<'de> Deserialize<'de> for OrderHandle {
         fn deserialize<D: Deserializer<'de>>(_: D) -> Result<Self, D::Error> {
@@ -396,7 +450,7 @@ pub mod rows {
 
     /// An index on a private type, keywords as names, and a conditional field.
     #[derive(Row)]
-    #[row(table = "order", index(r#type, placed))]
+    #[row(table = "order", index = [r#type, placed], index = [placed])]
     pub struct Listing {
         r#type: Private,
         placed: Option<SystemTime>,

@@ -87,6 +87,7 @@ mod error;
 pub mod guide;
 mod json;
 mod kind;
+mod mistakes;
 #[cfg(feature = "postgres")]
 mod nodes;
 mod outcome;

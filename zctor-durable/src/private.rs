@@ -1,7 +1,10 @@
 //! The names that generated code uses, as `zctor_durable::__private`.
 
 pub use core::default::Default;
+pub use core::ops::Deref;
+pub use core::pin::Pin;
 pub use core::primitive::u8;
+pub use core::task;
 
 pub use serde::de::DeserializeOwned;
 pub use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -13,9 +16,11 @@ pub use crate::kind::actor::Stored;
 pub use crate::kind::ask::{
     Askable, AwaitsStoredRequests, EncodeKey, Job, Receiver, StoredAsk, key_of_ask,
 };
+pub use crate::kind::if_durable::IfDurable;
 pub use crate::kind::rows::declared::{AppendedBy, Appends, Declared, HasTable, ViewReply, Views};
 pub use crate::kind::watch::{AwaitsWatches, Watch, WatchedKey, WatchesCommands};
 pub use crate::kind::worker::{RunBy, RunningJob, answer, answer_or_fail, arguments};
+pub use crate::mistakes::{NamesQuery, WithoutQuery};
 use crate::{Durable, DurableActor};
 
 /// The names that `#[derive(Row)]` uses.
@@ -73,19 +78,27 @@ pub trait HasHandle {
 #[doc(hidden)]
 impl<P: DurableActor + StoresHandles<'static>> Serialize for Durable<P> {
     fn serialize<S: Serializer>(&self, _: S) -> Result<S::Ok, S::Error> {
-        no_handle()
+        never_called()
     }
 }
 
+// serde's derive would report a bound three more times. Each stored type is also `Serialize`, so
+// `cargo check` reports it there.
 #[doc(hidden)]
-impl<'de, P: DurableActor + StoresHandles<'de>> Deserialize<'de> for Durable<P> {
+impl<'de, P: DurableActor> Deserialize<'de> for Durable<P> {
     fn deserialize<D: Deserializer<'de>>(_: D) -> Result<Self, D::Error> {
-        no_handle()
+        const {
+            assert!(
+                !P::ZCTOR_DURABLE,
+                "a `Durable` is valid only in this process, and cannot be deserialized; store the key of the actor"
+            );
+        }
+        never_called()
     }
 }
 
-/// The body of a function that needs [`StoresHandles`].
-pub fn no_handle() -> ! {
+/// The body of a function whose bound never holds, such as [`StoresHandles`].
+pub fn never_called() -> ! {
     unreachable!("no enum implements the bound")
 }
 

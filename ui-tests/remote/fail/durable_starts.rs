@@ -28,7 +28,7 @@ impl RoomActor for u8 { fn touch(&mut self) {} }
 #[derive(serde::Serialize, serde::Deserialize)]
 struct CartState { order: OrderHandle }
 
-#[derive(serde::Serialize)]
+#[derive(serde::Serialize, serde::Deserialize)]
 struct ShopState { orders: Durable<Order> }
 
 fn state_is_not_sync(store: &Store) { let _ = Payments::worker(store, Cell::new(0_u8)); }
@@ -58,5 +58,13 @@ async fn worker_as_durable_and_used(store: &Store) -> zctor::Result<()> {
     payments.get(7).charge().await?;
     Ok(())
 }
+
+async fn client_of_worker(store: &Store) { let _ = Payments::durable_client(store).await; }
+async fn keyed_as_durable(store: &Store) { let _ = Room::durable(store, |_| 0_u8).await.unwrap().get(7).touch(); }
+fn async_factory_for_builder(store: &Store) { let _ = Order::durable_builder().build(store, async |_| 0_u8); }
+fn fallible_factory(store: &Store) { let _ = Order::durable(store, |_| "0".parse::<u8>()); }
+
+fn generic_start<P: zctor::HandledBy<S>, S>(_factory: impl Fn() -> S) {}
+fn async_factory_for_generic_start() { generic_start::<Order, _>(async || 0_u8); }
 
 fn main() {}

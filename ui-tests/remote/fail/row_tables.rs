@@ -106,4 +106,22 @@ fn reads(wallets: Durable<Wallet>, orders: Durable<Order>) {
     let _ = orders.rows::<Step>().is_complete();
 }
 
+#[actor(durable, key = u8, append(Step), views(Line))]
+enum Guessed {
+    #[view(Line)]
+    #[watch]
+    Listing,
+}
+
+#[actor(durable, key = u8)]
+enum Bare {
+    #[view]
+    #[reply(Line)]
+    Listing,
+}
+
+fn reads_cause_no_further_error(guessed: Durable<Guessed>, bare: Durable<Bare>) {
+    let _ = (guessed.rows::<Step>(), guessed.rows::<Line>(), bare.rows::<Line>());
+}
+
 fn main() {}

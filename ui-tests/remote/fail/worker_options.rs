@@ -49,4 +49,10 @@ enum WithoutSerde {
     Print,
 }
 
+#[zctor::actor(durable, worker, concurrency = 4)]
+enum Configured {
+    #[retry(3)]
+    Send,
+}
+
 fn main() {}

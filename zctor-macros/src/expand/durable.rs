@@ -70,7 +70,7 @@ fn unstorable_handle(actor: &Actor, clause: &TokenStream) -> TokenStream {
             fn deserialize<__ZctorFrom: __zctor_cluster::Deserializer<'__zctor_de>>(_: __ZctorFrom)
                 -> #zp::Result<Self, __ZctorFrom::Error>
             {
-                __zctor_cluster::no_handle()
+                __zctor_cluster::never_called()
             }
         }
     }

@@ -5,6 +5,7 @@ use quote::quote;
 
 use super::asks::signature_and_message;
 use super::locals::{library, local};
+use super::vouch::and;
 use crate::model::actor::{Actor, Variant};
 use crate::tokens;
 
@@ -15,6 +16,7 @@ pub(super) fn watches(actor: &Actor, clause: &TokenStream) -> (TokenStream, Toke
     let (vis, protocol, own_clause) = (&actor.vis, &generics.actor, generics.clause());
     let hidden = tokens::with_span(quote!(#vis), Span::call_site());
     let methods = tokens::each(&actor.variants, |variant| method(actor, variant));
+    let without_query = without_query(actor);
     let structure = quote! {
         #[doc(hidden)]
         #[must_use = "call the method of a query on it"]
@@ -22,6 +24,7 @@ pub(super) fn watches(actor: &Actor, clause: &TokenStream) -> (TokenStream, Toke
         impl #parameters __ZctorWatches #arguments #clause {
             #methods
         }
+        #without_query
     };
     let items = quote! {
         type Watches = __ZctorWatches #arguments;
@@ -30,6 +33,40 @@ pub(super) fn watches(actor: &Actor, clause: &TokenStream) -> (TokenStream, Toke
         }
     };
     (structure, items)
+}
+
+/// Returns the impls that report `watch(key).until(…)` and `watch(key).await`.
+fn without_query(actor: &Actor) -> TokenStream {
+    let zp = library();
+    let generics = &actor.generics;
+    let (parameters, arguments, clause) = (
+        generics.parameters(),
+        generics.arguments(),
+        generics.clause(),
+    );
+    let protocol = &generics.actor;
+    let never = and(
+        clause.clone(),
+        quote!(for<'__zctor> #protocol: __zctor_cluster::NamesQuery,),
+    );
+    quote! {
+        impl #parameters __zctor_cluster::Deref for __ZctorWatches #arguments #clause {
+            type Target = __zctor_cluster::WithoutQuery<#protocol>;
+            #[inline]
+            fn deref(&self) -> &Self::Target {
+                &__zctor_cluster::WithoutQuery(#zp::PhantomData)
+            }
+        }
+        impl #parameters #zp::Future for __ZctorWatches #arguments #never {
+            type Output = <#protocol as __zctor_cluster::NamesQuery>::Unknown;
+            #[inline]
+            fn poll(self: __zctor_cluster::Pin<&mut Self>, _: &mut __zctor_cluster::task::Context<'_>)
+                -> __zctor_cluster::task::Poll<Self::Output>
+            {
+                __zctor_cluster::never_called()
+            }
+        }
+    }
 }
 
 /// A command has a method too, whose bound never holds. Otherwise the compiler would name the hidden type.

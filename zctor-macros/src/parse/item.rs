@@ -97,6 +97,11 @@ pub(crate) fn declaration(
     for variant in &mut item.variants {
         let query = super::query::query(&mut variant.attrs, &options, report);
         let view = super::view::view(&mut variant.attrs, &item.attrs, &options, report);
+        if options.durable.is_some() {
+            variant
+                .attrs
+                .retain(|attr| !marks::needless_if_durable(attr, report));
+        }
         let mut marks = marks(&mut variant.attrs, report);
         marks.query = query;
         marks.view = view;

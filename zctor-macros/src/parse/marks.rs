@@ -12,13 +12,28 @@ use super::list::{Entry, Form, entries, report_duplicate, ungrouped};
 use super::value::{self, compact};
 use crate::diag::Report;
 use crate::model::declared::{Given, Marks, Reply};
-use crate::wording::marks as say;
+use crate::wording::{durable, marks as say};
 
 /// Reads the marks among the attributes of a variant, and removes them.
 pub(crate) fn marks(attrs: &mut Vec<Attribute>, report: &mut Report) -> Marks {
     let mut marks = Marks::default();
     attrs.retain(|attr| !mark(attr, &mut marks, report));
     marks
+}
+
+/// Reports an unknown attribute for what a durable actor does anyway, and returns true. [`marks`] would
+/// propose one that such an actor refuses.
+pub(super) fn needless_if_durable(attr: &Attribute, report: &mut Report) -> bool {
+    let Some(name) = attr.path().get_ident() else {
+        return false;
+    };
+    let message = match &*name.to_string() {
+        "watch" => durable::watch_attribute(),
+        "retry" | "retries" | "retryable" => durable::retry_attribute(),
+        _ => return false,
+    };
+    report.at(name.span(), message);
+    true
 }
 
 /// Reads the attribute if it is a mark, and returns true.

@@ -7,7 +7,8 @@ use super::assignment::{after_key, assigned, set};
 use super::list::{Entry, Form, entries, split_missing_comma};
 use super::value;
 use crate::diag::{Message, Report};
-use crate::model::declared::Options;
+use crate::model::declared::{Given, Options};
+use crate::wording::near::nearest;
 use crate::wording::{durable, keyed, options as say, remote, replicated, worker};
 
 /// Reads all options. Invalid ones are reported, and have no value.
@@ -90,6 +91,15 @@ fn option(entry: Entry, options: &mut Options, report: &mut Report) {
     if !say::OPTIONS.contains(&key.to_string().as_str()) {
         options.uncertain = true;
         report.at(key.span(), say::unknown(&key.to_string()));
+        // The tables are declared anyway, so that their uses cause no further errors.
+        if options.appends.is_none() && nearest(&key.to_string(), &["appends"]).is_some() {
+            let value =
+                super::appends::appends(entry.form, &entry.tokens, &mut Report::discarded());
+            options.appends = Some(Given {
+                at: key.span(),
+                value,
+            });
+        }
         return;
     }
     if key == "double" {

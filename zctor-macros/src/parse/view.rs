@@ -1,9 +1,12 @@
 //! The attribute `#[view]`.
 
-use syn::{Attribute, LitInt, Meta};
+use proc_macro2::TokenStream;
+use quote::quote;
+use syn::{Attribute, LitInt, Meta, Path, parse_quote};
 
 use super::list::{Entry, Form, entries};
 use super::remote::take;
+use super::value::compact;
 use crate::diag::Report;
 use crate::model::declared::{Given, Options};
 use crate::wording::tables as say;
@@ -19,14 +22,35 @@ pub(super) fn view(
     if options.durable.is_none() && !options.uncertain && of_enum.iter().any(may_have_helpers) {
         return None;
     }
+    let has_reply = attrs.iter().any(|attr| attr.path().is_ident("reply"));
+    let given = attrs.iter().find(|attr| attr.path().is_ident("view"));
+    // With the reply that was meant, the handler and the reads cause no further errors.
+    if let Some(reply) = given.and_then(meant_reply).filter(|_| !has_reply) {
+        attrs.push(parse_quote!(#[reply(#reply)]));
+    }
     let read = |attr: &Attribute, report: &mut Report| {
         let version = version(&attr.meta);
-        if version.is_none() {
+        if let Some(reply) = meant_reply(attr) {
+            report.on(&attr.meta, say::view_with_type(&compact(&reply)));
+        } else if version.is_none() {
             report.on(&attr.meta, say::malformed_view());
         }
         version
     };
     take(attrs, "view", read, report)
+}
+
+/// Returns the reply for `#[view(OrderRow)]` or `#[view(Vec<OrderRow>)]`.
+fn meant_reply(attr: &Attribute) -> Option<TokenStream> {
+    let path: Path = attr.parse_args().ok()?;
+    let last = path.segments.last()?;
+    if !last.ident.to_string().starts_with(char::is_uppercase) {
+        None
+    } else if last.arguments.is_none() {
+        Some(quote!(Option<#path>))
+    } else {
+        Some(quote!(#path))
+    }
 }
 
 fn may_have_helpers(attr: &Attribute) -> bool {

@@ -61,6 +61,11 @@ fn add(tables: &mut Vec<Table>, table: Table, report: &mut Report) {
         .iter()
         .any(|other| text(&other.row) == row && coexists(other))
     {
+        // The view was reported, and its row is only a guess.
+        true if table
+            .view
+            .as_ref()
+            .is_some_and(|it| row_of(&it.reply).is_none()) => {}
         true => report.on(&table.row, say::declared_twice(&row)),
         false => tables.push(table),
     }
@@ -97,11 +102,14 @@ fn view(variant: &Variant, marks: &mut Marks, report: &mut Report) -> Option<Tab
     if row.is_none() && !matches!(answer, Type::Verbatim(_)) {
         report.on(answer, say::view_without_rows(&name));
     }
+    let is_valid = variant.fields.is_empty() && row.is_some();
+    // A bare row still declares its table, so that reads cause no further errors.
+    let row = row.or(matches!(answer, Type::Path(_)).then_some(answer));
     Some(Table {
         row: row?.clone(),
         cfg: attributes::cfg(&variant.attrs),
         view: Some(View {
-            variant: variant.fields.is_empty().then(|| variant.ident.clone()),
+            variant: is_valid.then(|| variant.ident.clone()),
             reply: answer.clone(),
             version: version.unwrap_or(1),
         }),

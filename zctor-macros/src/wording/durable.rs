@@ -119,3 +119,13 @@ pub(crate) fn hook(name: &str) -> Message {
         .help(help)
         .note("a hook is outside of any transaction, and a key may leave memory at any time")
 }
+
+pub(crate) fn watch_attribute() -> Message {
+    Message::new("a watch needs no attribute")
+        .help("remove it; `watch(key)` has a method for each `#[query]`")
+}
+
+pub(crate) fn retry_attribute() -> Message {
+    Message::new("a job or a stored message is tried again without an attribute")
+        .help("remove it, and set `max_attempts` on `worker_builder()` or `durable_builder()`")
+}

@@ -72,6 +72,14 @@ const FOREIGN: &[(&[&str], &str)] = &[
         "a thread of its own for an actor that blocks is written `thread = dedicated`",
     ),
     (
+        &["concurrency", "max_attempts", "retries", "handler_timeout"],
+        "a worker gets its settings at its start: `worker_builder().concurrency(4).max_attempts(3)`",
+    ),
+    (
+        &["view", "views", "rows", "table"],
+        "a durable actor declares a table with `appends(R)`, or with `#[view] #[reply(Option<R>)]` on a variant",
+    ),
+    (
         &["name", "rename"],
         "generated items are renamed with `handle = Name` and `trait = Name`",
     ),

@@ -13,6 +13,11 @@ pub(crate) fn malformed_view() -> Message {
         .help("write `#[view]`, and `#[view(version = 2)]` after you change its handler")
 }
 
+pub(crate) fn view_with_type(reply: &str) -> Message {
+    Message::new("the row of a view is named in `#[reply]`, and not in `#[view]`")
+        .help(format!("write `#[view] #[reply({reply})]`"))
+}
+
 pub(crate) fn not_durable(what: &str) -> Message {
     Message::new(format!("`{what}` needs a durable actor"))
         .help("remove it, or write `#[actor(durable, key = String)]`")

@@ -17,7 +17,7 @@ pub(crate) fn handlers(interface: &str, actor: &str) -> Unimplemented {
         message: format!("`{{Self}}` does not handle the messages of `{actor}`"),
         label: label(interface),
         note: format!(
-            "write `#[handlers] impl {interface} for {{Self}}`, with a handler for each variant of `{actor}`"
+            "the type of a state needs a `#[handlers] impl {interface}`; give a future of the state to `{actor}::spawn_from`, and an async factory to `{actor}::child_from`"
         ),
     }
 }

@@ -20,7 +20,8 @@ const MAX_VIEW_ROWS: usize = 10_000;
 #[diagnostic::on_unimplemented(
     message = "`{Self}` does not append rows of `{R}`",
     label = "the table of this row is not declared",
-    note = "add `appends({R})` to the `#[actor(durable, …)]` of `{Self}`, so that its table is created at the start"
+    note = "add `appends({R})` to the `#[actor(durable, …)]` of `{Self}`, so that its table is created at the start",
+    note = "pass a row by value; the rows of a `#[view]` are not appended or deleted, but follow the state"
 )]
 pub trait Appends<R> {
     /// `R`. Only this type has the bound, so a missing derive is reported once, and not at each append.

@@ -76,7 +76,7 @@ fn as_string<S: serde::Serializer>(seq: &i64, serializer: S) -> Result<S::Ok, S:
 /// A value for a column of the type `T`.
 #[diagnostic::on_unimplemented(
     message = "the next column of this index is a `{T}`, and not a `{Self}`",
-    note = "conditions follow the order of the fields in `index(…)`"
+    note = "conditions follow the order of the fields in the index"
 )]
 pub trait AsColumn<T>: Serialize {}
 
@@ -87,7 +87,28 @@ impl<T: Serialize> AsColumn<T> for &T {}
 #[diagnostic::do_not_recommend]
 impl AsColumn<String> for &str {}
 
-impl<P: DurableActor, R: Row> Rows<P, R> {
+/// A range of the column's type `T`.
+#[diagnostic::on_unimplemented(
+    message = "the next column of this index needs a range of `{T}`, and not a `{Self}`",
+    note = "conditions follow the order of the fields in the index",
+    note = "for a `String`, write `\"a\".to_owned()..\"b\".to_owned()`"
+)]
+pub trait ColumnRange<T>: RangeBounds<T> {}
+
+#[diagnostic::do_not_recommend]
+impl<T, R: RangeBounds<T>> ColumnRange<T> for R {}
+
+/// The `next` of a page.
+#[diagnostic::on_unimplemented(
+    message = "a cursor is a `String` or an `Option<String>`, and not a `{Self}`",
+    note = "pass the `next` of the previous page; for a `&str`, add `.to_owned()`"
+)]
+pub trait Cursor: Into<Option<String>> {}
+
+#[diagnostic::do_not_recommend]
+impl<C: Into<Option<String>>> Cursor for C {}
+
+impl<P: DurableActor, R> Rows<P, R> {
     pub(crate) fn new(engine: Arc<Engine>, table: Arc<Table>) -> Self {
         let selection = Selection::new(table, None, Segment::default(), false, 0);
         Rows {
@@ -106,7 +127,7 @@ impl<P: DurableActor, R: Row> Rows<P, R> {
         self.cast()
     }
 
-    /// Reads in the order of an index. `#[row(index(customer, placed))]` has the constant
+    /// Reads in the order of an index. `#[row(index = [customer, placed])]` has the constant
     /// `OrderRow::BY_CUSTOMER_PLACED`. `None` sorts first. PostgreSQL compares strings by its collation, and the
     /// other stores by their bytes.
     pub fn by<C>(mut self, index: Index<R, C>) -> Rows<P, R, C> {
@@ -140,8 +161,8 @@ impl<P, R, First: Serialize, Rest> Rows<P, R, (First, Rest)> {
     }
 
     /// Keeps the rows whose next column of the index is in a range, such as `..an_hour_ago`. As in SQL, `None`
-    /// is in no range.
-    pub fn range(mut self, range: impl RangeBounds<First>) -> Rows<P, R, ()> {
+    /// is in no range. `range` is any `RangeBounds` of the column's type.
+    pub fn range(mut self, range: impl ColumnRange<First>) -> Rows<P, R, ()> {
         let mut convert = |bound: Bound<&First>| {
             bound.map(|value| {
                 self.convert(|table, column| match table.value(column, value)? {
@@ -167,8 +188,9 @@ impl<P, R, C> Rows<P, R, C> {
 
     /// Continues after the page that has this [`next`](Page::next), or begins at the start for `None` or "".
     ///
-    /// The cursor may come from a client, because no cursor gives access to a row outside of this read.
-    pub fn after(mut self, cursor: impl Into<Option<String>>) -> Self {
+    /// The cursor is any `Into<Option<String>>`. It may come from a client, because no cursor
+    /// gives access to a row outside of this read.
+    pub fn after(mut self, cursor: impl Cursor) -> Self {
         self.cursor = cursor.into().filter(|cursor| !cursor.is_empty());
         self
     }
