@@ -1,4 +1,4 @@
-//! Many actors around one broker. At such message rates a runner keeps ready actors to itself for a
+//! Many actors around one broker. On a fast machine a runner then keeps ready actors to itself for a
 //! while, and none of them may be starved or lost. The runtime's unit tests force each such pause.
 
 use std::sync::Arc;

@@ -5,15 +5,15 @@
 //! it is measured: at high message rates the thieves pause for one window now and then. The pause goes
 //! on while more messages are handled in each window than were with steals.
 //!
-//! A pause covers only the workers that had a high rate in the last window. So tasks behind a long
-//! handler are stolen after two windows. A window of a pause lasts until the thief's timer has fired.
+//! A pause covers only the workers that had a high rate in the last window. So our own workers steal
+//! tasks behind a long handler after two windows, which last until the thief's timer has fired.
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::{Duration, Instant};
 
 /// The time over which a rate is measured.
-const WINDOW: Duration = Duration::from_micros(100);
+pub(super) const WINDOW: Duration = Duration::from_micros(100);
 const LONGEST_WINDOW: Duration = Duration::from_millis(20);
 /// The weight that the best rate keeps at each measurement. A single window may have a time
 /// without work, against which any pause would win.

@@ -10,7 +10,7 @@ use crate::executor::task::TaskTag;
 use crate::executor::threads::{self, StallLimits};
 use crate::executor::tokio_context::TokioContext;
 
-const LIMIT: Duration = Duration::from_secs(600);
+const LIMIT: Duration = Duration::from_secs(120);
 
 fn spawn(host: &Arc<Host>, work: impl FnOnce(&Arc<Host>) + Send + 'static) {
     let shared = Arc::clone(host);
@@ -66,7 +66,10 @@ fn endless_chain_leaves_turns_to_the_backlog_of_its_runner() {
 #[test]
 fn end_of_the_pause_or_a_rescue_shares_the_backlog() {
     assert_eq!(runners_after(|host| host.seats.sit().keeps.set(false)), 3);
-    assert_eq!(runners_after(|host| host.rescue(&host.seats.sit().seat)), 3);
+    assert_eq!(
+        runners_after(|host| Arc::clone(host).check(&mut |_| true)),
+        3
+    );
 }
 
 #[test]
@@ -79,7 +82,7 @@ fn backlog_of_a_runner_that_has_yielded_is_rescued() {
     let runners = runners_after(|host| {
         // With one worker, this runs between the yield of the runner and its next poll.
         let shared = Arc::clone(host);
-        tokio::spawn(async move { shared.rescue(&shared.seats.sit().seat) });
+        tokio::spawn(async move { shared.check(&mut |_| true) });
         endless_chain(host);
     });
     assert_eq!(runners, 3);

@@ -74,8 +74,7 @@ impl Host {
     /// Shares a task that the current runner does not poll next, or adds it to the backlog.
     #[inline(never)]
     fn set_aside(self: &Arc<Host>, local: &Local, task: Runnable) {
-        if local.has_backlog.get() || self.sharing.is_paused(&self.seats, local) {
-            local.has_backlog.set(true);
+        if self.keep_or_share(local) {
             local.seat.backlog.push(task);
         } else {
             self.hand_over(local, task);
@@ -85,17 +84,25 @@ impl Host {
     /// Takes the oldest task of the backlog. If the pause is over, shares all others.
     #[inline(never)]
     fn pop_backlog(self: &Arc<Host>, local: &Local) -> Option<Runnable> {
-        local.has_backlog.set(false);
-        let oldest = local.seat.backlog.pop()?;
-        if self.sharing.is_paused(&self.seats, local) {
-            local.has_backlog.set(true);
+        let oldest = local.seat.backlog.pop();
+        local
+            .has_backlog
+            .set(oldest.is_some() && self.keep_or_share(local));
+        oldest
+    }
+
+    /// Returns true during a pause. Otherwise gives the tasks of the backlog to other runners.
+    fn keep_or_share(self: &Arc<Host>, local: &Local) -> bool {
+        let keeps = self.sharing.is_paused(&self.seats, local);
+        let had_backlog = local.has_backlog.replace(keeps);
+        if keeps {
             self.ticker.demand();
-        } else {
+        } else if had_backlog {
             for task in local.seat.backlog.take() {
                 self.hand_over(local, task);
             }
         }
-        Some(oldest)
+        keeps
     }
 
     /// Gives a task to an idle runner of this thread, or to a new one.
@@ -239,7 +246,9 @@ impl Host {
 impl BorrowedThreads for Host {
     fn check(self: Arc<Self>, is_stalled: &mut dyn FnMut(&Progress) -> bool) {
         for seat in self.seats.all() {
-            let is_stalled = is_stalled(&seat.progress) && seat.progress.task().is_some();
+            // Between two polls of a runner, a task of the program may block the thread as well.
+            let is_stalled = is_stalled(&seat.progress)
+                && (seat.has_yielded_backlog.swap(false, SeqCst) || seat.progress.task().is_some());
             // With one thread a rescue gains nothing, and a paused clock could jump meanwhile.
             if is_stalled && !self.seats.has_one_thread {
                 self.rescue(&seat);
@@ -275,6 +284,7 @@ impl RunnerTask {
         if std::mem::take(&mut self.has_backlog) {
             runner.backlog.move_to(&local.seat.backlog);
             local.has_backlog.set(true);
+            host.keep_or_share(&local);
         }
         let outer = worker_index();
         set_worker_index(local.seat.row);
@@ -289,6 +299,10 @@ impl RunnerTask {
             }
             host.put(runner, next);
             local.seat.kept.yielded(runner.number);
+            if self.has_backlog {
+                local.seat.has_yielded_backlog.store(true, SeqCst);
+                host.ticker.demand();
+            }
             // Unlike a plain wake, this lets tokio poll its sockets and timers first.
             let _ = pin!(tokio::task::yield_now()).poll(cx);
             return true;

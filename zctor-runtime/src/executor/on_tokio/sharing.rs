@@ -10,7 +10,7 @@ use std::time::Instant;
 
 use crate::executor::load::handled;
 use crate::executor::on_tokio::seat::{Local, Seats};
-use crate::executor::steal_backoff::StealBackoff;
+use crate::executor::steal_backoff::{StealBackoff, WINDOW};
 
 /// The least messages a second of a thread that keeps tasks. It is lower than for our own workers,
 /// because tokio's workers sleep without spinning first, so that a steal costs more.
@@ -43,6 +43,7 @@ impl Sharing {
                 .set(pause.is_some() && local.seat.rate.is_high());
             local.decided_until.set(backoff.next_decision());
         }
-        local.keeps.get()
+        // While another thread decides, the last decision holds for a moment longer.
+        local.keeps.get() && now < local.decided_until.get() + WINDOW
     }
 }
