@@ -82,8 +82,14 @@ impl<P: DurableActor + StoresHandles<'static>> Serialize for Durable<P> {
     }
 }
 
-// serde's derive would report a bound three more times. Each stored type is also `Serialize`, so
-// `cargo check` reports it there.
+/// serde's derive would report a bound three more times. So `cargo check` reports only `Serialize`, and
+/// `cargo build` a field that is deserialized without being serialized:
+///
+/// ```compile_fail,E0080
+/// #[zctor::actor(durable, key = u64)]
+/// enum Order { Place }
+/// let _ = serde_json::from_str::<zctor_durable::Durable<Order>>("null");
+/// ```
 #[doc(hidden)]
 impl<'de, P: DurableActor> Deserialize<'de> for Durable<P> {
     fn deserialize<D: Deserializer<'de>>(_: D) -> Result<Self, D::Error> {

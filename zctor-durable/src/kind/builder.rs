@@ -120,7 +120,7 @@ fn client<P: DurableActor>(store: &Store) -> Pending<Durable<P>> {
 /// Joins the bounds of a state, because a future or a `Result` would fail each of them with a separate error.
 #[diagnostic::on_unimplemented(
     message = "the factory returns `{S}`, which cannot be the state of the durable actor `{Self}`",
-    label = "a state needs `#[derive(Serialize, Deserialize)]`, and the `#[handlers]` of `{Self}`",
+    label = "a state needs `#[derive(Serialize, Deserialize)]`, fields that are `Send`, and the `#[handlers]` of `{Self}`",
     note = "the factory cannot be async or fail: start with an empty state, and fill it in a handler or with a job",
     note = "store the keys of other actors, not their handles; give a client or a handle to `.resource(…)` of the builder, and read it with `ctx.resource()`"
 )]
@@ -243,7 +243,7 @@ impl<P: DurableActor> DurableBuilder<P> {
         self
     }
 
-    /// Like [`SpawnDurable::durable`], with these settings.
+    /// Like [`SpawnDurable::durable`], with these settings. Its bound means `P: HandledBy<S>, S: DurableState`.
     pub fn build<S>(
         self,
         store: &Store,
