@@ -21,6 +21,8 @@ pub(crate) fn build_and_run() {
     let build = ["build", "--offline", "--keep-going", "--target-dir=target"];
     run(Command::new(env!("CARGO"))
         .args(build)
+        // `.ci/run` sets the flags of trybuild, which allow dead code.
+        .env_remove("CARGO_ENCODED_RUSTFLAGS")
         .current_dir(&package));
     let built = package.join("target/debug");
     for program in &programs {

@@ -4,7 +4,7 @@
 //! cargo run --release --manifest-path benches/counts/Cargo.toml   # needs valgrind
 //! ```
 //!
-//! Unlike times, these counts are the same on a busy machine, so CI checks them. The limits are for
+//! Unlike times, these counts vary by less than 1 % on a busy machine, so CI checks them. The limits are for
 //! x86-64 and the Rust of `.ci/rust-version`. On other processors only the bytes are checked.
 
 #![forbid(unsafe_code)]
@@ -44,12 +44,17 @@ fn main() -> zctor::Result<ExitCode> {
         return Err("this program takes no arguments".into());
     }
     let mut passes = report("idle actor", work::idle_bytes()?, "bytes", IDLE_BYTES);
-    for (name, _, _, limit) in INSTRUCTIONS {
+    let rows = if cfg!(target_arch = "x86_64") {
+        &INSTRUCTIONS[..]
+    } else {
+        &[]
+    };
+    for &(name, _, _, limit) in rows {
         // The start of the process cancels in the difference of two runs.
         let few = callgrind::instructions(name, MESSAGES)?;
         let many = callgrind::instructions(name, 2 * MESSAGES)?;
         let count = many.saturating_sub(few) / MESSAGES;
-        passes &= report(name, count, "instructions", limit) || !cfg!(target_arch = "x86_64");
+        passes &= report(name, count, "instructions", limit);
     }
     Ok(ExitCode::from(u8::from(!passes)))
 }
