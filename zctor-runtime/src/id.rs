@@ -140,13 +140,10 @@ impl ActorLabel {
         if let Name::Other(Some(noted)) = &mut self.name {
             return edit(&mut noted.note);
         }
-        let (name, mut note) = (self.shared_name().cloned(), AskNote::default());
-        edit(&mut note);
-        self.name = Name::Other(Some(Box::new(Noted {
-            name,
-            key: None,
-            note,
-        })));
+        let mut noted = Box::<Noted>::default();
+        noted.name = self.shared_name().cloned();
+        edit(&mut noted.note);
+        self.name = Name::Other(Some(noted));
     }
 
     /// Returns the name of the actor's enum.
@@ -184,15 +181,11 @@ impl ActorLabel {
 
 impl Clone for ActorLabel {
     fn clone(&self) -> ActorLabel {
-        if let Some(key) = self.shared_key() {
-            return ActorLabel::keyed(
-                self.protocol,
-                self.id,
-                self.shared_name().cloned(),
-                Arc::clone(key),
-            );
+        let name = self.shared_name().cloned();
+        match self.shared_key() {
+            Some(key) => ActorLabel::keyed(self.protocol, self.id, name, Arc::clone(key)),
+            None => ActorLabel::new(self.protocol, self.id, name),
         }
-        ActorLabel::new(self.protocol, self.id, self.shared_name().cloned())
     }
 }
 

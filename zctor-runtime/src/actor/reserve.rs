@@ -51,7 +51,7 @@ pub trait Reserve: Spawn {
     fn reserve(system: &System) -> Seat<Self> {
         let seat = Seat::new(system, None);
         if seat.actor().register().is_err() {
-            seat.end(ExitReason::Shutdown);
+            seat.actor().end_if_reserved(ExitReason::Shutdown);
         }
         seat
     }
@@ -170,18 +170,11 @@ impl<P: Protocol> Seat<P> {
     fn actor(&self) -> Arc<dyn AnyActor> {
         Arc::clone(self.handle.cell()) as _
     }
-
-    fn end(&self, reason: ExitReason) {
-        let actor = self.handle.cell().any();
-        if actor.claim() {
-            actor.end_unstarted(reason);
-        }
-    }
 }
 
 impl<P: Protocol> Drop for Seat<P> {
     fn drop(&mut self) {
-        self.end(ExitReason::Normal);
+        self.handle.cell().any().end_if_reserved(ExitReason::Normal);
     }
 }
 

@@ -159,9 +159,7 @@ impl dyn AnyActor + '_ {
         }
         core.signal(SHUTDOWN);
         self.stop();
-        if core.claim() {
-            self.end_unstarted(ExitReason::Shutdown);
-        }
+        self.end_if_reserved(ExitReason::Shutdown);
     }
 
     /// Kills the actor. The children of a supervisor are killed with it; those that another actor

@@ -137,9 +137,7 @@ impl dyn AnyActor {
         }
         self.signal(FINAL);
         self.stop();
-        if self.claim() {
-            self.end_unstarted(ExitReason::Shutdown);
-        }
+        self.end_if_reserved(ExitReason::Shutdown);
     }
 
     /// Kills the child, and all that is below it.

@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::core::Core;
+use crate::executor::coarse_clock::nanos;
 use crate::exit::crash::truncate;
 use crate::exit::poll_errors::AnyError;
 use crate::exit::{Crash, ExitReason};
@@ -96,8 +97,7 @@ impl Core {
         text: &dyn Fn() -> Option<String>,
     ) {
         let at = self.system.events.since_start();
-        let now = u64::try_from(at.as_nanos()).unwrap_or(u64::MAX);
-        if outcomes.wants_text(kind, now)
+        if outcomes.wants_text(kind, nanos(at))
             && let Some(text) = text()
         {
             outcomes.keep(LastError {

@@ -136,11 +136,7 @@ fn write_state(show: Show<'_>) -> StateResult {
         Ok(None) => Err(StateError::NotInspectable),
         Ok(Some(Err(error))) if !state.0.cut => Err(StateError::Failed(error.to_string())),
         Ok(Some(_)) => Ok(state.0),
-        Err(panic) => {
-            let text = Cause::text_of(&*panic);
-            catch_panic::dispose(panic);
-            Err(StateError::Failed(text))
-        }
+        Err(panic) => Err(StateError::Failed(Cause::take_text(panic))),
     }
 }
 

@@ -147,7 +147,7 @@ impl Core {
         if let Some(demand) = self.demand() {
             return demand.take_next(self);
         }
-        self.parent_link()?.take_next()
+        lock(&self.parent_link()?.current).next.take()
     }
 
     /// Returns the end of the last incarnation, for `on_restart`.
@@ -203,10 +203,6 @@ impl ParentLink {
             drop(current);
         }
         actor.core().wake();
-    }
-
-    pub(crate) fn take_next(&self) -> Option<MessageLoop> {
-        lock(&self.current).next.take()
     }
 
     pub(crate) fn previous(&self) -> Option<Exit> {

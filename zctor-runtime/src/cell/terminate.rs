@@ -147,6 +147,13 @@ impl dyn AnyActor {
 }
 
 impl dyn AnyActor + '_ {
+    /// Ends the actor if it is still reserved.
+    pub(crate) fn end_if_reserved(&self, reason: ExitReason) {
+        if self.claim() {
+            self.end_unstarted(reason);
+        }
+    }
+
     /// Ends an actor that has no task.
     pub(crate) fn end_unstarted(&self, reason: ExitReason) {
         self.abandon_children();

@@ -67,10 +67,12 @@ pub(crate) enum Awaited {
     Turn,
 }
 
-impl Awaited {
-    /// Writes the awaited event, such as "to answer `Count`".
-    pub(crate) fn write(self, message: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
+impl Step {
+    /// Writes who waits for `target`, and for which event, such as "to answer `Count`".
+    pub(crate) fn write(&self, target: &ActorLabel, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Step { who, message, what } = self;
+        write!(f, "{who} waits for {target} ")?;
+        match what {
             Awaited::Answer => write!(f, "to answer `{message}`"),
             Awaited::Capacity => write!(f, "to have room for `{message}`"),
             Awaited::Start => f.write_str("to start"),
@@ -99,10 +101,8 @@ impl fmt::Display for WaitCycle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (place, step) in self.0.iter().enumerate() {
             let next = &self.0[(place + 1) % self.0.len()];
-            let comma = if place == 0 { "" } else { ", " };
-            let Step { who, message, what } = step;
-            write!(f, "{comma}{who} waits for {} ", next.who)?;
-            what.write(message, f)?;
+            f.write_str(if place == 0 { "" } else { ", " })?;
+            step.write(&next.who, f)?;
         }
         Ok(())
     }

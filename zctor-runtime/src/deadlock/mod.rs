@@ -236,11 +236,7 @@ impl Wait {
 
 /// Returns the unique numbers of waits.
 pub(crate) fn ids<W: Borrow<Wait>>(waits: &[W]) -> Vec<u64> {
-    let mut ids = Vec::with_capacity(waits.len());
-    for wait in waits {
-        ids.push(wait.borrow().id);
-    }
-    ids
+    waits.iter().map(|wait| wait.borrow().id).collect()
 }
 
 /// The waits of futures that are polled with wakers of their own, by their numbers. Never empty.
@@ -460,13 +456,8 @@ impl Waits {
 
     /// Returns the published waits.
     pub(crate) fn list(&self) -> Vec<Wait> {
-        let mut list = Vec::new();
-        self.while_resting(|waiting| {
-            for wait in waiting.waits() {
-                list.push(wait.clone());
-            }
-        });
-        list
+        let list = self.while_resting(|waiting| waiting.waits().into_iter().cloned().collect());
+        list.unwrap_or_default()
     }
 }
 

@@ -11,7 +11,6 @@ use crate::deadlock::cycle::{Awaited, WaitCycle};
 use crate::deadlock::detector::examine;
 use crate::deadlock::{HandedOver, Subtask, Subtasks, Verdict, Wait, Waiter, Waits};
 use crate::exit::poll_errors::{CrashReceiver, FailedAsk, PollErrors};
-use crate::util::ordered_map::OrderedMap;
 
 thread_local! {
     /// The address of the waker that the current actor is polled with; 0 outside of actors.
@@ -177,9 +176,7 @@ impl Drop for Note {
 fn add_subtask(mut wait: Wait, cx: &Context<'_>) {
     let waker = cx.waker().clone();
     let before = update(|records| {
-        let subtasks = records
-            .subtasks
-            .get_or_insert_with(|| Box::new(OrderedMap::new()));
+        let subtasks = records.subtasks.get_or_insert_default();
         let before = subtasks.remove(&wait.id);
         let earlier = before.as_ref().and_then(|wait| wait.subtask.as_ref());
         let polls = 1 + earlier.map_or(0, |subtask| subtask.polls);

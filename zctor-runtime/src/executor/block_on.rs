@@ -292,10 +292,7 @@ fn simulate_until_woken(waker: &ThreadWaker, simulations: &[Rc<dyn Simulation>])
     while !waker.woken.swap(false, AcqRel) {
         // The newest first.
         if !simulations.iter().rev().any(|simulation| simulation.step()) {
-            let mut stalled = Vec::new();
-            for simulation in simulations.iter().rev() {
-                stalled.push(simulation.stalled());
-            }
+            let stalled: Vec<_> = simulations.iter().rev().map(|it| it.stalled()).collect();
             panic!("this wait would never end: {}", stalled.join("; "));
         }
     }

@@ -101,10 +101,15 @@ const NO_TOKIO: &str = "; a simulation has none, as its time is virtual: use \
 impl Cause {
     pub(crate) fn panic(payload: Payload) -> Cause {
         let (payload, site) = take_site(payload);
+        Cause::Panic(Cause::take_text(payload), site.map(Arc::new))
+    }
+
+    /// Returns the text of a panic, and drops its payload.
+    pub(crate) fn take_text(payload: Payload) -> String {
         let text = Cause::text_of(&*payload);
-        // The payload is the user's, and its drop may panic as well.
+        // The payload is the user's: its drop may panic as well.
         catch_panic::dispose(payload);
-        Cause::Panic(text, site.map(Arc::new))
+        text
     }
 
     /// Returns the text of a panic.

@@ -341,13 +341,7 @@ struct OneLine<'a, 'b>(&'a mut fmt::Formatter<'b>);
 
 impl Write for OneLine<'_, '_> {
     fn write_str(&mut self, text: &str) -> fmt::Result {
-        for letter in text.chars() {
-            self.0.write_char(match letter {
-                '\n' | '\r' => ' ',
-                other => other,
-            })?;
-        }
-        Ok(())
+        self.0.write_str(&text.replace(['\n', '\r'], " "))
     }
 }
 

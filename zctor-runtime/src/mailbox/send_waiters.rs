@@ -27,7 +27,7 @@ impl SendWaiters {
     /// Returns None if the capacity is zero, which means no limit.
     pub(crate) fn new(capacity: usize) -> Option<SendWaiters> {
         (capacity > 0).then(|| SendWaiters {
-            waiters: Mutex::new(WaitQueue::new()),
+            waiters: Mutex::default(),
             count: AtomicU32::new(0),
             capacity: capacity.min(MOST),
         })

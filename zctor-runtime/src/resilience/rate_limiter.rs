@@ -61,7 +61,7 @@ impl RateLimiter {
             executor: Arc::clone(executor),
             state: Mutex::new(State {
                 bucket: Bucket::new(rate),
-                waiters: WaitQueue::new(),
+                waiters: WaitQueue::default(),
                 ended: false,
             }),
         }))

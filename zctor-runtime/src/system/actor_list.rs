@@ -99,9 +99,7 @@ const ON_THE_LEFT: [bool; 8] = [true, false, true, false, false, false, false, f
 impl fmt::Display for Actors {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut rows = vec![HEAD.map(str::to_owned)];
-        for actor in self {
-            rows.push(row(actor));
-        }
+        rows.extend(self.iter().map(row));
         let mut widths = [0; 8];
         for row in &rows {
             for (column, text) in row.iter().enumerate() {

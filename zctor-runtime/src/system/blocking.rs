@@ -43,12 +43,8 @@ impl<T: Send + 'static> Blocking<T> {
         // Work that cannot be begun is dropped by the caller or at a shutdown.
         let work = Contained::new(work);
         executor.run_blocking(Box::new(move || {
-            let result = catch_unwind(AssertUnwindSafe(work.into_inner())).map_err(|payload| {
-                let text = Cause::text_of(&*payload);
-                // The payload is the user's: its drop may panic as well.
-                catch_panic::catch(|| drop(payload));
-                text
-            });
+            let result =
+                catch_unwind(AssertUnwindSafe(work.into_inner())).map_err(Cause::take_text);
             // The future may be dropped.
             let _ = sender.send(result);
         }));

@@ -88,9 +88,7 @@ impl System {
     /// # system.shutdown().wait() }
     /// ```
     pub fn sleep(&self, duration: Duration) -> Sleep {
-        let executor = self.executor();
-        let at = executor.now().checked_add(duration);
-        Sleep(Deadline::new(executor.clone(), at))
+        Sleep(Deadline::after(self.executor(), duration))
     }
 
     /// Runs `future` with a timeout of `limit`, on this system's clock: see

@@ -50,18 +50,16 @@ impl<'a> LogEntry<'a> {
 
     /// Returns an entry at the level `WARN`, for a problem that does not stop the work.
     pub fn warn(kind: &'static str) -> Self {
-        let level = Level::Warn;
         LogEntry {
-            level,
+            level: Level::Warn,
             ..LogEntry::error(kind)
         }
     }
 
     /// Returns an entry at the level `INFO`, for an ordinary change. It is not written to stderr.
     pub fn info(kind: &'static str) -> Self {
-        let level = Level::Info;
         LogEntry {
-            level,
+            level: Level::Info,
             ..LogEntry::error(kind)
         }
         .only_traced()

@@ -12,11 +12,11 @@ use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, Test
 use crate::actor::behavior::Plain;
 use crate::actor::handler::HandledBy;
 use crate::actor::launch::spawn;
+use crate::executor::coarse_clock::nanos;
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::protocol::Protocol;
 use crate::protocol::any_reply::{AnswerSlot, Received};
 use crate::testing::handled::{Answered, Part};
-use crate::testing::sim::models::nanos;
 use crate::testing::sim::panic_hook::capture_panics;
 use crate::testing::sim::run::next_crash;
 use crate::testing::sim::simulation::Sim;

@@ -19,7 +19,7 @@ pub(crate) struct Waitable<T>(Mutex<(T, WaitQueue)>);
 
 impl<T> Waitable<T> {
     pub(crate) fn new(value: T) -> Arc<Waitable<T>> {
-        Arc::new(Waitable(Mutex::new((value, WaitQueue::new()))))
+        Arc::new(Waitable(Mutex::new((value, WaitQueue::default()))))
     }
 
     /// Accesses the value under the lock, without waking the tasks that wait.

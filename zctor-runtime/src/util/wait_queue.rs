@@ -56,10 +56,6 @@ fn wake_each(wakers: VecDeque<(Ticket, Waker)>) {
 pub(crate) type Ticket = NonZeroU64;
 
 impl WaitQueue {
-    pub(crate) const fn new() -> WaitQueue {
-        WaitQueue(None)
-    }
-
     /// Adds `waker` at the position of `ticket`, or at the end if there is none yet. Returns the waker
     /// that was there, for the caller to drop: wakers are foreign code, so they are cloned, woken and
     /// dropped without the lock that guards this queue.
@@ -149,7 +145,7 @@ mod tests {
 
     #[test]
     fn ticket_keeps_its_turn_across_polls() {
-        let mut waiters = WaitQueue::new();
+        let mut waiters = WaitQueue::default();
         let (mut a, mut b) = (None, None);
         let _ = waiters.register(&mut a, Waker::noop().clone());
         let _ = waiters.register(&mut b, Waker::noop().clone());
@@ -164,7 +160,7 @@ mod tests {
 
     #[test]
     fn woken_ticket_returns_before_later_ones() {
-        let mut waiters = WaitQueue::new();
+        let mut waiters = WaitQueue::default();
         let mut tickets = [None; 4];
         for ticket in &mut tickets {
             let _ = waiters.register(ticket, Waker::noop().clone());
@@ -191,7 +187,7 @@ mod tests {
 
     #[test]
     fn ticket_registered_twice_has_one_position() {
-        let mut waiters = WaitQueue::new();
+        let mut waiters = WaitQueue::default();
         let mut ticket = None;
         let _ = waiters.register(&mut ticket, Waker::noop().clone());
         let _ = waiters.register(&mut ticket, Waker::noop().clone());

@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering::{Acquire, Release};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
+use crate::executor::coarse_clock::nanos;
 use crate::executor::threads::quiescence::{Activity, Quiescence};
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerQueue};
 use crate::executor::virtual_time;
@@ -36,15 +37,9 @@ struct Timers(OrderedMap<u64, TimerQueue>);
 impl Timers {
     /// Returns when the first timer is due, and its system.
     fn first(&self) -> Option<(Instant, u64)> {
-        let mut first = None;
-        for (system, timers) in self.0.iter() {
-            if let Some(at) = timers.next()
-                && first.is_none_or(|(before, _)| at < before)
-            {
-                first = Some((at, system));
-            }
-        }
-        first
+        let systems = self.0.iter();
+        let firsts = systems.filter_map(|(system, timers)| Some((timers.next()?, system)));
+        firsts.min()
     }
 
     fn take_due(&mut self, now: Instant) -> Option<(TimerId, TimerAction)> {
@@ -142,8 +137,7 @@ impl ManualClock {
 
     /// Sets the time, which never runs backwards.
     fn set_elapsed(&self, elapsed: Duration) {
-        let nanos = u64::try_from(elapsed.as_nanos()).unwrap_or(u64::MAX);
-        self.elapsed.fetch_max(nanos, Release);
+        self.elapsed.fetch_max(nanos(elapsed), Release);
     }
 }
 

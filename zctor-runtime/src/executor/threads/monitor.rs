@@ -160,9 +160,8 @@ impl Monitor {
                 pace.update(Findings { busy, kill, tasks }, Duration::ZERO);
             }
         }
-        match pace.sleep() {
-            Sleep::Tick if !ticker.is_ticking() => ticker.set_ticking(true),
-            _ => {}
+        if pace.sleep() == Sleep::Tick && !ticker.is_ticking() {
+            ticker.set_ticking(true);
         }
         let sleeps = |sleep| matches!(sleep, Sleep::LastLook | Sleep::Deep);
         if sleeps(before) != sleeps(pace.sleep()) {

@@ -74,7 +74,7 @@ impl FaultKind {
 }
 
 impl Fault {
-    const fn new(kind: FaultKind, actor: ActorId, at: u64, time: Duration) -> Fault {
+    pub(crate) const fn new(kind: FaultKind, actor: ActorId, at: u64, time: Duration) -> Fault {
         Fault {
             kind,
             actor,

@@ -3,9 +3,9 @@
 use std::any::TypeId;
 use std::time::Duration;
 
+use crate::executor::coarse_clock::nanos;
 use crate::protocol::Protocol;
 use crate::testing::sim::fault::FaultKind;
-use crate::testing::sim::models::nanos;
 
 /// The random faults of a simulation, and their probabilities. For example, with a `one_in` of 200,
 /// each message has a chance of 1 in 200. By default there are no faults. The seed decides which

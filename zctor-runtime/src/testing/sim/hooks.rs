@@ -173,18 +173,14 @@ impl MessageHooks for SimExecutor {
             Replicated::Queried => Sender::Client,
         };
         let (actor, what) = match at {
-            Replicated::Sent => {
-                let sender = from.actor().cloned();
-                let to = shown.actor;
-                (
-                    sender,
-                    EntryKind::Request {
-                        message,
-                        contents,
-                        to,
-                    },
-                )
-            }
+            Replicated::Sent => (
+                from.actor().cloned(),
+                EntryKind::Request {
+                    message,
+                    contents,
+                    to: shown.actor,
+                },
+            ),
             _ => (
                 Some(shown.actor),
                 EntryKind::Message {

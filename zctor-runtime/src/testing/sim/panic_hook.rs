@@ -6,7 +6,6 @@ use std::panic::{self, PanicHookInfo};
 use std::sync::Once;
 
 use crate::exit::Cause;
-use crate::util::catch_panic;
 
 /// The panic or the error that a run failed with.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -72,9 +71,7 @@ pub(crate) fn capture_panics<T>(work: impl FnOnce() -> T) -> Result<T, Failure> 
     let outcome = panic::catch_unwind(panic::AssertUnwindSafe(work));
     let last = KEPT.replace(outer).flatten();
     outcome.map_err(|payload| {
-        let text = Cause::text_of(&*payload);
-        // The drop of the payload may panic: it is the user's.
-        catch_panic::dispose(payload);
+        let text = Cause::take_text(payload);
         // The last panic that was kept may be another one: a panic that is resumed does not call
         // the hook, and users may have set a hook of their own.
         let place = last.filter(|last| last.text == text);

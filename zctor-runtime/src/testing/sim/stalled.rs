@@ -149,10 +149,8 @@ impl fmt::Display for Stalled {
             return write!(f, "; in a circle: {cycle}");
         }
         for (place, wait) in self.waits.iter().enumerate() {
-            let Step { who, message, what } = &wait.step;
-            let comma = if place == 0 { "; " } else { ", " };
-            write!(f, "{comma}{who} waits for {} ", wait.awaited)?;
-            what.write(message, f)?;
+            f.write_str(if place == 0 { "; " } else { ", " })?;
+            wait.step.write(&wait.awaited, f)?;
         }
         Ok(())
     }

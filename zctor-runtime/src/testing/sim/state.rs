@@ -341,8 +341,7 @@ impl SimState {
                     self.add_fault(Fault::hold(actor, last + 1, so_long));
                     None
                 }
-                (FaultKind::Kill, _) => Some(Fault::kill(actor, first)),
-                _ => Some(Fault::panic(actor, first)),
+                (kind, time) => Some(Fault::new(kind, actor, first, time)),
             }
         })
     }
@@ -358,10 +357,8 @@ impl SimState {
         let kinds = [FaultKind::Lose, FaultKind::Delay];
         let given = self.take_fault(message.to, &kinds, number..=number);
         let fault = given.or_else(|| {
-            Some(match self.generator.draw(&kinds, Some(message.protocol))? {
-                (FaultKind::Delay, by) => Fault::delay(message.to, number, by),
-                _ => Fault::lose(message.to, number),
-            })
+            let (kind, time) = self.generator.draw(&kinds, Some(message.protocol))?;
+            Some(Fault::new(kind, message.to, number, time))
         });
         let Some(fault) = fault else {
             return Fate::Queue;

@@ -217,6 +217,7 @@ impl Trace {
         for entry in &self.entries {
             let number = |actor: &ActorLabel| format!("a{}", actor.id().get());
             let at = entry.actor.as_ref().map_or("outside".to_owned(), number);
+            let note = |text: &str| format!("Note over {at}: {}", escaped(text));
             let line = match &entry.what {
                 EntryKind::Message {
                     message,
@@ -230,16 +231,10 @@ impl Trace {
                     let message = message_text(message, contents);
                     format!("{from}->>{at}: {}", escaped(&message))
                 }
-                request @ EntryKind::Request { .. } => {
-                    format!("Note over {at}: {}", escaped(&request.to_string()))
-                }
-                EntryKind::Event(event) => {
-                    format!("Note over {at}: {}", escaped(&event.to_string()))
-                }
-                EntryKind::Fault(fault) => format!("Note over {at}: {}", escaped(&fault.phrase())),
-                EntryKind::NodeFault(phrase) => {
-                    format!("Note over {at}: {}", escaped(&entry.on_node(phrase)))
-                }
+                request @ EntryKind::Request { .. } => note(&request.to_string()),
+                EntryKind::Event(event) => note(&event.to_string()),
+                EntryKind::Fault(fault) => note(&fault.phrase()),
+                EntryKind::NodeFault(phrase) => note(&entry.on_node(phrase)),
             };
             let _ = writeln!(text, "    {line} ({:?})", entry.at);
         }

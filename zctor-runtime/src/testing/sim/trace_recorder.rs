@@ -37,13 +37,12 @@ struct Queued {
 
 impl TraceRecorder {
     pub(crate) fn on_queued(&mut self, message: &Addressed, sender: Sender) {
-        let (variant, key) = (message.index, message.key);
         let queue = self
             .queued
             .get_or_insert_with(message.to.get(), VecDeque::new);
         queue.push_back(Queued {
-            variant,
-            key,
+            variant: message.index,
+            key: message.key,
             sender,
         });
     }

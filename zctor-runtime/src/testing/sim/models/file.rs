@@ -30,12 +30,8 @@ impl File {
 
     /// Makes the changes durable, up to the one with the number `last`.
     pub(super) fn sync(&mut self, last: u64) {
-        while self
-            .unsynced
-            .front()
-            .is_some_and(|(number, _)| *number <= last)
-            && let Some((_, change)) = self.unsynced.pop_front()
-        {
+        let count = self.unsynced.partition_point(|(number, _)| *number <= last);
+        for (_, change) in self.unsynced.drain(..count) {
             change.apply(&mut self.durable);
         }
     }

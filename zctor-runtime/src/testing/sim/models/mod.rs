@@ -15,10 +15,7 @@ pub(crate) mod route;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// Returns the nanoseconds of a duration, at most those of 584 years.
-pub(crate) fn nanos(duration: Duration) -> u64 {
-    duration.as_nanos().try_into().unwrap_or(u64::MAX)
-}
+use crate::executor::coarse_clock::nanos;
 
 /// Returns a duration in `range`, whole microseconds after its start.
 pub(crate) fn draw(random: &mut fastrand::Rng, range: &RangeInclusive<Duration>) -> Duration {
