@@ -144,15 +144,16 @@ fn method(actor: &Actor, variant: &Variant, vouching: &Vouching<'_>) -> TokenStr
     let (output, body) = match &variant.ask {
         Some(ask) => {
             let (answer, limit, port) = (answer(ask), limit(actor, ask.limit), local("port"));
-            let reply = local("reply");
+            // Fields of one local need no drop flags, which would double the code of the method.
+            let channel = local("channel");
             let open = match ask.deferred {
                 Some(_) => quote!(open_deferred),
                 None => quote!(open),
             };
             let ask = |handle: TokenStream| {
                 let ask = quote!({
-                    let (#port, #reply) = #zp::#open();
-                    #zp::ask(#handle, #limit, #envelope::#ident { #fields #port }, #reply)
+                    let #channel = #zp::#open();
+                    #zp::ask(#handle, #limit, #envelope::#ident { #fields #port: #channel.0 }, #channel.1)
                 });
                 super::flow::guarded(actor, variant, ask)
             };

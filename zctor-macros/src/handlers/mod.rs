@@ -22,6 +22,7 @@ mod model;
 mod names;
 mod panics;
 mod parse;
+mod plain_body;
 mod reading;
 mod ready;
 mod refusals;
