@@ -20,7 +20,6 @@ pub(crate) mod send_waiters;
 pub(crate) mod stash;
 pub(crate) mod state;
 
-use std::fmt;
 use std::sync::{Mutex, MutexGuard, OnceLock};
 
 use crate::mailbox::queue::{MailQueue, RareQueue};
@@ -31,7 +30,6 @@ use crate::mailbox::state::MailboxState;
 use crate::util::lock::lock;
 
 /// The fields keep their order, so that the counter and the first message share a cache line.
-#[derive(Debug)]
 #[repr(C)]
 pub(crate) struct Mailbox<T, Q> {
     /// `None` in an unbounded mailbox. In a box, so that an actor without a bound
@@ -44,7 +42,6 @@ pub(crate) struct Mailbox<T, Q> {
 }
 
 /// The parts that few mailboxes use.
-#[derive(Debug)]
 struct Rare<T> {
     high: RareQueue<T>,
     /// Messages that an incarnation had drained and did not handle. They precede
@@ -56,6 +53,7 @@ struct Rare<T> {
 /// Type-erased, so that [`Stash`] is compiled only for states with the hook `ready`.
 trait AnyHeld<T>: Send + Sync {
     fn all(&self) -> &Mutex<Held<T>>;
+    fn len(&self) -> usize;
     fn take_oldest(&self, lane: Lane) -> Option<T>;
 }
 
@@ -64,19 +62,16 @@ impl<T: Send> AnyHeld<T> for Mutex<Held<T>> {
         self
     }
 
+    fn len(&self) -> usize {
+        lock(self).len()
+    }
+
     fn take_oldest(&self, lane: Lane) -> Option<T> {
         lock(self).lane(lane).take_oldest()
     }
 }
 
-impl<T> fmt::Debug for dyn AnyHeld<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} held", lock(self.all()).len())
-    }
-}
-
 /// Messages that were not ready, lane by lane.
-#[derive(Debug)]
 pub(crate) struct Held<T> {
     high: Stash<T>,
     ordinary: Stash<T>,
@@ -124,7 +119,11 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     /// Takes the oldest queued message out, and with that its place. `None` if the
     /// queue was empty for a moment.
     pub(crate) fn evict_oldest(&self) -> Option<T> {
-        let (oldest, _) = self.take_oldest()?;
+        // A held message was received before all that are queued.
+        let oldest = match self.take_held(Lane::Ordinary) {
+            Some(held) => held,
+            None => self.pop()?,
+        };
         self.count_out(Lane::Ordinary);
         Some(oldest)
     }
@@ -145,15 +144,6 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
                 (None, _) => self.count_out(lane),
             }
             self.offer_room();
-        }
-    }
-
-    /// Takes the oldest message that is still counted in, and true if it was held:
-    /// then it was received before all that are queued.
-    fn take_oldest(&self) -> Option<(T, bool)> {
-        match self.take_held(Lane::Ordinary) {
-            Some(held) => Some((held, true)),
-            None => self.pop().map(|queued| (queued, false)),
         }
     }
 
@@ -220,19 +210,26 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         self.rare.get()?.high.pop()
     }
 
+    fn any_held(&self) -> Option<&dyn AnyHeld<T>> {
+        Some(&**self.rare.get()?.held.get()?)
+    }
+
     /// Locks the held messages, if there have been any.
     fn lock_held(&self) -> Option<MutexGuard<'_, Held<T>>> {
-        Some(lock(self.rare.get()?.held.get()?.all()))
+        Some(lock(self.any_held()?.all()))
     }
 
     /// Returns how many messages are held.
     fn held(&self) -> usize {
-        self.lock_held().map_or(0, |held| held.len())
+        match self.any_held() {
+            Some(held) => held.len(),
+            None => 0,
+        }
     }
 
     /// Takes the message that has been held longest.
     fn take_held(&self, lane: Lane) -> Option<T> {
-        self.rare.get()?.held.get()?.take_oldest(lane)
+        self.any_held()?.take_oldest(lane)
     }
 
     fn hold(&self, lane: Lane, kind: usize, item: T)
@@ -283,17 +280,15 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
 
     /// Hands the next message to `each`, and then counts it out.
     fn drop_next(&self, each: &mut dyn FnMut(T)) -> bool {
-        if let Some(item) = self.pop_high() {
-            each(item);
-            self.count_out(Lane::High);
-            return true;
-        }
-        let held = self.take_held(Lane::High).map(|item| (item, true));
-        let lane = match held {
-            Some(_) => Lane::High,
-            None => Lane::Ordinary,
-        };
-        let Some((item, was_held)) = held.or_else(|| self.take_oldest()) else {
+        let (item, lane, was_held) = if let Some(item) = self.pop_high() {
+            (item, Lane::High, false)
+        } else if let Some(item) = self.take_held(Lane::High) {
+            (item, Lane::High, true)
+        } else if let Some(item) = self.take_held(Lane::Ordinary) {
+            (item, Lane::Ordinary, true)
+        } else if let Some(item) = self.pop() {
+            (item, Lane::Ordinary, false)
+        } else {
             return false;
         };
         each(item);

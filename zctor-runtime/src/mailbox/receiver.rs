@@ -28,7 +28,6 @@ const SIGHT: u8 = 128;
 /// The receiving end, for one incarnation at a time. When it is dropped, the
 /// messages that it had drained go back to the mailbox, in order; the message in
 /// hand is gone.
-#[derive(Debug)]
 pub(crate) struct Inbox<'a, T, Q: MailQueue<T>> {
     mailbox: &'a Mailbox<T, Q>,
     /// Unbounded: the rest of a long queue that was taken with its memory.
@@ -386,9 +385,8 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
 
     /// Puts drained messages back before all others in the queue.
     fn put_back(&self, drained: Drain<'_, T>) {
-        if drained.len() > 0 {
-            let returned = &self.rare().returned;
-            drained.for_each(|item| returned.push(item));
+        for item in drained {
+            self.rare().returned.push(item);
         }
     }
 

@@ -48,7 +48,10 @@ pub(crate) fn move_to_less<T>(queue: &mut VecDeque<T>) -> VecDeque<T> {
         return take(queue);
     }
     let mut less = VecDeque::with_capacity((2 * queue.len()).max(small::<T>() / 2));
-    less.append(queue);
+    // Not `append`, which would add 300 lines of LLVM IR to each protocol.
+    while let Some(item) = queue.pop_front() {
+        less.push_back(item);
+    }
     replace(queue, less)
 }
 
