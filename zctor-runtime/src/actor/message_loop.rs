@@ -139,14 +139,7 @@ where
             }
             cell.at_stop();
             let stopped = at_end(&cell, state.on_stop(&mut ctx)).await;
-            match (stopped.err().or_else(|| ctx.take_failure()), down) {
-                (None, None) => match ctx.take_leaving() {
-                    Some(reason) => End::Shutdown(Box::new(ShutdownReason::Said(reason))),
-                    None => End::Orderly,
-                },
-                (None, Some(why)) => End::Shutdown(why),
-                (Some(failure), _) => End::failed(Place::Stop, failure),
-            }
+            after_stop(stopped, ctx.take_failure(), down, ctx.take_leaving())
         };
         // Before the state is dropped, and with it the replies that it keeps: callers that wait for
         // them are told of the end, also if another incarnation follows.
@@ -156,6 +149,20 @@ where
             cell.set_ending();
         }
         end
+    }
+}
+
+/// Returns the end of an incarnation whose `on_stop` has returned.
+fn after_stop(
+    stopped: Result<(), Failure>,
+    failure: Option<Failure>,
+    down: Option<Box<ShutdownReason>>,
+    said: Option<Arc<str>>,
+) -> End {
+    let why = down.or_else(|| Some(Box::new(ShutdownReason::Said(said?))));
+    match stopped.err().or(failure) {
+        Some(failure) => End::failed(Place::Stop, failure),
+        None => why.map_or(End::Orderly, End::Shutdown),
     }
 }
 
