@@ -3,10 +3,10 @@
 //! It is a box, so that the `Ok` of a tell fits into a register. A refused message costs two
 //! allocations, a delivered one none. The second one makes the error `Send` whatever the message
 //! is: an enum with a field that is not `Send` is reported once, and not again at each `?` behind a
-//! tell.
+//! tell. It also spares the compiler the proof, in each such function, that a [`Refusal`] is `Send`.
 
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::cell::Cell;
@@ -43,19 +43,30 @@ use crate::system::registry::AnyActor;
 /// ```
 #[doc(alias = "SendError")]
 #[doc(alias = "TrySendError")]
-pub struct TellError<P>(Box<Inner<P>>);
+pub struct TellError<P>(Box<Box<dyn AnyReturned<P>>>);
 
-struct Inner<P> {
-    facts: Facts,
-    /// Never locked: a mutex makes the error `Sync` for every message.
-    /// The closure returns the message, and is `Send` also where the compiler cannot prove that of `P`.
-    message: Mutex<Box<dyn FnOnce() -> P + Send>>,
+trait AnyReturned<P>: Send + Sync {
+    fn refusal(&self) -> &Refusal;
+    fn refusal_mut(&mut self) -> &mut Refusal;
+    fn into_message(self: Box<Self>) -> P;
 }
 
-/// The part of the error that does not depend on the protocol.
-struct Facts {
-    refusal: Refusal,
-    message_name: &'static str,
+/// The mutex is never locked: it makes the error `Sync` for every message.
+impl<P: Send> AnyReturned<P> for (Refusal, Mutex<P>) {
+    fn refusal(&self) -> &Refusal {
+        &self.0
+    }
+
+    fn refusal_mut(&mut self) -> &mut Refusal {
+        &mut self.0
+    }
+
+    fn into_message(self: Box<Self>) -> P {
+        match self.1.into_inner() {
+            Ok(message) => message,
+            Err(poisoned) => poisoned.into_inner(),
+        }
+    }
 }
 
 /// The refusal of a message by the mailbox of an actor.
@@ -103,34 +114,29 @@ impl<P: Protocol> TellError<P> {
     /// Counts the message as returned, and makes the error that gives it back.
     #[cold]
     pub(crate) fn new(cell: &Arc<Cell<P>>, refused: Refused, envelope: P::Envelope) -> Self {
-        let kind = P::kind(&envelope);
-        let message = P::open(envelope);
-        let message = Mutex::new(Box::new(move || message) as _);
-        let facts = Facts {
-            refusal: Refusal::new(Arc::clone(cell) as _, refused, Some(kind.name())),
-            message_name: kind.name(),
-        };
-        TellError(Box::new(Inner { facts, message }))
+        let name = P::kind(&envelope).name();
+        let message = Mutex::new(P::open(envelope));
+        let refusal = Refusal::new(Arc::clone(cell) as _, refused, Some(name));
+        TellError(Box::new(Box::new((refusal, message))))
     }
 }
 
 impl<P> TellError<P> {
     /// Drops the message, and has its actor count it.
     pub(crate) fn count_as_dropped(mut self) {
-        self.0.facts.refusal.discard();
+        self.0.refusal_mut().discard();
     }
 
     /// Returns the message.
     #[must_use]
     pub fn into_message(self) -> P {
-        let message = self.0.message.into_inner();
-        message.unwrap_or_else(PoisonError::into_inner)()
+        self.0.into_message()
     }
 
     /// Returns the reason why the message was not delivered.
     #[must_use]
     pub fn reason(&self) -> Undelivered {
-        Undelivered::from(&self.0.facts.refusal.refused)
+        Undelivered::from(&self.0.refusal().refused)
     }
 
     /// Returns false: the message is in this error, so no handler got it. After
@@ -146,20 +152,20 @@ impl<P> TellError<P> {
     /// Returns true if the mailbox was full, so that a later retry may succeed.
     #[must_use]
     pub fn is_full(&self) -> bool {
-        self.0.facts.refusal.refused == Refused::Full
+        self.0.refusal().refused == Refused::Full
     }
 
     /// Returns true if a rate limit was reached.
     #[must_use]
     pub fn is_limited(&self) -> bool {
-        matches!(self.0.facts.refusal.refused, Refused::Limited(_))
+        matches!(self.0.refusal().refused, Refused::Limited(_))
     }
 
     /// Returns the time until a permit may be available again, if the reason is
     /// [`Undelivered::Limited`].
     #[must_use]
     pub fn retry_after(&self) -> Option<Duration> {
-        match &self.0.facts.refusal.refused {
+        match &self.0.refusal().refused {
             Refused::Limited(limited) => Some(limited.retry_after()),
             _ => None,
         }
@@ -168,7 +174,7 @@ impl<P> TellError<P> {
     /// Returns the actors that wait for one another, if the reason is [`Undelivered::Deadlock`].
     #[must_use]
     pub fn cycle(&self) -> Option<&WaitCycle> {
-        match &self.0.facts.refusal.refused {
+        match &self.0.refusal().refused {
             Refused::Deadlock(cycle) => Some(cycle),
             _ => None,
         }
@@ -178,19 +184,19 @@ impl<P> TellError<P> {
     /// exit reason was known by then.
     #[must_use]
     pub fn exit_reason(&self) -> Option<&ExitReason> {
-        self.0.facts.refusal.ended.as_ref()
+        self.0.refusal().ended.as_ref()
     }
 
     /// Returns the actor that the message was sent to.
     #[must_use]
     pub fn actor(&self) -> &ActorLabel {
-        &self.0.facts.refusal.actor
+        &self.0.refusal().actor
     }
 
     /// Returns the name of the message's variant.
     #[must_use]
     pub fn message_name(&self) -> &'static str {
-        self.0.facts.message_name
+        self.0.refusal().message_name()
     }
 }
 
@@ -233,13 +239,29 @@ impl Refusal {
             Refused::Remote(_) => None,
         }
     }
+
+    fn message_name(&self) -> &'static str {
+        self.message.unwrap_or_default()
+    }
+
+    fn fmt_tell(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "`{}` was not delivered: {self}", self.message_name())
+    }
+
+    fn debug_tell(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("TellError")
+            .field("actor", &self.actor)
+            .field("message", &self.message_name())
+            .field("reason", &Undelivered::from(&self.refused))
+            .finish()
+    }
 }
 
 #[cfg(feature = "extend")]
 impl<P> TellError<P> {
     /// Drops the error without counting a failed request.
     pub(crate) fn excuse(mut self) {
-        self.0.facts.refusal.is_discarded = true;
+        self.0.refusal_mut().is_discarded = true;
     }
 }
 
@@ -301,37 +323,20 @@ impl fmt::Display for Refusal {
     }
 }
 
-impl fmt::Display for Facts {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let message = self.message_name;
-        write!(f, "`{message}` was not delivered: {}", self.refusal)
-    }
-}
-
-impl fmt::Debug for Facts {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("TellError")
-            .field("actor", &self.refusal.actor)
-            .field("message", &self.message_name)
-            .field("reason", &Undelivered::from(&self.refusal.refused))
-            .finish()
-    }
-}
-
 impl<P> fmt::Display for TellError<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(&self.0.facts, f)
+        self.0.refusal().fmt_tell(f)
     }
 }
 
 impl<P> fmt::Debug for TellError<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Debug::fmt(&self.0.facts, f)
+        self.0.refusal().debug_tell(f)
     }
 }
 
 impl<P> std::error::Error for TellError<P> {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        self.0.facts.refusal.source()
+        self.0.refusal().source()
     }
 }
