@@ -79,13 +79,7 @@ pub(crate) trait Behavior<P: Protocol>: Send + 'static {
     }
 
     /// Calls the factory of a child.
-    fn child(
-        &mut self,
-        _supervisor: &Handle<P>,
-        _name: &'static str,
-        _index: usize,
-        _arguments: Option<Arguments>,
-    ) -> AnyChild {
+    fn child(&mut self, _call: FactoryCall<P>) -> AnyChild {
         AnyChild::none()
     }
 
@@ -117,7 +111,19 @@ pub(crate) trait Behavior<P: Protocol>: Send + 'static {
 impl<P: Protocol, S: Behavior<P>> Factories for (&mut S, &Arc<Cell<P>>) {
     fn child(&mut self, name: &'static str, index: usize, given: Option<Arguments>) -> AnyChild {
         let (state, supervisor) = self;
-        state.child(&Handle::new(supervisor), name, index, given)
+        state.child(FactoryCall(Handle::new(supervisor), name, index, given))
+    }
+}
+
+/// The arguments of [`HandledBy::child`].
+pub(crate) struct FactoryCall<P: Protocol>(Handle<P>, &'static str, usize, Option<Arguments>);
+
+impl<P: Protocol> FactoryCall<P> {
+    pub(crate) fn on<S>(self, state: &mut S) -> AnyChild
+    where
+        P: HandledBy<S>,
+    {
+        P::child(state, &self.0, self.1, self.2, self.3)
     }
 }
 
@@ -155,14 +161,8 @@ where
     }
 
     #[inline]
-    fn child(
-        &mut self,
-        supervisor: &Handle<P>,
-        name: &'static str,
-        index: usize,
-        arguments: Option<Arguments>,
-    ) -> AnyChild {
-        P::child(&mut self.0, supervisor, name, index, arguments)
+    fn child(&mut self, call: FactoryCall<P>) -> AnyChild {
+        call.on(&mut self.0)
     }
 
     #[inline]

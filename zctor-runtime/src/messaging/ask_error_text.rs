@@ -12,32 +12,6 @@ use crate::messaging::ask_error::AskError;
 use crate::resilience::breaker_state::CircuitOpen;
 use crate::resilience::rate_limiter::Limited;
 
-impl<E> AskError<E> {
-    /// Returns the name of the variant, and that of the message unless the handler answered.
-    pub(super) fn names(&self) -> (&'static str, Option<&'static str>) {
-        let (name, message) = match self {
-            AskError::Failed(_) => return ("Failed", None),
-            AskError::Timeout { message, .. } => ("Timeout", message),
-            AskError::Stopped { message, .. } => ("Stopped", message),
-            AskError::Crashed { message, .. } => ("Crashed", message),
-            AskError::Full { message, .. } => ("Full", message),
-            AskError::NoReply { message, .. } => ("NoReply", message),
-            AskError::Deadlock { message, .. } => ("Deadlock", message),
-            AskError::CircuitOpen { message, .. } => ("CircuitOpen", message),
-            AskError::Limited { message, .. } => ("Limited", message),
-            AskError::WaitInHandler { message, .. } => ("WaitInHandler", message),
-            AskError::WaitInRuntime { message, .. } => ("WaitInRuntime", message),
-            AskError::Unreachable { message, .. } => ("Unreachable", message),
-            AskError::NodeLeft { message, .. } => ("NodeLeft", message),
-            AskError::Encoding { message, .. } => ("Encoding", message),
-            AskError::Unavailable { message, .. } => ("Unavailable", message),
-            AskError::OutcomeUnknown { message, .. } => ("OutcomeUnknown", message),
-            AskError::Rejected { message, .. } => ("Rejected", message),
-        };
-        (name, Some(message))
-    }
-}
-
 impl<E: fmt::Debug> fmt::Display for AskError<E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let (_, Some(message)) = self.names() {

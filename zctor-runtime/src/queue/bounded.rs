@@ -1,7 +1,6 @@
 //! A queue with a capacity.
 
 use std::fmt;
-use std::iter::FusedIterator;
 
 use crossbeam_queue::ArrayQueue;
 
@@ -142,15 +141,6 @@ impl<T> fmt::Debug for Bounded<T> {
     }
 }
 
-impl<T> IntoIterator for Bounded<T> {
-    type Item = T;
-    type IntoIter = BoundedIntoIter<T>;
-
-    fn into_iter(self) -> BoundedIntoIter<T> {
-        BoundedIntoIter(self)
-    }
-}
-
 /// An iterator over the items of a [`Bounded`] queue, in order. It owns them.
 ///
 /// ```
@@ -163,27 +153,7 @@ impl<T> IntoIterator for Bounded<T> {
 /// ```
 pub struct BoundedIntoIter<T>(Bounded<T>);
 
-impl<T> fmt::Debug for BoundedIntoIter<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("BoundedIntoIter").field(&self.0).finish()
-    }
-}
-
-impl<T> Iterator for BoundedIntoIter<T> {
-    type Item = T;
-
-    fn next(&mut self) -> Option<T> {
-        self.0.pop()
-    }
-
-    fn size_hint(&self) -> (usize, Option<usize>) {
-        let len = self.0.len();
-        (len, Some(len))
-    }
-}
-
-impl<T> ExactSizeIterator for BoundedIntoIter<T> {}
-impl<T> FusedIterator for BoundedIntoIter<T> {}
+into_iter!(Bounded, BoundedIntoIter);
 
 #[cfg(test)]
 mod tests {

@@ -45,6 +45,42 @@
 //! assert_eq!(done, 5050);
 //! ```
 
+/// Makes `$iter`, which wraps a `$queue`, the owning iterator of that queue.
+macro_rules! into_iter {
+    ($queue:ident, $iter:ident) => {
+        impl<T> IntoIterator for $queue<T> {
+            type Item = T;
+            type IntoIter = $iter<T>;
+
+            fn into_iter(self) -> $iter<T> {
+                $iter(self)
+            }
+        }
+
+        impl<T> std::fmt::Debug for $iter<T> {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                f.debug_tuple(stringify!($iter)).field(&self.0).finish()
+            }
+        }
+
+        impl<T> Iterator for $iter<T> {
+            type Item = T;
+
+            fn next(&mut self) -> Option<T> {
+                self.0.pop()
+            }
+
+            fn size_hint(&self) -> (usize, Option<usize>) {
+                let len = self.0.len();
+                (len, Some(len))
+            }
+        }
+
+        impl<T> ExactSizeIterator for $iter<T> {}
+        impl<T> std::iter::FusedIterator for $iter<T> {}
+    };
+}
+
 mod bounded;
 mod unbounded;
 

@@ -1,7 +1,6 @@
 //! A queue without a capacity limit.
 
 use std::fmt;
-use std::iter::FusedIterator;
 
 use crossbeam_queue::SegQueue;
 
@@ -116,15 +115,6 @@ impl<T> Extend<T> for Unbounded<T> {
     }
 }
 
-impl<T> IntoIterator for Unbounded<T> {
-    type Item = T;
-    type IntoIter = UnboundedIntoIter<T>;
-
-    fn into_iter(self) -> UnboundedIntoIter<T> {
-        UnboundedIntoIter(self)
-    }
-}
-
 /// An iterator over the items of an [`Unbounded`] queue, in order. It owns them.
 ///
 /// ```
@@ -136,27 +126,7 @@ impl<T> IntoIterator for Unbounded<T> {
 /// ```
 pub struct UnboundedIntoIter<T>(Unbounded<T>);
 
-impl<T> fmt::Debug for UnboundedIntoIter<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("UnboundedIntoIter").field(&self.0).finish()
-    }
-}
-
-impl<T> Iterator for UnboundedIntoIter<T> {
-    type Item = T;
-
-    fn next(&mut self) -> Option<T> {
-        self.0.pop()
-    }
-
-    fn size_hint(&self) -> (usize, Option<usize>) {
-        let len = self.0.len();
-        (len, Some(len))
-    }
-}
-
-impl<T> ExactSizeIterator for UnboundedIntoIter<T> {}
-impl<T> FusedIterator for UnboundedIntoIter<T> {}
+into_iter!(Unbounded, UnboundedIntoIter);
 
 #[cfg(test)]
 mod tests {

@@ -7,10 +7,9 @@ use std::future::poll_fn;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use crate::actor::behavior::{Behavior, HookFuture};
+use crate::actor::behavior::{Behavior, FactoryCall, HookFuture};
 use crate::actor::context::Context;
 use crate::actor::handler::{Counters, HandledBy};
-use crate::children::arguments::Arguments;
 use crate::children::factory::AnyChild;
 use crate::failure::Failure;
 use crate::id::ActorLabel;
@@ -143,14 +142,8 @@ where
 {
     const WHOLE: bool = true;
 
-    fn child(
-        &mut self,
-        supervisor: &Handle<P>,
-        name: &'static str,
-        index: usize,
-        arguments: Option<Arguments>,
-    ) -> AnyChild {
-        P::child(&mut self.state, supervisor, name, index, arguments)
+    fn child(&mut self, call: FactoryCall<P>) -> AnyChild {
+        call.on(&mut self.state)
     }
 
     fn dispatch<'a>(

@@ -6,26 +6,23 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use crate::actor::batching::Batched;
-use crate::actor::behavior::Behavior;
+use crate::actor::behavior::{Behavior, FactoryCall, Plain};
 use crate::actor::builder::ActorBuilder;
 use crate::actor::child::Child;
 use crate::actor::context::Context;
-use crate::actor::handler::{Counters, HandledBy, dispatch};
+use crate::actor::handler::{Counters, HandledBy};
 use crate::actor::message_loop::boxed;
 use crate::actor::spawn::Spawn;
 #[cfg(feature = "tracing")]
 use crate::cell::traces::{put_trace, take_trace};
-use crate::children::arguments::Arguments;
 use crate::children::factory::AnyChild;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::messaging::handle::Handle;
 use crate::protocol::any_reply::PortSlot;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol};
 use crate::testing::handled::Handled;
 use crate::testing::handler_harness::{HandlerHarness, without_waiting};
-use crate::trace::{scoped, scoped_hook};
 use crate::util::lock::lock;
 
 /// Copies of the messages that an actor handles, in order. A test can inspect them, or replay them
@@ -263,7 +260,7 @@ impl<P: Protocol> fmt::Debug for Recording<P> {
 
 /// The behavior of a state whose messages are recorded.
 struct Recorder<P: Protocol, S> {
-    state: S,
+    state: Plain<S>,
     recording: Recording<P>,
 }
 
@@ -300,32 +297,26 @@ where
     const HOLDS: bool = P::HOLDS.ever();
 
     fn ready(&self, next: P::Kind) -> bool {
-        P::ready(&self.state, next)
+        Behavior::<P>::ready(&self.state, next)
     }
 
     async fn on_start(&mut self, ctx: &mut Context<P>) -> Result<(), Failure> {
         lock(&self.recording.0)
             .began
             .get_or_insert(ctx.cell().system.executor.now());
-        scoped_hook!(ctx, P::on_start(&mut self.state, ctx)).await
+        self.state.on_start(ctx).await
     }
 
     async fn on_restart(&mut self, previous: Exit, ctx: &mut Context<P>) -> Result<(), Failure> {
-        scoped_hook!(ctx, P::on_restart(&mut self.state, previous, ctx)).await
+        self.state.on_restart(previous, ctx).await
     }
 
-    fn child(
-        &mut self,
-        supervisor: &Handle<P>,
-        name: &'static str,
-        index: usize,
-        arguments: Option<Arguments>,
-    ) -> AnyChild {
-        P::child(&mut self.state, supervisor, name, index, arguments)
+    fn child(&mut self, call: FactoryCall<P>) -> AnyChild {
+        self.state.child(call)
     }
 
     async fn on_stop(&mut self, ctx: &mut Context<P>) -> Result<(), Failure> {
-        scoped_hook!(ctx, P::on_stop(&mut self.state, ctx)).await
+        self.state.on_stop(ctx).await
     }
 
     fn collects(&mut self, envelope: P::Envelope, ctx: &Context<P>) -> P::Envelope {
@@ -337,28 +328,20 @@ where
         batch: Batched<P>,
         ctx: &mut Context<P>,
     ) -> Result<(), Failure> {
-        scoped!(
-            ctx.cell().batch_scope(batch.causes),
-            P::dispatch_batch(&mut self.state, batch.items, ctx)
-        )
-        .await
+        self.state.dispatch_batch(batch, ctx).await
     }
 
     async fn dispatch(
         &mut self,
         mut envelope: P::Envelope,
         ctx: &mut Context<P>,
-        _: Counters<'_>,
+        counters: Counters<'_>,
     ) -> Result<(), Failure> {
         // With batches, `collects` has recorded the message.
         if const { !used_options(P::VARIANTS).batch } {
             envelope = self.record(envelope, ctx);
         }
-        scoped!(
-            ctx.cell().message_scope(&mut envelope),
-            dispatch(&mut self.state, envelope, ctx)
-        )
-        .await
+        self.state.dispatch(envelope, ctx, counters).await
     }
 }
 
@@ -374,21 +357,26 @@ where
     pub fn record(self, recording: &Recording<P>) -> Self {
         let recording = recording.clone();
         self.begun_by(Box::new(move |cell, state| {
-            boxed(cell, Recorder { state, recording })
+            boxed(cell, recording.around(state))
         }))
     }
 }
 
 impl<P: Protocol + Clone> Recording<P> {
+    fn around<S>(&self, state: S) -> Recorder<P, S> {
+        Recorder {
+            state: Plain(state),
+            recording: self.clone(),
+        }
+    }
+
     /// Like `Counter::child(state)`, but recorded.
     pub fn child<S>(&self, state: S) -> Child<P>
     where
         P: HandledBy<S>,
         S: Send + 'static,
     {
-        let recording = self.clone();
-        let recorder = Recorder { state, recording };
-        Child::once(recorder, boxed)
+        Child::once(self.around(state), boxed)
     }
 
     /// Like `Counter::child_with(state)`, but recorded.
@@ -425,10 +413,6 @@ impl<P: Protocol + Clone> Recording<P> {
         S: Send + 'static,
     {
         let recording = self.clone();
-        let recorder = move || Recorder {
-            state: state(),
-            recording: recording.clone(),
-        };
-        Child::again(recorder, boxed)
+        Child::again(move || recording.around(state()), boxed)
     }
 }
