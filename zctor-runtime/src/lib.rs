@@ -6,8 +6,8 @@
 // # Compile time
 //
 // Code that is generic over a protocol is compiled in the user's crate, once for each actor. An
-// actor with ten messages has 25,000 lines of LLVM IR, a third of which is the user's own code.
-// Without these rules it has 163,000 lines; `benches/compile-time` measures the result.
+// actor with ten messages adds 18,000 lines of LLVM IR, a quarter of which is flume's code.
+// Without these rules it has 163,000 lines; `benches/compile-time counts` checks the result.
 //
 // - **Only the mailbox of an actor is generic.** `cell::core` has all shared state that does not
 //   depend on the protocol, and the task has one type for all actors. Code that needs a whole actor

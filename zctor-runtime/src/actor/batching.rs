@@ -320,7 +320,7 @@ impl<P: Protocol> Collecting<P> {
         let all = self.items.len();
         let own = mem::take(&mut self.own);
         let slot = self.cell.batches().slot(open.kind.index())?;
-        if message_hooks::is_on() {
+        if message_hooks::EXIST && message_hooks::is_on() {
             self.cell.observe_items(&self.items);
         }
         #[cfg(feature = "tracing")]

@@ -92,10 +92,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Drops the messages of a batch that an ended incarnation has collected.
     pub(crate) fn discard_batches(&self) {
-        if const { !used_options(P::VARIANTS).batch } {
-            return;
-        }
-        if self.any_batches().is_none() {
+        if const { !used_options(P::VARIANTS).batch } || self.any_batches().is_none() {
             return;
         }
         let kept = self.batches().take_kept();

@@ -319,8 +319,4 @@ impl Core {
     pub(crate) fn holders(&self) -> usize {
         self.holders.load(Acquire)
     }
-
-    pub(crate) fn overflow_policy(&self) -> Overflow {
-        self.overflow
-    }
 }

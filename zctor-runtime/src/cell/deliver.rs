@@ -107,14 +107,10 @@ impl<P: Protocol> Cell<P> {
     #[cold]
     #[inline(never)]
     fn deliver_measured(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        if !message_hooks::is_on() {
-            return self.deliver_unobserved(envelope);
+        if message_hooks::EXIST && message_hooks::is_on() {
+            return self.deliver_observed(envelope);
         }
-        // Each message to a proxy passes here. A simulation neither loses nor delays it.
-        match self.mailbox.is_closed() && !self.is_on_demand() {
-            true => Err((Refused::Closed, envelope)),
-            false => self.deliver_observed(envelope),
-        }
+        self.deliver_unobserved(envelope)
     }
 
     /// Queues a message if there is room, and wakes the actor if it was idle.
@@ -152,7 +148,7 @@ impl<P: Protocol> Cell<P> {
         match counting {
             Counting::Inline(None) => {}
             Counting::Inline(Some(run)) => run.add(),
-            Counting::ByMeter => self.measure(|meter| meter.queued(P::kind(&envelope).index())),
+            Counting::ByMeter => self.count_queued(P::kind(&envelope).index()),
         }
         if const { used_options(P::VARIANTS).high } && lane == Lane::High {
             mailbox.high().push(envelope);
@@ -249,7 +245,7 @@ impl<P: Protocol> Cell<P> {
                 (Err(Refused::Full), _) if self.make_room(&mut retries) => {}
                 (Err(Refused::Full), Overflow::DropNewest | Overflow::DropOldest) => {
                     self.count_dropped(None);
-                    catch_panic::catch(|| drop(value));
+                    catch_panic::dispose(value);
                     return Ok(());
                 }
                 #[cfg(feature = "extend")]
@@ -281,7 +277,7 @@ impl<P: Protocol> Cell<P> {
         // `make` and the keys of messages are the user's code, and may panic.
         let queue = || {
             let mut envelope = make(value);
-            if message_hooks::is_on() {
+            if message_hooks::EXIST && message_hooks::is_on() {
                 envelope = match self.observe_made(envelope) {
                     Some(envelope) => envelope,
                     None => return self.mailbox.withdraw(),
@@ -327,7 +323,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Pushes a message of any priority that was counted in as an ordinary one.
     pub(crate) fn append(&self, envelope: P::Envelope, is_first: bool) {
-        self.measure(|meter| meter.queued(P::kind(&envelope).index()));
+        self.count_queued(P::kind(&envelope).index());
         if const { used_options(P::VARIANTS).high } && is_high::<P>(&envelope) {
             self.mailbox.append_high(envelope);
         } else {
@@ -338,17 +334,13 @@ impl<P: Protocol> Cell<P> {
     /// Drops a message that is not handled, and answers it with `fault` if it is an ask. A panic in
     /// its drop has no consequence.
     pub(crate) fn discard(&self, envelope: P::Envelope, fault: Fault) {
-        if message_hooks::is_on() {
-            self.observe_dropped(&envelope, fault);
-        }
+        self.observe_dropped(&envelope, fault);
         self.discard_unobserved(envelope, fault);
     }
 
     /// Like [`discard`](Cell::discard), for an item of a stream that the actor reads no further.
     pub(crate) fn discard_unwanted(&self, envelope: P::Envelope) {
-        if message_hooks::is_on() {
-            self.observe_dropped(&envelope, Fault::Stopped);
-        }
+        self.observe_dropped(&envelope, Fault::Stopped);
         self.record_unwanted(P::kind(&envelope).name(), Fault::Stopped);
         catch_panic::catch(|| P::refuse(envelope, Fault::Stopped));
     }

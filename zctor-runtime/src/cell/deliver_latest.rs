@@ -96,7 +96,7 @@ impl<P: Protocol> Cell<P> {
             reason: DropReason::Replaced,
             count: 1,
         });
-        catch_panic::catch(|| drop(older));
+        catch_panic::dispose(older);
         // The sender may have been woken for a place that it did not need.
         self.mailbox.offer_room();
     }
@@ -116,7 +116,7 @@ impl<P: Protocol> Cell<P> {
             None => envelope,
             Some(newer) => {
                 // It was counted when it was replaced.
-                catch_panic::catch(|| drop(envelope));
+                catch_panic::dispose(envelope);
                 newer
             }
         }
@@ -124,7 +124,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Drops a message that has left the mailbox unhandled.
     pub(crate) fn discard_mail(&self, envelope: P::Envelope, fault: Fault) {
-        self.measure(|meter| meter.evicted(P::kind(&envelope).index()));
+        self.count_evicted(P::kind(&envelope).index());
         self.discard(self.newest(envelope), fault);
     }
 }

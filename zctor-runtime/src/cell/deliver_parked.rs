@@ -201,7 +201,7 @@ impl<P: Protocol> Cell<P> {
     ) {
         let make = || {
             let envelope = make(value);
-            if message_hooks::is_on() {
+            if message_hooks::EXIST && message_hooks::is_on() {
                 return self.observe_made(envelope);
             }
             Some(envelope)
@@ -341,11 +341,9 @@ impl<P: Protocol> Cell<P> {
         }
 
         let kind = P::kind(&envelope);
-        self.measure(|meter| meter.evicted(kind.index()));
+        self.count_evicted(kind.index());
         let envelope = self.newest(envelope);
-        if message_hooks::is_on() {
-            self.observe_dropped(&envelope, Fault::Stopped);
-        }
+        self.observe_dropped(&envelope, Fault::Stopped);
         self.record_dropped(kind.name(), Fault::Stopped);
         let mut fail = Fail(reason, false);
         catch_panic::catch(|| drop(P::open_with(envelope, &mut fail)));

@@ -25,6 +25,15 @@ impl Core {
         }
     }
 
+    #[inline]
+    pub(crate) fn count_queued(&self, variant: usize) {
+        self.measure(|meter| meter.queued(variant));
+    }
+
+    pub(crate) fn count_evicted(&self, variant: usize) {
+        self.measure(|meter| meter.evicted(variant));
+    }
+
     pub(crate) fn metrics(&self) -> Option<ActorMetrics> {
         self.meter.as_deref().map(ActorMeter::read)
     }

@@ -1,7 +1,5 @@
-//! Calls of the [`message_hooks`](crate::executor::message_hooks), by which a simulation sees, delays
-//! and loses messages.
+//! Calls of the [`message_hooks`], by which a simulation sees, delays and loses messages.
 
-use std::any::TypeId;
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -12,7 +10,7 @@ use std::time::Duration;
 use super::{Cell, Core};
 use crate::executor::background::spawn_background;
 use crate::executor::deadline::Deadline;
-use crate::executor::message_hooks::{Addressed, Fate, Handling, MessageHooks, Origin};
+use crate::executor::message_hooks::{self, Addressed, Fate, Handling, MessageHooks, Origin};
 use crate::executor::task::TaskTag;
 use crate::lifecycle::signals::Signal;
 use crate::mailbox::refused::Refused;
@@ -25,29 +23,22 @@ use crate::util::wait_queue::Ticket;
 impl<P: Protocol> Cell<P> {
     /// Describes a message that is sent. Its key is the user's code, and may panic in the sender.
     fn addressed(&self, envelope: &P::Envelope) -> Addressed {
-        let key = if const { used_options(P::VARIANTS).latest } {
-            P::latest(envelope).map_or(0, |key| hash(&key))
-        } else {
-            0
-        };
-        self.addressed_by(P::kind(envelope), key)
+        if const { used_options(P::VARIANTS).latest }
+            && let Some(key) = P::latest(envelope)
+        {
+            return self.addressed_by(P::kind(envelope).index(), hash(&key));
+        }
+        self.addressed_by(P::kind(envelope).index(), 0)
     }
 
     /// Describes a message that was queued. A panic in its key has no consequence.
     fn received(&self, envelope: &P::Envelope) -> Addressed {
-        catch_panic::catch(|| self.addressed(envelope))
-            .unwrap_or_else(|| self.addressed_by(P::kind(envelope), 0))
-    }
-
-    fn addressed_by(&self, kind: P::Kind, key: u64) -> Addressed {
-        Addressed {
-            to: self.id,
-            protocol: TypeId::of::<P>(),
-            message: kind.name(),
-            index: kind.index(),
-            key,
-            ask: P::VARIANTS.get(kind.index()).is_some_and(Variant::is_ask),
+        if const { used_options(P::VARIANTS).latest }
+            && let Some(message) = catch_panic::catch(|| self.addressed(envelope))
+        {
+            return message;
         }
+        self.addressed_by(P::kind(envelope).index(), 0)
     }
 
     #[cold]
@@ -55,6 +46,10 @@ impl<P: Protocol> Cell<P> {
         &self,
         envelope: P::Envelope,
     ) -> Result<(), (Refused, P::Envelope)> {
+        // Each message to a proxy passes here. A simulation neither loses nor delays it.
+        if self.mailbox.is_closed() && !self.is_on_demand() {
+            return Err((Refused::Closed, envelope));
+        }
         let message = self.addressed(&envelope);
         let Some(envelope) = self.observe_sent(&message, envelope) else {
             return Ok(());
@@ -69,26 +64,22 @@ impl<P: Protocol> Cell<P> {
     /// Shows the simulation a message that was counted in. Returns None if it is not to be queued now.
     #[cold]
     pub(crate) fn observe_made(&self, envelope: P::Envelope) -> Option<P::Envelope> {
-        let message = self.addressed(&envelope);
-        self.observe_sent(&message, envelope)
+        self.observe_sent(&self.addressed(&envelope), envelope)
     }
 
     fn observe_sent(&self, message: &Addressed, envelope: P::Envelope) -> Option<P::Envelope> {
         match self.hooks().on_send(message) {
             Fate::Queue => {
                 self.hooks().on_queued(message);
-                Some(envelope)
+                return Some(envelope);
             }
             Fate::Lose => {
                 self.count_dropped(Some(message.message));
-                catch_panic::catch(|| drop(envelope));
-                None
+                catch_panic::dispose(envelope);
             }
-            Fate::Delay(by, sender) => {
-                self.deliver_later(envelope, by, sender);
-                None
-            }
+            Fate::Delay(by, sender) => self.deliver_later(envelope, by, sender),
         }
+        None
     }
 
     fn deliver_later(&self, envelope: P::Envelope, by: Duration, sender: TaskTag) {
@@ -103,17 +94,18 @@ impl<P: Protocol> Cell<P> {
         deliver_after(by, sender, actor, Box::new(Delayed { cell, envelope }));
     }
 
-    #[cold]
+    /// Shows the simulation, if there is one, that a queued message is dropped.
     pub(crate) fn observe_dropped(&self, envelope: &P::Envelope, fault: Fault) {
-        let newest = fault == Fault::Full && self.overflow_policy() == Overflow::DropNewest;
-        let message = self.received(envelope);
-        self.hooks().on_dropped(&message, newest);
+        if message_hooks::EXIST && message_hooks::is_on() {
+            let newest = fault == Fault::Full && self.overflow == Overflow::DropNewest;
+            self.hooks().on_dropped(&self.received(envelope), newest);
+        }
     }
 
     /// Shows the simulation that a newer message has replaced one.
     #[cold]
     pub(crate) fn observe_replaced(&self, kind: P::Kind, key: u64) {
-        let message = self.addressed_by(kind, key);
+        let message = self.addressed_by(kind.index(), key);
         self.hooks().on_dropped(&message, false);
     }
 
@@ -130,16 +122,11 @@ impl<P: Protocol> Cell<P> {
         self.hooks().on_handle(&message, handling);
     }
 
-    #[cfg(feature = "test")]
-    fn content(&self, envelope: &P::Envelope) -> String {
-        match self.hooks().is_traced() {
-            true => crate::protocol::content::text::<P>(envelope),
-            false => String::new(),
+    fn content(&self, _envelope: &P::Envelope) -> String {
+        #[cfg(feature = "test")]
+        if self.hooks().is_traced() {
+            return crate::protocol::content::text::<P>(_envelope);
         }
-    }
-
-    #[cfg(not(feature = "test"))]
-    fn content(&self, _: &P::Envelope) -> String {
         String::new()
     }
 
@@ -156,7 +143,7 @@ impl<P: Protocol> Cell<P> {
     /// its messages.
     #[cold]
     pub(crate) fn observe_batch(&self, kind: P::Kind, all: u64, skipped: u64) {
-        let message = self.addressed_by(kind, 0);
+        let message = self.addressed_by(kind.index(), 0);
         if all > skipped {
             let handling = Handling {
                 incarnation: self.incarnation(),
@@ -174,6 +161,18 @@ impl<P: Protocol> Cell<P> {
 }
 
 impl Core {
+    fn addressed_by(&self, index: usize, key: u64) -> Addressed {
+        let variant = self.variants().get(index);
+        Addressed {
+            to: self.id,
+            protocol: self.profile.id(),
+            message: variant.map_or("", Variant::name),
+            index,
+            key,
+            ask: variant.is_some_and(Variant::is_ask),
+        }
+    }
+
     pub(crate) fn hooks(&self) -> &dyn MessageHooks {
         self.system.executor.hooks()
     }
@@ -228,14 +227,13 @@ impl<P: Protocol> AnyDelayed for Delayed<P> {
     }
 
     fn deliver(&mut self) -> Result<(), Refused> {
-        let Some(envelope) = self.envelope.take() else {
-            return Ok(());
-        };
-        let delivered = self.cell.deliver_unobserved(envelope);
-        delivered.map_err(|(refused, envelope)| {
+        if let Some(envelope) = self.envelope.take()
+            && let Err((refused, envelope)) = self.cell.deliver_unobserved(envelope)
+        {
             self.envelope = Some(envelope);
-            refused
-        })
+            return Err(refused);
+        }
+        Ok(())
     }
 
     fn discard(&mut self) {

@@ -4,7 +4,6 @@ use std::mem::replace;
 
 use crate::cell::Cell;
 use crate::cell::demand::Demand;
-use crate::executor::message_hooks;
 use crate::mailbox::Lane;
 use crate::mailbox::route_error::RouteError;
 use crate::protocol::any_reply::{AnyPort, PortSlot, PortTaker, caller_waits};
@@ -53,9 +52,7 @@ impl<P: Protocol> Cell<P> {
         });
         self.count_skipped();
         self.at_opening();
-        if message_hooks::is_on() {
-            self.observe_dropped(&envelope, Fault::Stopped);
-        }
+        self.observe_dropped(&envelope, Fault::Stopped);
         catch_panic::dispose(envelope);
     }
 
@@ -70,10 +67,8 @@ impl<P: Protocol> Cell<P> {
         }
 
         let kind = P::kind(&envelope);
-        self.measure(|meter| meter.evicted(kind.index()));
-        if message_hooks::is_on() {
-            self.observe_dropped(&envelope, Fault::Full);
-        }
+        self.count_evicted(kind.index());
+        self.observe_dropped(&envelope, Fault::Full);
         self.record_dropped(kind.name(), Fault::Full);
         catch_panic::catch(|| drop(P::open_with(envelope, &mut Refuse(reason))));
     }

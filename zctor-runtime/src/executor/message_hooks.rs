@@ -15,9 +15,13 @@ thread_local! {
     static ENABLED: Cell<u32> = const { Cell::new(0) };
 }
 
+/// Generic code tests this constant before [`is_on`], because a debug build omits only the branches
+/// that a constant rules out.
+pub(crate) const EXIST: bool = cfg!(feature = "test");
+
 #[inline]
 pub(crate) fn is_on() -> bool {
-    ENABLED.get() != 0
+    EXIST && ENABLED.get() != 0
 }
 
 /// Enables the hooks on this thread until it is dropped.

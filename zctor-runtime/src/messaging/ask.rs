@@ -284,9 +284,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             ready!(pass(guard, &mut self.delivery, &mut self.answer, cx))?;
         }
         match self.delivery.queue_now() {
-            Err(Refused::Full) if self.delivery.actor().overflow_policy() == Overflow::Wait => {
-                Poll::Pending
-            }
+            Err(Refused::Full) if self.delivery.actor().overflow == Overflow::Wait => Poll::Pending,
             Err(refused) => self
                 .answer
                 .reroute(refused, &mut self.delivery, Some(Waker::noop())),

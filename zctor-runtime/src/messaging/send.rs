@@ -196,7 +196,7 @@ impl Place {
             return Poll::Ready(Err(Refused::Deadlock(cycle)));
         }
         let mut outcome = match actor.room() {
-            Some(room) if actor.overflow_policy() == Overflow::Wait => {
+            Some(room) if actor.overflow == Overflow::Wait => {
                 room.poll(&mut self.ticket, cx.waker(), attempt)
             }
             _ => Poll::Ready(attempt()),

@@ -134,16 +134,13 @@ impl PortMaker for Discarded {
     }
 }
 
-impl PortTaker for Discarded {
+/// Refuses an ask with the fault, or drops its port. One type for both compiles `open_with` once.
+impl PortTaker for Option<Fault> {
     #[inline]
     fn take<T: AnyPort>(&mut self, port: T) {
-        drop(port);
-    }
-}
-
-impl PortTaker for Fault {
-    fn take<T: AnyPort>(&mut self, port: T) {
-        port.refuse(*self);
+        if let Some(fault) = *self {
+            port.refuse(fault);
+        }
     }
 }
 

@@ -114,14 +114,14 @@ pub trait Protocol: Sized + Send + 'static {
     #[doc(hidden)]
     #[inline]
     fn open(envelope: Self::Envelope) -> Self {
-        Self::open_with(envelope, &mut Discarded)
+        Self::open_with(envelope, &mut None::<Fault>)
     }
     #[doc(hidden)]
     fn kind(envelope: &Self::Envelope) -> Self::Kind;
     /// Drops the message. The caller of an ask gets an error for `fault`.
     #[doc(hidden)]
-    fn refuse(envelope: Self::Envelope, mut fault: Fault) {
-        drop(Self::open_with(envelope, &mut fault));
+    fn refuse(envelope: Self::Envelope, fault: Fault) {
+        drop(Self::open_with(envelope, &mut Some(fault)));
     }
     /// Calls `show` with each field of a message, or None if it is not `Debug`.
     #[cfg(feature = "test")]

@@ -38,7 +38,8 @@ fn contained(action: &mut dyn FnMut()) {
 /// Drops a value, and catches a panic.
 #[cold]
 pub(crate) fn dispose<T>(value: T) {
-    catch(|| drop(value));
+    let mut value = Some(value);
+    contained(&mut || drop(value.take()));
 }
 
 /// Drops values one by one, so that all are dropped if some drops panic. (Two panics in the drop of a
@@ -109,9 +110,7 @@ impl<F: Future> Future for Contained<F> {
 /// Like [`Contained`], but no larger than the value: for the state of an actor, which is dropped while
 /// the panic of a handler unwinds.
 pub(crate) fn contain<T>(value: T) -> ScopeGuard<T, impl FnOnce(T)> {
-    scopeguard::guard(value, |value| {
-        catch(|| drop(value));
-    })
+    scopeguard::guard(value, dispose)
 }
 
 /// Wakes a waker, and catches a panic.

@@ -45,7 +45,7 @@ impl<P: Protocol> Turn<'_, P> {
             if let Some(counts) = batches.handed_over() {
                 ctx.count_mail(counts.mail);
                 ctx.cell().at_batch(counts.kind, counts.all, counts.skipped);
-                if message_hooks::is_on() {
+                if message_hooks::EXIST && message_hooks::is_on() {
                     let (all, skipped) = (counts.all, counts.skipped);
                     ctx.cell().observe_batch(counts.kind, all, skipped);
                 }

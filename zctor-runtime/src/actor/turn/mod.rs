@@ -166,7 +166,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
         if let Some(meter) = self.meter {
             let own = self.from == Origin::Local;
             meter.begin(kind.index(), !own && !const { collects::<P, S>() });
-            if message_hooks::is_on() {
+            if message_hooks::EXIST && message_hooks::is_on() {
                 // Others may come between any two messages.
                 self.left = 0;
                 cell.observe_message(envelope, own);
