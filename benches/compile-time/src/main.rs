@@ -11,10 +11,16 @@
 //! - *library*: a clean build of the library with its dependencies;
 //! - *program*: a build of the program alone, with `check`, the profile `dev` and the profile
 //!   `release`. The fastest of several rounds counts.
+//!
+//! Two modes build no rivals: [`counts`] checks the lines of LLVM IR for each further actor, and
+//! [`crates`] compares the time to build zctor's own crates with another checkout.
 
 #![forbid(unsafe_code)]
 
+mod counts;
+mod crates;
 mod measure;
+mod package;
 mod programs;
 
 use std::path::PathBuf;
@@ -25,7 +31,11 @@ use programs::PROGRAMS;
 
 const USAGE: &str = "\
 usage: compile-time [--actors n] [--messages n] [--rounds n] [--only row] [--folder path]
+       compile-time counts [--folder path]
+       compile-time crates checkout [--rounds n] [--folder path]
 
+  counts         checks the lines of LLVM IR for each further actor; uses CARGO_TARGET_DIR
+  crates         times zctor's crates in a release build, beside those of another checkout
   --actors n     actors of a program (50)
   --messages n   messages of an actor, half of them asks (10)
   --rounds n     rounds of builds, of which the least counts (3)
@@ -42,7 +52,14 @@ const ROWS: [Row; 4] = [
     ("release", "program, release", Some(Work::Release)),
 ];
 
+enum Mode {
+    Rivals,
+    Counts,
+    Crates(PathBuf),
+}
+
 struct Options {
+    mode: Mode,
     rows: Vec<Row>,
     actors: usize,
     messages: usize,
@@ -51,14 +68,24 @@ struct Options {
 }
 
 fn options() -> Result<Options, String> {
+    let mut arguments = std::env::args().skip(1).peekable();
+    let mode = match arguments.next_if(|word| !word.starts_with('-')).as_deref() {
+        None => Mode::Rivals,
+        Some("counts") => Mode::Counts,
+        Some("crates") => match arguments.next() {
+            Some(other) => Mode::Crates(other.into()),
+            None => return Err(format!("`crates` needs the path of a checkout\n{USAGE}")),
+        },
+        Some(word) => return Err(format!("`{word}` is unknown\n{USAGE}")),
+    };
     let mut options = Options {
+        mode,
         rows: ROWS.to_vec(),
         actors: 50,
         messages: 10,
         rounds: 3,
         folder: std::env::temp_dir().join("zctor-compile-time"),
     };
-    let mut arguments = std::env::args().skip(1);
     while let Some(argument) = arguments.next() {
         let value = arguments.next();
         let value = value.ok_or_else(|| format!("`{argument}` needs a value\n{USAGE}"))?;
@@ -67,6 +94,9 @@ fn options() -> Result<Options, String> {
             Ok(number) => Ok(number),
         };
         match argument.as_str() {
+            "--actors" | "--messages" | "--only" if !matches!(options.mode, Mode::Rivals) => {
+                return Err(format!("`{argument}` does not apply to this mode\n{USAGE}"));
+            }
             "--actors" => options.actors = number()?,
             "--messages" => options.messages = number()?,
             "--rounds" => options.rounds = number()?,
@@ -74,7 +104,10 @@ fn options() -> Result<Options, String> {
                 let row = ROWS.into_iter().find(|(word, ..)| *word == value);
                 options.rows = vec![row.ok_or_else(|| format!("`{value}` is no row\n{USAGE}"))?];
             }
-            "--folder" => options.folder = PathBuf::from(value),
+            "--folder" => {
+                options.folder =
+                    std::path::absolute(value).map_err(|error| format!("--folder: {error}"))?
+            }
             _ => return Err(format!("`{argument}` is unknown\n{USAGE}")),
         }
     }
@@ -83,6 +116,17 @@ fn options() -> Result<Options, String> {
 
 fn run() -> Result<bool, String> {
     let options = options()?;
+    match &options.mode {
+        Mode::Rivals => beside_rivals(&options),
+        Mode::Counts => counts::run(&options.folder.join("counts")),
+        Mode::Crates(other) => {
+            crates::run(other, &options.folder.join("crates"), options.rounds).map(|()| true)
+        }
+    }
+}
+
+/// Prints the table. Returns false if zctor misses a target.
+fn beside_rivals(options: &Options) -> Result<bool, String> {
     let mut costs: Vec<Vec<Cost>> = Vec::new();
     for program in PROGRAMS {
         let folder = options.folder.join(program.name);

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use crate::package;
 use crate::programs::Program;
 
 #[derive(Clone, Copy)]
@@ -59,27 +60,13 @@ pub fn write(
     actors: usize,
     messages: usize,
 ) -> Result<(), String> {
-    let here = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let here = here
-        .canonicalize()
-        .map_err(|error| format!("{}: {error}", here.display()))?;
-    let dependencies = program
-        .dependencies
-        .replace("ZCTOR", &here.display().to_string());
-    let manifest = format!(
-        "[package]\nname = \"program\"\nversion = \"0.0.0\"\nedition = \"2024\"\n\n[workspace]\n\n\
-         [dependencies]\n{dependencies}\n"
-    );
-    let put = |path: &str, text: &str| {
-        let path = folder.join(path);
-        let made = path.parent().map_or(Ok(()), fs::create_dir_all);
-        let written = made.and_then(|()| fs::write(&path, text));
-        written.map_err(|error| format!("{}: {error}", path.display()))
-    };
-    put("Cargo.toml", &manifest)?;
-    put("src/lib.rs", program.prelude)?;
+    package::write_manifest(program, folder, &package::this_checkout()?)?;
     // The library is built first, with an empty program.
-    put("kept/program.rs", &(program.source)(actors, messages))
+    package::write(&folder.join("src/lib.rs"), "")?;
+    package::write(
+        &folder.join("kept/program.rs"),
+        &(program.source)(actors, messages),
+    )
 }
 
 /// Measures a clean build of the library, with the profile `dev`.
@@ -107,20 +94,11 @@ pub fn program(folder: &Path, work: Work) -> Result<Cost, String> {
 
 fn cargo(folder: &Path, arguments: &str) -> Result<Cost, String> {
     let script = format!("TIMEFORMAT='%R %U %S'; time cargo {arguments}");
-    let output = Command::new("bash")
-        .args(["-c", &script])
-        .current_dir(folder)
-        .env("CARGO_INCREMENTAL", "0")
-        .env("CARGO_TARGET_DIR", folder.join("target"))
-        .output()
-        .map_err(|error| format!("bash: {error}"))?;
-    let text = String::from_utf8_lossy(&output.stderr);
-    if !output.status.success() {
-        return Err(format!(
-            "cargo {arguments} in {}:\n{text}",
-            folder.display()
-        ));
-    }
+    let text = package::run(
+        Command::new("bash").args(["-c", &script]),
+        folder,
+        &folder.join("target"),
+    )?;
     let last = text.lines().last().unwrap_or_default();
     let figures: Vec<f64> = last
         .split(' ')

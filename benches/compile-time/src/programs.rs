@@ -7,29 +7,37 @@ use std::fmt::Write;
 pub struct Program {
     pub name: &'static str,
     pub dependencies: &'static str,
-    pub prelude: &'static str,
     pub source: fn(actors: usize, messages: usize) -> String,
 }
 
+pub const PLAIN: Program = Program {
+    name: "zctor",
+    dependencies: "zctor = { path = \"ZCTOR\" }",
+    source: zctor,
+};
+
+/// Like [`PLAIN`], with durable actors in SQLite.
+pub const DURABLE: Program = Program {
+    name: "zctor-durable",
+    dependencies: "serde = { version = \"1\", features = [\"derive\"] }\n\
+                   zctor = { path = \"ZCTOR\" }\n\
+                   zctor-durable = { path = \"ZCTOR/zctor-durable\" }",
+    source: durable,
+};
+
+/// zctor and its rivals.
 pub const PROGRAMS: &[Program] = &[
-    Program {
-        name: "zctor",
-        dependencies: "zctor = { path = \"ZCTOR\" }",
-        prelude: "",
-        source: zctor,
-    },
+    PLAIN,
     Program {
         name: "kameo",
         dependencies: "kameo = \"0.22\"\n\
                        tokio = { version = \"1\", features = [\"rt-multi-thread\"] }",
-        prelude: "",
         source: kameo,
     },
     Program {
         name: "ractor",
         dependencies: "ractor = \"0.16\"\n\
                        tokio = { version = \"1\", features = [\"rt-multi-thread\"] }",
-        prelude: "",
         source: ractor,
     },
 ];
@@ -45,37 +53,45 @@ fn is_ask(message: usize) -> bool {
     message % 2 == 1
 }
 
+const ZCTOR_MAIN: &str = "pub fn main() -> zctor::Result<()> { let system = zctor::System::new()?; \
+                          zctor::wait(drive(&system))??; system.shutdown().wait() }";
+
+/// Appends an enum, its state and its handlers.
+fn zctor_actor(text: &mut String, attribute: &str, name: &str, derives: &str, messages: usize) {
+    put!(text, "{attribute}\npub enum {name} {{");
+    for message in 0..messages {
+        if is_ask(message) {
+            put!(text, "#[reply(u64)]");
+        }
+        put!(text, "Message{message} {{ amount: u64, text: String }},");
+    }
+    put!(text, "}}");
+    put!(
+        text,
+        "#[derive({derives})]\npub struct Book {{ sum: u64, last: String }}"
+    );
+    put!(text, "#[handlers]\nimpl {name}Actor for Book {{");
+    for message in 0..messages {
+        let (reply, value) = if is_ask(message) {
+            (" -> u64", "self.sum")
+        } else {
+            ("", "")
+        };
+        put!(
+            text,
+            "fn message{message}(&mut self, amount: u64, text: String){reply} {{ self.sum += \
+                 amount + {message}; self.last = text; {value} }}"
+        );
+    }
+    put!(text, "}}");
+}
+
 fn zctor(actors: usize, messages: usize) -> String {
     let mut text = "#![allow(missing_docs)]\n".to_owned();
     for actor in 0..actors {
         put!(text, "pub mod actor{actor} {{");
         put!(text, "use zctor::prelude::*;");
-        put!(text, "#[actor]\npub enum Account {{");
-        for message in 0..messages {
-            if is_ask(message) {
-                put!(text, "#[reply(u64)]");
-            }
-            put!(text, "Message{message} {{ amount: u64, text: String }},");
-        }
-        put!(text, "}}");
-        put!(
-            text,
-            "#[derive(Default)]\npub struct Book {{ sum: u64, last: String }}"
-        );
-        put!(text, "#[handlers]\nimpl AccountActor for Book {{");
-        for message in 0..messages {
-            let (reply, value) = if is_ask(message) {
-                (" -> u64", "self.sum")
-            } else {
-                ("", "")
-            };
-            put!(
-                text,
-                "fn message{message}(&mut self, amount: u64, text: String){reply} {{ self.sum += \
-                 amount + {message}; self.last = text; {value} }}"
-            );
-        }
-        put!(text, "}}");
+        zctor_actor(&mut text, "#[actor]", "Account", "Default", messages);
         put!(
             text,
             "pub async fn drive(system: &System) -> zctor::Result<u64> {{"
@@ -104,10 +120,54 @@ fn zctor(actors: usize, messages: usize) -> String {
         put!(text, "sum += actor{actor}::drive(system).await?;");
     }
     put!(text, "Ok(sum)\n}}");
+    put!(text, "{ZCTOR_MAIN}");
+    text
+}
+
+fn durable(actors: usize, messages: usize) -> String {
+    let mut text = "#![allow(missing_docs)]\n".to_owned();
+    let attribute = "#[actor(durable, key = String)]";
+    let derives = "Default, serde::Serialize, serde::Deserialize";
+    for actor in 0..actors {
+        // A store tells its kinds of actors apart by their names.
+        let name = format!("Account{actor}");
+        put!(text, "pub mod actor{actor} {{");
+        put!(
+            text,
+            "use zctor::prelude::*;\nuse zctor_durable::prelude::*;"
+        );
+        zctor_actor(&mut text, attribute, &name, derives, messages);
+        put!(
+            text,
+            "pub async fn drive(store: &Store) -> zctor::Result<u64> {{"
+        );
+        put!(
+            text,
+            "let accounts = {name}::durable(store, |_| Book::default()).await?;"
+        );
+        put!(text, "let account = accounts.get(\"a\");\nlet mut sum = 0;");
+        for message in 0..messages {
+            let add = if is_ask(message) { "sum += " } else { "" };
+            put!(
+                text,
+                "{add}account.message{message}(1, String::new()).id(\"{message}\").await?;"
+            );
+        }
+        put!(text, "Ok(sum)\n}}\n}}");
+    }
     put!(
         text,
-        "pub fn main() -> zctor::Result<()> {{ let system = zctor::System::new()?; zctor::wait(drive(&system))??; system.shutdown().wait() }}"
+        "pub async fn drive(system: &zctor::System) -> zctor::Result<u64> {{"
     );
+    put!(
+        text,
+        "let store = zctor_durable::Store::open(system, \"accounts.db\").await?;"
+    );
+    put!(text, "let mut sum = 0;");
+    for actor in 0..actors {
+        put!(text, "sum += actor{actor}::drive(&store).await?;");
+    }
+    put!(text, "Ok(sum)\n}}\n{ZCTOR_MAIN}");
     text
 }
 
