@@ -39,9 +39,13 @@ pub fn register(
     system: &System,
     report: impl Fn(&mut Report) + Send + Sync + 'static,
 ) -> Registration {
+    add(system, Arc::new(report))
+}
+
+fn add(system: &System, source: Source) -> Registration {
     static REGISTERED: AtomicU64 = AtomicU64::new(0);
     let number = REGISTERED.fetch_add(1, Relaxed);
-    sources().insert(number, (system.unowned(), Arc::new(report)));
+    sources().insert(number, (system.unowned(), source));
     Registration(number)
 }
 

@@ -2,35 +2,24 @@
 //! stops when it is idle.
 
 use std::future::poll_fn;
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Deref};
 use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
-use std::sync::{Arc, OnceLock};
 use std::task::{Poll, Waker};
-use std::time::{Duration, Instant};
 
 use zctor::extend::guard::{catch, dispose};
 use zctor::extend::{Activation, Activator, Idle, OnDemand, Unused};
 use zctor::{ExitReason, Failure, Place, System};
-use zctor_health::Registration;
 
 use crate::backoff::Backoff;
-use crate::busiest::{Busiest, Tally};
+use crate::busiest::Tally;
+use crate::common::{Common, Settings, spawn_sweeper, wake};
 use crate::directory::Directory;
 use crate::key::{self, KeyedActor, Spelling};
 use crate::line::LEVELS;
-use crate::residents::{Resident, Residents, Sweep, Usage};
-use crate::starts::Starts;
-
-/// At least this many keys may wait for a seat, however low `max_active` is.
-const MIN_LINE: usize = 10_000;
-
-/// A key that waits for a seat has another actor evicted after this time, and then ever more seldom.
-const PATIENCE: Duration = Duration::from_millis(50);
-
-/// After a shorter wait for a seat, as for most evictions, a key starts without a look at its callers.
-const MOMENT: Duration = Duration::from_millis(1);
+use crate::residents::{Resident, Usage};
 
 /// The most keys whose backoff is remembered although they have no message and no handle.
 const MAX_REMEMBERED: usize = 10_000;
@@ -46,42 +35,13 @@ pub(crate) enum Factory<P: KeyedActor> {
     Later(Box<dyn Fn(Actor<P>) -> Making + Send + Sync>),
 }
 
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Settings {
-    pub(crate) idle: Option<Duration>,
-    pub(crate) max_active: Option<usize>,
-    pub(crate) start_timeout: Duration,
-}
-
 /// The state that all keys of a [`Keyed`](crate::Keyed) share. The directory and its actors refer to
 /// each other, until the last actor is released.
 pub(crate) struct Kind<P: KeyedActor> {
-    pub(crate) system: System,
-    pub(crate) settings: Settings,
+    common: Common,
     pub(crate) directory: Directory<Actor<P>>,
     pub(crate) spelling: Option<Spelling<P::Key>>,
-    pub(crate) residents: Residents<Actor<P>>,
-    pub(crate) busiest: Busiest,
-    pub(crate) counts: Counts,
-    pub(crate) starts: Starts,
-    pub(crate) health: OnceLock<Registration>,
     factory: Factory<P>,
-    epoch: Instant,
-}
-
-#[derive(Default)]
-pub(crate) struct Counts {
-    /// The keys that are active, including those that wait for a seat.
-    pub(crate) admitted: AtomicUsize,
-    pub(crate) starts: AtomicU64,
-    pub(crate) idle_stops: AtomicU64,
-    pub(crate) evictions: AtomicU64,
-    pub(crate) crashes: AtomicU64,
-    pub(crate) failed_starts: AtomicU64,
-    pub(crate) refusals: AtomicU64,
-    /// The time of the last refusal, in nanoseconds.
-    pub(crate) refused_at: AtomicU64,
-    remembered: AtomicUsize,
 }
 
 impl<P: KeyedActor> Kind<P> {
@@ -91,61 +51,22 @@ impl<P: KeyedActor> Kind<P> {
         spelling: Option<Spelling<P::Key>>,
         factory: Factory<P>,
     ) -> Kind<P> {
+        let is_fallible = matches!(factory, Factory::Later(_));
         Kind {
-            system: system.unowned(),
-            settings,
+            common: Common::new(system, settings, is_fallible),
             directory: Directory::new(),
             spelling,
-            residents: Residents::new(settings.max_active, nanos(settings.start_timeout)),
-            busiest: Busiest::default(),
-            counts: Counts::default(),
-            starts: Starts::new(matches!(factory, Factory::Later(_))),
-            health: OnceLock::new(),
             factory,
-            epoch: system.now(),
         }
     }
+}
 
-    /// Returns the nanoseconds since this was made.
+impl<P: KeyedActor> Deref for Kind<P> {
+    type Target = Common;
+
     #[inline]
-    pub(crate) fn now(&self) -> u64 {
-        nanos(self.system.now().saturating_duration_since(self.epoch))
-    }
-
-    fn count_refusals(&self, count: u64) {
-        if count > 0 {
-            self.counts.refusals.fetch_add(count, Relaxed);
-            self.counts.refused_at.store(self.now(), Relaxed);
-        }
-    }
-
-    /// Returns true if actors stop by themselves, so that their last use matters.
-    #[inline]
-    fn has_limits(&self) -> bool {
-        self.settings.idle.is_some() || self.settings.max_active.is_some()
-    }
-
-    /// Returns the latest time of use at which an actor has expired by now.
-    fn expiry_limit(&self) -> Option<u64> {
-        let idle = u64::try_from(self.settings.idle?.as_nanos()).ok()?;
-        self.now().checked_sub(idle)
-    }
-
-    /// Asks the actors to stop whose idle time is over, for as long as any is listed.
-    async fn sweep(self: Arc<Self>, idle: Duration) {
-        while !self.system.is_shutting_down() {
-            let (sweep, wakers) = self.residents.expire(self.expiry_limit());
-            wake(wakers);
-            match sweep {
-                Sweep::Done => return,
-                Sweep::Again => yield_now().await,
-                Sweep::Oldest(used_at) => {
-                    let due = Duration::from_nanos(used_at).saturating_add(idle);
-                    let left = due.saturating_sub(Duration::from_nanos(self.now()));
-                    self.system.sleep(left).await;
-                }
-            }
-        }
+    fn deref(&self) -> &Common {
+        &self.common
     }
 }
 
@@ -157,11 +78,11 @@ pub(crate) struct Slot<P: KeyedActor> {
     usage: Usage,
     backoff: Backoff,
     tally: Tally,
-    /// It counts in [`Counts::admitted`].
+    /// It counts in `Counts::admitted`.
     is_admitted: AtomicBool,
     /// The actor has been busy ever since its last message, so its idle time has not begun.
     is_engaged: AtomicBool,
-    /// It counts in [`Counts::remembered`].
+    /// It counts in `Counts::remembered`.
     is_remembered: AtomicBool,
 }
 
@@ -180,75 +101,6 @@ impl<P: KeyedActor> Slot<P> {
         }
     }
 
-    fn take_seat(actor: &Actor<P>, waker: &Waker) -> bool {
-        let kind = &actor.activator().kind;
-        if kind.settings.max_active.is_none() {
-            return true;
-        }
-        let (has_seat, wakers) = kind.residents.take_seat(actor, waker, kind.now());
-        wake(wakers);
-        has_seat
-    }
-
-    /// Waits for a seat. Breaks with the result of the activation if it is to have no state.
-    async fn await_seat(actor: &Actor<P>) -> ControlFlow<Result<Activation, Failure>> {
-        let kind = &actor.activator().kind;
-        let (residents, limit) = (&kind.residents, kind.settings.start_timeout);
-        let (since, mut patience) = (kind.now(), PATIENCE);
-        let waited = || Duration::from_nanos(kind.now().saturating_sub(since));
-        let give_up = |result| {
-            residents.give_up(actor, since, kind.now());
-            ControlFlow::Break(result)
-        };
-        loop {
-            let left = limit.saturating_sub(waited());
-            if left.is_zero() || kind.system.has_ended() {
-                let max = kind.settings.max_active.unwrap_or_default();
-                kind.starts.timed_out();
-                return give_up(Err(Failure::msg(format!(
-                    "the factory was not called, because all of the {max} keys that `max_active` \
-                     allows stayed busy for the `start_timeout` of {limit:?}"
-                ))));
-            }
-            let progress = residents.progress();
-            let seat = poll_fn(|cx| {
-                if Slot::take_seat(actor, cx.waker()) {
-                    Poll::Ready(())
-                } else {
-                    Poll::Pending
-                }
-            });
-            let has_seat = kind.system.timeout(patience.min(left), seat).await.is_ok();
-            if !has_seat {
-                wake(residents.insist(progress, kind.now()));
-            }
-            if waited() >= MOMENT
-                && let Some(end) = Slot::shed(actor, !has_seat && residents.must_shed(actor))
-            {
-                return give_up(Ok(end));
-            }
-            if has_seat {
-                return ControlFlow::Continue(());
-            }
-            patience = patience.saturating_mul(2);
-        }
-    }
-
-    /// Drops the asks whose callers have left, or with `refuses` all asks. If no message remains,
-    /// returns an activation that ends without a state.
-    fn shed(actor: &Actor<P>, refuses: bool) -> Option<Activation> {
-        let kind = &actor.activator().kind;
-        let refusal = refuses.then(|| {
-            let max = kind.settings.max_active.unwrap_or_default();
-            format!(
-                "all of the {max} keys that `max_active` allows are busy, and may be waiting for \
-                 keys that cannot start; try again later"
-            )
-        });
-        kind.count_refusals(actor.shed_asks(refusal.as_deref()));
-        actor.end_if_unneeded()
-    }
-
     /// Waits for a seat and for the factory, within the start timeout.
     async fn start_slowly(actor: &Actor<P>, has_seat: bool) -> Result<Activation, Failure> {
         let kind = &actor.activator().kind;
@@ -256,7 +108,7 @@ impl<P: KeyedActor> Slot<P> {
         let mut left = limit;
         if !has_seat {
             let begun = kind.system.now();
-            if let ControlFlow::Break(result) = Slot::await_seat(actor).await {
+            if let ControlFlow::Break(result) = kind.await_seat(actor).await {
                 return result;
             }
             left = left.saturating_sub(kind.system.now().saturating_duration_since(begun));
@@ -295,7 +147,7 @@ impl<P: KeyedActor> Slot<P> {
         let (needs_sweeper, wakers) = kind.residents.list(actor, kind.now());
         wake(wakers);
         if let (true, Some(idle)) = (needs_sweeper, kind.settings.idle) {
-            kind.system.spawn(Arc::clone(kind).sweep(idle));
+            spawn_sweeper(Arc::<Kind<P>>::clone(kind), idle);
         }
     }
 
@@ -350,17 +202,8 @@ impl<P: KeyedActor> Activator for Slot<P> {
     }
 
     fn admit(&self) -> Result<(), String> {
-        let Kind { counts, .. } = &*self.kind;
-        if let Some(max) = self.kind.settings.max_active
-            && let line = max.max(MIN_LINE)
-            && counts.admitted.load(Relaxed) >= max.saturating_add(line)
-        {
-            self.kind.count_refusals(1);
-            return Err(format!(
-                "{max} keys are active, which is `max_active`, and {line} more wait to start; \
-                 try again later"
-            ));
-        }
+        let counts = &self.kind.counts;
+        self.kind.check_line()?;
         if !self.is_admitted.swap(true, Relaxed) {
             counts.admitted.fetch_add(1, Relaxed);
         }
@@ -376,11 +219,11 @@ impl<P: KeyedActor> Activator for Slot<P> {
         }
         if let Some(delay) = slot.backoff.left(|| kind.now()) {
             kind.system.sleep(delay).await;
-            if let Some(end) = Slot::shed(&actor, false) {
+            if let Some(end) = kind.shed(&actor, false) {
                 return Ok(end);
             }
         }
-        let has_seat = poll_fn(|cx| Poll::Ready(Slot::take_seat(&actor, cx.waker()))).await;
+        let has_seat = poll_fn(|cx| Poll::Ready(kind.take_seat(&actor, cx.waker()))).await;
         match &kind.factory {
             Factory::Now(make) if has_seat => Ok(Slot::started(&actor, make(&actor))),
             _ => Box::pin(Slot::start_slowly(&actor, has_seat)).await,
@@ -417,7 +260,7 @@ impl<P: KeyedActor> Activator for Slot<P> {
 
     fn deactivated(actor: &Actor<P>, reason: &ExitReason) {
         let slot = actor.activator();
-        let Kind { counts, .. } = &*slot.kind;
+        let counts = &slot.kind.counts;
         if slot.is_admitted.swap(false, Relaxed) {
             counts.admitted.fetch_sub(1, Relaxed);
         }
@@ -456,6 +299,10 @@ impl<P: KeyedActor> Activator for Slot<P> {
 }
 
 impl<P: KeyedActor> Resident for Actor<P> {
+    fn boxed(&self) -> Box<dyn Resident> {
+        Box::new(self.clone())
+    }
+
     fn usage(&self) -> &Usage {
         &self.activator().usage
     }
@@ -467,24 +314,12 @@ impl<P: KeyedActor> Resident for Actor<P> {
     fn level(&self) -> usize {
         usize::from(self.depth()).min(LEVELS - 1)
     }
-}
 
-fn nanos(duration: Duration) -> u64 {
-    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
-}
+    fn shed_asks(&self, refusal: Option<&str>) -> u64 {
+        OnDemand::shed_asks(self, refusal)
+    }
 
-fn wake(wakers: Vec<Waker>) {
-    wakers.into_iter().for_each(Waker::wake);
-}
-
-async fn yield_now() {
-    let mut has_yielded = false;
-    poll_fn(|cx| {
-        if std::mem::replace(&mut has_yielded, true) {
-            return Poll::Ready(());
-        }
-        cx.waker().wake_by_ref();
-        Poll::Pending
-    })
-    .await;
+    fn end_if_unneeded(&self) -> Option<Activation> {
+        OnDemand::end_if_unneeded(self)
+    }
 }

@@ -8,7 +8,8 @@ use std::time::Duration;
 use zctor::extend::Handler;
 use zctor::{Failure, HandledBy, Protocol, System};
 
-use crate::activation::{Actor, Factory, Kind, Settings};
+use crate::activation::{Actor, Factory, Kind};
+use crate::common::Settings;
 use crate::health;
 use crate::if_keyed::{IfKeyed, IsKeyed};
 use crate::key::{KeyedActor, Spelling};
@@ -257,7 +258,7 @@ impl<P: KeyedActor> KeyedBuilder<P> {
         factory: Factory<P>,
     ) -> Keyed<P> {
         let kind = Arc::new(Kind::new(system, self.settings, spelling, factory));
-        kind.health.get_or_init(|| health::register(&kind));
+        health::register(Arc::<Kind<P>>::clone(&kind), P::NAME);
         Keyed { kind }
     }
 }

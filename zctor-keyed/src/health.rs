@@ -6,10 +6,9 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use zctor::extend::guard::lock;
-use zctor_health::{Check, Panel, Problem, Registration, Report, Series, Severity};
+use zctor_health::{Check, Panel, Problem, Report, Series, Severity};
 
-use crate::activation::Kind;
-use crate::key::KeyedActor;
+use crate::common::{AnyKind, Common};
 
 /// A problem is reported for so long after its last occurrence.
 const RECENT: Duration = Duration::from_secs(10);
@@ -60,17 +59,19 @@ const REFUSED: Series = Series::counter(
     "Messages that were refused because too many keys were waiting, or in a gridlock.",
 );
 
-pub(crate) fn register<P: KeyedActor>(kind: &Arc<Kind<P>>) -> Registration {
-    let weak = Arc::downgrade(kind);
-    zctor_health::register(&kind.system, move |report| {
+pub(crate) fn register(kind: Arc<AnyKind>, name: &'static str) {
+    let weak = Arc::downgrade(&kind);
+    let registration = zctor_health::register(&kind.system, move |report| {
         if let Some(kind) = weak.upgrade() {
-            describe(&kind, report);
+            describe(&kind, name, report);
         }
-    })
+    });
+    kind.health.get_or_init(|| registration);
 }
 
-fn describe<P: KeyedActor>(kind: &Kind<P>, report: &mut Report) {
-    let (counts, now, name) = (&kind.counts, kind.now(), P::NAME);
+fn describe(kind: &Common, name: &'static str, report: &mut Report) {
+    let counts = &kind.counts;
+    let now = kind.now();
     let age = |at: u64| Duration::from_nanos(now.saturating_sub(at));
     let read = |count: &AtomicU64| count.load(Relaxed);
     let (waiting, since) = kind.residents.line();

@@ -58,6 +58,7 @@ mod activation;
 mod backoff;
 mod builder;
 mod busiest;
+mod common;
 mod context;
 mod directory;
 #[cfg(any(doc, doctest))]

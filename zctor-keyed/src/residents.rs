@@ -17,6 +17,7 @@ use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::task::Waker;
 
+use zctor::extend::Activation;
 use zctor::extend::guard::lock;
 
 use crate::line::{Line, Ticket};
@@ -27,12 +28,15 @@ const PIECE: usize = 256;
 /// The nanoseconds by which the idle time of a busy key may be too long.
 const AHEAD: u64 = 10_000_000;
 
-/// An active actor.
-pub(crate) trait Resident: Clone {
+/// An active actor. Its type is erased, so that the ordered maps are not compiled for each enum.
+pub(crate) trait Resident: Send + Sync {
+    fn boxed(&self) -> Box<dyn Resident>;
     fn usage(&self) -> &Usage;
     fn ask_to_stop(&self) -> Option<Waker>;
     /// Returns its level in the [`Line`].
     fn level(&self) -> usize;
+    fn shed_asks(&self, refusal: Option<&str>) -> u64;
+    fn end_if_unneeded(&self) -> Option<Activation>;
 }
 
 /// The time of a use in nanoseconds, and its number, which orders uses while a clock stands still.
@@ -86,16 +90,16 @@ impl Usage {
     }
 }
 
-pub(crate) struct Residents<R> {
+pub(crate) struct Residents {
     max_active: Option<usize>,
     uses: AtomicU64,
-    table: Mutex<Table<R>>,
+    table: Mutex<Table>,
 }
 
-struct Table<R> {
+struct Table {
     /// The actors that may be idle, the least recently used one first.
-    list: BTreeMap<(Stamp, u64), R>,
-    line: Line<(R, Waker)>,
+    list: BTreeMap<(Stamp, u64), Box<dyn Resident>>,
+    line: Line<(Box<dyn Resident>, Waker)>,
     serial: u64,
     /// The number of seats that no actor has.
     free: usize,
@@ -118,8 +122,8 @@ pub(crate) enum Sweep {
     Done,
 }
 
-impl<R: Resident> Residents<R> {
-    pub(crate) fn new(max_active: Option<usize>, start_timeout: u64) -> Residents<R> {
+impl Residents {
+    pub(crate) fn new(max_active: Option<usize>, start_timeout: u64) -> Residents {
         Residents {
             max_active,
             uses: AtomicU64::new(0),
@@ -155,7 +159,12 @@ impl<R: Resident> Residents<R> {
 
     /// Returns true if the actor has a seat. Otherwise it waits in the line, and `waker` is woken
     /// when it has one. It needs a `max_active`.
-    pub(crate) fn take_seat(&self, actor: &R, waker: &Waker, now: u64) -> (bool, Vec<Waker>) {
+    pub(crate) fn take_seat(
+        &self,
+        actor: &dyn Resident,
+        waker: &Waker,
+        now: u64,
+    ) -> (bool, Vec<Waker>) {
         let (mut table, level) = (lock(&self.table), actor.level());
         let mut place = lock(&actor.usage().place);
         let ticket = match place.seat {
@@ -168,7 +177,7 @@ impl<R: Resident> Residents<R> {
                 (place.seat, place.busy_at) = (Seat::Taken, Some(level as u8));
                 return (true, Vec::new());
             }
-            Seat::None => table.line.push(level, (actor.clone(), waker.clone()), now),
+            Seat::None => table.line.push(level, (actor.boxed(), waker.clone()), now),
         };
         place.seat = Seat::Awaited(ticket);
         drop(place);
@@ -176,16 +185,16 @@ impl<R: Resident> Residents<R> {
     }
 
     /// Lists an idle actor. Returns true if the caller has to start a sweeper.
-    pub(crate) fn list(&self, actor: &R, now: u64) -> (bool, Vec<Waker>) {
+    pub(crate) fn list(&self, actor: &dyn Resident, now: u64) -> (bool, Vec<Waker>) {
         let mut table = lock(&self.table);
         table.count_idle(&mut lock(&actor.usage().place));
-        table.insert(actor.clone());
+        table.insert(actor.boxed());
         let needs_sweeper = !std::mem::replace(&mut table.has_sweeper, true);
         (needs_sweeper, table.advance(now))
     }
 
     /// Returns true if an actor that was asked to stop is to give its seat to another one.
-    pub(crate) fn is_wanted(&self, actor: &R) -> bool {
+    pub(crate) fn is_wanted(&self, actor: &dyn Resident) -> bool {
         if self.max_active.is_none() {
             return false;
         }
@@ -194,7 +203,7 @@ impl<R: Resident> Residents<R> {
     }
 
     /// Called when an actor that was asked to stop stays.
-    pub(crate) fn stay(&self, actor: &R) -> Vec<Waker> {
+    pub(crate) fn stay(&self, actor: &dyn Resident) -> Vec<Waker> {
         let mut table = lock(&self.table);
         let mut place = lock(&actor.usage().place);
         if let Seat::Wanted(round) = place.seat {
@@ -207,7 +216,7 @@ impl<R: Resident> Residents<R> {
     }
 
     /// Removes an actor whose activation has ended, and passes its seat on.
-    pub(crate) fn leave(&self, actor: &R, now: u64) -> Vec<Waker> {
+    pub(crate) fn leave(&self, actor: &dyn Resident, now: u64) -> Vec<Waker> {
         let mut table = lock(&self.table);
         let usage = actor.usage();
         let mut place = lock(&usage.place);
@@ -249,7 +258,7 @@ impl<R: Resident> Residents<R> {
     }
 
     /// Records that an actor has waited in vain from `since` until `now`.
-    pub(crate) fn give_up(&self, actor: &R, since: u64, now: u64) {
+    pub(crate) fn give_up(&self, actor: &dyn Resident, since: u64, now: u64) {
         let mut table = lock(&self.table);
         let has_seat = lock(&actor.usage().place).seat == Seat::Taken;
         if actor.level() > 0 {
@@ -258,7 +267,7 @@ impl<R: Resident> Residents<R> {
     }
 
     /// Returns true if the asks that wait for this actor are to be refused.
-    pub(crate) fn must_shed(&self, actor: &R) -> bool {
+    pub(crate) fn must_shed(&self, actor: &dyn Resident) -> bool {
         let table = lock(&self.table);
         let seat = lock(&actor.usage().place).seat;
         table.line.is_gridlocked() && matches!(seat, Seat::Awaited(ticket) if ticket.level() > 0)
@@ -288,7 +297,7 @@ impl<R: Resident> Residents<R> {
     }
 }
 
-impl<R: Resident> Table<R> {
+impl Table {
     fn count_busy(&mut self, place: &mut Place, level: usize) {
         if place.busy_at.is_none() {
             place.busy_at = Some(level as u8);
@@ -302,7 +311,7 @@ impl<R: Resident> Table<R> {
         }
     }
 
-    fn insert(&mut self, actor: R) {
+    fn insert(&mut self, actor: Box<dyn Resident>) {
         let usage = actor.usage();
         self.serial += 1;
         let key = (usage.stamp(), self.serial);
@@ -315,7 +324,7 @@ impl<R: Resident> Table<R> {
 
     /// Takes the first actor out of the list. With `may_move`, an actor that was used since it was
     /// listed moves to its new place instead.
-    fn pop_oldest(&mut self, may_move: bool) -> Option<R> {
+    fn pop_oldest(&mut self, may_move: bool) -> Option<Box<dyn Resident>> {
         let ((stamp, _), actor) = self.list.pop_first()?;
         if may_move && actor.usage().stamp() != stamp {
             self.insert(actor);
