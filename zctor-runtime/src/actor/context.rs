@@ -55,7 +55,14 @@ pub struct Context<P: Protocol> {
     /// None for most actors, which handle only mail. The outer box keeps their contexts small. The
     /// mutex is never contended, and `&mut` needs no lock: it makes a `&Context` `Send`, so that
     /// async functions can take one.
-    own: Option<Box<Mutex<Box<dyn AnyLocalEvents<P>>>>>,
+    pub(crate) own: Option<Box<Mutex<Own<P>>>>,
+}
+
+pub(crate) struct Own<P: Protocol> {
+    events: Option<Box<dyn AnyLocalEvents<P>>>,
+    /// Not a part of the events, whose code would then be compiled for each durable enum.
+    #[cfg(feature = "extend")]
+    pub(crate) effects: Option<Box<dyn crate::actor::effects::Effects<P>>>,
 }
 
 impl<P: Protocol> Context<P> {
@@ -65,6 +72,11 @@ impl<P: Protocol> Context<P> {
 
     pub(crate) fn cell(&self) -> &Arc<Cell<P>> {
         &self.cell
+    }
+
+    #[cfg(feature = "extend")]
+    pub(crate) fn effects(&mut self) -> Option<&mut dyn crate::actor::effects::Effects<P>> {
+        Some(&mut **inside(self.own.as_mut()?).effects.as_mut()?)
     }
 
     /// Returns a handle to this actor. Like any handle it keeps the actor alive, so an actor that
@@ -135,7 +147,7 @@ impl<P: Protocol> Context<P> {
         #[cfg(feature = "extend")]
         if const { P::ZCTOR_DURABLE }
             && let Some(own) = &self.own
-            && let Some(effects) = &crate::util::lock::lock(own).all().effects
+            && let Some(effects) = &crate::util::lock::lock(own).effects
         {
             return effects.time(now);
         }
@@ -294,16 +306,15 @@ impl<P: Protocol> Context<P> {
 
     /// Returns the cell and the local events, which are allocated at the first call.
     pub(crate) fn parts(&mut self) -> (&Arc<Cell<P>>, &mut LocalEvents<P>) {
-        let own = self
-            .own
-            .get_or_insert_with(|| Box::new(Mutex::new(LocalEvents::open(&self.cell))));
-        (&self.cell, inside(own).all())
+        let events = &mut Own::open(&mut self.own).events;
+        let events = events.get_or_insert_with(|| LocalEvents::open(&self.cell));
+        (&self.cell, events.all())
     }
 
     /// Like [`parts`](Context::parts), but returns None if there are no local events yet.
     pub(crate) fn parts_if_any(&mut self) -> Option<(&Arc<Cell<P>>, &mut LocalEvents<P>)> {
         let own = self.own.as_mut()?;
-        Some((&self.cell, inside(own).all()))
+        Some((&self.cell, inside(own).events.as_mut()?.all()))
     }
 
     /// Returns whether there may be a message that does not come from the mailbox.
@@ -340,7 +351,8 @@ impl<P: Protocol> Context<P> {
         no_mail: bool,
         ready: Option<Ready<'_, P>>,
     ) -> Option<P::Envelope> {
-        inside(self.own.as_mut()?).next(&self.cell, signals, no_mail, ready)
+        let events = inside(self.own.as_mut()?).events.as_mut()?;
+        events.next(&self.cell, signals, no_mail, ready)
     }
 
     /// Takes the error of [`fail`](Context::fail).
@@ -358,11 +370,26 @@ fn inside<T>(mutex: &mut Mutex<T>) -> &mut T {
     mutex.get_mut().unwrap_or_else(PoisonError::into_inner)
 }
 
+impl<P: Protocol> Own<P> {
+    pub(crate) fn open(slot: &mut Option<Box<Mutex<Own<P>>>>) -> &mut Own<P> {
+        let empty = || Own {
+            events: None,
+            #[cfg(feature = "extend")]
+            effects: None,
+        };
+        inside(slot.get_or_insert_with(|| Box::new(Mutex::new(empty()))))
+    }
+}
+
 impl<P: Protocol> Drop for Context<P> {
     fn drop(&mut self) {
         if let Some(own) = self.own.take() {
             let own = own.into_inner().unwrap_or_else(PoisonError::into_inner);
-            own.close(&self.cell);
+            if let Some(events) = own.events {
+                events.close(&self.cell);
+            }
+            #[cfg(feature = "extend")]
+            crate::util::catch_panic::dispose(own.effects);
         }
         #[cfg(feature = "arena")]
         self.cell.free_arena();

@@ -263,6 +263,26 @@ impl<P: Protocol> Context<P> {
         self.parts_if_any()
             .is_some_and(|(cell, own)| own.timers.clear_receive_timeout(cell))
     }
+
+    /// Passes a timer to the hook, which must be installed.
+    #[cfg(feature = "extend")]
+    fn redirect_timer(
+        &mut self,
+        name: Option<AnyTimerName>,
+        (delay, at): (Duration, Option<SystemTime>),
+        repeats: bool,
+        message: P,
+    ) -> TimerKey {
+        let timer = crate::actor::effects::Timer {
+            name: name.map(|name| name.to_string()),
+            delay,
+            at,
+            repeats,
+        };
+        let now = self.cell().system.executor.now();
+        let effects = self.effects().expect("the caller has checked");
+        TimerKey::numbered(now, effects.set_timer(timer, message))
+    }
 }
 
 /// A named timer of an actor: see [`Context::timer`].

@@ -37,8 +37,6 @@ pub(crate) struct LocalEvents<P: Protocol> {
     pub(crate) failure: Option<Failure>,
     /// The reason of [`Context::shut_down`](crate::Context::shut_down).
     pub(crate) shutdown_reason: Option<Arc<str>>,
-    #[cfg(feature = "extend")]
-    pub(crate) effects: Option<Box<dyn crate::actor::effects::Effects<P>>>,
     tags: u64,
     /// Signals that are not handled yet, except for `notices`.
     signals: VecDeque<Signal>,
@@ -161,8 +159,6 @@ impl<P: Protocol> LocalEvents<P> {
             trap: None,
             failure: None,
             shutdown_reason: None,
-            #[cfg(feature = "extend")]
-            effects: None,
             tags: 0,
             signals: VecDeque::new(),
             notices: VecDeque::new(),

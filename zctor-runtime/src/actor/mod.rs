@@ -16,8 +16,6 @@ pub(crate) mod behavior;
 pub(crate) mod builder;
 pub(crate) mod child;
 pub(crate) mod context;
-#[cfg(feature = "extend")]
-mod context_effects;
 pub(crate) mod context_timers;
 pub(crate) mod durable;
 #[cfg(feature = "extend")]

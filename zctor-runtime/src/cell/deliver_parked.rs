@@ -1,6 +1,6 @@
 //! `Cell` methods for the messages of an actor that is started on demand: see `demand.rs`.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::convert::Infallible;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::MutexGuard;
@@ -21,6 +21,7 @@ use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Overflow, Protocol};
 use crate::util::catch_panic;
+use crate::util::ordered_map::OrderedMap;
 
 /// The arguments of [`Cell::replaced`], for a `#[latest]` message that a parked one has replaced.
 type Replaced<P> = (
@@ -32,7 +33,7 @@ type Replaced<P> = (
 /// The messages for the next activation.
 struct Queue<P: Protocol> {
     /// By their numbers, in the order of arrival.
-    messages: BTreeMap<u64, P::Envelope>,
+    messages: OrderedMap<u64, P::Envelope>,
     /// The numbers of the `#[latest]` messages. It may have those of dropped ones too.
     latest: HashMap<P::Latest, u64>,
     arrived: u64,
@@ -44,7 +45,7 @@ impl<P: Protocol> Queue<P> {
     fn of(state: &mut State) -> &mut Queue<P> {
         let parked = state.parked.get_or_insert_with(|| {
             Box::new(Queue::<P> {
-                messages: BTreeMap::new(),
+                messages: OrderedMap::new(),
                 latest: HashMap::new(),
                 arrived: 0,
                 ordinary: 0,
@@ -53,10 +54,9 @@ impl<P: Protocol> Queue<P> {
         parked.downcast_mut().expect("it is made here only")
     }
 
-    fn messages(parked: Option<Parked>) -> impl Iterator<Item = P::Envelope> {
+    fn messages(parked: Option<Parked>) -> Vec<(u64, P::Envelope)> {
         let queue = parked.and_then(|parked| parked.downcast::<Queue<P>>().ok());
-        let messages = queue.map(|queue| queue.messages).unwrap_or_default();
-        messages.into_values()
+        queue.map_or_else(Vec::new, |mut queue| queue.messages.take_all())
     }
 
     /// Puts a `#[latest]` message in the place of the one with its key, and returns that one.
@@ -79,17 +79,17 @@ impl<P: Protocol> Queue<P> {
         self.arrived += 1;
         self.ordinary += usize::from(lane_of::<P>(&envelope) == Lane::Ordinary);
         self.messages.insert(self.arrived, envelope);
-        self.latest.extend(key.map(|key| (key, self.arrived)));
-        if self.latest.len() > 2 * self.messages.len() {
-            let messages = &self.messages;
-            self.latest
-                .retain(|_, number| messages.contains_key(number));
+        if const { used_options(P::VARIANTS).latest } {
+            self.latest.extend(key.map(|key| (key, self.arrived)));
+            if self.latest.len() > 2 * self.messages.len() {
+                self.latest.retain(|_, it| self.messages.get(it).is_some());
+            }
         }
     }
 
     fn take_oldest(&mut self) -> Option<P::Envelope> {
         let is_ordinary = |(_, envelope): &(_, _)| lane_of::<P>(*envelope) == Lane::Ordinary;
-        let (&oldest, _) = self.messages.iter().find(is_ordinary)?;
+        let (oldest, _) = self.messages.iter().find(is_ordinary)?;
         self.ordinary -= 1;
         self.messages.remove(&oldest)
     }
@@ -286,7 +286,7 @@ impl<P: Protocol> Cell<P> {
         }
         state.is_draining = false;
         let mut replaced = Vec::new();
-        for envelope in Queue::<P>::messages(state.parked.take()) {
+        for (_, envelope) in Queue::<P>::messages(state.parked.take()) {
             self.enqueue_closed(envelope, &mut replaced);
         }
         demand.settle(state, self, reason);
@@ -361,7 +361,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Drops the parked messages of an actor that has ended for good.
     pub(crate) fn discard_parked(&self, parked: Option<Parked>) {
-        for envelope in Queue::<P>::messages(parked) {
+        for (_, envelope) in Queue::<P>::messages(parked) {
             self.discard(envelope, Fault::Stopped);
         }
     }

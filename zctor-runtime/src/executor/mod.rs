@@ -73,11 +73,8 @@ pub(crate) trait Executor: Send + Sync {
         &NoHooks
     }
 
-    /// Runs a job that may block, on a thread that runs no actors. An executor with a single
-    /// thread runs the job at once.
-    fn run_blocking(&self, job: Job) {
-        job();
-    }
+    /// Runs a job that may block, on a thread that runs no actors.
+    fn run_blocking(&self, job: Job);
 
     /// Starts a dedicated thread for the tasks of an actor. An executor with a single thread runs
     /// them like all others.

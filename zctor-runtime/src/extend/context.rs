@@ -2,7 +2,7 @@
 
 use std::any::Any;
 
-use crate::actor::context::Context;
+use crate::actor::context::{Context, Own};
 use crate::actor::effects::Effects;
 use crate::cell::role::{DirectCall, Role};
 use crate::protocol::Protocol;
@@ -31,7 +31,7 @@ pub fn direct_call<P: Protocol>(ctx: &Context<P>) -> Option<&DirectCall> {
 /// Sends the timers and self-sends of this context to `effects` from now on. Timers that are
 /// already set stay with the runtime, and can be cancelled only by their keys.
 pub fn set_effects<P: Protocol>(ctx: &mut Context<P>, effects: impl Effects<P>) {
-    ctx.parts().1.effects = Some(Box::new(effects));
+    Own::open(&mut ctx.own).effects = Some(Box::new(effects));
 }
 
 /// Returns the value that was given to [`set_effects`], if it has the type `E`.

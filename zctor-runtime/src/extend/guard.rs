@@ -1,5 +1,6 @@
 //! Guards against panics in the code of users, and against texts from outside the process.
 
+use std::any::Any;
 use std::fmt::{self, Display, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -18,14 +19,16 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 ///
 /// Returns "panicked: " and the message of the panic, as [`plain`] shows it.
 pub fn catch<T>(call: impl FnOnce() -> T) -> Result<T, String> {
-    catch_unwind(AssertUnwindSafe(call)).map_err(|panic| {
-        let text = panic.downcast_ref::<String>().map(String::as_str);
-        let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
-        let text = format!("panicked: {}", plain(text.unwrap_or("without a text")));
-        // The drop of the payload may panic as well.
-        std::mem::forget(catch_unwind(AssertUnwindSafe(|| drop(panic))));
-        text
-    })
+    catch_unwind(AssertUnwindSafe(call)).map_err(describe)
+}
+
+fn describe(panic: Box<dyn Any + Send>) -> String {
+    let text = panic.downcast_ref::<String>().map(String::as_str);
+    let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
+    let text = format!("panicked: {}", plain(text.unwrap_or("without a text")));
+    // The drop of the payload may panic as well.
+    std::mem::forget(catch_unwind(AssertUnwindSafe(|| drop(panic))));
+    text
 }
 
 /// Drops a user's value, and ignores a panic in its `Drop`.

@@ -119,17 +119,8 @@ impl Workers {
         mut look: impl FnMut(&Worker) -> Option<T>,
     ) -> Option<T> {
         let (before, after) = self.initial.split_at(first.min(self.initial.len()));
-        for worker in after.iter().chain(before) {
-            if let Some(found) = look(worker) {
-                return Some(found);
-            }
-        }
-        for worker in self.spares() {
-            if let Some(found) = look(&worker) {
-                return Some(found);
-            }
-        }
-        None
+        let found = after.iter().chain(before).find_map(|worker| look(worker));
+        found.or_else(|| self.spares().into_iter().find_map(|worker| look(&worker)))
     }
 
     pub(crate) fn for_each(&self, mut act: impl FnMut(&Worker)) {
