@@ -34,14 +34,16 @@ pub(crate) enum Dialect {
 }
 
 /// Decodes a value within the limits.
+///
+/// `BY_NAME` is true for [`Dialect::Compact`]. As a constant, it has each enum compiled in only one way.
 #[inline]
-pub(crate) fn decode<'de, S: DeserializeSeed<'de>>(
+pub(crate) fn decode<'de, S: DeserializeSeed<'de>, const BY_NAME: bool>(
     seed: S,
     format: impl Deserializer<'de>,
     dialect: Dialect,
     budget: &Budget,
 ) -> Result<S::Value, CodecError> {
-    let at = Place {
+    let at = Place::<BY_NAME> {
         budget,
         dialect,
         depth: 0,
@@ -53,7 +55,7 @@ pub(crate) fn decode<'de, S: DeserializeSeed<'de>>(
 
 /// The position of a value in its message.
 #[derive(Clone, Copy)]
-struct Place<'a> {
+struct Place<'a, const BY_NAME: bool> {
     budget: &'a Budget,
     /// The size that the outer value has for this one. A larger value is behind a pointer.
     paid: usize,
@@ -63,9 +65,9 @@ struct Place<'a> {
     is_collection: bool,
 }
 
-impl<'a> Place<'a> {
+impl<'a, const BY_NAME: bool> Place<'a, BY_NAME> {
     #[inline]
-    fn wrap<T>(self, inner: T) -> Bounded<'a, T> {
+    fn wrap<T>(self, inner: T) -> Bounded<'a, T, BY_NAME> {
         Bounded { inner, at: self }
     }
 
@@ -108,9 +110,9 @@ impl<'a> Place<'a> {
 }
 
 /// A deserializer, visitor, seed or access, which wraps in turn all that it hands on.
-struct Bounded<'a, T> {
+struct Bounded<'a, T, const BY_NAME: bool> {
     inner: T,
-    at: Place<'a>,
+    at: Place<'a, BY_NAME>,
 }
 
 macro_rules! deserialize {
@@ -123,7 +125,7 @@ macro_rules! deserialize {
     )*};
 }
 
-impl<'de, D: Deserializer<'de>> Deserializer<'de> for Bounded<'_, D> {
+impl<'de, D: Deserializer<'de>, const BY_NAME: bool> Deserializer<'de> for Bounded<'_, D, BY_NAME> {
     type Error = CodecError;
 
     deserialize! { is_collection = true:
@@ -152,11 +154,11 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Bounded<'_, D> {
         visitor: V,
     ) -> Result<V::Value, CodecError> {
         let at = self.at.enter(size_of::<V::Value>(), false)?;
-        at.restore_error(match at.dialect {
-            Dialect::Compact => read_by_name(self.inner, at.wrap(visitor)),
-            _ => self
-                .inner
-                .deserialize_enum(name, variants, at.wrap(visitor)),
+        at.restore_error(if BY_NAME {
+            read_by_name(self.inner, at.wrap(visitor))
+        } else {
+            self.inner
+                .deserialize_enum(name, variants, at.wrap(visitor))
         })
     }
 
@@ -196,7 +198,7 @@ macro_rules! visit_nested {
     )*};
 }
 
-impl<'de, V: Visitor<'de>> Visitor<'de> for Bounded<'_, V> {
+impl<'de, V: Visitor<'de>, const BY_NAME: bool> Visitor<'de> for Bounded<'_, V, BY_NAME> {
     type Value = V::Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -218,7 +220,9 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Bounded<'_, V> {
     }
 }
 
-impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Bounded<'_, S> {
+impl<'de, S: DeserializeSeed<'de>, const BY_NAME: bool> DeserializeSeed<'de>
+    for Bounded<'_, S, BY_NAME>
+{
     type Value = S::Value;
 
     #[inline]
@@ -231,7 +235,7 @@ impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Bounded<'_, S> {
     }
 }
 
-impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Bounded<'_, A> {
+impl<'de, A: SeqAccess<'de>, const BY_NAME: bool> SeqAccess<'de> for Bounded<'_, A, BY_NAME> {
     type Error = CodecError;
 
     #[inline]
@@ -248,7 +252,7 @@ impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Bounded<'_, A> {
     }
 }
 
-impl<'de, A: MapAccess<'de>> MapAccess<'de> for Bounded<'_, A> {
+impl<'de, A: MapAccess<'de>, const BY_NAME: bool> MapAccess<'de> for Bounded<'_, A, BY_NAME> {
     type Error = CodecError;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(
@@ -272,9 +276,9 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for Bounded<'_, A> {
     }
 }
 
-impl<'a, 'de, A: EnumAccess<'de>> EnumAccess<'de> for Bounded<'a, A> {
+impl<'a, 'de, A: EnumAccess<'de>, const BY_NAME: bool> EnumAccess<'de> for Bounded<'a, A, BY_NAME> {
     type Error = CodecError;
-    type Variant = Bounded<'a, A::Variant>;
+    type Variant = Bounded<'a, A::Variant, BY_NAME>;
 
     fn variant_seed<S: DeserializeSeed<'de>>(
         self,
@@ -287,7 +291,9 @@ impl<'a, 'de, A: EnumAccess<'de>> EnumAccess<'de> for Bounded<'a, A> {
     }
 }
 
-impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Bounded<'_, A> {
+impl<'de, A: VariantAccess<'de>, const BY_NAME: bool> VariantAccess<'de>
+    for Bounded<'_, A, BY_NAME>
+{
     type Error = CodecError;
 
     fn unit_variant(self) -> Result<(), CodecError> {

@@ -62,8 +62,8 @@ impl Format for Compact {
     #[inline]
     fn read<T: DeserializeOwned>(bytes: &mut &[u8], budget: &Budget) -> Result<T, CodecError> {
         let mut format = postcard::Deserializer::from_bytes(bytes);
-        let value =
-            bounded::decode(PhantomData, &mut format, Dialect::Compact, budget).map_err(explain)?;
+        let value = bounded::decode::<_, true>(PhantomData, &mut format, Dialect::Compact, budget)
+            .map_err(explain)?;
         *bytes = format.finalize().map_err(CodecError::new)?;
         Ok(value)
     }
@@ -124,7 +124,7 @@ impl Format for Evolvable {
     /// Takes all of `bytes`: the borrowing deserializer does not tell where a value ends.
     fn read<T: DeserializeOwned>(bytes: &mut &[u8], budget: &Budget) -> Result<T, CodecError> {
         let mut format = rmp_serde::Deserializer::from_read_ref(std::mem::take(bytes));
-        bounded::decode(PhantomData, &mut format, Dialect::Evolvable, budget)
+        bounded::decode::<_, false>(PhantomData, &mut format, Dialect::Evolvable, budget)
     }
 
     fn fingerprint<T: DeserializeOwned>() -> u64 {

@@ -1,5 +1,6 @@
 //! [`HeldReply`]: the reply to an ask that has arrived as bytes.
 
+use std::any::Any;
 use std::task::{Context, Poll, Waker};
 
 use zctor::extend::guard::catch;
@@ -55,9 +56,15 @@ impl HeldReply {
     pub fn reencode(&self, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), CodecError> {
         self.0.reencode(bytes, out)
     }
+
+    /// Returns the [`PendingReply`], for a receiver that knows its type and needs no bytes.
+    pub fn pending(&mut self) -> &mut dyn Any {
+        self.0.pending()
+    }
 }
 
 trait AnyReply: Send {
+    fn pending(&mut self) -> &mut dyn Any;
     fn encode(&mut self, out: &mut Vec<u8>) -> Result<(), CodecError>;
     fn reencode(&self, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), CodecError>;
 }
@@ -68,6 +75,10 @@ struct TypedReply<T: TypedPort> {
 }
 
 impl<T: TypedPort> AnyReply for TypedReply<T> {
+    fn pending(&mut self) -> &mut dyn Any {
+        &mut self.pending
+    }
+
     fn encode(&mut self, out: &mut Vec<u8>) -> Result<(), CodecError> {
         match self.pending.poll(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(Ok(reply)) => (self.codec.encode)(reply.as_ref(), out),

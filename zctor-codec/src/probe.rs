@@ -250,7 +250,7 @@ impl<'de> SeqAccess<'de> for Parts<'_> {
             return seed.deserialize(self.probe).map(Some);
         }
         let mut filler = postcard::Deserializer::from_bytes(self.probe.filler);
-        bounded::decode(seed, &mut filler, Dialect::Filler, &Budget::of(&[])).map(Some)
+        bounded::decode::<_, false>(seed, &mut filler, Dialect::Filler, &Budget::of(&[])).map(Some)
     }
 }
 

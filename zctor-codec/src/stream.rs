@@ -64,7 +64,7 @@ fn decode_stream<T: DeserializeOwned>(input: &mut dyn Read) -> io::Result<Option
     let decoded = catch(|| {
         let format = &mut rmp_serde::Deserializer::new(&mut input);
         let budget = Budget::unlimited().strict(true);
-        bounded::decode(PhantomData::<T>, format, Dialect::Evolvable, &budget)
+        bounded::decode::<_, false>(PhantomData::<T>, format, Dialect::Evolvable, &budget)
     });
     // An untagged enum ignores a refusal and tries its next variant, so even a value can be wrong.
     let is_exact = REFUSED_COPIES.get() == refused_before;

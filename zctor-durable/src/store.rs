@@ -75,7 +75,12 @@ impl Store {
     /// Also fails instead of creating a store under a name that looks like a mistake, such as one with
     /// a comment or an unreplaced variable in it, or one that differs from another store's only by case.
     pub fn open(system: &System, location: impl AsRef<OsStr>) -> Pending<Store> {
-        let (location, owned) = (Location::parse(location.as_ref()), system.unowned());
+        Store::open_parsed(system, Location::parse(location.as_ref()))
+    }
+
+    /// Not generic, because the caller's crate would then compile all the futures of a store again.
+    fn open_parsed(system: &System, location: Result<Location, StoreError>) -> Pending<Store> {
+        let owned = system.unowned();
         Pending::named(system, "opening the store".to_owned(), async move {
             Store::at(&owned, location?).await
         })
@@ -98,7 +103,7 @@ impl Store {
         let opened = opened
             .await
             .map_err(|error| StoreError::caused("the store was not opened", error))?;
-        opened.map(|(sqlite, session)| Store::on(system, sqlite, &session))
+        opened.map(|(sqlite, session)| Store::on(system, Box::new(sqlite), &session))
     }
 
     /// Returns an empty store in memory, for tests. It behaves like a file, but is lost with the
@@ -116,12 +121,12 @@ impl Store {
         let memory = Memory::new(services.clone(), tables);
         Store {
             system: system.unowned(),
-            ..Store::on(&services, memory, &session)
+            ..Store::on(&services, Box::new(memory), &session)
         }
     }
 
     /// Starts the one process of a store.
-    fn on(system: &System, backend: impl Backend, session: &Session) -> Store {
+    fn on(system: &System, backend: Box<dyn Backend>, session: &Session) -> Store {
         let term = Term::new(session.node);
         let inheritance = session.follows_crash.then(|| Inheritance {
             last_id: Ids::highest(session.clock),

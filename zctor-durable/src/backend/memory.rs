@@ -10,6 +10,7 @@ mod tables;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
 use std::path::PathBuf;
+use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -20,6 +21,7 @@ use self::audit::Audit;
 use self::rows::Rows;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Page, Scan};
+use super::erased::Erased;
 use super::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
 use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
 use super::rows::{Address, Dead, Slot};
@@ -80,6 +82,8 @@ enum Fault {
     Strays,
 }
 
+type Call = Box<dyn FnOnce(&mut Tables, Fault) -> Erased + Send>;
+
 impl Memory {
     pub(crate) fn new(system: System, tables: Arc<Mutex<Tables>>) -> Memory {
         Memory {
@@ -129,6 +133,11 @@ impl Memory {
         T: Send + 'static,
         E: Send + 'static,
     {
+        let done = self.carry_out(Box::new(|tables, fault| Erased::new(call(tables, fault))));
+        Box::pin(async { done.await.restore() })
+    }
+
+    fn carry_out(&self, call: Call) -> Pin<Box<dyn Future<Output = Erased> + Send>> {
         let memory = self.clone();
         Box::pin(async move {
             memory.travel().await;

@@ -9,6 +9,7 @@ pub(crate) mod batch;
 mod debris;
 pub(crate) mod delivery;
 pub(crate) mod diagnosis;
+mod erased;
 pub(crate) mod location;
 pub(crate) mod lookup;
 pub(crate) mod memory;

@@ -14,19 +14,13 @@ use crate::backend::{Backend, Session};
 
 pub(crate) fn start(
     system: &System,
-    backend: impl Backend,
+    backend: Box<dyn Backend>,
     session: &Session,
     term: &Arc<Term>,
     owned: OwnedShards,
     clock: Clock,
 ) -> Arc<Engine> {
-    let engine = Arc::new(Engine::new(
-        system,
-        Box::new(backend),
-        session,
-        owned,
-        clock,
-    ));
+    let engine = Arc::new(Engine::new(system, backend, session, owned, clock));
     let work = "the commits of a durable store".to_owned();
     let shutdown = system.shutdown_hook(ShutdownPhase::Replicas, work);
     let reported = Arc::clone(&engine);

@@ -13,7 +13,6 @@
 
 use std::collections::HashSet;
 
-use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::path::{Step, names, place};
@@ -22,14 +21,16 @@ const MAX_PROBES: usize = 32;
 /// A value that only a type like `serde_json::Value` accepts.
 const NONSENSE: &str = r#"[{"?":[0.5]},"?",[false]]"#;
 
-/// Returns the path of a field of `json` that has had no effect on `state`, which it decodes to.
-pub(super) fn find<S: Serialize + DeserializeOwned>(json: &str, state: &S) -> Option<Vec<Step>> {
-    let written = serde_json::to_string(state).ok()?;
+/// Decodes a state without regard to unknown fields, and encodes it again.
+type Rewrite = fn(&str) -> Option<String>;
+
+/// Returns the path of a field of `json` that has had no effect on its state, whose text is `written`.
+pub(super) fn find(json: &str, written: &str, rewrite: Rewrite) -> Option<Vec<Step>> {
     if written == json {
         return None;
     }
     let mut kept = HashSet::new();
-    find_field(&written, |path, _| {
+    find_field(written, |path, _| {
         kept.insert(place(path));
         false
     });
@@ -39,15 +40,16 @@ pub(super) fn find<S: Serialize + DeserializeOwned>(json: &str, state: &S) -> Op
             && !kept.contains(&place(path))
             && probed.len() < MAX_PROBES
             && probed.insert(names(path).last().map(str::to_owned))
-            && probe::<S>(json, start).is_some_and(|it| byte_counts(&it) == byte_counts(&written))
+            && probe(json, start, rewrite)
+                .is_some_and(|it| byte_counts(&it) == byte_counts(written))
     })
 }
 
 /// Decodes `json` with nonsense in place of the value at `start`, and encodes the result.
-fn probe<S: Serialize + DeserializeOwned>(json: &str, start: usize) -> Option<String> {
+fn probe(json: &str, start: usize, rewrite: Rewrite) -> Option<String> {
     let (_, length) = first_value::<IgnoredAny>(&json[start..])?;
     let changed = [&json[..start], NONSENSE, &json[start + length..]].concat();
-    serde_json::to_string(&serde_json::from_str::<S>(&changed).ok()?).ok()
+    rewrite(&changed)
 }
 
 /// Returns a summary of a text that does not depend on the order of its maps and sets.

@@ -30,4 +30,4 @@ mod upgrade;
 
 pub(crate) use key::{decode_key, encode_key, fnv, shard_of, spelling};
 pub(crate) use state::{encode_state, encode_value, load_state};
-pub(crate) use upgrade::upgrade_state;
+pub(crate) use upgrade::upgrade_text;

@@ -11,13 +11,14 @@ use zctor_keyed::{KeyedActor, KeyedBuilder, SpawnKeyed};
 
 use super::actor::{DurableActor, DurableState};
 use super::durable::{Durable, Handles};
-use super::entity::{Entity, Factory};
+use super::handler::KeyHandler;
 use super::if_durable::{IfDurable, IsDurable};
-use super::inbox::KeyedInbox;
 use super::route::{self, Proxies};
 use super::rows::fill;
 use super::rows::tables::Tables;
-use super::shared::{KindState, Settings};
+use super::shared::Settings;
+use super::start;
+use super::typed::Factory;
 use crate::engine::call::Access;
 use crate::engine::dispatch::dispatcher::Limits;
 use crate::error::{Pending, StoreError};
@@ -268,55 +269,30 @@ impl<P: DurableActor> DurableBuilder<P> {
             store.clone(),
             Limits::of_actors(self.timer_rate, self.max_active),
         );
+        let factory: Factory<P::Key, S> = Arc::new(factory);
         let (keyed, settings) = (self.keyed, self.settings);
         let (system, call) = (store.system.clone(), format!("starting `{}`", P::NAME));
         Pending::named(&system, call, async move {
-            let tables = Arc::new(Tables::of::<P>()?);
-            store
-                .prepare_tables(P::KIND, tables.all().cloned().collect())
-                .await?;
-            let kind = KindState::claim(
-                &store,
-                P::KIND,
-                P::NAME,
-                false,
-                settings,
-                Arc::clone(&tables),
-            )?;
-            let name = Arc::clone(&kind.name);
-            let (shared, factory): (_, Factory<P::Key, S>) = (Arc::clone(&kind), Arc::new(factory));
-            let entity =
-                move |key| Entity::<P, S>::new(Arc::clone(&shared), key, Arc::clone(&factory));
-            let actors = keyed.build_spelled(&store.system, json::spelling(), entity);
-            let inbox = Arc::new(KeyedInbox {
-                actors: actors.clone(),
-                engine: Arc::clone(&store.engine),
-                queued: Arc::clone(&kind.queued),
-            });
-            kind.dispatch(store.system.clone(), inbox.clone(), limits)?;
-            store
-                .watches
-                .publisher
-                .host(Arc::clone(&name), Arc::downgrade(&inbox) as _);
-            let handles = match store.access.clone() {
+            let kind = start::claim(&store, P::KIND, P::NAME, settings, Tables::of::<P>).await?;
+            let shared = Arc::clone(&kind);
+            let handler =
+                move |key| KeyHandler::new(Arc::clone(&shared), key, Arc::clone(&factory));
+            let actors = keyed.build_spelled(&store.system, json::spelling(), handler);
+            start::host(&store, &kind, P::NAME, Box::new(actors.clone()), limits).await?;
+            let handles = match &store.access {
                 Access::Sole(_) => Handles::Direct(actors),
-                Access::Shared(router) => {
-                    router.host(Arc::clone(&name), inbox);
-                    router.prepare(Arc::clone(&name)).await;
-                    let (system, actors) = (store.system.clone(), Some(actors));
-                    Handles::Proxies(Arc::new(Proxies {
-                        _health: route::register(&system, P::NAME),
-                        system,
-                        router,
-                        name,
-                        actors,
-                        engine: Arc::clone(&kind.engine),
-                        traffic: Arc::clone(&kind.traffic),
-                    }))
-                }
+                Access::Shared(router) => Handles::Proxies(Arc::new(Proxies {
+                    _health: route::register(&store.system, P::NAME),
+                    system: store.system.clone(),
+                    router: Arc::clone(router),
+                    name: Arc::clone(&kind.name),
+                    engine: Arc::clone(&kind.engine),
+                    traffic: Arc::clone(&kind.traffic),
+                    actors: Some(actors),
+                })),
             };
-            fill::spawn::<P, S>(&store.system, &kind);
-            Ok(Durable::new(store, tables, handles))
+            fill::spawn(&store.system, &kind, fill::computer::<P, S>);
+            Ok(Durable::new(store, Arc::clone(&kind.tables), handles))
         })
     }
 }

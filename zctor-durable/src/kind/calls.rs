@@ -3,20 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use zctor::extend::remote::Actor;
-use zctor::extend::{self, Envelope, NO_HANDLER, RouteError};
-use zctor::{Context, HandledBy, Variant};
-use zctor_codec::WaitingCaller;
+use zctor::Variant;
+use zctor::extend::{NO_HANDLER, RouteError};
 
-use super::actor::{DurableActor, DurableState};
-use super::entity::{Entity, Loaded, staged};
-use super::input::Unhandled;
+use super::entity::{Entity, Loaded};
 use super::limits::check_name;
-use super::ports::{self, TakeReply};
+use super::ports::TakeReply;
 use super::receipts::MAX_AHEAD;
 use super::route;
-use super::shared::address;
+use super::shared::KindState;
 use super::staged::{Origin, Refusal};
+use super::typed::Typed;
 use crate::backend::rows::{Receipt, Write};
 use crate::engine::call::{Access, Attempt, CallId, Miss, Replier};
 use crate::engine::clock::millis;
@@ -25,59 +22,48 @@ use crate::engine::transaction::Lost;
 /// The life of a receipt with an automatic ID. Only the handle that has made the ID repeats it.
 const KEEP_AUTOMATIC: Duration = Duration::from_secs(120);
 
-impl<P, S> Entity<P, S>
-where
-    P: DurableActor + HandledBy<S>,
-    S: DurableState,
-{
+impl Entity {
     /// Handles a call that a handle has put directly into the mailbox.
     ///
     /// Even this call is encoded and decoded. Its receipt needs a digest of the bytes, the decoded
     /// message gets a port that holds the reply back, and a value that serde changes must reach the
     /// handler in the same way on each store.
-    pub(super) async fn handle_direct(
-        &mut self,
-        id: Option<Arc<str>>,
-        envelope: Envelope<P>,
-        ctx: &mut Context<P>,
-    ) {
-        let variant = extend::variant::<P>(&envelope);
-        let caller_of =
-            |envelope| WaitingCaller::of::<P>(envelope).map(|caller| Box::new(caller) as _);
+    pub(super) async fn handle_direct(&mut self, id: Option<Arc<str>>, typed: &mut dyn Typed) {
+        let variant = typed.variant();
         let tenure = match &self.kind.access {
             Access::Sole(tenure) => Arc::clone(tenure),
             // It was sent to `ctx.handle()`, and the key may be on another node by now.
             Access::Shared(router) => {
-                let to = address(&self.kind.name, &self.key);
-                if let Err((error, envelope)) = route::send::<P>(
-                    router,
-                    &self.kind.engine,
-                    &self.kind.traffic,
-                    to,
-                    id,
-                    envelope,
-                    None,
-                ) {
-                    self.refuse(variant, caller_of(envelope), Miss::Final(error), ctx);
+                let KindState {
+                    engine,
+                    name,
+                    traffic,
+                    ..
+                } = &*self.kind;
+                let to = typed.address(name);
+                let message = typed.message();
+                if let Err(error) = route::send(router, engine, traffic, to, id, message, None) {
+                    let caller = message.take_caller().map(|caller| Box::new(caller) as _);
+                    self.refuse(variant, caller, Miss::Final(error), typed);
                 }
                 return;
             }
         };
-        let body = ports::encode::<P>(&envelope);
+        let body = typed.message().encode();
         let metered = self
             .kind
             .traffic
             .begin(Arc::default(), variant.name(), None);
-        let caller =
-            WaitingCaller::of::<P>(envelope).map(|caller| Box::new((caller, metered)) as _);
+        let caller = typed.message().take_caller();
+        let caller = caller.map(|caller| Box::new((caller, metered)) as _);
         let decoded = body.and_then(|body| {
-            let decoded = ports::decode::<P>(&body, Some(Actor::of(&ctx.handle())));
+            let decoded = typed.decode_message(&body);
             let decoded =
                 decoded.map_err(|error| format!("the message cannot be decoded: {error}"));
             Ok((body, decoded?))
         });
         match decoded {
-            Ok((body, (envelope, take_reply))) => {
+            Ok((body, take_reply)) => {
                 let attempt = Attempt {
                     tenure,
                     id: id.map(CallId::Given),
@@ -85,11 +71,11 @@ where
                     body: body.into(),
                     caller,
                 };
-                self.handle_call(attempt, envelope, take_reply, ctx).await;
+                self.handle_call(attempt, take_reply, typed).await;
             }
             Err(error) => {
                 let miss = Miss::Final(RouteError::MessageEncoding(error));
-                self.refuse(variant, caller, miss, ctx);
+                self.refuse(variant, caller, miss, typed);
             }
         }
     }
@@ -97,32 +83,27 @@ where
     pub(super) async fn handle_call(
         &mut self,
         mut attempt: Attempt,
-        envelope: Envelope<P>,
         take_reply: Option<TakeReply>,
-        ctx: &mut Context<P>,
+        typed: &mut dyn Typed,
     ) {
-        let variant = extend::variant::<P>(&envelope);
-        let mut message = Unhandled(Some(envelope));
+        let variant = typed.variant();
         let tenure = Arc::clone(&attempt.tenure);
         let _stay = match tenure.enter() {
             Ok(stay) => stay,
             Err(reason) => {
-                return self.refuse(variant, attempt.caller, Miss::Retryable(reason), ctx);
+                return self.refuse(variant, attempt.caller, Miss::Retryable(reason), typed);
             }
         };
-        let result = match self
-            .answer(variant, &mut attempt, &mut message, take_reply, ctx)
-            .await
-        {
+        let result = match self.answer(variant, &mut attempt, take_reply, typed).await {
             Ok(()) => Ok(()),
             // A handler's failure may follow from changes that are not stored yet. Other errors do not.
             Err(Miss::Final(error @ RouteError::Rejected(_))) => {
-                self.report_unapplied(variant, &error, ctx);
+                self.report_unapplied(variant, &error, typed);
                 Err(Miss::Final(error))
             }
-            Err(miss) => return self.refuse(variant, attempt.caller, miss, ctx),
+            Err(miss) => return self.refuse(variant, attempt.caller, miss, typed),
         };
-        self.submit(ctx, move |stored| {
+        self.submit(typed, move |stored| {
             let result = match stored {
                 Ok(()) => result,
                 Err(Lost::Unknown(error)) if !variant.is_query() => {
@@ -146,17 +127,17 @@ where
         variant: &Variant,
         caller: Option<Box<dyn Replier>>,
         miss: Miss,
-        ctx: &Context<P>,
+        typed: &dyn Typed,
     ) {
         match caller {
             Some(caller) => caller.settle(Err(miss)),
-            None => self.report_unapplied(variant, &miss.into(), ctx),
+            None => self.report_unapplied(variant, &miss.into(), typed),
         }
     }
 
-    fn report_unapplied(&self, variant: &Variant, error: &RouteError, ctx: &Context<P>) {
+    fn report_unapplied(&self, variant: &Variant, error: &RouteError, typed: &dyn Typed) {
         let name = variant.name();
-        self.report(ctx, format_args!("has not applied `{name}`: {error}"));
+        self.report(typed, format_args!("has not applied `{name}`: {error}"));
     }
 
     /// Stages the transaction of a call, and leaves its reply with the caller.
@@ -164,9 +145,8 @@ where
         &mut self,
         variant: &Variant,
         attempt: &mut Attempt,
-        message: &mut Unhandled<Envelope<P>>,
         take_reply: Option<TakeReply>,
-        ctx: &mut Context<P>,
+        typed: &mut dyn Typed,
     ) -> Result<(), Miss> {
         let invalid = |error| Miss::Final(RouteError::MessageEncoding(error));
         // Repeating a query changes nothing.
@@ -176,7 +156,7 @@ where
             _ => (None, KEEP_AUTOMATIC),
         };
         given.map_or(Ok(()), |id| check_id(id)).map_err(invalid)?;
-        self.prepare(variant, &attempt.tenure, given, ctx).await?;
+        self.prepare(variant, &attempt.tenure, given, typed).await?;
         let digest = || zctor_codec::digest(&attempt.body).cast_signed();
         let recorded = id
             .as_ref()
@@ -207,9 +187,9 @@ where
         if attempt.caller.as_ref().is_some_and(|it| it.is_withdrawn()) {
             return Err(Miss::Retryable("its caller has gone".to_owned()));
         }
-        staged(ctx).origin = id.as_ref().map(|id| Origin::Request(Arc::clone(id.text())));
+        typed.staged().origin = id.as_ref().map(|id| Origin::Request(Arc::clone(id.text())));
         let caller = attempt.caller.as_deref_mut();
-        let reply = self.transact(message.take(), ctx, || hold_reply(take_reply, caller));
+        let reply = self.transact(typed, || hold_reply(take_reply, caller));
         let reply = reply.await.map_err(|refusal| match refusal {
             Refusal::Invalid(error) => Miss::Final(RouteError::Rejected(error)),
             Refusal::Backlog(reason) => Miss::Final(RouteError::Unavailable(reason)),
@@ -228,7 +208,7 @@ where
                 self.kind.engine.uptime(),
             );
             let write = Write::Receipt(loaded.address.clone(), Arc::clone(id), receipt);
-            staged(ctx).changes.writes.push(write);
+            typed.staged().changes.writes.push(write);
         }
         Ok(())
     }

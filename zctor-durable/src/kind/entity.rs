@@ -4,23 +4,25 @@
 //! next message on top of the new state. If a commit fails, the [`Chain`] fails all transactions on
 //! top of it, and the next message loads the state again. Errors and the replies of queries go
 //! through the same queue, because they too may reflect changes that are not stored yet.
+//!
+//! The key, the state and the message are behind [`Typed`], so this code is not compiled for each enum.
 
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 
-use zctor::extend::guard::{catch, dispose};
-use zctor::extend::{self, Envelope, Handler, LogEntry, RouteError};
-use zctor::{Context, Failure, HandledBy, Variant};
+use zctor::Variant;
+use zctor::extend::guard::catch;
+use zctor::extend::{LogEntry, RouteError};
 
-use super::actor::{DurableActor, DurableState};
 use super::guarded::{guarded, with_timeout};
 use super::input::Input;
 use super::receipts::Receipts;
-use super::rows::view::Digest;
-use super::shared::{KindState, address};
+use super::rows::view::{AskView, Digest};
+use super::shared::KindState;
 use super::staged::{Callback, Changes, Refusal, Staged};
+use super::typed::Typed;
 use crate::backend::rows::{Address, StateRow, Write};
 use crate::backend::{Found, Read};
 use crate::engine::call::Miss;
@@ -29,15 +31,11 @@ use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::{Chain, Lost, Transaction};
 
-pub(super) type Factory<K, S> = Arc<dyn Fn(K) -> S + Send + Sync>;
-
-pub(super) struct Entity<P: DurableActor, S> {
+pub(super) struct Entity {
     pub(super) kind: Arc<KindState>,
-    pub(super) key: P::Key,
-    factory: Factory<P::Key, S>,
     pub(super) chain: Arc<Chain>,
     /// None before the first message, and after a failure that has left the state unknown.
-    pub(super) loaded: Option<Loaded<S>>,
+    pub(super) loaded: Option<Loaded>,
     /// From before the key's rows were read. It is in use from `prepare` until the end of the message.
     pass: Option<Pass>,
     /// The queue of transactions was full.
@@ -46,11 +44,10 @@ pub(super) struct Entity<P: DurableActor, S> {
     pub(super) is_in_use: bool,
 }
 
-pub(super) struct Loaded<S> {
+pub(super) struct Loaded {
     /// Under any other tenure, another node may have changed the state.
     tenure: Arc<Tenure>,
     pub(super) address: Address,
-    state: S,
     /// The state before the current message, or None if the key has no row.
     row: Option<StateRow>,
     /// The rows of each view after the last change of the state. Empty before the first.
@@ -58,64 +55,48 @@ pub(super) struct Loaded<S> {
     pub(super) receipts: Receipts,
 }
 
-impl<P, S> Handler<P> for Entity<P, S>
-where
-    P: DurableActor + HandledBy<S>,
-    S: DurableState,
-{
-    async fn handle(
-        &mut self,
-        mut envelope: Envelope<P>,
-        ctx: &mut Context<P>,
-    ) -> Result<(), Failure> {
-        let input = Input::take::<P>(&mut envelope);
-        self.is_in_use |= !matches!(input, Input::Watched(..));
-        match input {
-            Input::Direct(id) => self.handle_direct(id, envelope, ctx).await,
-            Input::Routed(attempt, take_reply, queued) => {
-                drop(queued);
-                self.handle_call(attempt, envelope, take_reply, ctx).await;
-            }
-            Input::Stored(ticket, take_reply) => {
-                self.handle_stored(ticket, envelope, take_reply, ctx).await;
-            }
-            Input::Watched(run, take_reply) => {
-                self.handle_watched(run, envelope, take_reply, ctx).await;
-            }
-        }
-        self.pass.iter().for_each(Pass::leave);
-        Ok(())
-    }
-
-    async fn on_stop(&mut self) {
-        if self.chain.has_open() {
-            self.kind.engine.barrier().await;
-        }
-    }
-
-    fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
-        // The state may have been purged.
-        self.pass.as_ref().filter(|pass| !pass.is_revoked())?;
-        extend::inspect::<P, S>(&self.loaded.as_ref()?.state, text)
-    }
-}
-
-impl<P, S> Entity<P, S>
-where
-    P: DurableActor + HandledBy<S>,
-    S: DurableState,
-{
-    pub(super) fn new(kind: Arc<KindState>, key: P::Key, factory: Factory<P::Key, S>) -> Self {
+impl Entity {
+    pub(super) fn new(kind: Arc<KindState>) -> Self {
         Entity {
             kind,
-            key,
-            factory,
             chain: Arc::default(),
             loaded: None,
             pass: None,
             must_wait: false,
             is_in_use: false,
         }
+    }
+
+    pub(super) async fn handle(&mut self, input: Input, typed: &mut dyn Typed) {
+        self.is_in_use |= !matches!(input, Input::Watched(..));
+        match input {
+            Input::Direct(id) => self.handle_direct(id, typed).await,
+            Input::Routed(attempt, take_reply, queued) => {
+                drop(queued);
+                self.handle_call(attempt, take_reply, typed).await;
+            }
+            Input::Stored(ticket, take_reply) => {
+                self.handle_stored(ticket, take_reply, typed).await
+            }
+            Input::Watched(run, take_reply) => self.handle_watched(run, take_reply, typed).await,
+        }
+        self.pass.iter().for_each(Pass::leave);
+    }
+
+    pub(super) async fn on_stop(&mut self) {
+        if self.chain.has_open() {
+            self.kind.engine.barrier().await;
+        }
+    }
+
+    /// Returns false if the state may have been purged.
+    pub(super) fn may_show_state(&self) -> bool {
+        self.pass.as_ref().is_some_and(|pass| !pass.is_revoked())
+    }
+
+    fn unload(&mut self, typed: &mut dyn Typed) {
+        self.loaded = None;
+        typed.drop_state();
     }
 
     /// Waits until the handler of `variant` may run, with the state in memory. A load also looks for the
@@ -125,7 +106,7 @@ where
         variant: &Variant,
         tenure: &Arc<Tenure>,
         id: Option<&Arc<str>>,
-        ctx: &mut Context<P>,
+        typed: &mut dyn Typed,
     ) -> Result<(), Miss> {
         let KindState {
             engine,
@@ -140,17 +121,17 @@ where
             return Err(Miss::Retryable(error.to_string()));
         }
         // An async handler acts on the world, so it must see no change that may be taken back.
-        let is_async = extend::is_async::<P, S>(variant);
+        let is_async = typed.is_async();
         if std::mem::take(&mut self.must_wait) || is_async && self.chain.has_open() {
             self.kind.engine.barrier().await;
         }
         if !self.pass.as_ref().is_some_and(Pass::enter) {
-            dispose(self.loaded.take());
+            self.unload(typed);
         }
-        let is_current = |loaded: &Loaded<S>| Arc::ptr_eq(&loaded.tenure, tenure);
+        let is_current = |loaded: &Loaded| Arc::ptr_eq(&loaded.tenure, tenure);
         if !self.loaded.as_ref().is_some_and(is_current) || self.chain.is_broken() {
-            dispose(self.loaded.take());
-            self.loaded = Some(Box::pin(self.load(tenure, id, ctx)).await?);
+            self.unload(typed);
+            self.loaded = Some(Box::pin(self.load(tenure, id, typed)).await?);
         }
         Ok(())
     }
@@ -159,10 +140,10 @@ where
     pub(super) async fn prepare_without_state(
         &mut self,
         tenure: &Arc<Tenure>,
-        ctx: &mut Context<P>,
+        typed: &mut dyn Typed,
     ) -> Result<(), Miss> {
-        dispose(self.loaded.take());
-        self.read_rows(tenure, None, ctx).await.map(drop)
+        self.unload(typed);
+        self.read_rows(tenure, None, typed).await.map(drop)
     }
 
     /// Begins a new chain, reads the key's rows, and gives its timers to the context.
@@ -170,7 +151,7 @@ where
         &mut self,
         tenure: &Arc<Tenure>,
         id: Option<&Arc<str>>,
-        ctx: &mut Context<P>,
+        typed: &mut dyn Typed,
     ) -> Result<(Address, Option<StateRow>, Receipts), Miss> {
         let KindState {
             engine,
@@ -178,7 +159,7 @@ where
             orphans,
             ..
         } = &*self.kind;
-        let address = address(name, &self.key).map_err(Miss::Final)?;
+        let address = typed.address(name).map_err(Miss::Final)?;
         // A repair may be waiting for the old pass.
         self.pass = None;
         self.pass = Some(engine.holds.pass(&address, None, &engine.system).await);
@@ -199,7 +180,7 @@ where
         match found.map_err(|error| Miss::Retryable(error.to_string()))? {
             Found::Actor(row, timers) => {
                 let staged = Staged::new(Arc::clone(&self.kind), address.clone(), timers);
-                extend::set_effects(ctx, staged);
+                typed.set_staged(staged);
                 Ok((address, row, receipts))
             }
             Found::Unreadable(error) => {
@@ -216,16 +197,15 @@ where
         &mut self,
         tenure: &Arc<Tenure>,
         id: Option<&Arc<str>>,
-        ctx: &mut Context<P>,
-    ) -> Result<Loaded<S>, Miss> {
-        let (address, row, receipts) = self.read_rows(tenure, id, ctx).await?;
-        let state = self.restore(row.as_ref());
-        let state = state.map_err(|error| self.unreadable(&address, row.is_some(), &error))?;
+        typed: &mut dyn Typed,
+    ) -> Result<Loaded, Miss> {
+        let (address, row, receipts) = self.read_rows(tenure, id, typed).await?;
+        let restored = typed.restore(&self.kind, row.as_ref());
+        restored.map_err(|error| self.unreadable(&address, row.is_some(), &error))?;
         self.kind.engine.findings.clear_unreadable(&address, false);
         Ok(Loaded {
             tenure: Arc::clone(tenure),
             address,
-            state,
             row,
             views: Vec::new(),
             receipts,
@@ -246,30 +226,20 @@ where
         Miss::Final(RouteError::Unavailable(text))
     }
 
-    fn restore(&self, row: Option<&StateRow>) -> Result<S, String> {
-        match row {
-            Some(row) => self.kind.decode(row),
-            None => catch(|| (self.factory)(self.key.clone())),
-        }
-    }
-
     /// Calls the handler and then `reply`, and stages the new state. After a failure, the state and
     /// the staged changes are as they were before the message.
     pub(super) async fn transact<T>(
         &mut self,
-        envelope: Envelope<P>,
-        ctx: &mut Context<P>,
+        typed: &mut dyn Typed,
         reply: impl FnOnce() -> Result<T, String>,
     ) -> Result<T, Refusal> {
-        let variant = extend::variant::<P>(&envelope);
+        let variant = typed.variant();
         let Some(mut loaded) = self.loaded.take() else {
             unreachable!("`prepare` has loaded the state");
         };
-        let before = staged(ctx).changes.writes.len();
-        let handled = self
-            .call_handler(variant, &mut loaded.state, envelope, ctx)
-            .await;
-        let changes = &mut staged(ctx).changes;
+        let before = typed.staged().changes.writes.len();
+        let handled = self.call_handler(typed).await;
+        let changes = &mut typed.staged().changes;
         if handled.is_ok() && changes.refusal.is_none() && !changes.crowded.is_empty() {
             let crowded = std::mem::take(&mut changes.crowded);
             changes.refusal = Box::pin(check_backlogs(&self.kind.engine, crowded))
@@ -277,11 +247,11 @@ where
                 .err();
         }
         let result = handled.map_err(Refusal::Invalid).and_then(|()| {
-            let changes = &mut staged(ctx).changes;
+            let changes = &mut typed.staged().changes;
             changes.refusal.take().map_or(Ok(()), Err)?;
             let reply = reply().map_err(Refusal::Invalid)?;
             if !variant.is_query() {
-                self.stage_state(&mut loaded, ctx).map_err(Refusal::Invalid)?;
+                self.stage_state(&mut loaded, typed).map_err(Refusal::Invalid)?;
             } else if changes.writes.len() > before || changes.is_deleted {
                 let error = "a query cannot tell, set a timer or delete, nor store an ask or a job, nor append a row; remove `#[query]` from its variant";
                 return Err(Refusal::Invalid(error.to_owned()));
@@ -290,29 +260,20 @@ where
         });
         if result.is_err() {
             self.kind.engine.traces.failed();
-            staged(ctx).roll_back();
-            match self.restore(loaded.row.as_ref()) {
-                Ok(state) => dispose(std::mem::replace(&mut loaded.state, state)),
+            typed.staged().roll_back();
+            if typed.restore(&self.kind, loaded.row.as_ref()).is_err() {
                 // The next message loads the state, and gets the error.
-                Err(_) => {
-                    dispose(loaded);
-                    return result;
-                }
+                typed.drop_state();
+                return result;
             }
         }
         self.loaded = Some(loaded);
         result
     }
 
-    async fn call_handler(
-        &mut self,
-        variant: &Variant,
-        state: &mut S,
-        envelope: Envelope<P>,
-        ctx: &mut Context<P>,
-    ) -> Result<(), String> {
-        let system = extend::is_async::<P, S>(variant).then(|| ctx.system());
-        let handler = guarded(extend::call_handler(state, envelope, ctx));
+    async fn call_handler(&mut self, typed: &mut dyn Typed) -> Result<(), String> {
+        let system = typed.is_async().then(|| typed.system());
+        let handler = guarded(typed.call_handler());
         match system {
             Some(system) => {
                 with_timeout(&system, self.kind.settings.handler_timeout, handler).await
@@ -321,29 +282,27 @@ where
         }
     }
 
-    fn stage_state(&self, loaded: &mut Loaded<S>, ctx: &mut Context<P>) -> Result<(), String> {
-        let row = if staged(ctx).changes.is_deleted {
-            let fresh = self
-                .restore(None)
-                .map_err(|error| format!("its factory {error}"))?;
-            dispose(std::mem::replace(&mut loaded.state, fresh));
+    fn stage_state(&self, loaded: &mut Loaded, typed: &mut dyn Typed) -> Result<(), String> {
+        let row = if typed.staged().changes.is_deleted {
+            let restored = typed.restore(&self.kind, None);
+            restored.map_err(|error| format!("its factory {error}"))?;
             None
         } else {
-            Some(self.kind.encode(&loaded.state)?)
+            Some(typed.encode_state(&self.kind)?)
         };
         if row == loaded.row {
             return Ok(());
         }
         let mut views = Vec::with_capacity(self.kind.tables.views.len());
         for (at, view) in self.kind.tables.views.iter().enumerate() {
-            let state = row.is_some().then_some(&mut loaded.state);
-            let (write, digest) =
-                view.update(&loaded.address.key, state, loaded.views.get(at), ctx)?;
-            staged(ctx).changes.writes.extend(write);
+            let ask: AskView<'_> = &mut |query| typed.ask_view(query);
+            let ask = row.is_some().then_some(ask);
+            let (write, digest) = view.update(&loaded.address.key, ask, loaded.views.get(at))?;
+            typed.staged().changes.writes.extend(write);
             views.push(digest);
         }
         let write = Write::State(loaded.address.clone(), row.clone());
-        staged(ctx).changes.writes.push(write);
+        typed.staged().changes.writes.push(write);
         (loaded.row, loaded.views) = (row, views);
         Ok(())
     }
@@ -351,21 +310,21 @@ where
     /// Queues the staged changes as one transaction.
     pub(super) fn submit(
         &mut self,
-        ctx: &mut Context<P>,
+        typed: &mut dyn Typed,
         then: impl FnOnce(Result<(), Lost>) + Send + 'static,
     ) {
-        self.must_wait = !self.kind.engine.submit(self.transaction(ctx, then));
+        self.must_wait = !self.kind.engine.submit(self.transaction(typed, then));
     }
 
     /// Takes the staged changes.
     pub(super) fn transaction(
         &self,
-        ctx: &mut Context<P>,
+        typed: &mut dyn Typed,
         then: impl FnOnce(Result<(), Lost>) + Send + 'static,
     ) -> Transaction {
         let Changes {
             writes, callbacks, ..
-        } = std::mem::take(&mut staged(ctx).changes);
+        } = std::mem::take(&mut typed.staged().changes);
         let then = move |stored: Result<(), Lost>| {
             run_callbacks(callbacks, stored.is_ok());
             then(stored);
@@ -373,8 +332,8 @@ where
         Transaction::new(Some(&self.chain), writes, then)
     }
 
-    pub(super) fn report(&self, ctx: &Context<P>, text: fmt::Arguments<'_>) {
-        let actor = ctx.label();
+    pub(super) fn report(&self, typed: &dyn Typed, text: fmt::Arguments<'_>) {
+        let actor = typed.label();
         let entry = LogEntry::error("durable").actor(&actor);
         self.kind
             .engine
@@ -383,7 +342,7 @@ where
     }
 }
 
-impl<P: DurableActor, S> Drop for Entity<P, S> {
+impl Drop for Entity {
     fn drop(&mut self) {
         if !self.chain.has_open() {
             return;
@@ -408,10 +367,6 @@ async fn check_backlogs(engine: &Engine, receivers: BTreeSet<Address>) -> Result
         }
     }
     Ok(())
-}
-
-pub(super) fn staged<P: DurableActor>(ctx: &mut Context<P>) -> &mut Staged {
-    extend::effects(ctx).expect("`load` has set them")
 }
 
 fn run_callbacks(callbacks: Vec<Callback>, is_stored: bool) {

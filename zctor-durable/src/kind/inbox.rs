@@ -3,13 +3,11 @@
 use std::sync::Arc;
 use std::task::{Context, Waker};
 
+use zctor::extend::RouteError;
 use zctor::extend::guard::catch;
-use zctor::extend::remote::{Actor, Inlet};
-use zctor::extend::{self, RouteError};
-use zctor_keyed::Keyed;
 
-use super::actor::DurableActor;
 use super::input::Input;
+use super::mailbox::{Mailbox, Mailboxes};
 use super::ports;
 use super::queued::QueuedIds;
 use crate::body::Body;
@@ -17,20 +15,19 @@ use crate::engine::call::{Attempt, CallId, Inbox, Miss};
 use crate::engine::dispatch::turn::{Fate, Ticket};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::MOVING;
-use crate::json;
 use crate::watch::owner::run::{Run, Runner};
 use crate::watch::protocol::{Content, Query};
 
-pub(super) struct KeyedInbox<P: DurableActor> {
-    pub(super) actors: Keyed<P>,
+pub(super) struct KeyedInbox {
+    pub(super) protocol: &'static str,
+    pub(super) mailboxes: Box<dyn Mailboxes>,
     pub(super) engine: Arc<Engine>,
     pub(super) queued: Arc<QueuedIds>,
 }
 
-impl<P: DurableActor> KeyedInbox<P> {
-    fn find(&self, key: &str) -> Result<P::Handle, String> {
-        let find = || json::decode_key::<P::Key>(key).map(|key| self.actors.get(key));
-        let found = catch(find).flatten();
+impl KeyedInbox {
+    fn find(&self, key: &str) -> Result<Box<dyn Mailbox>, String> {
+        let found = catch(|| self.mailboxes.find(key)).flatten();
         found.map_err(|error| format!("its key cannot be decoded: {error}"))
     }
 
@@ -42,38 +39,39 @@ impl<P: DurableActor> KeyedInbox<P> {
     /// Calls `queue` when the mailbox has a free slot.
     fn with_capacity(
         self: Arc<Self>,
-        actor: P::Handle,
-        queue: impl FnOnce(&Self, &P::Handle) + Send + 'static,
+        mut mailbox: Box<dyn Mailbox>,
+        queue: impl FnOnce(&Self, &mut dyn Mailbox) + Send + 'static,
     ) {
-        let mut capacity = Box::pin(Inlet::of(&actor).credit());
+        let mut capacity = mailbox.capacity();
         let cx = &mut Context::from_waker(Waker::noop());
         if capacity.as_mut().poll(cx).is_ready() {
-            return queue(&self, &actor);
+            return queue(&self, &mut *mailbox);
         }
         // It waits in line with the callers, or they could keep the mailbox full for ever.
         let system = self.engine.system.clone();
         system.spawn(async move {
             capacity.await;
-            queue(&self, &actor);
+            queue(&self, &mut *mailbox);
         });
     }
 
-    fn queue(&self, actor: &P::Handle, tickets: Vec<Ticket>) {
+    fn queue(&self, mailbox: &mut dyn Mailbox, tickets: Vec<Ticket>) {
         for ticket in tickets.into_iter().filter(Ticket::is_untouched) {
             let (bytes, is_timer) = (
                 Arc::clone(&ticket.message.body),
                 ticket.message.lane.is_timer,
             );
             let body = Body::parse(&bytes);
-            match ports::decode_stored::<P>(&body, || Actor::of(actor)) {
-                Ok((mut envelope, take_reply)) => {
-                    Input::Stored(ticket, take_reply).attach::<P>(&mut envelope);
-                    let deliver = || extend::deliver(actor, envelope);
+            let actor = body.header.asker.is_some().then(|| mailbox.actor());
+            match mailbox.decode(body.message, actor, true) {
+                Ok(reply) => {
+                    let input = Input::Stored(ticket, reply.map(ports::take_readable));
+                    let deliver = || mailbox.deliver(input);
                     // A message that is refused is dropped here, which is the user's code.
                     if catch(|| {
                         self.engine
                             .traces
-                            .receive(P::NAME, body.message, is_timer, deliver)
+                            .receive(self.protocol, body.message, is_timer, deliver)
                     }) != Ok(true)
                     {
                         return;
@@ -85,53 +83,54 @@ impl<P: DurableActor> KeyedInbox<P> {
     }
 }
 
-impl<P: DurableActor> Inbox for KeyedInbox<P> {
+impl Inbox for KeyedInbox {
     fn deliver(self: Arc<Self>, tickets: Vec<Ticket>) {
         let Some(first) = tickets.first() else {
             return;
         };
-        let actor = match self.find(&first.message.lane.to.key) {
-            Ok(actor) => actor,
+        let mailbox = match self.find(&first.message.lane.to.key) {
+            Ok(mailbox) => mailbox,
             Err(error) => {
                 return tickets
                     .iter()
                     .for_each(|ticket| self.set_aside(ticket, &error));
             }
         };
-        self.with_capacity(actor, |inbox, actor| inbox.queue(actor, tickets));
+        self.with_capacity(mailbox, |inbox, mailbox| inbox.queue(mailbox, tickets));
     }
 
     fn attempt(&self, key: &str, attempt: Attempt, receiver: Option<&str>) {
-        let decode = match receiver {
-            Some(_) => ports::decode_forwarded::<P>,
-            None => ports::decode::<P>,
-        };
-        let decoded = self.find(key).and_then(|actor| {
-            let target = Actor::of(&actor);
+        let decoded = self.find(key).and_then(|mut mailbox| {
+            let target = mailbox.actor();
             if let Some(caller) = &attempt.caller {
                 caller.waits_for(&target);
             }
-            let (envelope, take_reply) = decode(&attempt.body, Some(target))?;
-            Ok((actor, envelope, take_reply))
+            // Only a call from another node has a limit on its memory.
+            let reply = mailbox.decode(&attempt.body, Some(target), receiver.is_none())?;
+            Ok((mailbox, reply.map(ports::take_later)))
         });
         match decoded {
             // The actor would refuse it too, but only after an activation or a handler that runs.
-            Ok((_, envelope, _)) if attempt.tenure.is_closed() => {
-                extend::guard::dispose(envelope);
+            Ok((mailbox, _)) if attempt.tenure.is_closed() => {
+                drop(mailbox);
                 if let Some(caller) = attempt.caller {
                     caller.settle(Err(Miss::Retryable(MOVING.to_owned())));
                 }
             }
-            Ok((actor, mut envelope, take_reply)) => {
+            Ok((mut mailbox, take_reply)) => {
                 let queued = match &attempt.id {
                     Some(CallId::Given(id)) => Some(self.queued.add(key, id)),
                     _ => None,
                 };
                 let body = Arc::clone(&attempt.body);
-                Input::Routed(attempt, take_reply, queued).attach::<P>(&mut envelope);
+                let input = Input::Routed(attempt, take_reply, queued);
                 // If the message is refused, the drop of the attempt tells its caller.
-                let deliver = || extend::deliver(&actor, envelope);
-                let _ = catch(|| self.engine.traces.receive(P::NAME, &body, false, deliver));
+                let deliver = || mailbox.deliver(input);
+                let _ = catch(|| {
+                    self.engine
+                        .traces
+                        .receive(self.protocol, &body, false, deliver)
+                });
             }
             Err(error) => {
                 if let Some(caller) = attempt.caller {
@@ -142,31 +141,21 @@ impl<P: DurableActor> Inbox for KeyedInbox<P> {
     }
 }
 
-impl<P: DurableActor> Runner for KeyedInbox<P> {
+impl Runner for KeyedInbox {
     fn run(self: Arc<Self>, run: Run) {
-        let decode = match self.engine.owned.sole {
-            Some(_) => ports::decode::<P>,
-            None => ports::decode_forwarded::<P>,
-        };
         let Query { to, body } = &*run.due.query;
-        let decoded =
-            self.find(&to.key)
-                .and_then(|actor| match decode(body, Some(Actor::of(&actor)))? {
-                    (envelope, Some(take_reply)) if extend::variant::<P>(&envelope).is_query() => {
-                        Ok((actor, envelope, take_reply))
-                    }
-                    (envelope, _) => {
-                        extend::guard::dispose(envelope);
-                        Err("it is not a `#[query]` there".to_owned())
-                    }
-                });
+        let is_local = self.engine.owned.sole.is_some();
+        let decoded = self.find(&to.key).and_then(|mut mailbox| {
+            match mailbox.decode(body, Some(mailbox.actor()), is_local)? {
+                Some(reply) if mailbox.has_query() => Ok((mailbox, reply)),
+                _ => Err("it is not a `#[query]` there".to_owned()),
+            }
+        });
         match decoded {
-            Ok((actor, mut envelope, take_reply)) => {
-                Input::Watched(run, take_reply).attach::<P>(&mut envelope);
+            Ok((mailbox, reply)) => {
+                let input = Input::Watched(run, ports::take_later(reply));
                 // If the message is refused, the drop of the run tells its watchers.
-                self.with_capacity(actor, |_, actor| {
-                    _ = catch(|| extend::deliver(actor, envelope))
-                });
+                self.with_capacity(mailbox, |_, mailbox| _ = catch(|| mailbox.deliver(input)));
             }
             // After an upgrade, the next owner can read it.
             Err(error) => run.settle(Content::Lost(format!(

@@ -56,15 +56,23 @@ impl Outgoing {
         key: Encoded<Arc<str>>,
         message: Q,
     ) -> Encoded<Outgoing> {
+        Outgoing::encoded(purpose, kind, key?, ports::encode_stored(message))
+    }
+
+    fn encoded(
+        purpose: Purpose,
+        kind: Arc<str>,
+        key: Arc<str>,
+        encoded: Encoded<Vec<u8>>,
+    ) -> Encoded<Outgoing> {
         let mut outgoing = Outgoing {
             purpose,
             kind,
-            key: key?,
+            key,
             message: Vec::new(),
             continuation: None,
             within: None,
         };
-        let encoded = ports::encode_stored(message);
         outgoing.message =
             encoded.map_err(|error| format!("{outgoing} cannot be stored: {error}"))?;
         Ok(outgoing)

@@ -13,6 +13,8 @@ use crate::body::Body;
 /// Takes the reply that a handler has given, and encodes it.
 pub(super) type TakeReply = Box<dyn FnOnce() -> Result<Vec<u8>, String> + Send>;
 
+type Encode<'a> = &'a mut dyn FnMut(&mut Vec<u8>) -> Result<(), CodecError>;
+
 /// Encodes a call. One that holds a struct or an enum is decoded here, to compare its types. For any
 /// other call, an error of decoding comes from the receiver.
 pub(super) fn encode<P: Remote>(envelope: &Envelope<P>) -> Result<Vec<u8>, String> {
@@ -30,22 +32,21 @@ pub(super) fn encode_stored<P: Remote>(message: P) -> Result<Vec<u8>, String> {
 }
 
 fn write_message<P: Remote>(envelope: &Envelope<P>) -> Result<(Vec<u8>, TypeNames), String> {
-    write("the message", |bytes| P::encode(envelope, bytes))
+    write("the message", &mut |bytes| P::encode(envelope, bytes))
 }
 
 fn read_back<P: Remote>(bytes: &[u8], names: TypeNames) -> Result<(), String> {
-    let decoded = decode::<P>(bytes, None);
+    let decoded = HeldReply::decode_message::<P>(bytes, None, true);
     let (decoded, _) =
         decoded.map_err(|error| format!("the message cannot be decoded: {error}"))?;
-    let checked = check_types("the message", names, |bytes| P::encode(&decoded, bytes));
+    let checked = check_types("the message", names, &mut |bytes| {
+        P::encode(&decoded, bytes)
+    });
     dispose(decoded);
     checked
 }
 
-fn write(
-    what: &str,
-    encode: impl FnOnce(&mut Vec<u8>) -> Result<(), CodecError>,
-) -> Result<(Vec<u8>, TypeNames), String> {
+fn write(what: &str, encode: Encode<'_>) -> Result<(Vec<u8>, TypeNames), String> {
     let mut bytes = Vec::with_capacity(64);
     let (encoded, names) =
         record_type_names(|| catch(|| encode(&mut bytes).map_err(|error| error.to_string())));
@@ -58,11 +59,7 @@ fn write(
 
 /// Fails if decoding has replaced one type with another. `encode` writes the decoded value, which may
 /// have fewer or more parts, because a `Deserialize` may tidy up.
-fn check_types(
-    what: &str,
-    before: TypeNames,
-    encode: impl FnOnce(&mut Vec<u8>) -> Result<(), CodecError>,
-) -> Result<(), String> {
+fn check_types(what: &str, before: TypeNames, encode: Encode<'_>) -> Result<(), String> {
     if before.types.is_empty() {
         return Ok(());
     }
@@ -112,36 +109,30 @@ pub(super) fn decode_stored<P: Remote>(
 ) -> Result<(Envelope<P>, Option<TakeReply>), String> {
     let actor = body.header.asker.is_some().then(actor);
     let (envelope, reply) = HeldReply::decode_message::<P>(body.message, actor, true)?;
-    let take_readable = |mut reply: HeldReply| {
-        guard_reply(move || {
-            let bytes = take(&mut reply)?;
-            // One that cannot be decoded would block its lane permanently.
-            let decoded = reply.reencode(&bytes, &mut Vec::new());
-            decoded.map_err(|error| format!("its reply cannot be decoded: {error}"))?;
-            Ok(bytes)
-        })
-    };
     Ok((envelope, reply.map(take_readable)))
 }
 
-/// Like [`decode`], for a call from another node. Fails if the decoded values would exceed the
-/// limit on memory of [`Remote::decode`].
-pub(super) fn decode_forwarded<P: Remote>(
-    bytes: &[u8],
-    actor: Option<Actor>,
-) -> Result<(Envelope<P>, Option<TakeReply>), String> {
-    let (envelope, reply) = HeldReply::decode_message::<P>(bytes, actor, false)?;
-    Ok((envelope, reply.map(take_later)))
+/// Takes the reply to a stored ask.
+pub(super) fn take_readable(mut reply: HeldReply) -> TakeReply {
+    guard_reply(move || {
+        let bytes = take(&mut reply)?;
+        // One that cannot be decoded would block its lane permanently.
+        let decoded = reply.reencode(&bytes, &mut Vec::new());
+        decoded.map_err(|error| format!("its reply cannot be decoded: {error}"))?;
+        Ok(bytes)
+    })
 }
 
 /// `hold_reply` reports a reply that cannot be decoded.
-fn take_later(mut reply: HeldReply) -> TakeReply {
+pub(super) fn take_later(mut reply: HeldReply) -> TakeReply {
     guard_reply(move || take(&mut reply))
 }
 
 fn take(reply: &mut HeldReply) -> Result<Vec<u8>, String> {
-    let (bytes, names) = write("its reply", |bytes| reply.encode(bytes))?;
-    check_types("its reply", names, |again| reply.reencode(&bytes, again))?;
+    let (bytes, names) = write("its reply", &mut |bytes| reply.encode(bytes))?;
+    check_types("its reply", names, &mut |again| {
+        reply.reencode(&bytes, again)
+    })?;
     Ok(bytes)
 }
 
@@ -172,14 +163,16 @@ mod tests {
     fn message_beyond_the_memory_limit_fails_only_if_forwarded() {
         let bytes = fill(None, 15_000);
         assert!(decode::<Shelf>(&bytes, None).is_ok());
-        let error = decode_forwarded::<Shelf>(&bytes, None).err().unwrap();
+        let error = HeldReply::decode_message::<Shelf>(&bytes, None, false)
+            .err()
+            .unwrap();
         assert!(error.contains("more than 1 MiB and 64 times"), "{error}");
     }
 
     #[test]
     fn forwarded_message_within_the_memory_limit_is_decoded() {
         for bytes in [fill(None, 14_000), fill(Some([0; 16]), 15_000)] {
-            let (envelope, _) = decode_forwarded::<Shelf>(&bytes, None).unwrap();
+            let (envelope, _) = HeldReply::decode_message::<Shelf>(&bytes, None, false).unwrap();
             assert_eq!(encode::<Shelf>(&envelope).unwrap(), bytes);
         }
     }

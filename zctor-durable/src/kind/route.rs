@@ -6,13 +6,12 @@ use std::time::Duration;
 use zctor::System;
 use zctor::extend::guard::plain;
 use zctor::extend::{self, Caller, Command, Envelope, Route, RouteError, Routed};
-use zctor_codec::WaitingCaller;
 use zctor_health::Registration;
 use zctor_keyed::Keyed;
 
 use super::actor::DurableActor;
 use super::input::Input;
-use super::ports;
+use super::message::{AnyMessage, TypedMessage};
 use super::shared::address;
 use crate::backend::rows::Address;
 use crate::engine::call::{Call, CallRouter};
@@ -73,16 +72,12 @@ impl<P: DurableActor> Route<P> for KeyRoute<P> {
             Input::Direct(id) => id,
             Input::Routed(..) | Input::Stored(..) | Input::Watched(..) => None,
         };
-        send::<P>(
-            router,
-            engine,
-            traffic,
-            self.to.clone(),
-            id,
-            envelope,
-            timeout,
-        )
-        .map(|()| None)
+        let mut message = TypedMessage::<P>::new(envelope);
+        let to = self.to.clone();
+        match send(router, engine, traffic, to, id, &mut message, timeout) {
+            Ok(()) => Ok(None),
+            Err(error) => Err((error, message.take())),
+        }
     }
 
     fn key(&self) -> Option<String> {
@@ -102,24 +97,24 @@ impl<P: DurableActor> Route<P> for KeyRoute<P> {
 /// Gives a message to the router.
 ///
 /// # Errors
-/// Gives the message back if it cannot be encoded, or too many calls are open.
-pub(super) fn send<P: DurableActor>(
+/// Leaves the message in place if it cannot be encoded, or too many calls are open.
+pub(super) fn send(
     router: &Arc<dyn CallRouter>,
     engine: &Engine,
     traffic: &Arc<Traffic>,
     to: Result<Address, RouteError>,
     id: Option<Arc<str>>,
-    envelope: Envelope<P>,
+    message: &mut dyn AnyMessage,
     timeout: Option<Duration>,
-) -> Result<(), (RouteError, Envelope<P>)> {
-    let variant = extend::variant::<P>(&envelope);
+) -> Result<(), RouteError> {
+    let variant = message.variant();
     let key = to
         .as_ref()
         .map(|to| Arc::clone(&to.key))
         .unwrap_or_default();
     let mut metered = traffic.begin(key, variant.name(), timeout);
     let admitted = to.and_then(|to| {
-        let mut body = ports::encode::<P>(&envelope).map_err(RouteError::MessageEncoding)?;
+        let mut body = message.encode().map_err(RouteError::MessageEncoding)?;
         engine.traces.stamp(&mut body, 0);
         router.admit(body.len()).map(|()| (to, body))
     });
@@ -127,7 +122,7 @@ pub(super) fn send<P: DurableActor>(
         Ok(admitted) => admitted,
         Err(error) => {
             metered.end(true);
-            return Err((error, envelope));
+            return Err(error);
         }
     };
     Arc::clone(router).send(Call {
@@ -136,7 +131,7 @@ pub(super) fn send<P: DurableActor>(
         metered,
         id,
         body: body.into(),
-        caller: WaitingCaller::of::<P>(envelope),
+        caller: message.take_caller(),
         timeout,
     });
     Ok(())

@@ -118,7 +118,11 @@ impl KindState {
     }
 
     pub(super) fn encode<S: DurableState>(&self, state: &S) -> Result<StateRow, String> {
-        let json = catch(|| json::encode_state(state)).flatten();
+        self.row_of(&|| json::encode_state(state))
+    }
+
+    fn row_of(&self, encode: &dyn Fn() -> Result<String, String>) -> Result<StateRow, String> {
+        let json = catch(encode).flatten();
         let json = json.map_err(|error| format!("its new state cannot be stored: {error}"))?;
         check_size("its new state", json.len())?;
         Ok(StateRow {
@@ -128,14 +132,29 @@ impl KindState {
     }
 
     pub(super) fn decode<S: DurableState>(&self, row: &StateRow) -> Result<S, String> {
-        let (stored, known) = (row.version, self.settings.version);
+        let mut state = None;
+        self.read(row, &mut |json| {
+            state = Some(json::load_state(json)?);
+            Ok(())
+        })?;
+        Ok(state.expect("`read` has loaded it"))
+    }
+
+    /// Calls `load` with the JSON of a row in the current version.
+    fn read(
+        &self,
+        row: &StateRow,
+        load: &mut dyn FnMut(&str) -> Result<(), String>,
+    ) -> Result<(), String> {
+        let stored = row.version;
+        let known = self.settings.version;
         let decode = || match &self.settings.upgrade {
-            _ if stored == known => json::load_state(&row.json),
+            _ if stored == known => load(&row.json),
             Some(upgrade) if stored < known => {
                 let change = |value| {
                     catch(|| upgrade(stored, value).map_err(|error| plain(&error))).flatten()
                 };
-                json::upgrade_state(&row.json, &change).map_err(|error| {
+                json::upgrade_text(&row.json, &change, load).map_err(|error| {
                     format!("its upgrade from version {stored} has failed: {error}")
                 })
             }

@@ -271,7 +271,32 @@ impl Staged {
         Ok(())
     }
 
-    fn try_timer<P: Stored>(&mut self, timer: &Timer, id: i64, message: P) -> Result<(), String> {
+    fn add_timer(&mut self, timer: &Timer, message: Encoded<Vec<u8>>) -> u64 {
+        let id = self.kind.engine.ids.next();
+        if let Err(error) = self.try_timer(timer, id, message) {
+            self.refuse(format!("its timer cannot be stored: {error}"));
+        }
+        id.unsigned_abs()
+    }
+
+    fn remove_timer(&mut self, number: u64) -> bool {
+        let name = i64::try_from(number)
+            .ok()
+            .and_then(|id| self.names.get(&id).cloned());
+        // Each tick of a periodic timer has a new ID, but its name keeps the first one.
+        let name = name.or_else(|| {
+            let (name, _) = self.timers.get_key_value(&*format!("#{number}"))?;
+            Some(Arc::clone(name))
+        });
+        name.map(|name| self.put_timer(name, None)).is_some()
+    }
+
+    fn try_timer(
+        &mut self,
+        timer: &Timer,
+        id: i64,
+        message: Encoded<Vec<u8>>,
+    ) -> Result<(), String> {
         let name = match &timer.name {
             Some(name) => check_name("its name", name).map(|()| stored_name(name))?,
             None => format!("#{id}").into(),
@@ -285,7 +310,7 @@ impl Staged {
             }
             None => engine.due_after(timer.delay),
         };
-        let mut body = ports::encode_stored(message)?;
+        let mut body = message?;
         engine.traces.stamp(&mut body, 0);
         let stored = Message {
             lane: self.timer_lane(Arc::clone(&name)),
@@ -316,11 +341,7 @@ impl<P: Stored> Effects<P> for Staged {
     }
 
     fn set_timer(&mut self, timer: Timer, message: P) -> u64 {
-        let id = self.kind.engine.ids.next();
-        if let Err(error) = self.try_timer(&timer, id, message) {
-            self.refuse(format!("its timer cannot be stored: {error}"));
-        }
-        id.unsigned_abs()
+        self.add_timer(&timer, ports::encode_stored(message))
     }
 
     /// A node whose clock is behind the server's would else set a nightly timer to the same night again.
@@ -337,14 +358,6 @@ impl<P: Stored> Effects<P> for Staged {
     }
 
     fn cancel_timer(&mut self, number: u64) -> bool {
-        let name = i64::try_from(number)
-            .ok()
-            .and_then(|id| self.names.get(&id).cloned());
-        // Each tick of a periodic timer has a new ID, but its name keeps the first one.
-        let name = name.or_else(|| {
-            let (name, _) = self.timers.get_key_value(&*format!("#{number}"))?;
-            Some(Arc::clone(name))
-        });
-        name.map(|name| self.put_timer(name, None)).is_some()
+        self.remove_timer(number)
     }
 }

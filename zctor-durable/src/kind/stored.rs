@@ -2,34 +2,24 @@
 
 use std::sync::Arc;
 
-use zctor::extend::{self, Envelope};
-use zctor::{Context, HandledBy};
-
-use super::actor::{DurableActor, DurableState};
 use super::attempts::StoredAttempt;
-use super::entity::{Entity, staged};
-use super::input::Unhandled;
+use super::entity::Entity;
 use super::ports::TakeReply;
 use super::staged::Refusal;
+use super::typed::Typed;
 use crate::body::marker;
 use crate::engine::call::Miss;
 use crate::engine::dispatch::turn::{Fate, Ticket, Verdict};
 
-impl<P, S> Entity<P, S>
-where
-    P: DurableActor + HandledBy<S>,
-    S: DurableState,
-{
+impl Entity {
     /// A ticket that is dropped without a fate comes again, after a shutdown in the next process.
     pub(super) async fn handle_stored(
         &mut self,
         ticket: Ticket,
-        envelope: Envelope<P>,
         take_reply: Option<TakeReply>,
-        ctx: &mut Context<P>,
+        typed: &mut dyn Typed,
     ) {
-        let variant = extend::variant::<P>(&envelope);
-        let mut message = Unhandled(Some(envelope));
+        let variant = typed.variant();
         let (engine, tenure) = (Arc::clone(&self.kind.engine), Arc::clone(ticket.tenure()));
         // Stored messages do not use up the time that the shutdown has for the queued calls.
         if engine.system.is_shutting_down() || !ticket.prepare(engine.system.now()) {
@@ -43,14 +33,14 @@ where
         let mut needs_no_state = matches!(ticket.verdict, Some(Verdict::Fatal(_)));
         let mut prepared = Ok(());
         if !needs_no_state {
-            prepared = self.prepare(variant, &tenure, None, ctx).await;
+            prepared = self.prepare(variant, &tenure, None, typed).await;
             // A request must give up even if the state cannot be read. That is the last resort, because
             // it takes a read and a commit for each request, so later ones would expire behind them.
             needs_no_state =
                 matches!(prepared, Err(Miss::Final(_))) && attempt.is_overdue(engine.now());
         }
         if needs_no_state {
-            prepared = Box::pin(self.prepare_without_state(&tenure, ctx)).await;
+            prepared = Box::pin(self.prepare_without_state(&tenure, typed)).await;
         }
         if prepared.is_err()
             || ticket.is_outdated(&engine.holds)
@@ -61,39 +51,39 @@ where
         attempt.begun = engine.now();
         let (timer, marker) = (&ticket.message, attempt.body.header.answers.map(marker));
         let failure = match &ticket.verdict {
-            _ if timer.lane.is_timer && !staged(ctx).has_timer(timer) => {
-                attempt.forget(staged(ctx));
+            _ if timer.lane.is_timer && !typed.staged().has_timer(timer) => {
+                attempt.forget(typed.staged());
                 None
             }
             // The key was deleted after its ask.
-            _ if marker.as_ref().is_some_and(|it| !staged(ctx).is_set(it)) => {
-                attempt.consume(staged(ctx));
+            _ if marker.as_ref().is_some_and(|it| !typed.staged().is_set(it)) => {
+                attempt.consume(typed.staged());
                 None
             }
-            Some(Verdict::Fatal(crashes)) => Some(attempt.condemn(staged(ctx), *crashes)),
-            Some(Verdict::Refused(error)) => Some(attempt.fail(staged(ctx), error)),
+            Some(Verdict::Fatal(crashes)) => Some(attempt.condemn(typed.staged(), *crashes)),
+            Some(Verdict::Refused(error)) => Some(attempt.fail(typed.staged(), error)),
             None if needs_no_state || attempt.is_overdue(attempt.begun) => {
-                Some(attempt.expire(staged(ctx)))
+                Some(attempt.expire(typed.staged()))
             }
-            None if timer.lane.is_timer && staged(ctx).has_timer_before(timer.due) => {
+            None if timer.lane.is_timer && typed.staged().has_timer_before(timer.due) => {
                 return ticket.end(Fate::Deferred);
             }
             None => {
-                staged(ctx).origin = Some(attempt.origin());
-                attempt.consume(staged(ctx));
+                typed.staged().origin = Some(attempt.origin());
+                attempt.consume(typed.staged());
                 if let Some(marker) = marker {
-                    staged(ctx).put_timer(marker, None);
+                    typed.staged().put_timer(marker, None);
                 }
                 let answer = || attempt.answer(take_reply);
-                match self.transact(message.take(), ctx, answer).await {
+                match self.transact(typed, answer).await {
                     Ok(answer) => {
-                        attempt.send(staged(ctx), answer);
+                        attempt.send(typed.staged(), answer);
                         None
                     }
-                    Err(Refusal::Invalid(error)) => Some(attempt.fail(staged(ctx), &error)),
+                    Err(Refusal::Invalid(error)) => Some(attempt.fail(typed.staged(), &error)),
                     Err(Refusal::Backlog(reason)) => {
-                        attempt.postpone(staged(ctx), &reason);
-                        return self.end_stored(ticket, Fate::Waits, ctx);
+                        attempt.postpone(typed.staged(), &reason);
+                        return self.end_stored(ticket, Fate::Waits, typed);
                     }
                 }
             }
@@ -103,15 +93,15 @@ where
         if let Some(failure) = &failure {
             let (name, verb) = (variant.name(), failure.verb);
             self.report(
-                ctx,
+                typed,
                 format_args!("{verb} the stored `{name}`, which {failure}"),
             );
         }
-        self.end_stored(ticket, failure.map_or(Fate::Gone, |it| it.fate), ctx);
+        self.end_stored(ticket, failure.map_or(Fate::Gone, |it| it.fate), typed);
     }
 
-    fn end_stored(&mut self, ticket: Ticket, fate: Fate, ctx: &mut Context<P>) {
+    fn end_stored(&mut self, ticket: Ticket, fate: Fate, typed: &mut dyn Typed) {
         ticket.end(fate);
-        self.submit(ctx, move |stored| ticket.settle(stored));
+        self.submit(typed, move |stored| ticket.settle(stored));
     }
 }

@@ -3,14 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use zctor::extend::{self, Envelope};
-use zctor::{Context, HandledBy};
-
-use super::actor::{DurableActor, DurableState};
-use super::entity::{Entity, staged};
-use super::input::Unhandled;
+use super::entity::Entity;
 use super::ports::TakeReply;
 use super::staged::Refusal;
+use super::typed::Typed;
 use crate::error::StoreError;
 use crate::watch::owner::run::Run;
 use crate::watch::protocol::Content;
@@ -18,24 +14,18 @@ use crate::watch::protocol::Content;
 /// The wait of an async query for a commit is a part of its cost, but an outage is not.
 const LONGEST_COMMIT: Duration = Duration::from_millis(50);
 
-impl<P, S> Entity<P, S>
-where
-    P: DurableActor + HandledBy<S>,
-    S: DurableState,
-{
+impl Entity {
     pub(super) async fn handle_watched(
         &mut self,
         mut run: Run,
-        envelope: Envelope<P>,
         take_reply: TakeReply,
-        ctx: &mut Context<P>,
+        typed: &mut dyn Typed,
     ) {
-        let variant = extend::variant::<P>(&envelope);
-        let mut message = Unhandled(Some(envelope));
+        let variant = typed.variant();
         // Otherwise the watches of idle keys would fill the memory after each takeover, and evict the keys
         // that are in use.
         if run.due.is_last && !self.is_in_use {
-            ctx.stop();
+            typed.stop();
         }
         let (tenure, chain) = (Arc::clone(&run.due.tenure), Arc::clone(&self.chain));
         let _stay = match tenure.enter() {
@@ -43,15 +33,15 @@ where
             Err(reason) => return run.settle(Content::Lost(reason)),
         };
         let arrived = self.kind.engine.system.now();
-        if let Err(miss) = self.prepare(variant, &tenure, None, ctx).await {
+        if let Err(miss) = self.prepare(variant, &tenure, None, typed).await {
             return run.settle(miss.into());
         }
         let has_loaded = !Arc::ptr_eq(&chain, &self.chain);
         let begun = self.kind.engine.system.now();
-        let has_waited = !has_loaded && extend::is_async::<P, S>(variant);
+        let has_waited = !has_loaded && typed.is_async();
         let wait = has_waited.then(|| LONGEST_COMMIT.min(begun - arrived));
-        staged(ctx).origin = None;
-        let result = match self.transact(message.take(), ctx, take_reply).await {
+        typed.staged().origin = None;
+        let result = match self.transact(typed, take_reply).await {
             Ok(reply) => Content::Reply(reply.into_boxed_slice().into()),
             Err(Refusal::Invalid(error) | Refusal::Backlog(error)) => Content::Rejected(error),
         };
@@ -60,7 +50,7 @@ where
         // so it saves that round trip.
         let needs_fence = run.due.is_read || has_loaded;
         let is_committed = !self.chain.has_open() && !self.chain.is_broken();
-        let mut transaction = self.transaction(ctx, move |stored| {
+        let mut transaction = self.transaction(typed, move |stored| {
             let lost = |lost| Content::Lost(StoreError::from(lost).to_string());
             run.settle(stored.map_or_else(lost, |()| result));
         });

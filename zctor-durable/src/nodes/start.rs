@@ -35,9 +35,10 @@ use crate::watch::owner::publisher::Publisher;
 pub(crate) async fn join(
     cluster: &Cluster,
     host: String,
-    backend: impl Backend + Registry + Clone,
+    backend: Box<dyn Backend>,
+    registry: Arc<dyn Registry>,
 ) -> Result<(Arc<Publisher>, Arc<dyn CallRouter>), StoreError> {
-    let (system, registry) = (cluster.system(), Arc::new(backend.clone()));
+    let system = cluster.system();
     let contact = Contact {
         process: new_id(system),
         name: cluster.name().to_owned(),

@@ -1,6 +1,7 @@
 //! The ways to open a store that many processes share.
 
 use std::ffi::OsStr;
+use std::sync::Arc;
 
 use zctor::System;
 use zctor_cluster::Cluster;
@@ -83,7 +84,8 @@ impl Store {
         host: String,
         backend: impl Backend + Registry + Clone,
     ) -> Result<Store, StoreError> {
-        let (publisher, router) = start::join(cluster, host, backend).await?;
+        let registry = Arc::new(backend.clone());
+        let (publisher, router) = start::join(cluster, host, Box::new(backend), registry).await?;
         Ok(Store::new(
             cluster.system(),
             publisher,

@@ -9,7 +9,8 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use futures_util::TryStreamExt;
+use futures_util::future::BoxFuture;
+use futures_util::{FutureExt, TryStreamExt};
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
 use tokio_postgres::{Client, Error, Row};
@@ -32,7 +33,7 @@ impl Connection {
         let is_unreplicated = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&is_unreplicated);
         let on_notice = move |notice| _ = flag.fetch_or(is_about_cancelled_wait(&notice), Relaxed);
-        let (client, task, host) = target.connect(on_notice).await?;
+        let (client, task, host) = target.connect(on_notice).boxed().await?;
         Ok(Connection {
             client,
             task,
@@ -74,7 +75,15 @@ impl Connection {
 
     /// Runs a statement as one transaction. The rows arrive before its commit, so this waits until
     /// the server is ready for the next one.
-    pub(super) async fn query(&self, statement: &Statement<'_>) -> Result<Vec<Row>, Fault> {
+    pub(super) fn query<'a>(
+        &'a self,
+        statement: &'a Statement<'_>,
+    ) -> BoxFuture<'a, Result<Vec<Row>, Fault>> {
+        // In a box, because the drop of the driver's futures is long, and each caller would get a copy.
+        self.fetch(statement).boxed()
+    }
+
+    async fn fetch(&self, statement: &Statement<'_>) -> Result<Vec<Row>, Fault> {
         self.is_unreplicated.store(false, Relaxed);
         let (sql, limit) = (statement.sql(), statement.timeout);
         let sent = self.client.query_typed_raw(&sql, statement.parameters());

@@ -2,9 +2,12 @@
 
 use std::sync::Arc;
 
+use futures_util::future::{BoxFuture, FutureExt};
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
+use tokio::task::AbortHandle;
 
+use crate::backend::erased::Erased;
 use crate::error::StoreError;
 
 /// A tokio runtime on a dedicated thread, which ends when the last clone is dropped.
@@ -48,11 +51,22 @@ impl IoThread {
         T: Send + 'static,
         F: Future<Output = T> + Send + 'static,
     {
-        let (thread, task) = (self.clone(), self.handle.spawn(work));
+        let thread = self.clone();
+        let task = self.handle.spawn(erase(work));
         async move {
-            let result = task.await;
+            let result = task.await.map(Erased::restore);
             drop(thread);
             result.map_err(|error| StoreError::caused("a call of the store has failed", error))
         }
     }
+}
+
+/// Starts another task from a task of the thread.
+pub(super) fn spawn(work: impl Future<Output = ()> + Send + 'static) -> AbortHandle {
+    Handle::current().spawn(erase(work)).abort_handle()
+}
+
+/// tokio compiles the code of a task for each type of future.
+fn erase(work: impl Future<Output: Send> + Send + 'static) -> BoxFuture<'static, Erased> {
+    work.map(Erased::new).boxed()
 }

@@ -46,6 +46,7 @@ use self::statement::Scope;
 use super::batch::Batch;
 use super::delivery::{Index, LanePage, LaneRead, Page, Scan};
 use super::diagnosis::Diagnosis;
+use super::erased::Erased;
 use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
 use super::rows::{Address, Dead};
 use super::seen::Seen;
@@ -90,6 +91,17 @@ impl From<Purpose> for Via {
 /// The statements of one call.
 type Work<'a, T> = BoxFuture<'a, Result<T, Fault>>;
 
+type Call = Box<dyn for<'a> FnOnce(&'a Connection, &'a Shared) -> Work<'a, Erased> + Send>;
+
+fn erase<T: Send + 'static>(
+    work: impl for<'a> FnOnce(&'a Connection, &'a Shared) -> Work<'a, T> + Send + 'static,
+) -> Call {
+    Box::new(|connection, shared| {
+        let work = work(connection, shared);
+        Box::pin(async { work.await.map(Erased::new) })
+    })
+}
+
 impl Postgres {
     async fn new(system: &System, target: Target) -> Result<Postgres, StoreError> {
         let target = target.reporting_to(system);
@@ -133,11 +145,7 @@ impl Postgres {
     }
 
     /// Runs `work` on the thread, when its connection is free. The outer error is a panic.
-    fn run<T: Send + 'static>(
-        &self,
-        via: Via,
-        work: impl for<'a> FnOnce(&'a Connection, &'a Shared) -> Work<'a, T> + Send + 'static,
-    ) -> Answer<Result<T, Fault>> {
+    fn run(&self, via: Via, work: Call) -> Answer<Result<Erased, Fault>> {
         let shared = Arc::clone(&self.shared);
         let (mut wanted, caller) = oneshot::channel::<()>();
         let done = self.thread.run(async move {
@@ -172,7 +180,13 @@ impl Postgres {
         verb: &'static str,
         work: impl for<'a> FnOnce(&'a Connection, &'a Shared) -> Work<'a, T> + Send + 'static,
     ) -> Answer<T> {
-        let (done, shared) = (self.run(via.into(), work), Arc::clone(&self.shared));
+        let done = self.run_explained(via.into(), verb, erase(work));
+        Box::pin(async { done.await.map(Erased::restore) })
+    }
+
+    fn run_explained(&self, via: Via, verb: &'static str, work: Call) -> Answer<Erased> {
+        let done = self.run(via, work);
+        let shared = Arc::clone(&self.shared);
         Box::pin(async move {
             let result = done.await?;
             result.map_err(|fault| fault.explain(verb, &shared.pool.target))
@@ -207,11 +221,12 @@ impl Backend for Postgres {
             let error = fault.explain("write to", &shared.pool.target);
             return Box::pin(ready(Err(Failed::Refused(error))));
         }
-        let done = self.run(Via::Own(Purpose::Write), move |connection, shared| {
+        let work = erase::<(Commit, Heads)>(move |connection, shared| {
             shared.commit(connection, step, batch).boxed()
         });
+        let done = self.run(Via::Own(Purpose::Write), work);
         Box::pin(async move {
-            let result = done.await.map_err(Failed::Unknown)?;
+            let result = done.await.map_err(Failed::Unknown)?.map(Erased::restore);
             result.map_err(|fault| fault.into_failed(&shared.pool.target))
         })
     }

@@ -17,6 +17,7 @@ use zctor::extend::guard::lock;
 use super::Target;
 use super::connection::Connection;
 use super::errors::Fault;
+use super::io_thread;
 use super::slots::{Open, PATIENCE, Slots};
 use crate::error::StoreError;
 
@@ -142,10 +143,10 @@ impl Shared {
     fn tend(self: &Arc<Self>, slots: &mut Slots, own: usize) {
         let generation = slots.generation();
         for (at, open) in slots.begin_checks() {
-            tokio::spawn(Arc::clone(self).check(at, open, generation));
+            io_thread::spawn(Arc::clone(self).check(at, open, generation));
         }
         for at in slots.begin_logins(own) {
-            tokio::spawn(Arc::clone(self).log_in(at, generation));
+            io_thread::spawn(Arc::clone(self).log_in(at, generation));
         }
     }
 

@@ -19,7 +19,7 @@ pub(super) fn summary(connection: &Connection, of: &Address) -> Result<Summary> 
     Ok(Summary {
         state: state.optional()?,
         owner: None,
-        kinds: Vec::from_iter(kinds(connection)?),
+        kinds: kinds(connection)?,
     })
 }
 

@@ -33,6 +33,7 @@ use self::file::explain;
 use self::mistakes::OpenFiles;
 use super::batch::Batch;
 use super::delivery::{Index, LanePage, LaneRead, Page, Scan};
+use super::erased::Erased;
 use super::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
 use super::roster::Shards;
 use super::rows::{Address, Dead, Slot};
@@ -44,6 +45,8 @@ use crate::table::selection::Selection;
 
 /// None after the store is closed.
 type Shared = Arc<Mutex<Option<Connection>>>;
+
+type Work = Box<dyn FnOnce(&Path) -> Result<Erased, StoreError> + Send>;
 
 pub(crate) struct Sqlite {
     system: System,
@@ -112,6 +115,11 @@ impl Sqlite {
         &self,
         work: impl FnOnce(&Path) -> Result<T, StoreError> + Send + 'static,
     ) -> Answer<T> {
+        let done = self.spawn(Box::new(|path| work(path).map(Erased::new)));
+        Box::pin(async { done.await.map(Erased::restore) })
+    }
+
+    fn spawn(&self, work: Work) -> Answer<Erased> {
         let path = Arc::clone(&self.path);
         let done = self.system.spawn_blocking(move || work(&path));
         Box::pin(async move {

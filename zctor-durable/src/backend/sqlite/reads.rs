@@ -1,7 +1,6 @@
 //! The queries. Each one ends before its function returns, because an open reader keeps SQLite from
 //! resetting its write-ahead log.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rusqlite::{Connection, OptionalExtension, Result, Row};
@@ -120,16 +119,16 @@ pub(super) fn survey(connection: &Connection, now: i64, crowded: u64) -> Result<
 }
 
 /// Jumps from one kind to the next in the primary keys. `DISTINCT` would read every row.
-pub(super) fn kinds(connection: &Connection) -> Result<BTreeSet<Arc<str>>> {
+pub(super) fn kinds(connection: &Connection) -> Result<Vec<Arc<str>>> {
     let mut next = connection.prepare_cached(
         "SELECT min(kind) FROM (SELECT min(kind) AS kind FROM zctor_states WHERE kind > ?1
          UNION ALL SELECT min(kind) FROM zctor_messages WHERE kind > ?1)",
     )?;
-    let mut kinds = BTreeSet::<Arc<str>>::new();
+    let mut kinds = Vec::<Arc<str>>::new();
     while let Some(kind) =
         next.query_row([kinds.last().map_or("", |last| last)], |row| row.get(0))?
     {
-        kinds.insert(kind);
+        kinds.push(kind);
     }
     Ok(kinds)
 }

@@ -37,22 +37,33 @@ const CHANGED: &str = "it would be loaded as another value. Look for a skipped v
     a tag. If a change of type is intended, give both types one `#[serde(rename = \"…\")]`, or make \
     a wrapper `#[serde(transparent)]`";
 
+/// A value of any type, so that only its `Serialize` is compiled for each type.
+pub(super) trait Walkable {
+    fn walk(&self, walk: &mut Walk) -> Shape;
+}
+
+impl<T: Serialize> Walkable for T {
+    fn walk(&self, walk: &mut Walk) -> Shape {
+        self.serialize(walk)
+    }
+}
+
 /// Checks a state, and returns the hash of its shape.
-pub(super) fn of_state<S: Serialize>(state: &S) -> Result<u64, String> {
-    let shape = state.serialize(&mut Walk::default());
+pub(super) fn of_state(state: &dyn Walkable) -> Result<u64, String> {
+    let shape = state.walk(&mut Walk::default());
     shape.map_err(|refusal| Walk::default().explain(state, refusal))
 }
 
 /// Returns true if the shapes differ only in the names of types, and a string has changed too. That
 /// is a conversion under an internal tag, because a mix-up of untagged variants keeps all strings.
 #[cold]
-pub(super) fn is_converted<S: Serialize>(state: &S, decoded: &S) -> bool {
-    let survey = |state: &S| {
+pub(super) fn is_converted(state: &dyn Walkable, decoded: &dyn Walkable) -> bool {
+    let survey = |state: &dyn Walkable| {
         let mut walk = Walk {
             strings: Some(0),
             ..Walk::default()
         };
-        Some((state.serialize(&mut walk).ok()?, walk.strings))
+        Some((state.walk(&mut walk).ok()?, walk.strings))
     };
     let both = survey(state).zip(survey(decoded));
     both.is_some_and(|(before, after)| before.0 == after.0 && before.1 != after.1)
@@ -64,13 +75,13 @@ pub(super) struct KeySurvey {
 }
 
 /// Checks a key. Returns `None` as soon as its text is known to be longer than `max_bytes`.
-pub(super) fn of_key<K: Serialize>(key: &K, max_bytes: usize) -> Result<Option<KeySurvey>, String> {
+pub(super) fn of_key(key: &dyn Walkable, max_bytes: usize) -> Result<Option<KeySurvey>, String> {
     let start = || Walk {
         key_budget: Some(max_bytes),
         ..Walk::default()
     };
     let mut walk = start();
-    match key.serialize(&mut walk) {
+    match key.walk(&mut walk) {
         Ok(_) => Ok(Some(KeySurvey {
             has_hash_set: walk.has_hash_set,
         })),
@@ -81,13 +92,13 @@ pub(super) fn of_key<K: Serialize>(key: &K, max_bytes: usize) -> Result<Option<K
 
 /// Returns the error for a state that has come back in another shape.
 #[cold]
-pub(super) fn difference<S: Serialize>(state: &S, decoded: &S) -> String {
+pub(super) fn difference(state: &dyn Walkable, decoded: &dyn Walkable) -> String {
     let mut walk = Walk {
         path: Some(Vec::new()),
         census: Census::Count(HashMap::new()),
         ..Walk::default()
     };
-    let census = match (decoded.serialize(&mut walk), walk.census) {
+    let census = match (decoded.walk(&mut walk), walk.census) {
         (Ok(_), Census::Count(parts)) => Census::Expect(parts),
         _ => Census::Off,
     };
@@ -99,7 +110,7 @@ pub(super) fn difference<S: Serialize>(state: &S, decoded: &S) -> String {
 }
 
 #[derive(Debug)]
-enum Refusal {
+pub(super) enum Refusal {
     Rule(&'static str),
     Custom(String),
     TooLong,
@@ -137,7 +148,7 @@ enum Census {
 }
 
 #[derive(Default)]
-struct Walk {
+pub(super) struct Walk {
     depth: usize,
     wrappers: usize,
     in_map_key: bool,
@@ -197,9 +208,9 @@ impl Walk {
 
     /// Runs the second pass. If that succeeds, `refusal` is reported without a path.
     #[cold]
-    fn explain<T: Serialize>(mut self, value: &T, refusal: Refusal) -> String {
+    fn explain(mut self, value: &dyn Walkable, refusal: Refusal) -> String {
         self.path = Some(Vec::new());
-        let refusal = value.serialize(&mut self).err().unwrap_or(refusal);
+        let refusal = value.walk(&mut self).err().unwrap_or(refusal);
         at(&self.path.unwrap_or_default(), refusal)
     }
 

@@ -6,7 +6,7 @@ use super::{LIST, Name, OBJECT, Refusal, Shape, Walk, hash_name, join};
 use crate::json::path::Step;
 
 /// An open array or object.
-pub(super) struct Parts<'a> {
+pub(in crate::json) struct Parts<'a> {
     walk: &'a mut Walk,
     variant: Option<Name>,
     sum: u64,

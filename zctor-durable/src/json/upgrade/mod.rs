@@ -14,30 +14,20 @@ mod tokens;
 mod tree;
 mod writer;
 
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 use serde_json::Value;
 use zctor::extend::guard::plain;
 
 use self::tokens::Tokens;
 use self::tree::Node;
-use super::state::load_state;
 
 /// The user's function, for the version of one row.
 type Change<'a> = &'a dyn Fn(Value) -> Result<Value, String>;
 
-/// Decodes the state that `change` makes of `json`.
-pub(crate) fn upgrade_state<S: Serialize + DeserializeOwned>(
+/// Calls `load` with the text that `change` makes of `json`.
+pub(crate) fn upgrade_text<S>(
     json: &str,
     change: Change<'_>,
-) -> Result<S, String> {
-    upgrade_text(json, change, load_state)
-}
-
-fn upgrade_text<S>(
-    json: &str,
-    change: Change<'_>,
-    load: fn(&str) -> Result<S, String>,
+    load: impl FnOnce(&str) -> Result<S, String>,
 ) -> Result<S, String> {
     let root = Node::parse(json)?;
     let tokens = Tokens::of(&root);

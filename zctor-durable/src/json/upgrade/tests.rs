@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{upgrade_state, upgrade_text};
+use super::upgrade_text;
+use crate::json::load_state;
 
 const BIG: u128 = 25_000_000_000_000_000_001;
 
@@ -84,7 +85,11 @@ fn integers_with_one_nearest_float_are_swapped_and_copied_exactly() {
         let list = Vec::from_iter(state.as_array().unwrap().iter().rev().cloned());
         Ok(Value::Array(vec![list.into(), state[3].clone()]))
     };
-    let upgraded = upgrade_state(&serde_json::to_string(&numbers).unwrap(), &reverse);
+    let upgraded = upgrade_text(
+        &serde_json::to_string(&numbers).unwrap(),
+        &reverse,
+        load_state,
+    );
     assert_eq!(
         upgraded,
         Ok((Vec::from_iter(numbers.into_iter().rev()), BIG + 3))
@@ -128,7 +133,11 @@ fn adjacently_tagged_enum_is_readable_if_changed_or_new() {
         cart["data"]["8"] = json!(2);
         Ok(cart)
     };
-    let changed = upgrade_state(&format!(r#"{{"type":"Open","data":{{"7":{BIG}}}}}"#), &add);
+    let changed = upgrade_text(
+        &format!(r#"{{"type":"Open","data":{{"7":{BIG}}}}}"#),
+        &add,
+        load_state,
+    );
     assert_eq!(changed, Ok(Cart::Open([(7, BIG), (8, 2)].into())));
     let wrap = |articles| {
         Ok(Value::from_iter([
@@ -136,7 +145,7 @@ fn adjacently_tagged_enum_is_readable_if_changed_or_new() {
             ("data", articles),
         ]))
     };
-    let new = upgrade_state(&format!(r#"{{"7":{BIG}}}"#), &wrap);
+    let new = upgrade_text(&format!(r#"{{"7":{BIG}}}"#), &wrap, load_state);
     assert_eq!(new, Ok(Cart::Open([(7, BIG)].into())));
 }
 
@@ -185,7 +194,7 @@ fn result_that_depends_on_rounded_digits_is_refused() {
         r#"{"units":25.0}"#
     );
     let double = |state: Value| Ok(json!(state.as_f64().unwrap() * 2.0));
-    let error = upgrade_state::<u128>(&BIG.to_string(), &double).unwrap_err();
+    let error = upgrade_text::<u128>(&BIG.to_string(), &double, load_state).unwrap_err();
     assert!(error.contains("only as a float"), "{error}");
 }
 

@@ -3,11 +3,13 @@
 use std::any::Any;
 use std::convert::Infallible;
 use std::fmt;
+use std::marker::PhantomData;
 use std::task::{Context, Poll, Waker};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use zctor::extend::PendingReply;
+use zctor::extend::{self, PendingReply};
+use zctor_codec::{CodecError, Remote};
 
 use crate::table::layout::{Cells, Table};
 use crate::table::row::Row;
@@ -92,34 +94,49 @@ impl<R: Row> ViewReply for Vec<R> {
 pub(super) type TakeRows =
     fn(&mut dyn Any, &Table, &Result<Value, String>) -> Result<Vec<Cells>, String>;
 
+/// Each part may have failed, which the start of the enum reports.
+#[derive(Default)]
+pub(super) struct Declarations {
+    pub(super) appended: Vec<Result<Table, String>>,
+    pub(super) views: Vec<(Result<Table, String>, Query, TakeRows)>,
+}
+
+type Query = Result<Vec<u8>, CodecError>;
+
 /// Collects the tables of the enum `P`, whose key is `K`.
 pub struct Declared<P, K> {
     kind: &'static str,
-    pub(super) appended: Vec<Result<Table, String>>,
-    pub(super) views: Vec<(Result<Table, String>, P, TakeRows)>,
-    key: std::marker::PhantomData<fn() -> K>,
+    pub(super) all: Declarations,
+    encode: fn(P, &mut Vec<u8>) -> Result<(), CodecError>,
+    key: PhantomData<fn() -> K>,
 }
 
 impl<P, K: Serialize + DeserializeOwned> Declared<P, K> {
-    pub(super) fn new(kind: &'static str) -> Self {
-        let (appended, views, key) = Default::default();
+    pub(super) fn new(kind: &'static str) -> Self
+    where
+        P: Remote,
+    {
         Declared {
             kind,
-            appended,
-            views,
-            key,
+            all: Declarations::default(),
+            encode: |query, bytes| P::encode(&extend::envelope(query), bytes),
+            key: PhantomData,
         }
     }
 
     /// Adds a table of appended rows.
     pub fn appends<R: AppendedBy<P>>(&mut self) {
-        self.appended.push(Table::of::<R::Row, K>(self.kind, None));
+        self.all
+            .appended
+            .push(Table::of::<R::Row, K>(self.kind, None));
     }
 
     /// Adds a view, whose rows are the reply to `query`.
     pub fn view<T: ViewReply>(&mut self, query: P, version: u32) {
         let table = Table::of::<T::Row, K>(self.kind, Some(version));
-        self.views.push((table, query, take_rows::<T>));
+        let mut bytes = Vec::new();
+        let query = (self.encode)(query, &mut bytes).map(|()| bytes);
+        self.all.views.push((table, query, take_rows::<T>));
     }
 }
 

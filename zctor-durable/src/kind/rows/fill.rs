@@ -12,6 +12,7 @@ use zctor::extend::guard::{dispose, lock};
 use zctor::extend::{Applier, LogEntry};
 use zctor::{HandledBy, System};
 
+use super::view;
 use crate::backend::rows::{Address, StateRow, Write};
 use crate::backend::tables::{MarkChange, ViewRows};
 use crate::backend::{Found, Read};
@@ -51,26 +52,35 @@ const MAX_BAD_KEYS: usize = 256;
 type Compute =
     Box<dyn FnMut(&StateRow, &Result<Value, String>) -> Result<Vec<Cells>, String> + Send>;
 
-/// Starts a task for each view. They call the user's code, so they run with the actors.
-pub(in crate::kind) fn spawn<P, S>(system: &System, kind: &Arc<KindState>)
+/// Returns the function that computes the rows of the view with the index `at` from a stored state.
+pub(in crate::kind) fn computer<P, S>(system: &System, kind: Arc<KindState>, at: usize) -> Compute
 where
     P: DurableActor + HandledBy<S>,
     S: DurableState,
 {
-    for (at, view) in kind.tables.views.iter().enumerate() {
-        let (shared, mut applier) = (Arc::clone(kind), Applier::<P>::new(system, P::NAME));
-        let compute: Compute = Box::new(move |row, key| {
-            let mut state: S = shared.decode(row).map_err(|error| unreadable(&error))?;
-            let rows =
-                shared.tables.views[at].rows(&mut state, key, applier.actor(), applier.context());
-            dispose(state);
-            rows
+    let mut applier = Applier::<P>::new(system, P::NAME);
+    Box::new(move |row, key| {
+        let mut state: S = kind.decode(row).map_err(|error| unreadable(&error))?;
+        let rows = kind.tables.views[at].rows(key, &mut |query| {
+            view::ask(&mut state, query, applier.actor(), applier.context())
         });
+        dispose(state);
+        rows
+    })
+}
+
+/// Starts a task for each view. They call the user's code, so they run with the actors.
+pub(in crate::kind) fn spawn(
+    system: &System,
+    kind: &Arc<KindState>,
+    computer: fn(&System, Arc<KindState>, usize) -> Compute,
+) {
+    for (at, view) in kind.tables.views.iter().enumerate() {
         let filler = Filler {
             engine: Arc::clone(&kind.engine),
             kind: Arc::clone(&kind.name),
             view: Arc::clone(&view.filling),
-            compute,
+            compute: computer(system, Arc::clone(kind), at),
             chunk: 4,
             backoff: MIN_PAUSE,
             shards: TenureByShard::new(),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use zctor::extend::guard::catch;
 
-use super::declared::Declared;
+use super::declared::{Declarations, Declared};
 use super::view::View;
 use crate::engine::filling::Filling;
 use crate::error::StoreError;
@@ -21,24 +21,29 @@ pub(crate) struct Tables {
 impl Tables {
     /// Finds the types of the columns.
     pub(crate) fn of<P: DurableActor>() -> Result<Tables, StoreError> {
-        catch(Tables::declared_by::<P>).flatten().map_err(|error| {
-            StoreError::new(format_args!(
-                "the tables of `{}` are invalid: {error}",
-                P::NAME
-            ))
+        Tables::declared_by(P::NAME, || {
+            let mut declared = Declared::new(P::KIND);
+            P::zctor_tables(&mut declared);
+            declared.all
         })
     }
 
-    fn declared_by<P: DurableActor>() -> Result<Tables, String> {
-        let (mut declared, mut tables) = (Declared::new(P::KIND), Tables::default());
-        P::zctor_tables(&mut declared);
+    fn declared_by(name: &str, declare: fn() -> Declarations) -> Result<Tables, StoreError> {
+        let tables = catch(|| Tables::new(declare())).flatten();
+        tables.map_err(|error| {
+            StoreError::new(format_args!("the tables of `{name}` are invalid: {error}"))
+        })
+    }
+
+    fn new(declared: Declarations) -> Result<Tables, String> {
+        let mut tables = Tables::default();
         for table in declared.appended {
             tables.appended.push(Arc::new(table?));
         }
         for (table, query, take_rows) in declared.views {
-            tables
-                .views
-                .push(View::new(Filling::new(table?), query, take_rows)?);
+            let filling = Filling::new(table?);
+            let query = query.map_err(|error| error.to_string())?;
+            tables.views.push(View::new(filling, query, take_rows));
         }
         let is_repeated =
             |name: &&String| tables.all().filter(|table| table.name == **name).count() > 1;

@@ -1,16 +1,15 @@
 //! [`View`]: computes the rows of a state, and decides whether a transaction has to write them.
 
-use std::any::Any;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::{self, Poll, Waker};
 
+use zctor::extend;
 use zctor::extend::guard::{catch, plain};
 use zctor::extend::remote::Actor;
-use zctor::extend::{self, PendingReply, TypedPort};
 use zctor::{Context, HandledBy};
-use zctor_codec::{PortSource, Remote, ReplyCodec};
+use zctor_codec::{HeldReply, Remote};
 
 use super::declared::TakeRows;
 use crate::backend::rows::Write;
@@ -19,6 +18,9 @@ use crate::engine::filling::Filling;
 use crate::kind::limits::check_size;
 use crate::table::layout::Cells;
 use crate::table::value::Value;
+
+/// Calls [`ask`] on one state, with an encoded query.
+pub(crate) type AskView<'a> = &'a mut dyn FnMut(&[u8]) -> Result<Option<HeldReply>, String>;
 
 pub(crate) struct View {
     pub(crate) filling: Arc<Filling>,
@@ -32,42 +34,24 @@ pub(crate) struct View {
 pub(crate) struct Digest(u64, usize);
 
 impl View {
-    pub(super) fn new<P: Remote>(
-        filling: Arc<Filling>,
-        message: P,
-        take_rows: TakeRows,
-    ) -> Result<View, String> {
-        let mut query = Vec::new();
-        P::encode(&extend::envelope(message), &mut query).map_err(|error| error.to_string())?;
-        Ok(View {
+    pub(super) fn new(filling: Arc<Filling>, query: Vec<u8>, take_rows: TakeRows) -> View {
+        View {
             filling,
             query,
             take_rows,
-        })
+        }
     }
 
     /// Calls the view's handler. `key` is the value of the column `key`.
-    pub(super) fn rows<P, S>(
+    pub(super) fn rows(
         &self,
-        state: &mut S,
         key: &Result<Value, String>,
-        actor: Actor,
-        ctx: &mut Context<P>,
-    ) -> Result<Vec<Cells>, String>
-    where
-        P: Remote + HandledBy<S>,
-    {
+        ask: AskView<'_>,
+    ) -> Result<Vec<Cells>, String> {
         let table = &self.filling.table;
         let compute = || {
-            let mut port = Port(actor, Box::new(()));
-            let query = P::decode(&self.query, &mut port).map_err(|error| error.to_string())?;
-            let handler = pin!(extend::call_handler(state, query, ctx));
-            let Poll::Ready(handled) = handler.poll(&mut task::Context::from_waker(Waker::noop()))
-            else {
-                return Err("it awaits; make it a plain `fn`".to_owned());
-            };
-            handled.map_err(|failure| plain(&failure))?;
-            let rows = (self.take_rows)(&mut *port.1, table, key)?;
+            let mut reply = ask(&self.query)?.ok_or("it has not replied")?;
+            let rows = (self.take_rows)(reply.pending(), table, key)?;
             check_size("it", rows.iter().map(bytes).sum()).map(|()| rows)
         };
         let rows = catch(compute)
@@ -81,23 +65,19 @@ impl View {
         })
     }
 
-    /// Returns the write for a key's new state, which is None after a deletion, and the new digest.
+    /// Returns the write for a key's new state, and the new digest. After a deletion, `ask` is None.
     ///
     /// Without a `known` digest all rows are written. So the first change after each load mends the rows of
     /// a key, whatever an earlier owner has left.
-    pub(crate) fn update<P, S>(
+    pub(crate) fn update(
         &self,
         key: &str,
-        state: Option<&mut S>,
+        ask: Option<AskView<'_>>,
         known: Option<&Digest>,
-        ctx: &mut Context<P>,
-    ) -> Result<(Option<Write>, Digest), String>
-    where
-        P: Remote + HandledBy<S>,
-    {
+    ) -> Result<(Option<Write>, Digest), String> {
         let known = known.filter(|_| !self.filling.is_listed(key));
         let key = self.filling.table.key_value(key);
-        let rows = state.map(|state| self.rows(state, &key, Actor::of(&ctx.handle()), ctx));
+        let rows = ask.map(|ask| self.rows(&key, ask));
         Ok(self.compare(key.ok(), rows.transpose()?.unwrap_or_default(), known))
     }
 
@@ -124,13 +104,18 @@ impl View {
     }
 }
 
-/// Has the `PendingReply` of a decoded query.
-struct Port(Actor, Box<dyn Any>);
-
-impl PortSource for Port {
-    fn make<T: TypedPort>(&mut self, _: ReplyCodec<T::Reply, T::Error>) -> T {
-        let (port, pending) = PendingReply::<T::Reply, T::Error>::open(self.0.clone());
-        self.1 = Box::new(pending);
-        T::new(port)
+/// Calls the handler of an encoded query, and returns its reply.
+pub(crate) fn ask<P: Remote + HandledBy<S>, S>(
+    state: &mut S,
+    query: &[u8],
+    actor: Actor,
+    ctx: &mut Context<P>,
+) -> Result<Option<HeldReply>, String> {
+    let (query, reply) = HeldReply::decode_message::<P>(query, Some(actor), false)?;
+    let handler = pin!(extend::call_handler(state, query, ctx));
+    match handler.poll(&mut task::Context::from_waker(Waker::noop())) {
+        Poll::Ready(Ok(())) => Ok(reply),
+        Poll::Ready(Err(failure)) => Err(plain(&failure)),
+        Poll::Pending => Err("it awaits; make it a plain `fn`".to_owned()),
     }
 }

@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::task::Poll;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use tokio::net::lookup_host;
 use tokio::task::{AbortHandle, spawn_blocking};
 use tokio::time::timeout;
@@ -20,6 +21,7 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 use super::failure::{Failure, Failures};
 use super::server::Server;
 use super::tls::{Mode, Tls};
+use crate::backend::postgres::io_thread;
 use crate::backend::postgres::statement::is_writable;
 
 type Stream = <MakeRustlsConnect as MakeTlsConnect<Socket>>::Stream;
@@ -49,7 +51,7 @@ impl Login {
         on_notice: impl Fn(DbError) + Send + 'static,
     ) -> (Client, AbortHandle) {
         let mut connection = self.connection;
-        let task = tokio::spawn(async move {
+        let task = io_thread::spawn(async move {
             // After an error, the client's calls fail because the connection is dropped.
             while let Some(Ok(message)) = poll_fn(|cx| connection.poll_message(cx)).await {
                 if let AsyncMessage::Notice(notice) = message {
@@ -57,7 +59,7 @@ impl Login {
                 }
             }
         });
-        (self.client, task.abort_handle())
+        (self.client, task)
     }
 }
 
@@ -165,7 +167,8 @@ impl Route {
                 failure_with_tls: None,
             }))
         };
-        match timeout(self.timeout, log_in).await {
+        // In a box, because the drop of the driver's futures is long, and each caller would get a copy.
+        match timeout(self.timeout, log_in.boxed()).await {
             Ok(Ok(login)) => login.ok_or(Failure::ReadOnly),
             Ok(Err(error)) => Err(Failure::Driver(error)),
             Err(_) => Err(Failure::Timeout(self.timeout)),
