@@ -72,8 +72,27 @@ impl Drop for Bomb {
     }
 }
 
+#[actor]
+enum Gauge {
+    #[reply(String)]
+    Unit,
+}
+
+struct GaugeState;
+
+#[handlers]
+impl GaugeActor for GaugeState {
+    // An item in the body does not shadow the return type.
+    fn unit(&self) -> String {
+        type String = char;
+        let unit = String::from(b'm').to_string();
+        unit
+    }
+}
+
 fn main() -> zctor::Result<()> {
     let system = System::new()?;
+    assert_eq!(Gauge::spawn(&system, GaugeState).unit().wait()?, "m");
     let parser = Parser::spawn(&system, Numbers::default());
     parser.feed(String::new())?;
     parser.feed("1 2 3".to_owned())?;

@@ -12,10 +12,10 @@ use super::inspect;
 use super::model::{Broken, Handler, Handlers, Item};
 use super::names;
 use super::panics::panic;
-use super::plain_body::without_closure;
 use super::reading::reading;
 use crate::expand::holds;
 use crate::model::names::{call_site_at, diagnostic_span, unraw};
+use crate::model::plain_types::is_plain;
 use crate::parse::value::compact;
 use crate::syntax::{FnArg, ImplItem, ImplItemFn, Pat};
 use crate::tokens;
@@ -157,13 +157,47 @@ fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> T
     let future = ready_future(zp, &output, spot);
     let ready = match reading.map(|reading| reading.call) {
         Some(call) => quote_spanned!(at=> { #inside #zp::ready(#call) }),
-        None => without_closure(function, zp, &inside, at).unwrap_or_else(|| {
+        // The condition keeps the call of `ready` reachable after a body that diverges.
+        None if !needs_closure(function) => {
+            quote_spanned!(at=> { #inside if true #body #zp::ready(()) })
+        }
+        None => {
             let body = closure_body(function, at);
             let closure = quote_spanned!(diagnostic_span(sig.fn_token.span)=> move ||);
             quote_spanned!(at=> { #inside #zp::ready_with(#closure -> #output #body) })
-        }),
+        }
     };
     quote!(#attrs #vis #fn_token #name #lifetimes #inputs -> #future #clause #ready)
+}
+
+/// Returns true if the body of a handler needs a closure, which doubles the time to check a short one.
+fn needs_closure(function: &ImplItemFn) -> bool {
+    let sig = &function.sig;
+    let mut dropped = sig.typed();
+    dropped.retain(|it| !matches!(it.ty, Type::Reference(_)) && !is_plain(&it.ty));
+    // The compiler explains a value of a wrong type by the closure's return type. A closure drops
+    // parameters in another order than a function, and that order must not depend on the body.
+    !matches!(sig.output, ReturnType::Default)
+        || dropped.len() > 1
+        || may_return(function.body.stream())
+}
+
+/// Returns true if a body may be left before its end, also by a macro or an attribute.
+fn may_return(body: TokenStream) -> bool {
+    let mut after_bang = false;
+    for tree in body {
+        let returns = match &tree {
+            TokenTree::Group(group) => after_bang || may_return(group.stream()),
+            TokenTree::Punct(mark) => matches!(mark.as_char(), '?' | '#'),
+            TokenTree::Ident(word) => word == "return" || word == "await",
+            TokenTree::Literal(_) => false,
+        };
+        if returns {
+            return true;
+        }
+        after_bang = matches!(&tree, TokenTree::Punct(mark) if mark.as_char() == '!');
+    }
+    false
 }
 
 /// Returns the body as one of a closure that captures its parameters whole.

@@ -22,7 +22,6 @@ mod model;
 mod names;
 mod panics;
 mod parse;
-mod plain_body;
 mod reading;
 mod ready;
 mod refusals;
