@@ -65,7 +65,11 @@ fn endless_chain_leaves_turns_to_the_backlog_of_its_runner() {
 
 #[test]
 fn end_of_the_pause_or_a_rescue_shares_the_backlog() {
-    assert_eq!(runners_after(|host| host.seats.sit().keeps.set(false)), 3);
+    let end_pause = |host: &Arc<Host>| {
+        host.seats.sit().keeps.set(false);
+        host.ticker.tick();
+    };
+    assert_eq!(runners_after(end_pause), 3);
     assert_eq!(
         runners_after(|host| Arc::clone(host).check(&mut |_| true)),
         3

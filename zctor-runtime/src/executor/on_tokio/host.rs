@@ -25,6 +25,9 @@ use crate::util::catch_panic;
 /// because the handlers need that.
 const CHAIN: usize = 128;
 
+/// A decision to keep a backlog holds for so many tasks, or until a tick, because it reads the clock.
+const POLLS_PER_DECISION: usize = 16;
+
 /// The tokio runtime of a system, with the runners that the system has on it.
 pub(super) struct Host {
     pub(super) seats: Arc<Seats>,
@@ -93,6 +96,13 @@ impl Host {
 
     /// Returns true during a pause. Otherwise gives the tasks of the backlog to other runners.
     fn keep_or_share(self: &Arc<Host>, local: &Local) -> bool {
+        let moment = (
+            self.ticker.count(),
+            local.seat.progress.turns() / POLLS_PER_DECISION,
+        );
+        if local.decided_at.replace(moment) == moment && local.has_backlog.get() {
+            return true;
+        }
         let keeps = self.sharing.is_paused(&self.seats, local);
         let had_backlog = local.has_backlog.replace(keeps);
         if keeps {
@@ -284,6 +294,7 @@ impl RunnerTask {
         if std::mem::take(&mut self.has_backlog) {
             runner.backlog.move_to(&local.seat.backlog);
             local.has_backlog.set(true);
+            host.ticker.demand();
             host.keep_or_share(&local);
         }
         let outer = worker_index();

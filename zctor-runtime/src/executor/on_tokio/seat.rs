@@ -39,7 +39,7 @@ pub(super) struct Seat {
     pub(super) rate: MessageRate,
     /// The runners that tokio may keep for this thread, where no other worker can steal them.
     pub(super) kept: KeptRunners,
-    /// One of those runners may have a backlog.
+    /// One of those runners may have a backlog. Only a rescue clears this, and a needless one is harmless.
     pub(super) has_yielded_backlog: AtomicBool,
     /// The turn of `progress` in which the monitor thread has last woken another worker.
     pub(super) nudged_at: AtomicUsize,
@@ -101,6 +101,8 @@ pub(super) struct Local {
     /// The last decision of `sharing.rs` for this thread, and the time at which it expires.
     pub(super) keeps: Cell<bool>,
     pub(super) decided_until: Cell<Instant>,
+    /// The tick and the group of tasks in which it was last asked for.
+    pub(super) decided_at: Cell<(u32, usize)>,
     /// The current task, if it was woken while it ran.
     pub(super) yielded: Cell<Option<Runnable>>,
 }
@@ -177,6 +179,7 @@ impl Seats {
             has_backlog: Cell::new(false),
             keeps: Cell::new(false),
             decided_until: Cell::new(Instant::now()),
+            decided_at: Cell::default(),
             yielded: Cell::new(None),
         });
         forget_closed();
