@@ -186,9 +186,10 @@ impl Residents {
 
     /// Lists an idle actor. Returns true if the caller has to start a sweeper.
     pub(crate) fn list(&self, actor: &dyn Resident, now: u64) -> (bool, Vec<Waker>) {
+        let entry = actor.boxed();
         let mut table = lock(&self.table);
         table.count_idle(&mut lock(&actor.usage().place));
-        table.insert(actor.boxed());
+        table.insert(entry);
         let needs_sweeper = !std::mem::replace(&mut table.has_sweeper, true);
         (needs_sweeper, table.advance(now))
     }

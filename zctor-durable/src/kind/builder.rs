@@ -244,7 +244,7 @@ impl<P: DurableActor> DurableBuilder<P> {
         self
     }
 
-    /// Like [`SpawnDurable::durable`], with these settings. Its bound means `P: HandledBy<S>, S: DurableState`.
+    /// Like [`SpawnDurable::durable`], with these settings. `HasState` means `P: HandledBy<S>, S: DurableState`.
     pub fn build<S>(
         self,
         store: &Store,

@@ -14,11 +14,12 @@ use super::shared::KindState;
 use super::typed::{Factory, TypedParts};
 
 pub(super) struct KeyHandler<K, S> {
-    entity: Entity,
     key: K,
     factory: Factory<K, S>,
-    /// None unless the entity is loaded.
+    /// None until the entity loads it, and after the entity has discarded it.
     state: Option<S>,
+    /// Dropped last, because a repair that waits for its pass must not overlap with the old state.
+    entity: Entity,
 }
 
 impl<K, S> KeyHandler<K, S> {

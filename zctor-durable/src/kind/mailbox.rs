@@ -29,7 +29,7 @@ pub(super) trait Mailbox: Send {
         is_committed: bool,
     ) -> Result<Option<HeldReply>, String>;
     fn has_query(&self) -> bool;
-    /// Queues the message. Returns false if it was refused, and is dropped, which may panic.
+    /// Queues the message. Returns false if it is refused. It is then dropped, which may panic.
     fn deliver(&mut self, input: Input) -> bool;
 }
 

@@ -58,6 +58,7 @@ pub struct Context<P: Protocol> {
     pub(crate) own: Option<Box<Mutex<Own<P>>>>,
 }
 
+/// An actor's local events, and the hook that takes a durable actor's effects. It may have only one.
 pub(crate) struct Own<P: Protocol> {
     events: Option<Box<dyn AnyLocalEvents<P>>>,
     /// Not a part of the events, whose code would then be compiled for each durable enum.

@@ -226,7 +226,8 @@ impl Backend for Postgres {
         });
         let done = self.run(Via::Own(Purpose::Write), work);
         Box::pin(async move {
-            let result = done.await.map_err(Failed::Unknown)?.map(Erased::restore);
+            let result = done.await.map_err(Failed::Unknown)?;
+            let result = result.map(Erased::restore::<(Commit, Heads)>);
             result.map_err(|fault| fault.into_failed(&shared.pool.target))
         })
     }
