@@ -10,7 +10,7 @@ use crate::package;
 use crate::programs::{DURABLE, PLAIN, Program};
 
 /// The most lines for each further actor: about 3 % above the count with Rust 1.95 on x86-64 Linux.
-const LIMITS: [(&str, Program, i64); 2] = [("plain", PLAIN, 18_600), ("durable", DURABLE, 60_000)];
+const LIMITS: [(&str, Program, i64); 2] = [("plain", PLAIN, 18_700), ("durable", DURABLE, 52_000)];
 
 /// The number of messages of each actor.
 const MESSAGES: usize = 10;
