@@ -68,6 +68,38 @@ fn actors_that_a_blocked_handler_has_woken_run_on_another_worker() {
     });
 }
 
+#[test]
+fn actor_that_a_blocked_task_has_woken_runs_on_another_worker() {
+    within(60, || {
+        let runtime = multi_thread(2);
+        let system = runtime.block_on(async { impatient().quiet().build().unwrap() });
+        // The system knows a worker only once that has run an actor.
+        let on_each_worker = [Gate::default(), Gate::default()].map(|gate| {
+            let blocked = clerk(&system).block(gate.clone(), Vec::new()).send();
+            gate.await_arrival();
+            (gate, blocked)
+        });
+        for (gate, blocked) in on_each_worker {
+            gate.open();
+            blocked.wait().unwrap();
+        }
+        let told = clerk(&system);
+        for count in 0..3 {
+            assert_eq!(told.total().wait().unwrap(), count);
+            let gate = Gate::default();
+            let for_task = (told.clone(), gate.clone());
+            runtime.spawn(async move {
+                let (told, gate) = for_task;
+                told.add().unwrap();
+                gate.pass();
+            });
+            gate.await_arrival();
+            assert_eq!(told.total().wait().unwrap(), count + 1);
+            gate.open();
+        }
+    });
+}
+
 #[actor]
 enum Spinner {
     Spin,

@@ -60,6 +60,8 @@ impl Host {
         };
         if !local.is_running.get() {
             self.hand_over(&local, task);
+            // The sender may block this thread before the runner is polled.
+            self.ticker.notice_task();
         } else if yielded {
             local.yielded.set(Some(task));
         } else {
@@ -256,16 +258,14 @@ impl Host {
 impl BorrowedThreads for Host {
     fn check(self: Arc<Self>, is_stalled: &mut dyn FnMut(&Progress) -> bool) {
         for seat in self.seats.all() {
-            // Between two polls of a runner, a task of the program may block the thread as well.
-            let is_stalled = is_stalled(&seat.progress)
-                && (seat.has_yielded_backlog.swap(false, SeqCst) || seat.progress.task().is_some());
             // With one thread a rescue gains nothing, and a paused clock could jump meanwhile.
-            if is_stalled && !self.seats.has_one_thread {
+            if is_stalled(&seat.progress) && !self.seats.has_one_thread {
+                // Even outside of our tasks, because a task of the program may block the thread.
                 self.rescue(&seat);
                 // The stalled worker may be the one that waited for sockets and timers, and then
                 // the others sleep until they get a task.
                 let turns = seat.progress.turns();
-                if seat.nudged_at.swap(turns, Relaxed) != turns {
+                if seat.progress.task().is_some() && seat.nudged_at.swap(turns, Relaxed) != turns {
                     self.seats.runtime.spawn(async {});
                 }
             }
@@ -311,7 +311,6 @@ impl RunnerTask {
             host.put(runner, next);
             local.seat.kept.yielded(runner.number);
             if self.has_backlog {
-                local.seat.has_yielded_backlog.store(true, SeqCst);
                 host.ticker.demand();
             }
             // Unlike a plain wake, this lets tokio poll its sockets and timers first.

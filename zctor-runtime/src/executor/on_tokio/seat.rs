@@ -39,8 +39,6 @@ pub(super) struct Seat {
     pub(super) rate: MessageRate,
     /// The runners that tokio may keep for this thread, where no other worker can steal them.
     pub(super) kept: KeptRunners,
-    /// One of those runners may have a backlog. Only a rescue clears this, and a needless one is harmless.
-    pub(super) has_yielded_backlog: AtomicBool,
     /// The turn of `progress` in which the monitor thread has last woken another worker.
     pub(super) nudged_at: AtomicUsize,
     has_thread_ended: AtomicBool,
