@@ -218,6 +218,28 @@ fn kill_drops_the_future() {
 }
 
 #[test]
+fn kill_during_a_poll_of_the_future_is_no_orderly_exit() {
+    within(120, || {
+        let system = quiet();
+        for _ in 0..300 {
+            let (polled, polls) = std::sync::mpsc::sync_channel(1);
+            let (sender, _dropped) = channel();
+            let mut state = Box::pin(never(Guard(sender)));
+            // It wakes itself, so the kill often comes in the middle of a poll.
+            let restless = std::future::poll_fn(move |cx| {
+                let _ = polled.try_send(());
+                cx.waker().wake_by_ref();
+                state.as_mut().poll(cx)
+            });
+            let store = Store::spawn_from(&system, restless);
+            polls.recv().unwrap();
+            store.kill();
+            assert!(matches!(store.stopped().wait(), Ok(ExitReason::Killed)));
+        }
+    });
+}
+
+#[test]
 fn stop_drops_the_future_when_no_message_waits() {
     within(10, || {
         let system = quiet();

@@ -118,6 +118,12 @@ where
 /// Returns true if the state is not needed any more: the actor is to end, and no message waits that
 /// it has to handle before.
 pub(crate) fn is_cancelled<P: Protocol>(cell: &Cell<P>) -> bool {
+    // A kill during this poll must not look like an orderly exit. It has woken the task, which ends
+    // the incarnation in its next poll. It is checked last, because it also closes the mailbox.
+    is_unneeded(cell) && !cell.is_killed()
+}
+
+fn is_unneeded<P: Protocol>(cell: &Cell<P>) -> bool {
     if cell.is_over() {
         return true;
     }
