@@ -122,7 +122,9 @@ impl StealBackoff {
             Phase::Stealing => Phase::Measuring,
             Phase::Measuring if rate < self.high_rate => Phase::Stealing,
             Phase::Measuring => {
-                self.best = rate.max(self.best * DECAY);
+                // Rare measurements decay more, or one fast window would prevent pauses for a second.
+                let decay = DECAY.powi(1 - self.score.min(0));
+                self.best = rate.max(self.best * decay);
                 let windows = 1 << self.score.max(0);
                 Phase::Paused { windows }
             }
@@ -184,6 +186,13 @@ mod tests {
             lost += step * u32::from(paused);
         }
         assert!((16..300).contains(&lost.as_millis()), "{lost:?}");
+    }
+
+    #[test]
+    fn fast_start_does_not_prevent_pauses_for_long() {
+        let backoff = &mut StealBackoff::new(Instant::now(), HIGH_RATE);
+        pauses(backoff, 10, steady(12.0, 6.0));
+        assert!(pauses(backoff, 1_000, steady(2.0, 6.0)) > 700);
     }
 
     #[test]
