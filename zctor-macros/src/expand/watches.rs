@@ -35,7 +35,8 @@ pub(super) fn watches(actor: &Actor, clause: &TokenStream) -> (TokenStream, Toke
     (structure, items)
 }
 
-/// Returns the impls that report `watch(key).until(…)` and `watch(key).await`.
+/// Returns the impls that report `watch(key).until(…)` and `watch(key).await`. Rustdoc does not get the
+/// future, because it reports the bound that never holds when it resolves the output.
 fn without_query(actor: &Actor) -> TokenStream {
     let zp = library();
     let generics = &actor.generics;
@@ -57,6 +58,7 @@ fn without_query(actor: &Actor) -> TokenStream {
                 &__zctor_cluster::WithoutQuery(#zp::PhantomData)
             }
         }
+        #[cfg(not(doc))]
         impl #parameters #zp::Future for __ZctorWatches #arguments #never {
             type Output = <#protocol as __zctor_cluster::NamesQuery>::Unknown;
             #[inline]
