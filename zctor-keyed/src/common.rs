@@ -186,7 +186,7 @@ impl Common {
         actor.end_if_unneeded()
     }
 
-    /// Asks the actors to stop whose idle time is over, for as long as any is listed.
+    /// Asks the actors to stop whose idle timeout has expired, for as long as any is listed.
     async fn sweep(&self, idle: Duration) {
         while !self.system.is_shutting_down() {
             let (sweep, wakers) = self.residents.expire(self.expiry_limit());

@@ -35,7 +35,7 @@ usage: compile-time [--actors n] [--messages n] [--rounds n] [--only row] [--fol
        compile-time crates checkout [--rounds n] [--folder path]
 
   counts         checks the lines of LLVM IR for each further actor; uses CARGO_TARGET_DIR
-  crates         times zctor's crates in a release build, beside those of another checkout
+  crates         times zctor's crates in a release build, here and in another checkout
   --actors n     actors of a program (50)
   --messages n   messages of an actor, half of them asks (10)
   --rounds n     rounds of builds, of which the least counts (3)

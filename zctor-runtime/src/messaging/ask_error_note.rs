@@ -13,7 +13,7 @@ use crate::messaging::reply_channel::Reply;
 /// further fields.
 macro_rules! for_variants {
     ($($variant:ident $(($field:ident))?),* $(,)?) => {
-        /// Returns the name of the variant, and that of the message unless the handler answered.
+        /// Returns the name of the variant, and the name of the message unless the handler answered.
         pub(super) fn names(&self) -> (&'static str, Option<&'static str>) {
             match self {
                 AskError::Failed(_) => ("Failed", None),

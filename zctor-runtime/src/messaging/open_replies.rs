@@ -18,7 +18,7 @@ thread_local! {
 
 /// Calls `poll`, and counts the replies that handlers get meanwhile for `actor`.
 pub(crate) fn count_for<T>(actor: Weak<dyn AnyActor>, poll: impl FnOnce() -> T) -> T {
-    // Set back also if a handler panics.
+    // Restored even if a handler panics.
     let _before = scopeguard::guard(POLLED.replace(Some(actor)), |before| POLLED.set(before));
     poll()
 }

@@ -132,7 +132,7 @@ thread_local! {
 /// Drops the state of an actor that will be restarted. Replies in it carry the actor's id, so that
 /// their callers get `Stopped`: when they look, the actor may run again.
 pub(crate) fn ended_with(actor: ActorId, dropping: impl FnOnce()) {
-    // Set back also if the drop panics. A function pointer gives all callers one type of guard.
+    // Restored even if the drop panics. A function pointer gives all callers one type of guard.
     let restore: fn(_) = |before| ENDED.set(before);
     let _before = scopeguard::guard(ENDED.replace(Some(actor)), restore);
     dropping();
