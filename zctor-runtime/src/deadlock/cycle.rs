@@ -157,15 +157,12 @@ pub(crate) fn knot<N: Clone, E: Clone>(
         }
         members.push((node, own));
     }
-    let (mut place, mut wait) = closing?;
+    let mut edge = Some(closing?);
     let mut path = Vec::new();
-    loop {
+    while let Some((place, wait)) = edge {
         let (node, from) = &found[place];
         path.push((node.clone(), wait));
-        match from {
-            Some((before, how)) => (place, wait) = (*before, how.clone()),
-            None => break,
-        }
+        edge = from.clone();
     }
     path.reverse();
     Some(Knot { members, path })

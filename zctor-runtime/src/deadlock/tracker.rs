@@ -399,11 +399,10 @@ pub(crate) fn block(waker: &Waker) -> Option<Blocked> {
     }
     let owner = OWNER.with_borrow(Option::clone)?;
     ACTOR.set(waker.data() as usize);
-    let waits = false;
     Some(Blocked {
         owner,
         before,
-        waits,
+        waits: false,
     })
 }
 

@@ -1,6 +1,5 @@
 //! Background tasks of the runtime: futures that run beside the actors.
 
-use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 

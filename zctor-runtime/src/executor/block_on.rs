@@ -2,7 +2,6 @@
 
 use std::cell::{Cell, RefCell};
 use std::fmt;
-use std::future::Future;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -336,17 +335,15 @@ fn simulate_until_woken(waker: &ThreadWaker, simulations: &[Rc<dyn Simulation>])
 pub struct WaitInHandler(Refusal);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[cfg_attr(not(feature = "tokio"), allow(dead_code))]
 enum Refusal {
     /// Other actors need the thread.
     Worker,
     /// The tokio runtime of the handlers needs it.
-    #[cfg_attr(not(feature = "tokio"), allow(dead_code))]
     Runtime,
     /// It is one of several workers of the tokio runtime that runs the actors.
-    #[cfg_attr(not(feature = "tokio"), allow(dead_code))]
     TokioWorker,
     /// It has left the `block_on` of the tokio runtime that runs the actors.
-    #[cfg_attr(not(feature = "tokio"), allow(dead_code))]
     Undriven,
 }
 

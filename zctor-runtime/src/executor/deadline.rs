@@ -3,7 +3,6 @@
 //! When a system has shut down, no clock runs any more, so all waits with a time limit end at once.
 
 use std::fmt;
-use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};

@@ -40,7 +40,6 @@ mod without_tokio {
 
 #[cfg(feature = "tokio")]
 mod with_tokio {
-    use std::future::Future;
     use std::io;
     use std::pin::pin;
     use std::sync::atomic::AtomicBool;

@@ -284,12 +284,11 @@ impl fmt::Display for EventKind {
                 f.write_str(": its mailbox was full")
             }
             EventKind::Blocked { place, so_long } => {
-                write!(f, "has blocked a worker for {so_long:?} {}", place)
+                write!(f, "has blocked a worker for {so_long:?} {place}")
             }
             EventKind::GivenUp { place } => write!(
                 f,
-                "was killed, but blocks its thread {}: it counts as dead",
-                place
+                "was killed, but blocks its thread {place}: it counts as dead"
             ),
             EventKind::ShutdownFailed {
                 limit,

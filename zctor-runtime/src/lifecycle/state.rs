@@ -1,7 +1,6 @@
 //! The state of an actor (starting, started, ended), and the wakers of those that wait for a
 //! change.
 
-use std::future::Future;
 use std::pin::Pin;
 use std::sync::Mutex;
 use std::task::{Context, Poll};

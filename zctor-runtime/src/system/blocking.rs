@@ -1,7 +1,6 @@
 //! The future of blocking work, which runs on threads of its own.
 
 use std::fmt;
-use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};

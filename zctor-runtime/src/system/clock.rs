@@ -2,7 +2,6 @@
 //! sleeps, time limits, circuit breakers, rate limiters.
 
 use std::fmt;
-use std::future::{Future, IntoFuture};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant, SystemTime};

@@ -1,7 +1,6 @@
 //! The readers of a system's event log.
 
 use std::fmt;
-use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};

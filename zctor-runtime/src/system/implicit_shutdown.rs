@@ -1,6 +1,6 @@
 //! Shutdowns that the program does not await: at the drop of the system or of its tokio runtime.
 
-use std::future::{Future, poll_fn};
+use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Poll;

@@ -141,10 +141,14 @@ impl System {
 
     /// Returns a system that does not keep `inner` running.
     pub(crate) fn of(inner: &Arc<SystemInner>) -> System {
+        System::in_role(inner, Role::Actors)
+    }
+
+    fn in_role(inner: &Arc<SystemInner>, role: Role) -> System {
         System {
             inner: Arc::clone(inner),
             owner: None,
-            role: Role::Actors,
+            role,
         }
     }
 
@@ -235,10 +239,7 @@ impl System {
     /// ```
     #[must_use]
     pub fn unowned(&self) -> System {
-        System {
-            role: self.role,
-            ..System::of(&self.inner)
-        }
+        System::in_role(&self.inner, self.role)
     }
 
     /// Returns true once a shutdown has begun, and also after it has completed. A readiness probe can
@@ -414,11 +415,9 @@ impl System {
 
 impl Drop for Owner {
     fn drop(&mut self) {
-        let system = Arc::clone(&self.0);
-        if system.executor.is_terminated() {
-            return;
+        if !self.0.executor.is_terminated() {
+            shut_down_unowned(Arc::clone(&self.0));
         }
-        shut_down_unowned(system);
     }
 }
 

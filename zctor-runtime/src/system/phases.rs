@@ -86,11 +86,8 @@ impl Phases {
 
     pub(crate) fn has_hooks_after(&self, phase: ShutdownPhase) -> bool {
         let state = lock(&self.state);
-        state
-            .hooks
-            .keys()
-            .next_back()
-            .is_some_and(|key| key.0 > phase)
+        let last = state.hooks.last_key_value();
+        last.is_some_and(|(key, _)| key.0 > phase)
     }
 
     /// Makes the hooks of a phase due, unless another caller of the shutdown has done so.

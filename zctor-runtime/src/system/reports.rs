@@ -3,9 +3,7 @@
 
 use std::any::TypeId;
 use std::fmt;
-use std::time::Duration;
 
-use crate::executor::Replacement;
 use crate::exit::ShutdownReason;
 use crate::exit::crash::Crash;
 use crate::failure::Failure;
@@ -32,29 +30,6 @@ impl SystemInner {
         self.report(
             entry.actor(supervisor),
             format_args!("supervisor {supervisor} {text}"),
-        );
-    }
-
-    /// Reports a worker thread that `holder` blocks.
-    pub(crate) fn report_blocked(
-        &self,
-        actor: Option<&ActorLabel>,
-        holder: &str,
-        so_long: Duration,
-        relief: &Replacement,
-    ) {
-        let then = match relief {
-            Replacement::Replaced => "another thread does its work now".to_owned(),
-            Replacement::NoMore(most) => format!("it is not replaced, as {most} are already"),
-            Replacement::Refused(error) => format!("it cannot be replaced: {error}"),
-            Replacement::NotOurs => "it belongs to tokio, and cannot be replaced; use \
-                 `ctx.spawn_blocking` or `#[actor(thread = dedicated)]`"
-                .to_owned(),
-        };
-        let (entry, millis) = (LogEntry::warn("blocked"), so_long.as_millis());
-        self.report(
-            LogEntry { actor, ..entry },
-            format_args!("a worker is held up for {millis} ms by {holder}; {then}"),
         );
     }
 

@@ -22,10 +22,7 @@ impl System {
             Role::Actors => Role::Service,
             service => service,
         };
-        System {
-            role,
-            ..System::of(&self.inner)
-        }
+        System::in_role(&self.inner, role)
     }
 
     /// Like [`for_services`](System::for_services), for a service that only tests use and that
@@ -42,10 +39,7 @@ impl System {
             true => Role::ServiceOnTokio,
             false => Role::Service,
         };
-        System {
-            role,
-            ..System::of(&self.inner)
-        }
+        System::in_role(&self.inner, role)
     }
 
     /// Makes a phase of the shutdown wait until the result is dropped, or until the phase times

@@ -6,7 +6,7 @@
 //! (`phases.rs`).
 
 use std::fmt;
-use std::future::{Future, poll_fn};
+use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Acquire;
@@ -76,11 +76,10 @@ impl Shutdown {
                 Err(_) => shut_down(system).await,
             }
         });
-        let note = Note::default();
         Shutdown {
             end,
             executor,
-            note,
+            note: Note::default(),
         }
     }
 
@@ -98,23 +97,18 @@ impl Future for Shutdown {
     type Output = Result<(), Failure>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let Shutdown {
-            end,
-            executor,
-            note,
-        } = &mut *self;
-        let cycle = note.verdict();
-        let polled = end.as_mut().poll(cx);
+        let cycle = self.note.verdict();
+        let polled = self.end.as_mut().poll(cx);
         if polled.is_ready() {
-            note.clear();
+            self.note.clear();
         } else if let Some(cycle) = cycle {
-            note.clear();
+            self.note.clear();
             return Poll::Ready(Err(Failure::msg(format!(
                 "deadlock: {cycle}; that goes on when this handler has returned"
             ))));
-        } else if executor.in_actor_task() {
+        } else if self.executor.in_actor_task() {
             let target = || Arc::<Waits>::default() as _;
-            note.pending(cx, &target, "", Awaited::Shutdown, None);
+            self.note.pending(cx, &target, "", Awaited::Shutdown, None);
         }
         polled
     }

@@ -51,8 +51,21 @@ impl StallHandler for SystemInner {
                 (None, Some(_)) => "an actor that has ended".to_owned(),
                 (None, None) => "a piped future or another task".to_owned(),
             };
+            let then = match relief {
+                Replacement::Replaced => "another thread does its work now".to_owned(),
+                Replacement::NoMore(most) => format!("it is not replaced, as {most} are already"),
+                Replacement::Refused(error) => format!("it cannot be replaced: {error}"),
+                Replacement::NotOurs => "it belongs to tokio, and cannot be replaced; use \
+                     `ctx.spawn_blocking` or `#[actor(thread = dedicated)]`"
+                    .to_owned(),
+            };
+            let (entry, millis) = (LogEntry::warn("blocked"), so_long.as_millis());
             let label = actor.map(|actor| actor.label());
-            self.report_blocked(label.as_ref(), &holder, so_long, relief);
+            let actor = label.as_ref();
+            self.report(
+                LogEntry { actor, ..entry },
+                format_args!("a worker is held up for {millis} ms by {holder}; {then}"),
+            );
         }
     }
 

@@ -28,6 +28,7 @@ struct State {
     logs: Vec<Log>,
 }
 
+#[derive(Default)]
 struct Log {
     number: u64,
     protocol: Box<str>,
@@ -102,9 +103,7 @@ impl FollowLogs {
                 number: state.numbers,
                 protocol: protocol.into(),
                 message: message.into(),
-                entries: Vec::new(),
-                tickets: 0,
-                cut: false,
+                ..Log::default()
             });
             state.numbers
         })

@@ -3,7 +3,7 @@
 //! The code of a `BTreeMap` is long, and compiled anew for each type of keys and values. So all maps
 //! share one type of `BTreeMap`, from ranks to positions in a list of values.
 
-use std::collections::{BTreeMap, btree_map};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Bound::{self, Excluded, Included, Unbounded};
 use std::ops::Range;
@@ -97,17 +97,12 @@ impl<K: Key, V> OrderedMap<K, V> {
     }
 
     pub(crate) fn first_key(&self) -> Option<K> {
-        self.first(Unbounded)
+        Some(self.iter().next()?.0)
     }
 
     /// Returns the next key.
     pub(crate) fn key_after(&self, key: K) -> Option<K> {
-        self.first(Excluded(key.rank()))
-    }
-
-    fn first(&self, from: Bound<Rank>) -> Option<K> {
-        let (_, position) = self.positions.range((from, Unbounded)).next()?;
-        Some(self.values[*position].0)
+        Some(self.between(Excluded(key.rank()), Unbounded).next()?.0)
     }
 
     /// Returns all keys in order.
@@ -120,15 +115,19 @@ impl<K: Key, V> OrderedMap<K, V> {
     }
 
     /// Iterates in the order of the keys.
-    pub(crate) fn iter(&self) -> Iter<'_, K, V> {
+    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (K, &V)> {
         self.between(Unbounded, Unbounded)
     }
 
-    fn between(&self, from: Bound<Rank>, to: Bound<Rank>) -> Iter<'_, K, V> {
-        Iter {
-            positions: self.positions.range((from, to)),
-            values: &self.values,
-        }
+    fn between(
+        &self,
+        from: Bound<Rank>,
+        to: Bound<Rank>,
+    ) -> impl DoubleEndedIterator<Item = (K, &V)> {
+        self.positions.range((from, to)).map(|(_, position)| {
+            let (key, value) = &self.values[*position];
+            (*key, value)
+        })
     }
 
     /// Returns the values in any order, and frees the map bit by bit.
@@ -185,7 +184,10 @@ impl<K: Key, V> OrderedMap<K, V> {
 
 impl<V> OrderedMap<u64, V> {
     /// Iterates over a range of keys, whose start is not above its end.
-    pub(crate) fn range(&self, keys: &Range<u64>) -> Iter<'_, u64, V> {
+    pub(crate) fn range(
+        &self,
+        keys: &Range<u64>,
+    ) -> impl DoubleEndedIterator<Item = (u64, &V)> + use<'_, V> {
         self.between(Included(keys.start.rank()), Excluded(keys.end.rank()))
     }
 
@@ -223,28 +225,6 @@ impl<K: Key + fmt::Debug, V: fmt::Debug> fmt::Debug for OrderedMap<K, V> {
 impl<K: Key, V> Default for OrderedMap<K, V> {
     fn default() -> OrderedMap<K, V> {
         OrderedMap::new()
-    }
-}
-
-/// Keys and values, in the order of the keys.
-pub(crate) struct Iter<'a, K, V> {
-    positions: btree_map::Range<'a, Rank, usize>,
-    values: &'a [(K, V)],
-}
-
-impl<'a, K: Key, V> Iterator for Iter<'a, K, V> {
-    type Item = (K, &'a V);
-
-    fn next(&mut self) -> Option<(K, &'a V)> {
-        let (key, value) = &self.values[*self.positions.next()?.1];
-        Some((*key, value))
-    }
-}
-
-impl<'a, K: Key, V> DoubleEndedIterator for Iter<'a, K, V> {
-    fn next_back(&mut self) -> Option<(K, &'a V)> {
-        let (key, value) = &self.values[*self.positions.next_back()?.1];
-        Some((*key, value))
     }
 }
 

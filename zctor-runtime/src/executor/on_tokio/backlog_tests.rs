@@ -37,8 +37,8 @@ fn runners_after(first: fn(&Arc<Host>)) -> usize {
     let host = Arc::new(Host::new(runtime.handle().clone(), own.clone()));
     let (polled, runners) = channel();
     spawn(&host, move |host| {
-        host.seats.sit().keeps.set(true);
-        host.seats.sit().decided_until.set(Instant::now() + LIMIT);
+        let until = Instant::now() + LIMIT;
+        host.seats.sit().decision.set((true, until));
         for polled in vec![polled; 3] {
             spawn(host, move |_| polled.send(tokio::task::try_id()).unwrap());
         }
@@ -66,7 +66,7 @@ fn endless_chain_leaves_turns_to_the_backlog_of_its_runner() {
 #[test]
 fn end_of_the_pause_or_a_rescue_shares_the_backlog() {
     let end_pause = |host: &Arc<Host>| {
-        host.seats.sit().keeps.set(false);
+        host.seats.sit().decision.update(|(_, end)| (false, end));
         host.ticker.tick();
     };
     assert_eq!(runners_after(end_pause), 3);

@@ -86,7 +86,7 @@ impl Host {
         }
     }
 
-    /// Takes the oldest task of the backlog. If the pause is over, shares all others.
+    /// Takes the oldest task of the backlog. If the pause has expired, shares all others.
     #[inline(never)]
     fn pop_backlog(self: &Arc<Host>, local: &Local) -> Option<Runnable> {
         let oldest = local.seat.backlog.pop();

@@ -44,6 +44,7 @@ impl Backlog {
     }
 }
 
+#[derive(Default)]
 pub(super) struct Runner {
     pub(super) number: u64,
     pub(super) hand: AtomicCell<Option<Runnable>>,
@@ -138,9 +139,7 @@ impl Runners {
         let runner = Arc::new(Runner {
             number: *made,
             hand: AtomicCell::new(Some(task)),
-            backlog: Backlog::default(),
-            waker: OnceLock::new(),
-            is_retired: AtomicBool::new(false),
+            ..Runner::default()
         });
         all.insert(*made, Arc::clone(&runner));
         runner

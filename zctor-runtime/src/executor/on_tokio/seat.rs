@@ -97,8 +97,7 @@ pub(super) struct Local {
     /// False if the seat's backlog is certainly empty, which saves its lock.
     pub(super) has_backlog: Cell<bool>,
     /// The last decision of `sharing.rs` for this thread, and the time at which it expires.
-    pub(super) keeps: Cell<bool>,
-    pub(super) decided_until: Cell<Instant>,
+    pub(super) decision: Cell<(bool, Instant)>,
     /// The tick and the group of tasks in which it was last asked for.
     pub(super) decided_at: Cell<(u32, usize)>,
     /// The current task, if it was woken while it ran.
@@ -175,8 +174,7 @@ impl Seats {
             is_running: Cell::new(false),
             has_filled_slot: Cell::new(false),
             has_backlog: Cell::new(false),
-            keeps: Cell::new(false),
-            decided_until: Cell::new(Instant::now()),
+            decision: Cell::new((false, Instant::now())),
             decided_at: Cell::default(),
             yielded: Cell::new(None),
         });

@@ -30,7 +30,8 @@ impl Sharing {
             return false;
         }
         let now = Instant::now();
-        if now > local.decided_until.get()
+        let (mut keeps, mut until) = local.decision.get();
+        if now > until
             && let Ok(mut backoff) = self.0.try_lock()
         {
             local.seat.rate.set_handled(handled());
@@ -38,12 +39,11 @@ impl Sharing {
                 let seats = seats.all().into_iter();
                 seats.map(|seat| seat.rate.sample(passed, HIGH_RATE)).sum()
             });
-            local
-                .keeps
-                .set(pause.is_some() && local.seat.rate.is_high());
-            local.decided_until.set(backoff.next_decision());
+            keeps = pause.is_some() && local.seat.rate.is_high();
+            until = backoff.next_decision();
+            local.decision.set((keeps, until));
         }
         // While another thread decides, the last decision holds for a moment longer.
-        local.keeps.get() && now < local.decided_until.get() + WINDOW
+        keeps && now < until + WINDOW
     }
 }

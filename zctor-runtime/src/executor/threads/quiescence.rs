@@ -7,7 +7,7 @@
 //!
 //! A turn that blocks its thread for long, or waits with `.wait()`, counts as idle.
 
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Condvar, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
 use crate::executor::StallHandler;
@@ -101,7 +101,7 @@ impl Quiescence {
     }
 
     /// Changes the state, and tells the threads that wait for it.
-    fn update<T>(&self, change: impl FnOnce(&mut MutexGuard<'_, State>) -> T) -> T {
+    fn update<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
         let mut state = lock(&self.state);
         let result = change(&mut state);
         if state.waiting > 0 {

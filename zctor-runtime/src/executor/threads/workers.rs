@@ -58,6 +58,7 @@ fn new_worker(index: usize) -> OwnParts {
     (Arc::new(CachePadded::new(worker)), deque, parker)
 }
 
+#[derive(Default)]
 pub(crate) struct Workers {
     initial: Vec<WorkerRef>,
     spares: Mutex<Vec<WorkerRef>>,
@@ -70,19 +71,12 @@ pub(crate) struct Workers {
 
 impl Workers {
     pub(crate) fn new(count: usize) -> (Workers, Vec<OwnParts>) {
-        let (mut initial, mut parts) = (Vec::new(), Vec::new());
+        let (mut workers, mut parts) = (Workers::default(), Vec::new());
         for index in 0..count {
             let own = new_worker(index);
-            initial.push(Arc::clone(&own.0));
+            workers.initial.push(Arc::clone(&own.0));
             parts.push(own);
         }
-        let workers = Workers {
-            initial,
-            spares: Mutex::default(),
-            spare_count: AtomicUsize::new(0),
-            surplus: AtomicUsize::new(0),
-            blocked: AtomicUsize::new(0),
-        };
         (workers, parts)
     }
 
