@@ -161,7 +161,7 @@ async fn call<P, S>(state: &mut S, message: P, given: Vec<Arc<dyn Any + Send + S
 where
     P: HandledBy<S>,
 {
-    let mut harness = HandlerHarness::with(given);
+    let mut harness = HandlerHarness::new(given);
     let mut handled = harness.call(Duration::ZERO, state, message).await;
     handled.timers = harness.take_timers();
     handled

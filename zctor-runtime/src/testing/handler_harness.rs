@@ -39,12 +39,8 @@ pub(crate) struct HandlerHarness<P: Protocol> {
 }
 
 impl<P: Protocol> HandlerHarness<P> {
-    pub(crate) fn new() -> HandlerHarness<P> {
-        HandlerHarness::with(Vec::new())
-    }
-
     #[cfg_attr(not(feature = "extend"), expect(unused_variables))]
-    pub(crate) fn with(given: Vec<Arc<dyn Any + Send + Sync>>) -> HandlerHarness<P> {
+    pub(crate) fn new(given: Vec<Arc<dyn Any + Send + Sync>>) -> HandlerHarness<P> {
         // With seed 0, so that handlers draw the same random numbers each time.
         let executor = SimExecutor::new(Setup::default());
         let system = SystemInner::new("test", Arc::clone(&executor) as _, DEFAULT_LIMIT, true);

@@ -349,14 +349,11 @@ impl<P: Protocol> Got<P> {
         let (text, port) = self.port("failed");
         if let Err(port) = port.fail(Box::new(error)) {
             let found = type_name::<E>();
-            match port.error_type() {
-                Some(wanted) => {
-                    panic!("{text} was failed with a `{found}`, and its error is a `{wanted}`")
-                }
-                None => {
-                    panic!("{text} was failed with a `{found}`, and its `#[reply]` has no `error`")
-                }
-            }
+            let why = match port.error_type() {
+                Some(wanted) => format!("its error is a `{wanted}`"),
+                None => "its `#[reply]` has no `error`".to_owned(),
+            };
+            panic!("{text} was failed with a `{found}`, and {why}");
         }
     }
 

@@ -175,14 +175,15 @@ impl<P: Protocol> Recording<P> {
         drop(forgotten);
     }
 
-    fn push(&self, message: P, kind: P::Kind, now: Instant, incarnation: u64) {
+    fn push(&self, message: P, kind: P::Kind, ctx: &Context<P>) {
+        let now = ctx.cell().system.executor.now();
         let mut inner = lock(&self.0);
         let began = *inner.began.get_or_insert(now);
         inner.all.push_back(Recorded {
             message,
             kind,
             at: now.saturating_duration_since(began),
-            incarnation,
+            incarnation: ctx.cell().incarnation(),
         });
         let over = inner.all.len() > inner.most;
         let oldest = if over { inner.all.pop_front() } else { None };
@@ -208,7 +209,7 @@ impl<P: Protocol> Recording<P> {
         P: HandledBy<S> + Clone,
         S: Send + 'static,
     {
-        let mut harness = HandlerHarness::new();
+        let mut harness = HandlerHarness::new(Vec::new());
         let mut all = Vec::new();
         for recorded in self.messages() {
             let call = harness.call(recorded.at, state, recorded.message);
@@ -228,7 +229,7 @@ impl<P: Protocol> Recording<P> {
         P: HandledBy<S> + Clone,
         S: Send + 'static,
     {
-        let mut harness = HandlerHarness::new();
+        let mut harness = HandlerHarness::new(Vec::new());
         let mut all = Vec::new();
         for recorded in self.messages() {
             let call = harness.call(recorded.at, state, recorded.message);
@@ -272,15 +273,9 @@ impl<P: Protocol + Clone, S> Recorder<P, S> {
         let kind = P::kind(&envelope);
         let mut port = PortSlot::default();
         let message = P::open_with(envelope, &mut port);
-        let incarnation = ctx.cell().incarnation();
         // An ask whose caller has gone is skipped by the actor.
         if !port.0.as_ref().is_some_and(|port| port.is_withdrawn()) {
-            self.recording.push(
-                message.clone(),
-                kind,
-                ctx.cell().system.executor.now(),
-                incarnation,
-            );
+            self.recording.push(message.clone(), kind, ctx);
         }
         envelope = message.seal_with(&mut port);
         #[cfg(feature = "tracing")]

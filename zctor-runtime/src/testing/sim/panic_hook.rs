@@ -74,11 +74,8 @@ pub(crate) fn capture_panics<T>(work: impl FnOnce() -> T) -> Result<T, Failure> 
         let text = Cause::take_text(payload);
         // The last panic that was kept may be another one: a panic that is resumed does not call
         // the hook, and users may have set a hook of their own.
-        let place = last.filter(|last| last.text == text);
-        Failure {
-            text,
-            place: place.and_then(|last| last.place),
-        }
+        last.filter(|last| last.text == text)
+            .unwrap_or(Failure { text, place: None })
     })
 }
 

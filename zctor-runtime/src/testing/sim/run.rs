@@ -50,7 +50,7 @@ impl<T: Outcome, E: fmt::Display> Outcome for Result<T, E> {
 }
 
 /// The result of a run.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Run {
     pub(crate) failure: Option<Failure>,
     pub(crate) steps: u64,
@@ -71,10 +71,8 @@ where
     O: Outcome,
 {
     let mut run = Run {
-        failure: None,
-        steps: 0,
         replay: Replay::new(setup.seed),
-        trace: Trace::default(),
+        ..Run::default()
     };
     // The outer call keeps the panics of the shutdown.
     let outcome = capture_panics(|| {

@@ -195,14 +195,11 @@ impl SimState {
 
     /// Returns the limit that the run has exceeded.
     pub(crate) fn exceeded(&self) -> Option<StallReason> {
-        let Limits { time, steps } = self.limits;
-        let steps = steps
-            .filter(|&limit| self.steps >= limit)
-            .map(StallReason::Steps);
-        let time = time
-            .filter(|&limit| self.elapsed > limit)
-            .map(StallReason::Time);
-        steps.or(time)
+        match (self.limits.steps, self.limits.time) {
+            (Some(limit), _) if self.steps >= limit => Some(StallReason::Steps(limit)),
+            (_, Some(limit)) if self.elapsed > limit => Some(StallReason::Time(limit)),
+            _ => None,
+        }
     }
 
     /// Adds the caller's future to the ready tasks, or removes it.

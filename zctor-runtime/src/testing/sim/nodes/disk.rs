@@ -110,9 +110,7 @@ impl Disk {
     /// # Errors
     /// If there is no such file, or the node's process has exited.
     pub fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        self.0
-            .calling_process()
-            .disk_operation(|disk| disk.rename(from, to))
+        self.operation(|disk| disk.rename(from, to))
     }
 
     /// Removes a file.
@@ -120,9 +118,7 @@ impl Disk {
     /// # Errors
     /// If there is no such file, or the node's process has exited.
     pub fn remove(&self, name: &str) -> io::Result<()> {
-        self.0
-            .calling_process()
-            .disk_operation(|disk| disk.remove(name))
+        self.operation(|disk| disk.remove(name))
     }
 
     /// Like [`DiskFile::sync`], but for the directory: makes the names of files durable,
@@ -135,9 +131,7 @@ impl Disk {
 
     /// Like [`sync`](Disk::sync), but completes immediately.
     pub fn sync_now(&self) -> io::Result<()> {
-        self.0
-            .calling_process()
-            .disk_operation(|disk| disk.sync_directory(u64::MAX))
+        self.operation(|disk| disk.sync_directory(u64::MAX))
     }
 
     /// Returns the number of operations so far: the calls that create, rename, remove,
@@ -210,6 +204,10 @@ impl Disk {
         assert!(!delay.is_empty(), "the range of delays {delay:?} is empty");
         self.0.note(format_args!("its disk syncs in {delay:?}"));
         self.with_state(|disk| disk.sync_delay = delay);
+    }
+
+    fn operation(&self, work: impl FnOnce(&mut DiskState) -> io::Result<()>) -> io::Result<()> {
+        self.0.calling_process().disk_operation(work)
     }
 
     fn with_state<T>(&self, work: impl FnOnce(&mut DiskState) -> T) -> T {
