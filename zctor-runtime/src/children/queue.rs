@@ -1,7 +1,6 @@
 //! The queue of a supervisor: the reports of its children and the commands of its handles, in the
 //! order in which they came. `requests.rs` fills and reads it.
 
-use std::any::Any;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -10,6 +9,7 @@ use crate::children::error::ChildError;
 use crate::children::record::Key;
 use crate::exit::ExitReason;
 use crate::id::ActorLabel;
+use crate::system::registry::AnyActor;
 
 pub(crate) enum Queued {
     Exited(ExitReport),
@@ -35,7 +35,7 @@ pub(crate) struct Command {
 }
 
 /// The actor that a command has started, if it was to start one.
-pub(crate) type Answer = Result<Option<Arc<dyn Any + Send + Sync>>, ChildError>;
+pub(crate) type Answer = Result<Option<Arc<dyn AnyActor>>, ChildError>;
 
 pub(crate) enum Request {
     Restart,

@@ -19,13 +19,14 @@ pub(crate) struct RestartTimes {
 impl RestartTimes {
     /// Makes the copy of a budget equal to `times`.
     pub(crate) fn update(&mut self, worker: Option<Key>, times: &VecDeque<Duration>) {
-        let Some(worker) = worker else {
-            return catch_up(&mut self.shared, times);
+        let copy = match worker {
+            Some(worker) => self.by_worker.get_or_insert_with(worker, VecDeque::new),
+            None => &mut self.shared,
         };
-        match self.by_worker.get_mut(&worker) {
-            Some(copy) => catch_up(copy, times),
-            None => drop(self.by_worker.insert(worker, times.clone())),
-        }
+        // Copies only the change, since a list only loses times at its front and grows at its end.
+        let gone = copy.partition_point(|time| times.front().is_none_or(|first| time < first));
+        copy.drain(..gone);
+        copy.extend(times.iter().skip(copy.len()));
     }
 
     /// Returns the number of restarts of a budget at `start` or later.
@@ -47,12 +48,4 @@ impl RestartTimes {
     pub(crate) fn take_workers(&mut self) -> OrderedMap<Key, VecDeque<Duration>> {
         std::mem::take(&mut self.by_worker)
     }
-}
-
-/// Copies only the change, since a list only loses times at its front and grows at its end.
-fn catch_up(copy: &mut VecDeque<Duration>, times: &VecDeque<Duration>) {
-    let gone = copy.partition_point(|time| times.front().is_none_or(|first| time < first));
-    copy.drain(..gone);
-    let known = copy.len();
-    copy.extend(times.iter().skip(known));
 }

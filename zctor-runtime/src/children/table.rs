@@ -258,11 +258,8 @@ impl ChildTable {
     }
 
     pub(crate) fn info(&self) -> Vec<ChildInfo> {
-        self.records(|records| {
-            records
-                .all
-                .pick(|child| (!child.deleted).then(|| child.info()))
-        })
+        let info = |child: &ChildRecord| (!child.deleted).then(|| child.info());
+        lock(&self.records).all.pick(info)
     }
 
     pub(crate) fn find(&self, name: &ChildName) -> Option<Key> {
@@ -291,11 +288,9 @@ impl ChildTable {
 
     /// Returns the actors of the dynamic children of one declaration.
     pub(crate) fn dynamic(&self, name: &str) -> Vec<Arc<dyn AnyActor>> {
-        self.records(|records| {
-            let wanted = |child: &ChildRecord| child.spec.rules.kind == Some(name);
-            let pick = |child: &ChildRecord| wanted(child).then(|| Arc::clone(&child.actor));
-            records.all.pick(pick)
-        })
+        let wanted = |child: &ChildRecord| child.spec.rules.kind == Some(name);
+        let pick = |child: &ChildRecord| wanted(child).then(|| Arc::clone(&child.actor));
+        lock(&self.records).all.pick(pick)
     }
 
     /// Makes another actor for a child whose actor has ended for good, or still blocks its thread.

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use crate::resilience::rate::Rate;
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Bucket {
     /// The time between two permits.
     interval: Duration,
@@ -36,10 +36,7 @@ impl Bucket {
         Bucket {
             interval,
             fill_time: interval.saturating_mul(rate.burst),
-            full: None,
-            now: None,
-            freed: BinaryHeap::new(),
-            last: None,
+            ..Bucket::default()
         }
     }
 

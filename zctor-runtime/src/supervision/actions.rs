@@ -200,9 +200,7 @@ impl Engine {
         let child = command.child.clone();
         let answer = match result {
             Ok(()) => Ok(match &command.request {
-                Request::Start(key) => self
-                    .table
-                    .record(*key, |child| Arc::clone(&child.actor).into_any()),
+                Request::Start(key) => self.table.record(*key, |child| Arc::clone(&child.actor)),
                 _ => None,
             }),
             Err(Refused::NotFound) => Err(ChildError::NotFound { supervisor, child }),

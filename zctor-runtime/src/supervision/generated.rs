@@ -55,7 +55,7 @@ where
 {
     let table = supervisor.cell().child_table();
     let actor = table.and_then(|table| table.declared(name, index));
-    let handle = actor.and_then(|actor| handle_of::<Q>(actor.into_any()));
+    let handle = actor.and_then(handle_of::<Q>);
     handle.unwrap_or_else(|| panic!("{} has no child `{name}[{index}]`", supervisor.label()))
 }
 
@@ -77,10 +77,7 @@ where
         }
         _ => table.dynamic(name),
     };
-    let handles = actors
-        .into_iter()
-        .map(|actor| handle_of::<Q>(actor.into_any()));
-    handles.flatten().collect()
+    actors.into_iter().filter_map(handle_of::<Q>).collect()
 }
 
 /// Starts a dynamic child.
@@ -129,7 +126,7 @@ where
             // The supervisor was given up: the handle is one of an actor that has ended.
             catch_panic::dispose(table.take_back(key));
         }
-        handle_of::<Q>(actor.into_any())
+        handle_of::<Q>(actor)
     });
     handle.unwrap_or_else(|| panic!("{} has no dynamic child `{name}`", ctx.label()))
 }

@@ -1,6 +1,5 @@
 //! Commands of handles to supervisors, as futures of their answers.
 
-use std::any::Any;
 use std::fmt;
 use std::future::Future;
 use std::marker::PhantomData;
@@ -210,8 +209,8 @@ impl<Q: Protocol> fmt::Debug for StartChild<Q> {
 }
 
 pub(crate) fn handle_of<Q: Protocol<Handle: From<Handle<Q>>>>(
-    actor: Arc<dyn Any + Send + Sync>,
+    actor: Arc<dyn AnyActor>,
 ) -> Option<Q::Handle> {
-    let cell = actor.downcast::<Cell<Q>>().ok()?;
+    let cell = actor.into_any().downcast::<Cell<Q>>().ok()?;
     Some(Q::Handle::from(Handle::new(&cell)))
 }

@@ -65,11 +65,9 @@ where
             return Poll::Pending;
         };
         let result = task::ready!(Pin::new(started).poll(cx));
-        let handle = self.started.take().map(|(handle, _)| handle);
-        match (result, handle) {
-            (Ok(()), Some(handle)) => Poll::Ready(Ok(P::Handle::from(handle))),
-            (Err(error), _) => Poll::Ready(Err(error)),
-            (Ok(()), None) => Poll::Pending,
+        match self.started.take().map(|(handle, _)| handle) {
+            Some(handle) => Poll::Ready(result.map(|()| P::Handle::from(handle))),
+            None => Poll::Pending,
         }
     }
 }
