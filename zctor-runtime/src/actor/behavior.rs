@@ -2,7 +2,7 @@
 //! of this crate, which handle any protocol.
 
 use std::fmt;
-use std::future::{Future, ready};
+use std::future::ready;
 use std::sync::Arc;
 use std::task::Poll;
 

@@ -1,7 +1,7 @@
 //! The traits that link a protocol with a state, and handlers with their results.
 
 use std::fmt;
-use std::future::{Future, poll_fn, ready};
+use std::future::{poll_fn, ready};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{self, Poll};

@@ -1,7 +1,7 @@
 //! The message loop of one incarnation: its start, its messages, and its stop. `turn/` selects the
 //! messages.
 
-use std::future::{Future, poll_fn};
+use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{self, Poll};

@@ -164,7 +164,7 @@ impl<P: Protocol> Seat<P> {
             return Err(SpawnError::new::<P>(cell.name().cloned(), refusal, state));
         }
         task::start(self.actor(), first(cell, state));
-        Ok(P::Handle::from(self.handle.clone()))
+        Ok(self.handle())
     }
 
     fn actor(&self) -> Arc<dyn AnyActor> {

@@ -3,8 +3,6 @@
 //! They are not methods of `Protocol`, so that `protocol` does not import the code that runs
 //! actors.
 
-use std::future::Future;
-
 use crate::actor::behavior::Plain;
 use crate::actor::builder::ActorBuilder;
 use crate::actor::child::Child;

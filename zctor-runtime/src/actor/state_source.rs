@@ -4,7 +4,7 @@
 //! the state, so the message loop knows nothing of it. A stop cancels the future only if no message
 //! waits for the state: an actor handles all messages that it has accepted before it stops.
 
-use std::future::{Future, poll_fn};
+use std::future::poll_fn;
 use std::sync::Arc;
 use std::task::Poll;
 

@@ -12,9 +12,8 @@ pub(super) fn stop_order(
     actor: &Arc<dyn AnyActor>,
     goes_on: bool,
 ) -> Box<dyn Iterator<Item = Next> + Send> {
-    let core = actor.core();
     let mut supervised = None;
-    if let Some(table) = core.child_table() {
+    if let Some(table) = actor.child_table() {
         // The engine of a supervisor that was killed or has crashed.
         let engine = lock(&table.engine).take();
         drop(engine);

@@ -22,7 +22,7 @@
 //! thread is ended from outside; its task ends it once more, without effect, when the handler
 //! returns.
 
-use std::future::{Future, poll_fn};
+use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -347,9 +347,8 @@ impl Drop for ActorTask {
 /// `goes_on` itself.
 #[cold]
 fn stop_children(actor: &Arc<dyn AnyActor>, reason: ExitReason, goes_on: bool) -> State {
-    let core = actor.core();
     State::StoppingChildren(Box::new(Stopping {
-        children: StopChildren::new(stop_order(actor, goes_on), &core.system),
+        children: StopChildren::new(stop_order(actor, goes_on), &actor.system),
         cleanup: Cleanup::new(goes_on),
         reason,
         goes_on,

@@ -129,8 +129,7 @@ impl Deref for dyn AnyActor + '_ {
 
 impl dyn AnyActor + '_ {
     pub(crate) fn stats(&self) -> Stats {
-        let queued = self.queued();
-        self.core().stats(queued)
+        self.core().stats(self.queued())
     }
 
     /// Returns the number of messages that wait, also in a batch that is being collected.

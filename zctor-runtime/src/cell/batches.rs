@@ -5,11 +5,9 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
 use super::{Cell, Core};
-use crate::cell::route::Command;
-use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};
 use crate::mailbox::batch_shared::SharedBatches;
 use crate::protocol::variant::used_options;
-use crate::protocol::{Fault, Kind, Protocol, Variant};
+use crate::protocol::{Fault, Protocol, Variant};
 
 pub(crate) type Batches<P> = SharedBatches<<P as Protocol>::Envelope, <P as Protocol>::Kind>;
 
@@ -72,22 +70,6 @@ impl<P: Protocol> Cell<P> {
         let batches = self.rare().batches.get_or_init(made);
         let shared = batches.shared.downcast_ref();
         shared.expect("it is made here only")
-    }
-
-    /// Asks the actor to handle the batch with the messages that were sent before.
-    pub(crate) fn flush(&self, kind: P::Kind) {
-        if self.command_remote(Command::Flush(kind.name())) {
-            return;
-        }
-        self.batches().ask_flush(kind.index());
-        self.wake();
-    }
-
-    pub(crate) fn configure(&self, kind: P::Kind, plan: BatchPlan) -> Result<(), InvalidBatch> {
-        plan.check()?;
-        self.batches().set_plan(kind.index(), plan);
-        self.wake();
-        Ok(())
     }
 
     /// Drops the messages of a batch that an ended incarnation has collected.

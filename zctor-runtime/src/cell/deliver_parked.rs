@@ -145,7 +145,7 @@ impl<P: Protocol> Cell<P> {
         self.mailbox.is_closed() && (!self.is_on_demand() || self.system.is_shutting_down())
     }
 
-    fn drops(&self) -> bool {
+    pub(crate) fn drops(&self) -> bool {
         matches!(self.overflow, Overflow::DropNewest | Overflow::DropOldest)
     }
 

@@ -370,10 +370,8 @@ impl Demand {
         if std::mem::replace(&mut state.phase, Phase::Ended) != Phase::Active {
             return;
         }
-        let (parked, earlier) = (
-            state.parked.take(),
-            state.last_reason.replace(reason.clone()),
-        );
+        let parked = state.parked.take();
+        let earlier = state.last_reason.replace(reason.clone());
         drop(state);
         catch_panic::dispose(earlier);
         self.activator.abandon(self.actor(), reason, parked);

@@ -25,11 +25,8 @@ pub(crate) struct Row {
 impl Core {
     fn row(&self, kind: usize) -> Option<(&Row, &'static Variant)> {
         let variants = self.profile.variants;
-        let rows = self.rare().flow.get_or_init(|| {
-            let mut rows = Vec::new();
-            rows.resize_with(variants.len(), Row::default);
-            rows
-        });
+        let make = || variants.iter().map(|_| Row::default()).collect();
+        let rows = self.rare().flow.get_or_init(make);
         Some((rows.get(kind)?, variants.get(kind)?))
     }
 
@@ -83,10 +80,8 @@ impl Core {
         let Some(rows) = self.rare.get().and_then(|rare| rare.flow.get()) else {
             return;
         };
-        for row in rows {
-            if let Some(limiter) = row.limiter.get() {
-                limiter.end();
-            }
+        for limiter in rows.iter().filter_map(|row| row.limiter.get()) {
+            limiter.end();
         }
     }
 }

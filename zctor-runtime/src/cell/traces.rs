@@ -176,15 +176,12 @@ impl Core {
         let is_wanted = spans::are_enabled() && (parent.is_some() || !self.is_service());
         let actor = &is_wanted.then(|| self.label())?;
         let variant = self.name_of_kind(kind);
-        OwnedSpan::of_handler(
-            &Fields {
-                actor,
-                variant,
-                batch,
-            },
-            parent,
-            links,
-        )
+        let fields = Fields {
+            actor,
+            variant,
+            batch,
+        };
+        OwnedSpan::of_handler(&fields, parent, links)
     }
 
     /// Counts a message to this actor, if flows are read.

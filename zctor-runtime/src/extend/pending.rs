@@ -63,15 +63,9 @@ impl<T: 'static, E: CallError> Pending<T, E> {
     /// Sets a timeout, which counts from the first poll. When the timeout expires, the future
     /// returns the error `Timeout`, but the call may still take effect.
     pub fn timeout(self, limit: Duration) -> Self {
-        let Pending {
-            future,
-            system,
-            call,
-            ..
-        } = self;
-        Pending::named(&system.clone(), call.clone(), async move {
-            let result = system.timeout(limit, future).await;
-            result.unwrap_or_else(|_| Err(E::timeout(call, limit)))
+        Pending::named(&self.system.clone(), self.call.clone(), async move {
+            let result = self.system.timeout(limit, self.future).await;
+            result.unwrap_or_else(|_| Err(E::timeout(self.call, limit)))
         })
     }
 

@@ -20,7 +20,12 @@ pub fn flush<P: Protocol>(handle: &Handle<P>, kind: P::Kind) -> Result<(), Flush
             message: kind.name(),
         });
     }
-    handle.cell().flush(kind);
+    let cell = handle.cell();
+    if !cell.command_remote(Command::Flush(kind.name())) {
+        // The actor handles the batch with the messages that were sent before.
+        cell.batches().ask_flush(kind.index());
+        cell.wake();
+    }
     Ok(())
 }
 
@@ -34,8 +39,11 @@ pub fn configure<P: Protocol>(
     max: usize,
     within: Duration,
 ) -> Result<(), InvalidBatch> {
+    let plan = BatchPlan::new(max, within);
+    plan.check()?;
     let cell = handle.cell();
-    cell.configure(kind, BatchPlan::new(max, within))?;
+    cell.batches().set_plan(kind.index(), plan);
+    cell.wake();
     cell.command_remote(Command::Configure(kind.name(), max, within));
     Ok(())
 }

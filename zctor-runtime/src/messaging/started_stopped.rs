@@ -1,7 +1,6 @@
 //! [`Started`] and [`Stopped`]: futures that wait for an actor's start and end.
 
 use std::fmt;
-use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};

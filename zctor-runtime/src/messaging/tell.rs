@@ -1,7 +1,6 @@
 //! [`Tell`], which waits for room in a bounded mailbox, and tells with a rate limit.
 
 use std::fmt;
-use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 

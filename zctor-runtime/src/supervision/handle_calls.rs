@@ -1,7 +1,6 @@
 //! Commands of handles to supervisors, as futures of their answers.
 
 use std::fmt;
-use std::future::Future;
 use std::marker::PhantomData;
 use std::pin::Pin;
 use std::sync::{Arc, Weak};

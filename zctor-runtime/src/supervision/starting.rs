@@ -1,7 +1,6 @@
 //! The start of a supervisor.
 
 use std::fmt;
-use std::future::Future;
 use std::pin::Pin;
 use std::task::{self, Poll};
 

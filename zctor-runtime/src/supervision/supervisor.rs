@@ -1,7 +1,5 @@
 //! The protocols of supervisors.
 
-use std::future::Future;
-
 use crate::actor::behavior::Plain;
 use crate::actor::handler::{HandledBy, HandlerError};
 use crate::actor::launch::{spawn, spawn_with};

@@ -1,6 +1,6 @@
 //! A relay's knowledge of the room in the mailbox of its target.
 
-use std::future::{Future, pending};
+use std::future::pending;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -104,10 +104,8 @@ impl Credit {
 /// Waits for room in the mailbox of `target`. Returns 0 if that is closed.
 async fn credit_of<P: Protocol>(target: Handle<P>) -> usize {
     let (answer, credit) = oneshot::async_channel();
-    match target
-        .cell()
-        .command_remote(Command::Credit(RelayReply(answer)))
-    {
+    let cell = target.cell();
+    match cell.command_remote(Command::Credit(RelayReply(answer))) {
         true => credit.await.unwrap_or(usize::MAX),
         false => Inlet::of(&target).credit().await,
     }
@@ -116,20 +114,17 @@ async fn credit_of<P: Protocol>(target: Handle<P>) -> usize {
 /// Waits for a status of the mailbox of `target`.
 fn until<P: Protocol>(target: Handle<P>, is_awaited: fn(usize) -> bool) -> Wait<()> {
     Box::pin(async move {
-        let executor = target.cell().executor();
+        let cell = target.cell();
+        let executor = cell.executor();
         // The deadlines of a terminated executor pass at once.
         while !executor.is_terminated() {
             Deadline::after(executor, INTERVAL).await;
             let (answer, status) = oneshot::async_channel();
-            if is_awaited(
-                match target
-                    .cell()
-                    .command_remote(Command::Status(RelayReply(answer)))
-                {
-                    true => status.await.unwrap_or(CLOSED),
-                    false => Inlet::of(&target).status(),
-                },
-            ) {
+            let status = match cell.command_remote(Command::Status(RelayReply(answer))) {
+                true => status.await.unwrap_or(CLOSED),
+                false => Inlet::of(&target).status(),
+            };
+            if is_awaited(status) {
                 return;
             }
         }

@@ -1,7 +1,7 @@
 //! [`Inlet`]: the mailbox of a local actor, for messages that come from another node.
 
 use std::fmt;
-use std::future::{Future, poll_fn};
+use std::future::poll_fn;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -11,9 +11,9 @@ use crate::extend::envelope::Envelope;
 use crate::mailbox::batch_settings::BatchPlan;
 use crate::mailbox::refused::Refused;
 use crate::messaging::handle::Handle;
+use crate::protocol::Protocol;
 use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::exit_report::Unanswered;
-use crate::protocol::{Overflow, Protocol};
 use crate::util::catch_panic;
 
 // The results of `Inlet::status`, as they are sent to other nodes.
@@ -66,8 +66,7 @@ impl<P: Protocol> Inlet<P> {
             if cell.proxy().is_none() && cell.refuses_mail() {
                 return 0;
             }
-            let drops = matches!(cell.overflow, Overflow::DropNewest | Overflow::DropOldest);
-            let (Some(room), None, false) = (&cell.mailbox.room, cell.proxy(), drops) else {
+            let (Some(room), None, false) = (&cell.mailbox.room, cell.proxy(), cell.drops()) else {
                 return usize::MAX;
             };
             let mut ticket = scopeguard::guard(None, |ticket| {

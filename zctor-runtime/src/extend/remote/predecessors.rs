@@ -4,7 +4,7 @@
 //! new incarnation waits here, since the old actor may have a name or a file that the new one needs.
 
 use std::collections::BTreeMap;
-use std::future::{Future, poll_fn};
+use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::Poll;

@@ -8,7 +8,7 @@
 //! Meanwhile its own mailbox fills, and applies the overflow policy to the senders.
 //! Messages of high priority take no place, and need no credit.
 
-use std::future::{Future, pending, poll_fn};
+use std::future::{pending, poll_fn};
 use std::sync::Arc;
 use std::task::{Poll, ready};
 
