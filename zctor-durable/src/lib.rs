@@ -60,10 +60,8 @@
 //! [workflows](guide::workflows), [`WorkflowContext`] adds stored asks and jobs. A [`Watch`] follows a
 //! key from any node, and [rows](guide::rows) put lists and histories into real tables.
 
-// From the lowest layer: `json/`, `table/`, `body.rs` and `outcome.rs` encode what is stored, `backend/` is the database, `engine/`
-// commits in groups and delivers stored messages, `watch/` repeats queries after commits, `nodes/` shares a
-// store among processes, `admin/` looks at keys and mends them, and `kind/` runs the handlers of one enum. Begin
-// with `kind/entity.rs`, which turns one message into one transaction.
+// ARCHITECTURE.md has the map of the folders. Begin with `actor/entity.rs`, which turns one message into one
+// transaction.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(strict_docs, doc(test(attr(deny(warnings), allow(dead_code)))))]
@@ -77,57 +75,63 @@ extern crate self as zctor_durable;
 #[doc(hidden)]
 #[path = "private.rs"]
 pub mod __private;
+mod actor;
 mod admin;
+mod api;
 mod backend;
+mod backoff;
 mod backports;
-mod body;
+mod call;
+mod delivery;
 mod engine;
 mod error;
+mod format;
 #[cfg(any(doc, doctest))]
 pub mod guide;
-mod json;
-mod kind;
-mod mistakes;
+mod health;
 #[cfg(feature = "postgres")]
 mod nodes;
-mod outcome;
+mod parts;
+mod poison;
 #[cfg(feature = "postgres")]
 pub mod postgres;
-mod report;
+mod rows;
 pub mod sim;
 mod store;
-mod table;
+mod survey;
 mod watch;
+mod workflow;
 
+pub use actor::context::DurableContext;
+pub use actor::request_id::DurableAsk;
+pub use actor::traits::DurableActor;
 pub use admin::letters::DeadLetter;
 #[cfg(feature = "postgres")]
 #[doc(hidden)]
 pub use admin::offline::{read_causes, read_key};
-#[cfg(feature = "tracing")]
-pub use engine::traces::TracePropagator;
-pub use error::{Pending, StoreError};
-pub use kind::actor::{DurableActor, DurableKey, DurableState};
-pub use kind::ask::{DurableWorker, Job, StoredAsk, WorkflowContext};
-pub use kind::builder::{DurableBuilder, SpawnDurable};
-pub use kind::context::DurableContext;
-pub use kind::durable::Durable;
-pub use kind::handled::DurableHandled;
-pub use kind::request_id::DurableAsk;
-pub use kind::rows::append::RowContext;
-pub use kind::rows::read::{Page, Rows, StoredRow};
-pub use kind::watch::{Until, Watch};
-pub use kind::worker::builder::{SpawnWorker, WorkerBuilder};
-pub use outcome::{NoError, Outcome, OutcomeError};
-pub use report::{
+pub use admin::report::{
     DeadLetterCause, DeadLetterCauses, KeyReport, MessageRole, Purged, StoredKey, StoredMessage,
     StoredState,
 };
+pub use api::append::RowContext;
+pub use api::builder::{DurableBuilder, SpawnDurable};
+pub use api::durable::Durable;
+pub use api::handled::DurableHandled;
+#[cfg(feature = "tracing")]
+pub use engine::traces::TracePropagator;
+pub use error::{Pending, StoreError};
+pub use format::bounds::{DurableKey, DurableState};
+pub use rows::convert::row::{Index, Row};
+pub use rows::read::{Page, Rows, StoredRow};
 /// The JSON library whose `Value` an [upgrade](DurableBuilder::version) gets.
 pub use serde_json;
 pub use store::Store;
 #[cfg(feature = "postgres")]
 pub use store::StoreBuilder;
-pub use table::row::{Index, Row};
+pub use watch::stream::{Until, Watch};
+pub use workflow::ask::{DurableWorker, Job, StoredAsk, WorkflowContext};
+pub use workflow::outcome::{NoError, Outcome, OutcomeError};
+pub use workflow::worker::builder::{SpawnWorker, WorkerBuilder};
 pub use zctor_keyed::{AsKey, KeyedActor, KeyedContext};
 pub use zctor_macros::Row;
 

@@ -13,12 +13,11 @@ use std::ffi::OsStr;
 
 use zctor::System;
 
+use crate::actor::traits::{DurableActor, tables_of};
 use crate::backend::location::Location;
 use crate::backend::postgres::tables::ddl::{self, Indexed};
 use crate::backend::postgres::{self, check_schema, naming, schema};
 use crate::error::{Pending, StoreError};
-use crate::kind::actor::DurableActor;
-use crate::kind::rows::tables::Tables;
 
 /// Returns the SQL that creates a store in a schema. The default schema of a store is `zctor`.
 ///
@@ -56,7 +55,7 @@ pub fn tables_sql<P: DurableActor>(schema: &str) -> Result<String, StoreError> {
     check_schema(schema).map_err(StoreError::new)?;
     Ok(ddl::sql(
         schema,
-        Tables::of::<P>()?.all().map(|table| &**table),
+        tables_of::<P>()?.all().map(|table| &**table),
         Indexed::All,
     ))
 }

@@ -12,15 +12,15 @@ pub use zctor_codec::__private::*;
 pub use zctor_codec::{CodecError, PortSink, PortSource, Remote, Schema};
 pub use zctor_keyed as keyed;
 
-pub use crate::kind::actor::Stored;
-pub use crate::kind::ask::{
+pub use crate::actor::traits::Stored;
+pub use crate::api::if_durable::IfDurable;
+pub use crate::api::mistakes::{NamesQuery, WithoutQuery};
+pub use crate::rows::declared::{AppendedBy, Appends, Declared, HasTable, ViewReply, Views};
+pub use crate::watch::stream::{AwaitsWatches, Watch, WatchedKey, WatchesCommands};
+pub use crate::workflow::ask::{
     Askable, AwaitsStoredRequests, EncodeKey, Job, Receiver, StoredAsk, key_of_ask,
 };
-pub use crate::kind::if_durable::IfDurable;
-pub use crate::kind::rows::declared::{AppendedBy, Appends, Declared, HasTable, ViewReply, Views};
-pub use crate::kind::watch::{AwaitsWatches, Watch, WatchedKey, WatchesCommands};
-pub use crate::kind::worker::{RunBy, RunningJob, answer, answer_or_fail, arguments};
-pub use crate::mistakes::{NamesQuery, WithoutQuery};
+pub use crate::workflow::worker::{RunBy, RunningJob, answer, answer_or_fail, arguments};
 use crate::{Durable, DurableActor};
 
 /// The names that `#[derive(Row)]` uses.
@@ -28,8 +28,8 @@ pub mod row {
     pub use core::marker::Send;
     pub use core::primitive::str;
 
-    pub use crate::table::fields::{Description, Field, Reader, RowField, Writer, field};
-    pub use crate::table::row::index;
+    pub use crate::rows::convert::fields::{Description, Field, Reader, RowField, Writer, field};
+    pub use crate::rows::convert::row::index;
 
     /// The result of a conversion.
     pub type Result<T> = core::result::Result<T, String>;

@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex};
 use zctor::System;
 use zctor::extend::guard::lock;
 
-use crate::backend::memory::Tables;
+use crate::backend::memory::MemoryDatabase;
+use crate::backend::table::value::Value;
 use crate::store::Store;
-use crate::table::value::Value;
 
 /// A database in memory that several systems can open in turn, as processes open a file, or share,
 /// as nodes share PostgreSQL.
@@ -16,7 +16,7 @@ use crate::table::value::Value;
 /// It takes its delays and random numbers from the system that opens it. So in `zctor::sim`, the
 /// seed decides its faults, and a failure can be repeated. Cloning is cheap.
 #[derive(Clone, Default)]
-pub struct Database(Arc<Mutex<Tables>>);
+pub struct Database(Arc<Mutex<MemoryDatabase>>);
 
 impl Database {
     /// Returns an empty database without faults.
@@ -155,7 +155,7 @@ impl Database {
         let row = tables
             .rows
             .states
-            .get(&crate::backend::rows::Address { kind, key })?;
+            .get(&crate::backend::records::Address { kind, key })?;
         Some(row.json.to_string())
     }
 }

@@ -9,15 +9,15 @@ use zctor::extend::guard::{catch, lock, plain};
 use super::causes::cause_of;
 use super::key;
 use super::letters::{self, Letters};
+use super::repair::OnOwner;
+use super::repair::order::{Repair, Repaired};
+use super::report::{KeyReport, Locator, MessageRole, Purged};
 use crate::backend::lookup::{LetterSearch, Listed, Lookup, SHOWN_BODY, start_of_kind};
-use crate::backend::rows::{Address, Message, Write};
-use crate::body::{Body, MARKER};
-use crate::engine::call::Access;
-use crate::engine::repair;
-use crate::engine::repair::order::{Repair, Repaired};
+use crate::backend::records::{Address, Message, Write};
 use crate::engine::shared::Engine;
 use crate::error::StoreError;
-use crate::report::{KeyReport, Locator, MessageRole, Purged};
+use crate::format::body::{Body, MARKER};
+use crate::parts::Parts;
 
 /// A repair is repeated for so many milliseconds after its first failure, which outlasts a takeover.
 const PATIENCE: i64 = 15_000;
@@ -32,7 +32,8 @@ type CheckKey = fn(&str) -> Result<(), String>;
 #[derive(Clone)]
 pub(crate) struct Admin {
     pub(crate) engine: Arc<Engine>,
-    pub(crate) access: Access,
+    pub(crate) parts: Arc<Parts>,
+    pub(crate) attempt: OnOwner,
     pub(crate) letters: Letters,
     /// For the enums that this node runs or calls.
     pub(crate) key_checks: Arc<Mutex<BTreeMap<Arc<str>, CheckKey>>>,
@@ -45,8 +46,8 @@ impl Admin {
 
     /// Returns the kinds that any node runs, or that this one calls.
     pub(super) fn kinds(&self) -> BTreeSet<Arc<str>> {
-        let own = self.engine.traffic.all().into_keys();
-        own.chain(self.engine.findings.hosted()).collect()
+        let own = self.parts.traffic.all().into_keys();
+        own.chain(self.parts.surveyor.kinds.hosted()).collect()
     }
 
     pub(crate) async fn inspect(
@@ -221,7 +222,7 @@ impl Admin {
 
     async fn try_purge(&self, key: &Address, purged: &mut Purged) -> Result<(), StoreError> {
         let mut running = Vec::new();
-        // The state must go after the requests (see `engine/repair/purge.rs`), but until then it can send more.
+        // The state must go after the requests (see `admin/repair/purge.rs`), but until then it can send more.
         for keeps_state in [true, false] {
             let last_id = self
                 .repeat(key, Repair::Purge { keeps_state }, purged)
@@ -318,12 +319,7 @@ impl Admin {
     ) -> Result<Repaired, StoreError> {
         let (engine, mut first_failure) = (&self.engine, None);
         loop {
-            let result = match &self.access {
-                Access::Sole(tenure) => {
-                    repair::start(engine, Arc::clone(tenure), key.clone(), repair.clone()).await
-                }
-                Access::Shared(router) => router.repair(key.clone(), repair.clone()).await,
-            };
+            let result = (self.attempt)(key.clone(), repair.clone()).await;
             let result = result.and_then(|mut repaired| {
                 purged.add(std::mem::take(&mut repaired.purged));
                 repaired
@@ -336,7 +332,7 @@ impl Admin {
             if result.is_ok()
                 || now - *first_failure.get_or_insert(now) >= PATIENCE
                 || engine.system.is_shutting_down()
-                || engine.work.is_closed()
+                || engine.is_closed()
             {
                 return result;
             }

@@ -3,12 +3,12 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use super::report::{DeadLetterCause, DeadLetterCauses, LISTED, StoredMessage};
 use crate::backend::lookup::{LetterSearch, Listed, Lookup};
-use crate::backend::rows::Address;
-use crate::body::Body;
+use crate::backend::records::Address;
 use crate::error::StoreError;
-use crate::json::fnv;
-use crate::report::{DeadLetterCause, DeadLetterCauses, LISTED, StoredMessage};
+use crate::format::body::Body;
+use crate::format::json::fnv;
 
 const COUNTED: usize = 10_000;
 const EXAMPLES: usize = 5;

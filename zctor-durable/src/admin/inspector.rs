@@ -22,10 +22,10 @@ pub(crate) fn register(admin: &Admin) {
 
 impl stores::Store for Admin {
     fn kinds(&self) -> Vec<String> {
-        let (mut kinds, own) = (self.kinds(), self.engine.traffic.all());
+        let (mut kinds, own) = (self.kinds(), self.parts.traffic.all());
         kinds.extend(
-            self.engine
-                .findings
+            self.parts
+                .surveyor
                 .survey()
                 .kinds
                 .iter()
@@ -57,7 +57,7 @@ impl stores::Store for Admin {
     }
 
     fn belongs_to(&self, system: &System) -> bool {
-        self.engine.system.is_same(system) && !self.engine.work.is_closed()
+        self.engine.system.is_same(system) && !self.engine.is_closed()
     }
 }
 
@@ -76,18 +76,18 @@ async fn answer(admin: &Admin, request: Request) -> Result<Value, StoreError> {
     })
 }
 
-async fn acknowledge_loss(Admin { engine, .. }: &Admin) -> Result<bool, StoreError> {
+async fn acknowledge_loss(Admin { engine, parts, .. }: &Admin) -> Result<bool, StoreError> {
     let was_reported = engine
         .meters
         .loss()
-        .or(engine.findings.survey().loss)
+        .or(parts.surveyor.survey().loss)
         .is_some();
     if was_reported {
         if let Some(database) = engine.backend.diagnosis() {
             database.record_loss(None).await?;
         }
         engine.meters.set_loss(None);
-        engine.request_survey();
+        parts.surveyor.request();
         engine.warn(format_args!(
             "an operator has seen that commits may have been lost"
         ));

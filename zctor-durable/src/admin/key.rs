@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use zctor::extend::guard::plain;
 
+use super::report::{KeyReport, LISTED, MessageRole, StoredMessage, StoredState};
 use crate::backend::lookup::{LetterSearch, Listed, Lookup, SHOWN_BODY, start_of, start_of_kind};
-use crate::backend::rows::{Address, Lane, Slot};
-use crate::body::{MARKER, is_job_key};
+use crate::backend::records::{Address, Lane, Slot};
 use crate::error::StoreError;
-use crate::json;
-use crate::report::{KeyReport, LISTED, MessageRole, StoredMessage, StoredState};
+use crate::format::body::{MARKER, is_job_key};
+use crate::format::json;
 
 /// The first name behind all markers.
 const BEHIND_MARKERS: &str = "#ask.";

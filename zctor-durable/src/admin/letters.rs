@@ -6,11 +6,11 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use zctor::extend::guard::lock;
 
-use crate::backend::rows::{Dead, Lane, Message, Write};
-use crate::body::{Body, marker};
+use crate::backend::records::{Dead, Lane, Message, Write};
 use crate::engine::shared::Engine;
 use crate::engine::transaction::{Lost, Transaction};
 use crate::error::StoreError;
+use crate::format::body::{Body, marker};
 
 /// A stored tell, timer, outcome or detached job that is not tried any more, because its handler has failed
 /// [`max_attempts`](crate::DurableBuilder::max_attempts) times, or keeps ending the process. See
@@ -89,7 +89,7 @@ impl Letters {
         take: fn(Message) -> Vec<Write>,
     ) -> Result<Option<Message>, StoreError> {
         // Two retries at once would else both find it, and both return true.
-        let Some(claim) = Claim::new(Arc::clone(&self.0), id) else {
+        let Some(claim) = LetterLock::new(Arc::clone(&self.0), id) else {
             return Ok(None);
         };
         let found = engine.backend.dead_letters(id, 1).await?.pop();
@@ -116,16 +116,16 @@ impl Letters {
     }
 }
 
-struct Claim(Arc<Mutex<BTreeSet<i64>>>, i64);
+struct LetterLock(Arc<Mutex<BTreeSet<i64>>>, i64);
 
-impl Claim {
-    fn new(claimed: Arc<Mutex<BTreeSet<i64>>>, id: i64) -> Option<Claim> {
+impl LetterLock {
+    fn new(claimed: Arc<Mutex<BTreeSet<i64>>>, id: i64) -> Option<LetterLock> {
         let is_free = lock(&claimed).insert(id);
-        is_free.then(|| Claim(claimed, id))
+        is_free.then(|| LetterLock(claimed, id))
     }
 }
 
-impl Drop for Claim {
+impl Drop for LetterLock {
     fn drop(&mut self) {
         lock(&self.0).remove(&self.1);
     }

@@ -5,6 +5,7 @@ use std::ffi::OsStr;
 
 use zctor::System;
 
+use super::report::{DeadLetterCauses, KeyReport};
 use super::{causes, key};
 use crate::backend::location::Location;
 use crate::backend::lookup::Lookup;
@@ -12,7 +13,6 @@ use crate::backend::postgres::Postgres;
 use crate::backend::sqlite::Sqlite;
 use crate::engine::clock::wall_time;
 use crate::error::{Pending, StoreError};
-use crate::report::{DeadLetterCauses, KeyReport};
 
 /// Returns the report of a key. It blocks while it opens a file.
 pub fn read_key(system: &System, location: &OsStr, kind: &str, key: &str) -> Pending<KeyReport> {

@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::records::{
+    Address, Dead, Failure, KEYS_OF_A_ROW, Message, Receipt, Slot, StateRow, Write,
+};
 use super::roster::Change;
-use super::rows::{Address, Dead, Failure, KEYS_OF_A_ROW, Message, Receipt, Slot, StateRow, Write};
-use super::tables::{MarkChange, TableBatch, ViewRows};
-use crate::table::layout::Table;
+use super::table::layout::Table;
+use super::table::writes::{MarkChange, TableBatch, ViewRows};
 
 /// A batch with more new lanes than this is a fan-out, whose tells would wait in memory for their turns.
 const MAX_FIRST_TELLS: usize = 1_024;

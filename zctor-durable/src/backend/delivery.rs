@@ -6,8 +6,8 @@
 
 use std::sync::Arc;
 
+use super::records::{Failure, Lane, Message};
 use super::roster::Shards;
-use super::rows::{Failure, Lane, Message};
 
 /// A read leaves further lanes for the next one when its messages have this many bytes.
 pub(crate) const READ_BYTES: usize = 4 << 20;
@@ -54,7 +54,7 @@ pub(crate) enum Rest {
     Empty,
     /// The read has stopped at a limit.
     Unread,
-    /// The next message is not due. It is missing from [`Index::Retries`] if a node of an earlier
+    /// The next message is not due. It is missing from [`ScanIndex::Retries`] if a node of an earlier
     /// release has made its last attempt.
     Later { due: i64, is_indexed: bool },
 }
@@ -102,7 +102,7 @@ pub(crate) struct Scan {
     pub(crate) kind: Arc<str>,
     /// Messages to the keys of other shards are passed over, as if they did not exist.
     pub(crate) shards: Shards,
-    pub(crate) index: Index,
+    pub(crate) index: ScanIndex,
     pub(crate) from: Position,
     pub(crate) now: i64,
     /// An index by time is not read beyond this time.
@@ -112,7 +112,7 @@ pub(crate) struct Scan {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Index {
+pub(crate) enum ScanIndex {
     /// All tells, by key and lane. It finds the lanes whose first tell is due.
     Tells,
     /// Timers by time, key and name.
@@ -167,7 +167,7 @@ pub(crate) struct Entry {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Condition {
     Normal,
-    /// A tell that is not due, and that [`Index::Retries`] has too.
+    /// A tell that is not due, and that [`ScanIndex::Retries`] has too.
     Indexed,
     /// The record of a failure whose message is gone, such as a timer that was cancelled.
     Orphaned,
@@ -176,7 +176,7 @@ pub(crate) enum Condition {
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Page {
+pub(crate) struct ScanPage {
     /// The rows that are due.
     pub(crate) entries: Vec<Entry>,
     /// Set if the scan has stopped at its limit.
@@ -185,20 +185,23 @@ pub(crate) struct Page {
     pub(crate) next_due: Option<i64>,
 }
 
-impl Page {
+impl ScanPage {
     /// Collects rows that are in the order of the scan's index.
     pub(crate) fn of<E>(
         scan: &Scan,
         rows: impl Iterator<Item = Result<Entry, E>>,
-    ) -> Result<Page, E> {
+    ) -> Result<ScanPage, E> {
         match scan.index {
-            Index::Tells => Page::of_tells(scan, rows),
-            Index::Timers | Index::Retries => Page::by_time(scan, rows),
+            ScanIndex::Tells => ScanPage::of_tells(scan, rows),
+            ScanIndex::Timers | ScanIndex::Retries => ScanPage::by_time(scan, rows),
         }
     }
 
-    fn by_time<E>(scan: &Scan, rows: impl Iterator<Item = Result<Entry, E>>) -> Result<Page, E> {
-        let mut page = Page::default();
+    fn by_time<E>(
+        scan: &Scan,
+        rows: impl Iterator<Item = Result<Entry, E>>,
+    ) -> Result<ScanPage, E> {
+        let mut page = ScanPage::default();
         for entry in rows {
             let entry = entry?;
             if entry.due > scan.now {
@@ -220,8 +223,11 @@ impl Page {
     }
 
     /// The next page begins with the next lane, so a long lane costs at most one page.
-    fn of_tells<E>(scan: &Scan, rows: impl Iterator<Item = Result<Entry, E>>) -> Result<Page, E> {
-        let (mut page, mut last) = (Page::default(), None);
+    fn of_tells<E>(
+        scan: &Scan,
+        rows: impl Iterator<Item = Result<Entry, E>>,
+    ) -> Result<ScanPage, E> {
+        let (mut page, mut last) = (ScanPage::default(), None);
         for (entry, count) in rows.zip(1..) {
             let entry = entry?;
             let Lane { to, name, .. } = &entry.lane;

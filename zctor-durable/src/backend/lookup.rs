@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use super::Answer;
-use super::rows::{Address, Failure, Lane, Message, Slot};
+use super::records::{Address, Failure, Lane, Message, Slot};
 
 /// The bytes of each body that a list has.
 pub(crate) const SHOWN_BODY: usize = 64 << 10;

@@ -16,11 +16,11 @@ pub(crate) mod memory;
 #[cfg(feature = "postgres")]
 pub(crate) mod postgres;
 pub(crate) mod recent;
+pub(crate) mod records;
 pub(crate) mod roster;
-pub(crate) mod rows;
 pub(crate) mod seen;
 pub(crate) mod sqlite;
-pub(crate) mod tables;
+pub(crate) mod table;
 #[cfg(test)]
 mod tests;
 
@@ -31,14 +31,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use self::batch::Batch;
-use self::delivery::{LanePage, LaneRead, Page, Scan};
+use self::delivery::{LanePage, LaneRead, Scan, ScanPage};
 use self::diagnosis::Diagnosis;
 use self::lookup::Lookup;
+use self::records::{Address, Dead, Receipt, StateRow};
 use self::roster::Shards;
-use self::rows::{Address, Dead, Receipt, StateRow};
+use self::table::layout::{Cells, Table};
+use self::table::selection::Selection;
 use crate::error::StoreError;
-use crate::table::layout::{Cells, Table};
-use crate::table::selection::Selection;
 
 /// The survey counts timers as late after this many milliseconds, and counts at most so many.
 pub(crate) const LATE: i64 = 5_000;
@@ -65,7 +65,7 @@ pub(crate) trait Backend: Lookup {
     /// Returns one page for each lane. Unlike other reads, this and `scan` also see the commits of
     /// other nodes that were answered before, because no later read would look for their tells.
     fn lanes(&self, read: LaneRead) -> Answer<Vec<LanePage>>;
-    fn scan(&self, scan: Scan) -> Answer<Page>;
+    fn scan(&self, scan: Scan) -> Answer<ScanPage>;
     /// Counts the tells that wait for one actor.
     fn backlog(&self, to: Address) -> Answer<u64>;
     /// Counts the waiting work. An actor with `crowded` tells or more is listed.
@@ -74,7 +74,7 @@ pub(crate) trait Backend: Lookup {
     fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>>;
     /// Returns dead letters in the order of their IDs.
     fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>>;
-    /// Creates a user's table, or adds what `migration::plan` finds missing. Deletes the marks of a view if
+    /// Creates a user's table, or adds what `difference::plan` finds missing. Deletes the marks of a view if
     /// it creates its table or adds a column. A store with one process then carries the marks over to
     /// the fence `node`, which a shared store does with each claim.
     fn prepare_table(&self, table: Arc<Table>, node: i64) -> Answer<()>;

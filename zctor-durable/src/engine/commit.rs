@@ -15,18 +15,19 @@ use std::time::Duration;
 
 use zctor::extend::guard::lock;
 
-use super::health::meters::Activity;
+use super::hook::CommitHook;
+use super::meters::Activity;
 use super::shared::Engine;
 use super::tenure::Term;
 use super::transaction::{Lost, Transaction};
 use crate::backend::batch::Batch;
+use crate::backend::records::Write;
 use crate::backend::roster::Change;
-use crate::backend::rows::Write;
-use crate::backend::{Commit, Failed, Fence, Head, Heads, Step};
+use crate::backend::{Commit, Failed, Fence, Heads, Step};
+use crate::backoff::Backoff;
 use crate::error::StoreError;
 
-const MIN_PAUSE: Duration = Duration::from_millis(10);
-const MAX_PAUSE: Duration = Duration::from_secs(1);
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(10), Duration::from_secs(1));
 
 /// A batch of several transactions has at most this size.
 const MAX_BATCH: usize = 8 << 20;
@@ -42,7 +43,7 @@ const SLACK: i64 = 1 << 24;
 const OVERLONG: Duration = Duration::from_secs(10);
 
 /// The outcome of a batch.
-enum Outcome {
+enum BatchResult {
     Stored(Heads),
     /// One of its rows is refused.
     Refused(StoreError),
@@ -53,17 +54,23 @@ enum Outcome {
     Lost(Lost),
 }
 
-pub(super) struct Committer {
+pub(super) struct Committer<'a> {
     engine: Arc<Engine>,
+    hooks: &'a [Arc<dyn CommitHook>],
     term: Arc<Term>,
     /// Heartbeats may have raised the fence by so much, or may still do so, until a batch is stored.
     slack: i64,
 }
 
-impl Committer {
-    pub(super) fn new(engine: Arc<Engine>, term: Arc<Term>) -> Committer {
+impl<'a> Committer<'a> {
+    pub(super) fn new(
+        engine: Arc<Engine>,
+        term: Arc<Term>,
+        hooks: &'a [Arc<dyn CommitHook>],
+    ) -> Self {
         Committer {
             engine,
+            hooks,
             term,
             slack: 0,
         }
@@ -96,40 +103,37 @@ impl Committer {
         }
     }
 
-    /// Settles the transactions in order, and shows `stored` each batch that was stored.
-    pub(super) async fn commit(
-        &mut self,
-        transactions: &mut [Transaction],
-        stored: &mut impl FnMut(&Batch, &[Head]),
-    ) {
+    /// Settles the transactions in order.
+    pub(super) async fn commit(&mut self, transactions: &mut [Transaction]) {
         let (mut rest, mut size) = (transactions, usize::MAX);
         while !rest.is_empty() {
             size = fitting(&rest[..size.min(rest.len())]);
             rest[..size].iter().for_each(Transaction::check_term);
-            let (batch, needs_fence) = gather(&rest[..size], &self.engine);
+            let (batch, needs_fence) = self.gather(&rest[..size]);
             let outcome = match self.store(&batch, needs_fence).await {
-                Outcome::Stored(heads) => {
-                    self.engine.tables.stored(&batch);
-                    stored(&batch, &heads);
+                BatchResult::Stored(heads) => {
+                    for hook in self.hooks {
+                        hook.stored(&batch, &heads);
+                    }
                     Ok(())
                 }
                 // A batch is split only between transactions, and its first half goes first.
-                Outcome::Refused(_) | Outcome::Exhausted(_) if size > 1 => {
+                BatchResult::Refused(_) | BatchResult::Exhausted(_) if size > 1 => {
                     size /= 2;
                     continue;
                 }
                 // A lock or an overloaded server is the more likely cause.
-                Outcome::Exhausted(error) if batch.bytes() < LARGE_BATCH => {
+                BatchResult::Exhausted(error) if batch.bytes() < LARGE_BATCH => {
                     self.engine.note_failure(&error, batch.rows() == 0);
                     Err(Lost::Aborted(error))
                 }
-                Outcome::Refused(error) | Outcome::Exhausted(error) => {
+                BatchResult::Refused(error) | BatchResult::Exhausted(error) => {
                     if self.engine.meters.refused(&error, self.engine.uptime()) {
                         self.engine.warn(format_args!("{error}"));
                     }
                     Err(Lost::Refused(error))
                 }
-                Outcome::Blocked(name, error) => {
+                BatchResult::Blocked(name, error) => {
                     if self.block(&batch, &name, &error) {
                         rest.iter_mut()
                             .for_each(|transaction| transaction.block(&name, &error));
@@ -137,7 +141,7 @@ impl Committer {
                     }
                     Err(Lost::Aborted(error))
                 }
-                Outcome::Lost(lost) => Err(lost),
+                BatchResult::Lost(lost) => Err(lost),
             };
             let (done, later) = rest.split_at_mut(size);
             let mut fence = None;
@@ -151,7 +155,7 @@ impl Committer {
                     if fence.is_none() {
                         fence = Some(self.store(&Arc::default(), true).await);
                     }
-                    if matches!(fence, Some(Outcome::Stored(_))) {
+                    if matches!(fence, Some(BatchResult::Stored(_))) {
                         transaction.settle(Ok(()));
                         continue;
                     }
@@ -164,69 +168,83 @@ impl Committer {
         }
     }
 
+    /// Returns the batch of the transactions that may still be stored, and whether one needs the fence.
+    fn gather(&self, transactions: &[Transaction]) -> (Arc<Batch>, bool) {
+        let alive = || {
+            transactions
+                .iter()
+                .filter(|transaction| !transaction.is_doomed())
+        };
+        let writes = alive().flat_map(|transaction| &transaction.writes);
+        let mut batch = Batch::new(writes, self.engine.now());
+        self.hooks.iter().for_each(|hook| hook.complete(&mut batch));
+        (
+            Arc::new(batch),
+            alive().any(|transaction| transaction.needs_fence),
+        )
+    }
+
     /// Blocks the enum of a table. Returns false if the batch would be the same without that table.
     fn block(&self, batch: &Batch, name: &str, error: &StoreError) -> bool {
-        let Engine { tables, system, .. } = &*self.engine;
         let Some(rows) = batch.tables.iter().find(|rows| rows.table.name == name) else {
             self.engine.note_failure(error, false);
             return false;
         };
-        if tables.block(&rows.table, error.clone(), system.now()) {
-            self.engine.warn(format_args!(
-                "the commands of `{}` wait: {error}",
-                rows.table.kind
-            ));
+        for hook in self.hooks {
+            hook.blocked(&rows.table, error);
         }
         true
     }
 
-    async fn store(&mut self, batch: &Arc<Batch>, needs_fence: bool) -> Outcome {
+    async fn store(&mut self, batch: &Arc<Batch>, needs_fence: bool) -> BatchResult {
         let engine = Arc::clone(&self.engine);
         if let Some(error) = self.term.end.get() {
-            return Outcome::Lost(Lost::Aborted(error.clone()));
+            return BatchResult::Lost(Lost::Aborted(error.clone()));
         }
         if batch.is_empty() {
             return if needs_fence {
                 engine.timed(Activity::Commit, self.check_fence()).await
             } else {
-                Outcome::Stored(Heads::new())
+                BatchResult::Stored(Heads::new())
             };
         }
         let begun = engine.system.now();
         let outcome = engine.timed(Activity::Commit, self.write(batch)).await;
         match &outcome {
-            Outcome::Stored(_) => {
+            BatchResult::Stored(_) => {
                 let took = engine.system.now().saturating_duration_since(begun);
                 if engine.meters.committed(took, batch.rows(), engine.uptime()) {
                     engine.warn(format_args!("the store takes writes again"));
                 }
             }
-            Outcome::Lost(Lost::Aborted(error)) => engine.note_failure(error, batch.rows() == 0),
-            Outcome::Refused(_)
-            | Outcome::Exhausted(_)
-            | Outcome::Blocked(..)
-            | Outcome::Lost(_) => {}
+            BatchResult::Lost(Lost::Aborted(error)) => {
+                engine.note_failure(error, batch.rows() == 0)
+            }
+            BatchResult::Refused(_)
+            | BatchResult::Exhausted(_)
+            | BatchResult::Blocked(..)
+            | BatchResult::Lost(_) => {}
         }
         outcome
     }
 
     /// A process that was replaced has old states in memory. If the fence is still ours after a
     /// query has run, no other process had written before it.
-    async fn check_fence(&mut self) -> Outcome {
+    async fn check_fence(&mut self) -> BatchResult {
         match self.engine.backend.fence(self.term.node).await {
-            Ok(fence) if self.step().begins_at(fence) => Outcome::Stored(Heads::new()),
-            Ok(fence) => Outcome::Lost(Lost::Aborted(self.give_up(fence))),
-            Err(error) => Outcome::Lost(Lost::Aborted(error)),
+            Ok(fence) if self.step().begins_at(fence) => BatchResult::Stored(Heads::new()),
+            Ok(fence) => BatchResult::Lost(Lost::Aborted(self.give_up(fence))),
+            Err(error) => BatchResult::Lost(Lost::Aborted(error)),
         }
     }
 
-    async fn write(&mut self, batch: &Arc<Batch>) -> Outcome {
+    async fn write(&mut self, batch: &Arc<Batch>) -> BatchResult {
         let (is_large, is_routine) = (batch.bytes() >= LARGE_BATCH, batch.rows() == 0);
         if batch.new_messages().next().is_some() {
             // Other nodes look for new tells when they see the clock rise.
             self.engine.ids.next();
         }
-        let needs_beats = is_large && self.engine.owned.sole.is_none();
+        let needs_beats = is_large && self.engine.is_shared();
         if needs_beats {
             self.slack = SLACK;
         }
@@ -247,26 +265,28 @@ impl Committer {
                 }
                 Ok((Commit::Fenced(fence), _)) if is_in_doubt => (fence, Heads::new()),
                 Ok((Commit::Fenced(fence), _)) => {
-                    return Outcome::Lost(Lost::Aborted(self.give_up(fence)));
+                    return BatchResult::Lost(Lost::Aborted(self.give_up(fence)));
                 }
                 Err(Failed::Unavailable(error)) if !is_in_doubt => {
-                    return Outcome::Lost(Lost::Aborted(error));
+                    return BatchResult::Lost(Lost::Aborted(error));
                 }
-                Err(Failed::Refused(error)) if !is_in_doubt => return Outcome::Refused(error),
-                Err(Failed::Exhausted(error)) if !is_in_doubt => return Outcome::Exhausted(error),
+                Err(Failed::Refused(error)) if !is_in_doubt => return BatchResult::Refused(error),
+                Err(Failed::Exhausted(error)) if !is_in_doubt => {
+                    return BatchResult::Exhausted(error);
+                }
                 Err(Failed::Table(name, error)) if !is_in_doubt => {
-                    return Outcome::Blocked(name, error);
+                    return BatchResult::Blocked(name, error);
                 }
                 // This batch may never pass, but an earlier attempt might still land. An empty batch
                 // with another number either shuts that attempt out, or finds it.
                 Err(Failed::Refused(error)) if refusal.is_none() => {
                     (batch, step.to) = (Arc::default(), step.to + 1);
-                    refusal = Some(Outcome::Refused(error));
+                    refusal = Some(BatchResult::Refused(error));
                     continue;
                 }
                 Err(Failed::Table(name, error)) if refusal.is_none() => {
                     (batch, step.to) = (Arc::default(), step.to + 1);
-                    refusal = Some(Outcome::Blocked(name, error));
+                    refusal = Some(BatchResult::Blocked(name, error));
                     continue;
                 }
                 Err(failed @ (Failed::Exhausted(_) | Failed::Unknown(_)))
@@ -275,17 +295,17 @@ impl Committer {
                             || is_large && took >= OVERLONG) =>
                 {
                     (batch, step.to) = (Arc::default(), step.to + 1);
-                    refusal = Some(Outcome::Exhausted(failed.into_error()));
-                    pause.get_or_insert(MIN_PAUSE);
+                    refusal = Some(BatchResult::Exhausted(failed.into_error()));
+                    pause.get_or_insert(BACKOFF.after(None));
                     continue;
                 }
                 Err(failed) => {
                     let error = failed.into_error();
                     self.engine.note_failure(&error, is_routine);
-                    let wait = pause.map_or(MIN_PAUSE, |last: Duration| MAX_PAUSE.min(2 * last));
+                    let wait = BACKOFF.after(pause);
                     self.engine.system.sleep(*pause.insert(wait)).await;
                     if self.engine.system.has_ended() {
-                        return Outcome::Lost(Lost::Unknown(error));
+                        return BatchResult::Lost(Lost::Unknown(error));
                     }
                     continue;
                 }
@@ -324,15 +344,20 @@ impl Committer {
     }
 
     /// Decides by the fence the outcome of the batch that was to move it.
-    fn conclude(&mut self, fence: Fence, heads: Heads, refusal: Option<Outcome>) -> Outcome {
+    fn conclude(
+        &mut self,
+        fence: Fence,
+        heads: Heads,
+        refusal: Option<BatchResult>,
+    ) -> BatchResult {
         let slack = std::mem::take(&mut self.slack);
         let outcome = match (fence.number - self.term.number(), refusal) {
-            (moved, _) if moved == slack + 1 => Outcome::Stored(heads),
+            (moved, _) if moved == slack + 1 => BatchResult::Stored(heads),
             (moved, Some(refusal)) if moved == slack + 2 => refusal,
             (moved, _) if (0..=slack).contains(&moved) && fence.is_revoked => {
-                Outcome::Lost(Lost::Aborted(self.give_up(fence)))
+                BatchResult::Lost(Lost::Aborted(self.give_up(fence)))
             }
-            _ => Outcome::Lost(Lost::Unknown(self.give_up(fence))),
+            _ => BatchResult::Lost(Lost::Unknown(self.give_up(fence))),
         };
         if fence.is_revoked {
             self.give_up(fence);
@@ -344,7 +369,7 @@ impl Committer {
     /// Ends the term, because the states in memory may be out of date. A node of a shared store then
     /// joins again. The only process of a store stops permanently.
     fn give_up(&self, fence: Fence) -> StoreError {
-        let is_sole = self.engine.owned.sole.is_some();
+        let is_sole = !self.engine.is_shared();
         let mut error = StoreError::new(match (is_sole, fence.is_revoked) {
             (true, true) => {
                 "another process has taken the store over; this one must be restarted, or stopped"
@@ -365,7 +390,7 @@ impl Committer {
         });
         error.is_lost_fence = true;
         if is_sole {
-            self.engine.ended.get_or_init(|| error.clone());
+            self.engine.fail(&error);
         }
         if self.term.end.set(error.clone()).is_ok() {
             self.engine.warn(format_args!("{error}"));
@@ -382,20 +407,4 @@ fn fitting(transactions: &[Transaction]) -> usize {
         bytes <= MAX_BATCH
     };
     transactions.iter().take_while(fits).count().max(1)
-}
-
-/// Returns the batch of the transactions that may still be stored, and whether one needs the fence.
-fn gather(transactions: &[Transaction], engine: &Engine) -> (Arc<Batch>, bool) {
-    let alive = || {
-        transactions
-            .iter()
-            .filter(|transaction| !transaction.is_doomed())
-    };
-    let writes = alive().flat_map(|transaction| &transaction.writes);
-    let mut batch = Batch::new(writes, engine.now());
-    engine.tables.complete(&mut batch);
-    (
-        Arc::new(batch),
-        alive().any(|transaction| transaction.needs_fence),
-    )
 }

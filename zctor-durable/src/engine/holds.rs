@@ -13,8 +13,8 @@ use std::time::Duration;
 use zctor::System;
 use zctor::extend::guard::lock;
 
-use crate::backend::rows::Address;
-use crate::json::fnv;
+use crate::backend::records::Address;
+use crate::format::json::fnv;
 
 /// Repairs are rare, so those who wait for one look again after this time, and need no waker.
 const PAUSE: Duration = Duration::from_millis(5);
@@ -30,7 +30,7 @@ pub(crate) struct Holds {
     /// By the hash of the key. A collision costs only a read.
     editions: [AtomicU32; 1024],
     /// The highest ID of a tell that a repair has removed. An offer of it may still be on its way.
-    pub(super) last_removed: AtomicI64,
+    pub(crate) last_removed: AtomicI64,
 }
 
 struct Flags {
@@ -95,7 +95,7 @@ impl Holds {
 
     /// Waits until no handler of the key can queue another transaction. With `spares_job`, returns None instead of
     /// revoking the pass of a running job.
-    pub(super) async fn hold<'a>(
+    pub(crate) async fn hold<'a>(
         &'a self,
         of: &'a Address,
         spares_job: bool,
@@ -158,7 +158,7 @@ impl Drop for Pass {
     }
 }
 
-pub(super) struct Hold<'a> {
+pub(crate) struct Hold<'a> {
     holds: &'a Holds,
     of: &'a Address,
     revoked: Option<Arc<Flags>>,
@@ -166,7 +166,7 @@ pub(super) struct Hold<'a> {
 
 impl Hold<'_> {
     /// Cancels the job that is running under this key, if there is one.
-    pub(super) fn cancel_job(&self) {
+    pub(crate) fn cancel_job(&self) {
         if let Some(cancel) = self
             .revoked
             .as_ref()

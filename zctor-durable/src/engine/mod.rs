@@ -1,29 +1,22 @@
-//! The tasks between the actors and the database.
+//! Commits transactions in groups behind this node's fence, and loads states.
 //!
-//! Actors queue their transactions and go on. `writer.rs` commits all that has gathered as one
-//! batch, and announces its tells and timers to `dispatch/`, which delivers them. `reader.rs` loads
-//! states and receipts beside them. `health/` reports how all of that fares, and `repair/` makes an
-//! operator's changes.
+//! Actors queue their transactions and continue. `writer.rs` takes all that have gathered, and `commit.rs`
+//! stores them as one batch. `reader.rs` loads states and receipts beside them. `tenure.rs` and `holds.rs` say
+//! who may change a key.
+//!
+//! The engine imports no feature. A feature that must act on commits implements the trait of `hook.rs`.
 
-mod backlog;
-pub(crate) mod call;
 pub(crate) mod clock;
-pub(crate) mod commit;
-pub(crate) mod dispatch;
-pub(crate) mod filling;
-pub(crate) mod health;
+mod commit;
 pub(crate) mod holds;
+pub(crate) mod hook;
 pub(crate) mod ids;
-pub(crate) mod paging;
+pub(crate) mod meters;
 pub(crate) mod queue;
 pub(crate) mod reader;
-pub(crate) mod repair;
 pub(crate) mod shared;
-pub(crate) mod start;
-pub(crate) mod survey;
-mod tables;
 pub(crate) mod tenure;
 #[cfg_attr(not(feature = "tracing"), path = "no_traces.rs")]
 pub(crate) mod traces;
 pub(crate) mod transaction;
-mod writer;
+pub(crate) mod writer;

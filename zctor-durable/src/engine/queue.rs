@@ -1,5 +1,6 @@
 //! A queue with many senders, from which one task takes all items at once.
 
+use std::future::poll_fn;
 use std::sync::Mutex;
 use std::task::{Context, Poll, Waker};
 
@@ -52,6 +53,11 @@ impl<T> Queue<T> {
         }
         state.weight = 0;
         Poll::Ready(std::mem::take(&mut state.items))
+    }
+
+    /// Waits for [`poll_all`](Queue::poll_all).
+    pub(crate) async fn take_all(&self) -> Vec<T> {
+        poll_fn(|cx| self.poll_all(cx)).await
     }
 
     pub(crate) fn is_closed(&self) -> bool {

@@ -100,13 +100,13 @@ impl Tenure {
     ///
     /// # Errors
     /// The reason why this process may not handle the message.
-    pub(crate) fn enter(&self) -> Result<Stay<'_>, String> {
+    pub(crate) fn enter(&self) -> Result<Permit<'_>, String> {
         if let Some(error) = self.term.end.get() {
             return Err(error.to_string());
         }
         let admit = |handlers| (handlers & CLOSED == 0).then_some(handlers + 1);
         match self.handlers.fetch_update(AcqRel, Acquire, admit) {
-            Ok(_) => Ok(Stay(self)),
+            Ok(_) => Ok(Permit(self)),
             Err(_) => Err(MOVING.to_owned()),
         }
     }
@@ -125,9 +125,9 @@ impl Tenure {
 }
 
 /// A handler that is running under a tenure.
-pub(crate) struct Stay<'a>(&'a Tenure);
+pub(crate) struct Permit<'a>(&'a Tenure);
 
-impl Drop for Stay<'_> {
+impl Drop for Permit<'_> {
     fn drop(&mut self) {
         self.0.handlers.fetch_sub(1, AcqRel);
     }

@@ -7,7 +7,7 @@ use std::sync::{Arc, OnceLock};
 use zctor::extend::guard::catch;
 
 use super::tenure::Term;
-use crate::backend::rows::Write;
+use crate::backend::records::Write;
 use crate::error::StoreError;
 
 /// The reason why a transaction is not known to be stored.

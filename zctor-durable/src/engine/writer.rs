@@ -2,24 +2,24 @@
 
 use std::future::poll_fn;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::SeqCst;
 use std::task::Poll;
 
 use zctor::extend::ShutdownHook;
 
-use super::backlog::Sampler;
 use super::commit::Committer;
-use super::dispatch::announce::announce;
+use super::hook::CommitHook;
 use super::shared::{Engine, Work};
 use super::tenure::Term;
-use crate::backend::Head;
-use crate::backend::batch::Batch;
 
-pub(super) async fn run(engine: Arc<Engine>, term: Arc<Term>, mut shutdown: ShutdownHook) {
-    // Also if the task is dropped with its system. The queue would else keep its callers waiting.
-    let _closes = Closes(Arc::clone(&engine));
-    let mut committer = Committer::new(Arc::clone(&engine), term);
-    let mut sampler = Sampler::default();
+pub(crate) async fn run(
+    engine: Arc<Engine>,
+    term: Arc<Term>,
+    hooks: &[Arc<dyn CommitHook>],
+    mut shutdown: ShutdownHook,
+) {
+    // Even if the task is dropped with its system. The queue would otherwise keep its callers waiting.
+    let _closes = Closes(&engine, hooks);
+    let mut committer = Committer::new(Arc::clone(&engine), term, hooks);
     'work: while let Some(work) = next_work(&engine, &mut shutdown).await {
         let mut transactions = Vec::with_capacity(work.len());
         for work in work {
@@ -29,26 +29,10 @@ pub(super) async fn run(engine: Arc<Engine>, term: Arc<Term>, mut shutdown: Shut
                 Work::Close => break 'work,
             }
         }
-        let mut changed = Vec::new();
-        let stored = &mut |batch: &Batch, heads: &[Head]| {
-            if !batch.is_empty() {
-                announce(&engine, batch, heads);
-                sampler.stored(&engine, batch);
-            }
-            if engine.watched.load(SeqCst) > 0 {
-                changed.extend(batch.changed_keys().cloned());
-            }
-        };
-        committer.commit(&mut transactions, stored).await;
-        // Only now, so that a watched query finds its key's transactions settled, and need not wait.
-        if !changed.is_empty() {
-            let _ = engine.changes.push(changed, 0);
-        }
-        if engine.ended.get().is_some() {
-            drop(engine.changes.close());
-        }
+        committer.commit(&mut transactions).await;
+        hooks.iter().for_each(|hook| hook.settled());
     }
-    if engine.owned.sole.is_some() {
+    if !engine.is_shared() {
         committer.leave().await;
     }
     if let Err(error) = engine.backend.close().await {
@@ -65,7 +49,7 @@ async fn next_work(engine: &Engine, shutdown: &mut ShutdownHook) -> Option<Vec<W
             cx.waker().wake_by_ref();
             return Poll::Pending;
         }
-        match engine.work.poll_all(cx) {
+        match engine.poll_work(cx) {
             Poll::Ready(work) => Poll::Ready(Some(work)),
             Poll::Pending => shutdown.poll_due(cx).map(|()| None),
         }
@@ -73,15 +57,11 @@ async fn next_work(engine: &Engine, shutdown: &mut ShutdownHook) -> Option<Vec<W
     .await
 }
 
-struct Closes(Arc<Engine>);
+struct Closes<'a>(&'a Engine, &'a [Arc<dyn CommitHook>]);
 
-impl Drop for Closes {
+impl Drop for Closes<'_> {
     fn drop(&mut self) {
-        drop(self.0.work.close());
-        drop(self.0.reads.close());
-        drop(self.0.surveys.close());
-        drop(self.0.counts.close());
-        drop(self.0.changes.close());
-        self.0.dispatchers.close();
+        self.0.close();
+        self.1.iter().for_each(|hook| hook.closed());
     }
 }

@@ -8,17 +8,17 @@
 const STEP: usize = 8;
 
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Plan {
+pub(super) struct ShardPlan {
     pub(super) claims: Vec<u8>,
     pub(super) surplus: usize,
 }
 
 /// `owners` has the live owner of each shard. `hosts` are the nodes that can take shards, in order,
 /// including `me`. The shards of other owners stay where they are.
-pub(super) fn plan(me: i64, hosts: &[i64], owners: &[Option<i64>]) -> Plan {
+pub(super) fn plan(me: i64, hosts: &[i64], owners: &[Option<i64>]) -> ShardPlan {
     let count = |host| owners.iter().filter(|owner| **owner == Some(host)).count();
     let mut counts = Vec::from_iter(hosts.iter().map(|host| (count(*host), *host)));
-    let mut plan = Plan::default();
+    let mut plan = ShardPlan::default();
     if !owners.contains(&None) {
         plan.surplus = surplus((count(me), me), &counts);
     }
@@ -51,7 +51,7 @@ mod tests {
         let mut claims = 0;
         for _ in 0..1_000 {
             let plans = Vec::from_iter(hosts.iter().map(|me| (*me, plan(*me, hosts, owners))));
-            if plans.iter().all(|(_, plan)| *plan == Plan::default()) {
+            if plans.iter().all(|(_, plan)| *plan == ShardPlan::default()) {
                 return claims;
             }
             for (me, plan) in plans {

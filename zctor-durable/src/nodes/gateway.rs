@@ -14,14 +14,14 @@ use zctor_cluster::ClusterEvent;
 use super::node::Node;
 use super::status::Comparison;
 use super::wire::{Answer, Gateway, GatewayActor, Listing, Notice, OfferedLane, Request, Standing};
-use crate::backend::rows::{Address, Lane};
-use crate::engine::call::{Attempt, CallId, Doubt, Miss, Replier};
-use crate::engine::dispatch::event::{Event, NewTells, Stored};
-use crate::engine::dispatch::offers::Offer;
-use crate::engine::repair;
-use crate::engine::repair::order::{Repair, Repaired};
+use crate::admin::repair;
+use crate::admin::repair::order::{Repair, Repaired};
+use crate::backend::records::{Address, Lane};
+use crate::call::route::{Attempt, CallId, Doubt, Miss, Replier};
+use crate::delivery::event::{Event, NewMessages, NewTells};
+use crate::delivery::offers::Offer;
 use crate::engine::tenure::MOVING;
-use crate::json::shard_of;
+use crate::format::json::shard_of;
 use crate::watch::owner::publisher::Publisher;
 use crate::watch::protocol::{Exchange, Updates};
 
@@ -73,12 +73,13 @@ impl GatewayActor for GatewayState {
     }
 
     fn look(&mut self, kind: String, notice: Option<Notice>) {
-        let (node, dispatchers) = (&self.0, &self.0.engine.dispatchers);
+        let node = &self.0;
+        let delivery = &node.parts.delivery;
         let Some(notice) = notice else {
-            return dispatchers.notify(&kind, Event::Sweep);
+            return delivery.notify(&kind, Event::Sweep);
         };
         if lock(&node.coverage).receive(&notice, &node.directory()) {
-            dispatchers.sweep_all();
+            delivery.sweep_all();
         }
         let kind = Arc::<str>::from(kind);
         let mut offers = notice.offers.into_iter().peekable();
@@ -104,11 +105,11 @@ impl GatewayActor for GatewayState {
             let lane = Lane { to, is_timer, name };
             NewTells { lane, first, offer }
         });
-        let stored = Stored {
+        let stored = NewMessages {
             tells: tells.collect(),
-            ..Stored::default()
+            ..NewMessages::default()
         };
-        dispatchers.notify(&kind, Event::Stored(stored));
+        delivery.notify(&kind, Event::Stored(stored));
     }
 
     fn review(&mut self) {
@@ -166,7 +167,7 @@ impl GatewayActor for GatewayState {
             kind: kind.into(),
             key: key.into(),
         };
-        let repaired = repair::start(engine, Arc::clone(tenure), key, repair);
+        let repaired = repair::start(&self.0.parts, Arc::clone(tenure), key, repair);
         engine
             .system
             .spawn(async { reply.send(repaired.await.map_err(|error| error.to_string())) });

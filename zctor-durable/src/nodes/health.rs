@@ -13,7 +13,7 @@ use super::directory::Directory;
 use super::node::Node;
 use super::wire::Gateway;
 use crate::engine::clock::millis;
-use crate::engine::health::text::age;
+use crate::health::text::age;
 
 /// A shard is without an owner, or a new node without its links, for a moment in any move.
 const GRACE: Duration = Duration::from_secs(5);
@@ -129,7 +129,7 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
             if lasted >= GRACE {
                 let (mut problem, traffic) = (
                     Problem::critical(&text).detail(detail),
-                    node.engine.traffic.all(),
+                    node.parts.traffic.all(),
                 );
                 problem.protocols.extend(
                     kinds
@@ -141,11 +141,11 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
             unreached.extend(kinds.into_iter().filter(|_| lasted >= GRACE / 2));
             seen.insert(text, absences);
         }
-        *lock(&node.engine.findings.unreached) = unreached;
+        node.parts.surveyor.kinds.set_unreached(unreached);
         let has_old_node = lock(&node.coverage)
             .unannounced_at
             .is_some_and(|at| now < at + GRACE);
-        lock(&node.engine.findings.ages).doubts_ids = has_old_node;
+        node.parts.surveyor.doubt_ids(has_old_node);
     })
 }
 

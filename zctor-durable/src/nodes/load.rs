@@ -1,4 +1,4 @@
-//! [`Load`]: a limit on the calls that a node holds, which bounds its memory during an outage.
+//! [`CallLoad`]: a limit on the calls that a node holds, which bounds its memory during an outage.
 
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
@@ -7,12 +7,12 @@ const MAX_CALLS: u64 = 65_536;
 const MAX_BYTES: u64 = 256 << 20;
 
 #[derive(Default)]
-pub(super) struct Load {
+pub(super) struct CallLoad {
     pub(super) calls: AtomicU64,
     bytes: AtomicU64,
 }
 
-impl Load {
+impl CallLoad {
     /// Reserves nothing, so concurrent callers can exceed the limit by one call each.
     ///
     /// # Errors

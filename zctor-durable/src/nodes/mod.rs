@@ -28,7 +28,6 @@ mod outage;
 mod pace;
 mod partitions;
 mod peers;
-mod quarantine;
 mod repairs;
 mod retries;
 mod router;

@@ -10,21 +10,23 @@ use zctor::extend::guard::{lock, plain};
 
 use super::coverage::Coverage;
 use super::directory::Directory;
-use super::load::Load;
+use super::load::CallLoad;
 use super::moves::Moves;
-use super::quarantine::Quarantine;
 use super::status::{Comparison, Status};
 use super::wire::GatewayHandle;
 use crate::backend::roster::{Contact, Member};
-use crate::engine::call::Inbox;
+use crate::call::route::Inbox;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::{MOVING, Term};
+use crate::parts::Parts;
+use crate::poison::calls::Quarantine;
 
 /// The longest that the start of a kind waits for its shards. Later, each call waits for its own.
 const START: Duration = Duration::from_secs(1);
 
 pub(super) struct Node {
     pub(super) engine: Arc<Engine>,
+    pub(super) parts: Arc<Parts>,
     pub(super) contact: Contact,
     /// The names of the store's database and schema.
     pub(super) place: String,
@@ -50,30 +52,26 @@ pub(super) struct Node {
     pub(super) moves: Mutex<Moves>,
     pub(super) coverage: Mutex<Coverage>,
     pub(super) quarantine: Quarantine,
-    pub(super) counts: Counts,
+    pub(super) counts: NodeCounts,
 }
 
 #[derive(Default)]
-pub(super) struct Counts {
+pub(super) struct NodeCounts {
     pub(super) gained: AtomicU64,
     pub(super) takeovers: AtomicU64,
     pub(super) rejoins: AtomicU64,
     pub(super) forwarded: AtomicU64,
     /// The calls from this node that have no outcome yet.
-    pub(super) open: Load,
+    pub(super) open: CallLoad,
     /// The calls from other nodes that this node holds, even if their callers have gone.
-    pub(super) received: Load,
+    pub(super) received: CallLoad,
 }
 
 impl Node {
-    pub(super) fn new(
-        engine: Arc<Engine>,
-        contact: Contact,
-        place: String,
-        status: Status,
-    ) -> Node {
+    pub(super) fn new(parts: Arc<Parts>, contact: Contact, place: String, status: Status) -> Node {
         Node {
-            engine,
+            engine: Arc::clone(&parts.engine),
+            parts,
             contact,
             place,
             status: Mutex::new(status),
@@ -90,7 +88,7 @@ impl Node {
             moves: Mutex::default(),
             coverage: Mutex::default(),
             quarantine: Quarantine::default(),
-            counts: Counts::default(),
+            counts: NodeCounts::default(),
         }
     }
 

@@ -4,7 +4,6 @@
 //! sender's clock, by which `coverage.rs` finds out that one is missing.
 
 use std::collections::BTreeMap;
-use std::future::poll_fn;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -12,10 +11,9 @@ use bytes::Bytes;
 
 use super::node::Node;
 use super::wire::{Notice, OfferedLane};
-use crate::engine::dispatch::event::NewTells;
+use crate::delivery::event::{NewTells, Posted};
 use crate::engine::ids::Ids;
-use crate::engine::shared::Posted;
-use crate::json::shard_of;
+use crate::format::json::shard_of;
 
 /// The nodes that got no tell learn of a new clock after this time.
 const FLUSH: Duration = Duration::from_millis(100);
@@ -46,7 +44,7 @@ pub(super) async fn send(node: Arc<Node>) {
     let (mut sender, mut flush_at) = (Sender::default(), None::<Instant>);
     let system = &node.engine.system;
     loop {
-        let next = poll_fn(|cx| node.engine.posted.poll_all(cx));
+        let next = node.parts.delivery.next_posted();
         let posted = match flush_at {
             None => next.await,
             Some(at) => {
@@ -101,7 +99,7 @@ impl Sender {
             if node.is(member) {
                 // The shard has arrived since the commit.
                 if !kinds.is_empty() {
-                    node.engine.dispatchers.sweep_all();
+                    node.parts.delivery.sweep_all();
                 }
                 continue;
             }

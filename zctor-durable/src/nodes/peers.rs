@@ -8,10 +8,10 @@ use zctor::extend::guard::{lock, plain};
 
 use super::node::Node;
 use super::wire::{GatewayHandle, Request};
-use crate::backend::rows::Address;
+use crate::backend::records::Address;
 use crate::engine::tenure::Term;
-use crate::json::shard_of;
-use crate::watch::peers::{Broken, Call, Peers};
+use crate::format::json::shard_of;
+use crate::watch::peers::{Broken, PeerFuture, Peers};
 use crate::watch::protocol::{Content, Exchange, Query, Updates};
 
 /// A node that has had no database for this time may soon be taken over without noticing.
@@ -68,7 +68,7 @@ impl Peers for Node {
         node: i64,
         session: u64,
         exchange: Exchange,
-    ) -> Call<Result<Updates, Broken>> {
+    ) -> PeerFuture<Result<Updates, Broken>> {
         let gateway = self.gateway_of(node).map_err(Broken::Failed);
         Box::pin(async move {
             match gateway?.watch(session, exchange).await {
@@ -79,7 +79,7 @@ impl Peers for Node {
         })
     }
 
-    fn query(&self, Query { to, body }: &Query) -> Call<Content> {
+    fn query(&self, Query { to, body }: &Query) -> PeerFuture<Content> {
         let directory = self.directory();
         let route = self.route(&directory, &to.kind, shard_of(&to.key));
         let call = route.map(|(owner, epoch, gateway)| {

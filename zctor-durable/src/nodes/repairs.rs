@@ -8,23 +8,25 @@ use zctor::AskError;
 use zctor::extend::guard::plain;
 
 use super::node::Node;
-use crate::backend::rows::Address;
-use crate::body::is_job_key;
-use crate::engine::repair::order::{Repair, Repaired};
-use crate::engine::repair::start;
+use crate::admin::repair::order::{Repair, Repaired};
+use crate::admin::repair::{OnOwner, start};
+use crate::backend::records::Address;
 use crate::engine::tenure::Tenure;
 use crate::error::StoreError;
-use crate::json::shard_of;
+use crate::format::body::is_job_key;
+use crate::format::json::shard_of;
 
-/// Makes one attempt.
-pub(super) async fn attempt(
-    node: &Node,
-    key: Address,
-    repair: Repair,
-) -> Result<Repaired, StoreError> {
+pub(super) fn on_owner(node: Arc<Node>) -> OnOwner {
+    Arc::new(move |key, repair| {
+        let node = Arc::clone(&node);
+        Box::pin(async move { attempt(&node, key, repair).await })
+    })
+}
+
+async fn attempt(node: &Node, key: Address, repair: Repair) -> Result<Repaired, StoreError> {
     let (engine, shard, directory) = (&node.engine, shard_of(&key.key), node.directory());
     if let Some(tenure) = engine.owned.of(&key.kind).tenure(shard) {
-        return start(engine, Arc::clone(tenure), key, repair).await;
+        return start(&node.parts, Arc::clone(tenure), key, repair).await;
     }
     // A worker that was retired must not keep a customer from being erased. If a node starts it at this moment,
     // the job runs as if it had begun just before.
@@ -37,7 +39,13 @@ pub(super) async fn attempt(
         && directory.hosts(&key.kind).next().is_none()
         && directory.owner(&key.kind, shard).is_none()
     {
-        return start(engine, Tenure::new(&node.term(), 0, 0, None), key, repair).await;
+        return start(
+            &node.parts,
+            Tenure::new(&node.term(), 0, 0, None),
+            key,
+            repair,
+        )
+        .await;
     }
     let (owner, epoch, gateway) = node
         .route(&directory, &key.kind, shard)

@@ -1,7 +1,7 @@
 //! [`OpenCall`]: one call with all of its attempts, and the decision whether to make another.
 //!
 //! A handler that overflows its stack or runs out of memory ends its process, and so would each
-//! repetition. So a call fails once two owners have got it, and were lost without an answer.
+//! repetition. So this finds the owners that were lost without an answer, for `poison/calls.rs`.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -16,8 +16,10 @@ use super::directory::Directory;
 use super::node::Node;
 use super::wire::GatewayHandle;
 use crate::backend::roster::Member;
-use crate::engine::call::{Call, CallId, Miss, Replier};
-use crate::json::shard_of;
+use crate::backoff::Backoff;
+use crate::call::route::{Call, CallId, Miss, Replier};
+use crate::format::json::shard_of;
+use crate::poison::calls::MAX_LOST_OWNERS;
 
 /// A call without a timeout is repeated for this time.
 const LONGEST: Duration = Duration::from_secs(60);
@@ -26,11 +28,7 @@ const LONGEST: Duration = Duration::from_secs(60);
 /// learns the cause, and that nothing was applied.
 const MARGIN: Duration = Duration::from_millis(250);
 
-const MIN_PAUSE: Duration = Duration::from_millis(5);
-const MAX_PAUSE: Duration = Duration::from_secs(1);
-
-/// A call is repeated after one lost owner, because nodes also die of other causes.
-const MAX_LOST_OWNERS: usize = 2;
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(5), Duration::from_secs(1));
 
 /// An owner that may have got an attempt, and has not answered it.
 struct SilentOwner {
@@ -74,7 +72,7 @@ pub(super) struct OpenCall {
     sent: Instant,
     /// The time at which the first attempt of unknown outcome was sent.
     doubt: Option<Instant>,
-    pause: Duration,
+    pause: Option<Duration>,
     /// The time that another node took for its last answer.
     round_trip: Duration,
     /// One for each process, until it is known to have outlived its attempt.
@@ -93,7 +91,7 @@ impl OpenCall {
             begun,
             sent: begun,
             doubt: None,
-            pause: MIN_PAUSE,
+            pause: None,
             round_trip: Duration::ZERO,
             silent: Vec::new(),
         }
@@ -263,9 +261,8 @@ impl OpenCall {
 
     /// Returns the time to wait before the next attempt.
     pub(super) fn next_pause(&mut self) -> Duration {
-        let pause = self.pause.min(self.patience());
-        self.pause = MAX_PAUSE.min(2 * self.pause);
-        pause
+        let pause = *self.pause.insert(BACKOFF.after(self.pause));
+        pause.min(self.patience())
     }
 
     pub(super) fn finish(mut self, result: Result<(), RouteError>) {

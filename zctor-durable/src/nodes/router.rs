@@ -28,16 +28,12 @@ use zctor::extend::remote::Actor;
 
 use super::directory::Directory;
 use super::node::Node;
-use super::repairs;
 use super::retries::OpenCall;
 use super::wire::{GatewayHandle, Request};
-use crate::backend::Answer;
 use crate::backend::roster::Member;
-use crate::backend::rows::Address;
-use crate::engine::call::{Attempt, Call, CallId, CallRouter, Doubt, Inbox, Miss, Replier};
+use crate::call::route::{Attempt, Call, CallId, CallRouter, Doubt, Inbox, Miss, Replier};
 use crate::engine::clock::millis;
 use crate::engine::queue::Queue;
-use crate::engine::repair::order::{Repair, Repaired};
 use crate::engine::tenure::Tenure;
 
 pub(super) struct Router {
@@ -64,11 +60,6 @@ impl CallRouter for Router {
                 "{load} on this node, which is the limit; try again later"
             ))
         })
-    }
-
-    fn repair(&self, key: Address, repair: Repair) -> Answer<Repaired> {
-        let node = Arc::clone(&self.node);
-        Box::pin(async move { repairs::attempt(&node, key, repair).await })
     }
 
     fn send(self: Arc<Self>, call: Call) {

@@ -19,12 +19,11 @@ use super::liveness::TICK;
 use super::node::Node;
 use super::pace::Pace;
 use super::shards::Handovers;
+use crate::backend::records::Write;
 use crate::backend::roster::{
     Applicant, Change, Joined, MAX_NODES, Member, Registry, Roster, Timeline,
 };
-use crate::backend::rows::Write;
 use crate::backend::seen::Mark;
-use crate::engine::shared::Work;
 use crate::engine::tenure::Term;
 use crate::engine::transaction::Chain;
 use crate::error::StoreError;
@@ -114,7 +113,7 @@ impl ShardManager {
         self.commit(&changes).await;
         lock(&self.links).announce();
         if pace.is_abandoned() {
-            let _ = self.node.engine.work.push(Work::Close, 0);
+            self.node.engine.abandon();
         }
     }
 
@@ -197,7 +196,7 @@ impl ShardManager {
                 // A roster from another node may lack the new fence, and must not end it.
                 (status.worked_at, status.lacks_database) = (self.now(), false);
                 drop(status);
-                let _ = engine.work.push(Work::Begin(Arc::clone(&self.term)), 0);
+                engine.begin_term(Arc::clone(&self.term));
                 counts.rejoins.fetch_add(1, Relaxed);
                 lock(&self.links).announce();
             }
@@ -273,9 +272,9 @@ impl ShardManager {
             .members
             .iter()
             .flat_map(|it| it.kinds.iter().cloned());
-        if node.engine.findings.set_hosted(hosted.collect(), at) {
+        if node.parts.surveyor.kinds.set_hosted(hosted.collect(), at) {
             // A tell that was stored meanwhile has requested no survey, and must be reported even without an inspector.
-            node.engine.request_survey();
+            node.parts.surveyor.request();
         }
         if has_moved && self.term.end.get().is_none() {
             // The tells of a key that arrives must sort after those that it has sent elsewhere.
@@ -287,12 +286,12 @@ impl ShardManager {
             directory.members.iter().partition(|member| node.is(member));
         let own = own.first().map_or(0, |member| member.clock);
         if lock(&node.coverage).observe(&others, own, roster.clock, at) {
-            node.engine.dispatchers.sweep_all();
+            node.parts.delivery.sweep_all();
         }
         self.note_read(number, &directory, roster.timeline);
         if has_moved {
             lock(&node.moves).record(&directory, at);
-            lock(&node.engine.findings.lateness).note_move(node.engine.now());
+            node.parts.surveyor.note_move();
             node.changed.notify_waiters();
         }
         Ok(())

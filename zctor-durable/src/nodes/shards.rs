@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use super::directory::Directory;
 use super::node::Node;
 use crate::backend::roster::Change;
-use crate::engine::dispatch::event::Event;
+use crate::delivery::event::Event;
 use crate::engine::ids::Ids;
 use crate::engine::tenure::{Inheritance, Tenure, TenureByShard, Term};
 
@@ -50,7 +50,7 @@ impl Handovers {
                 let gained = (tenures.len() - before) as u64;
                 self.node.counts.gained.fetch_add(gained, Relaxed);
                 engine.owned.set(kind, tenures.clone());
-                engine.dispatchers.notify(kind, Event::Gained);
+                self.node.parts.delivery.notify(kind, Event::Gained);
             }
         }
     }

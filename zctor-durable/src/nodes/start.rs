@@ -22,22 +22,32 @@ use super::router::Router;
 use super::shard_manager::{ShardManager, admitted, new_id};
 use super::status::{Comparison, Status};
 use super::wire::{Gateway, gateway_name};
-use super::{health, loopback, notices, partitions};
+use super::{health, loopback, notices, partitions, repairs};
+use crate::admin::repair::OnOwner;
 use crate::backend::Backend;
 use crate::backend::roster::{Applicant, Contact, Joined, Member, Registry, Roster};
-use crate::engine::call::CallRouter;
+use crate::call::route::CallRouter;
 use crate::engine::clock::{Clock, wall_time};
-use crate::engine::start::start;
+use crate::engine::shared::Engine;
 use crate::engine::tenure::{OwnedShards, Term};
 use crate::error::StoreError;
+use crate::parts::Parts;
 use crate::watch::owner::publisher::Publisher;
+
+/// A node's ways to the owners of keys: for watches, for calls and for repairs.
+pub(crate) struct StartedNode {
+    pub(crate) parts: Arc<Parts>,
+    pub(crate) publisher: Arc<Publisher>,
+    pub(crate) router: Arc<dyn CallRouter>,
+    pub(crate) repairs: OnOwner,
+}
 
 pub(crate) async fn join(
     cluster: &Cluster,
     host: String,
     backend: Box<dyn Backend>,
     registry: Arc<dyn Registry>,
-) -> Result<(Arc<Publisher>, Arc<dyn CallRouter>), StoreError> {
+) -> Result<StartedNode, StoreError> {
     let system = cluster.system();
     let contact = Contact {
         process: new_id(system),
@@ -52,18 +62,14 @@ pub(crate) async fn join(
         now,
     } = enter(cluster, &*registry, &contact).await?;
     let (term, clock) = (Term::new(session.node), Clock::of_server(system, now));
-    let engine = start(
-        system,
-        backend,
-        &session,
-        &term,
-        OwnedShards::default(),
-        clock,
-    );
+    let engine = Engine::new(system, backend, &session, OwnedShards::default(), clock);
+    let parts = Parts::new(engine);
+    parts.start(system, &term, crate::health::register(system, &parts));
+    let engine = &parts.engine;
     let status = Status::new(term, session.clock, system.now());
-    let node = Arc::new(Node::new(Arc::clone(&engine), contact, place, status));
+    let node = Arc::new(Node::new(Arc::clone(&parts), contact, place, status));
 
-    let publisher = Publisher::new(Arc::clone(&engine), node.clone());
+    let publisher = Publisher::new(&parts.changes, node.clone());
     let gateway = GatewayState(Arc::clone(&node), Arc::clone(&publisher));
     let gateway = spawn_service::<Gateway, _>(system, gateway);
     let registered = cluster.register(&gateway_name(node.contact.process), &gateway);
@@ -105,8 +111,13 @@ pub(crate) async fn join(
     lock(&node.status).has_opened = true;
     let _ = opened.send(());
     engine.system.spawn(Arc::clone(&router).run());
-    engine.system.spawn(notices::send(node));
-    Ok((publisher, router))
+    engine.system.spawn(notices::send(Arc::clone(&node)));
+    Ok(StartedNode {
+        parts,
+        publisher,
+        router,
+        repairs: repairs::on_owner(node),
+    })
 }
 
 /// Adds this process's first fence row.

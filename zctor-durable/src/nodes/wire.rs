@@ -11,11 +11,11 @@ use zctor_cluster::ClusterEvent;
 
 use super::copies::Rank;
 use super::directory::Directory;
+use crate::admin::repair::order::{Repair, Repaired};
 use crate::backend::roster::{Contact, Member, ShardRow};
 use crate::backend::seen::Mark;
-use crate::engine::call::Miss;
-use crate::engine::repair::order::{Repair, Repaired};
-use crate::json::fnv;
+use crate::call::route::Miss;
+use crate::format::json::fnv;
 use crate::watch::protocol::{Exchange, Updates};
 
 #[actor(remote, evolvable)]
@@ -79,7 +79,7 @@ pub(super) struct Notice {
     pub(super) offers: Vec<OfferedLane>,
 }
 
-/// See `engine/dispatch/offers.rs`.
+/// See `delivery/offers.rs`.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct OfferedLane {
     /// The receiver's fence row, and the epoch of the shard.

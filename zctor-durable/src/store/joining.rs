@@ -11,7 +11,7 @@ use crate::backend::Backend;
 use crate::backend::location::Location;
 use crate::backend::postgres::{Postgres, Target};
 use crate::backend::roster::Registry;
-use crate::engine::call::Access;
+use crate::call::route::Access;
 use crate::error::{Pending, StoreError};
 use crate::nodes::{loopback, start};
 
@@ -85,11 +85,13 @@ impl Store {
         backend: impl Backend + Registry + Clone,
     ) -> Result<Store, StoreError> {
         let registry = Arc::new(backend.clone());
-        let (publisher, router) = start::join(cluster, host, Box::new(backend), registry).await?;
+        let node = start::join(cluster, host, Box::new(backend), registry).await?;
         Ok(Store::new(
             cluster.system(),
-            publisher,
-            Access::Shared(router),
+            node.parts,
+            node.publisher,
+            Access::Shared(node.router),
+            node.repairs,
         ))
     }
 }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use super::Store;
 use crate::admin::actions::Admin;
 use crate::admin::letters::{self, DeadLetter};
+use crate::admin::report::{DeadLetterCauses, KeyReport};
 use crate::admin::{causes, key};
-use crate::backend::rows::{Message, Write};
+use crate::backend::records::{Message, Write};
 use crate::error::{Pending, StoreError};
-use crate::report::{DeadLetterCauses, KeyReport};
 
 impl Store {
     /// Returns a page of dead letters: at most `limit`, in the order of their IDs, beginning after

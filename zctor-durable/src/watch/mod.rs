@@ -1,5 +1,6 @@
-//! Watches: queries that run again after each commit of their key, as bytes and without types.
+//! Watches: queries that run again after each commit of their key.
 //!
+//! `stream.rs` has the typed stream, and the rest works on bytes. `actor/watched.rs` calls the handler.
 //! `client/` is the side of the watchers, and `owner/` the side of the key. Each is one task, which starts
 //! with the first watch. They exchange the messages of `protocol.rs`, even within one process. Begin there.
 //!
@@ -12,4 +13,5 @@ pub(crate) mod owner;
 pub(crate) mod peers;
 pub(crate) mod protocol;
 mod round_robin;
+pub(crate) mod stream;
 mod task;

@@ -5,10 +5,10 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use super::protocol::{Content, Exchange, Query, Updates};
-use crate::backend::rows::Address;
+use crate::backend::records::Address;
 use crate::engine::tenure::Term;
 
-pub(crate) type Call<T> = Pin<Box<dyn Future<Output = T> + Send>>;
+pub(crate) type PeerFuture<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
 /// The reason why an exchange has no answer.
 pub(crate) enum Broken {
@@ -41,10 +41,10 @@ pub(crate) trait Peers: Send + Sync {
         node: i64,
         session: u64,
         exchange: Exchange,
-    ) -> Call<Result<Updates, Broken>>;
+    ) -> PeerFuture<Result<Updates, Broken>>;
 
     /// Sends an ordinary query to the owner of its key, which is another node.
-    fn query(&self, query: &Query) -> Call<Content>;
+    fn query(&self, query: &Query) -> PeerFuture<Content>;
 }
 
 /// The only process of a store. No other can change a state, so its values are never in doubt.
@@ -69,11 +69,11 @@ impl Peers for Alone {
         Ok(())
     }
 
-    fn exchange(&self, _: i64, _: u64, _: Exchange) -> Call<Result<Updates, Broken>> {
+    fn exchange(&self, _: i64, _: u64, _: Exchange) -> PeerFuture<Result<Updates, Broken>> {
         Box::pin(ready(Err(Broken::Failed(NO_PEER.to_owned()))))
     }
 
-    fn query(&self, _: &Query) -> Call<Content> {
+    fn query(&self, _: &Query) -> PeerFuture<Content> {
         Box::pin(ready(Content::Lost(NO_PEER.to_owned())))
     }
 }

@@ -12,8 +12,8 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use zctor::extend::RouteError;
 
-use crate::backend::rows::Address;
-use crate::engine::call::Miss;
+use crate::backend::records::Address;
+use crate::call::route::Miss;
 
 /// A message is full at this size, far below a cluster's limit. A larger reply is sent in parts.
 pub(super) const BATCH: usize = 64 << 10;

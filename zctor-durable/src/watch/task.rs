@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use zctor::System;
 
-use super::peers::Call;
+use super::peers::PeerFuture;
 use super::protocol::TICK;
 use crate::engine::queue::Queue;
 use crate::engine::shared::Engine;
@@ -36,7 +36,7 @@ pub(super) fn next_slice<T>(
 /// The timer of a task.
 pub(super) struct Alarm {
     system: System,
-    sleep: Option<(Instant, Call<()>)>,
+    sleep: Option<(Instant, PeerFuture<()>)>,
     /// None in a store with one process, so that a simulation can skip years while a watch is open.
     tick: Option<Instant>,
 }
@@ -46,7 +46,7 @@ impl Alarm {
         Alarm {
             system: engine.system.clone(),
             sleep: None,
-            tick: engine.owned.sole.is_none().then(|| engine.system.now()),
+            tick: engine.is_shared().then(|| engine.system.now()),
         }
     }
 

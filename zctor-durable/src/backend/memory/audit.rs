@@ -8,10 +8,10 @@ use std::sync::Mutex;
 
 use zctor::extend::guard::lock;
 
-use super::rows::Rows;
+use super::records::Records;
 use crate::backend::batch::Batch;
+use crate::backend::records::Address;
 use crate::backend::roster::ShardRow;
-use crate::backend::rows::Address;
 use crate::backend::{Read, Step};
 
 /// For each key, the row of its shard when one process has last loaded it.
@@ -19,7 +19,7 @@ use crate::backend::{Read, Step};
 pub(super) struct Audit(Mutex<BTreeMap<Address, ShardRow>>);
 
 impl Audit {
-    pub(super) fn read(&self, rows: &Rows, read: &Read) {
+    pub(super) fn read(&self, rows: &Records, read: &Read) {
         if let Read::Actor(address) = read {
             lock(&self.0).insert(address.clone(), rows.nodes.shard_of(address));
         }
@@ -27,7 +27,7 @@ impl Audit {
 
     /// # Panics
     /// Panics if the batch would be stored, and has a state that was not loaded under the present claim.
-    pub(super) fn commit(&self, rows: &Rows, step: Step, batch: &Batch) {
+    pub(super) fn commit(&self, rows: &Records, step: Step, batch: &Batch) {
         if !step.begins_at(rows.nodes.fence(step.node)) {
             return;
         }

@@ -2,14 +2,14 @@
 
 use std::convert::Infallible;
 
-use super::rows::{Rows, lane};
+use super::records::{Records, lane};
 use crate::backend::delivery::{
-    Condition, Entry, Index, LanePage, LaneRange, LaneRead, Page, Position, Scan, Waiting,
+    Condition, Entry, LanePage, LaneRange, LaneRead, Position, Scan, ScanIndex, ScanPage, Waiting,
 };
-use crate::backend::rows::{Address, Lane, Message};
-use crate::json::shard_of;
+use crate::backend::records::{Address, Lane, Message};
+use crate::format::json::shard_of;
 
-impl Rows {
+impl Records {
     fn messages_of<'a>(&'a self, lane: &'a Lane, after: i64) -> impl Iterator<Item = &'a Message> {
         let tells = self.tells.range((lane.clone(), after.saturating_add(1))..);
         let tells = tells.map(|(_, tell)| tell);
@@ -29,7 +29,7 @@ impl Rows {
         pages
     }
 
-    pub(super) fn scan(&self, scan: &Scan) -> Page {
+    pub(super) fn scan(&self, scan: &Scan) -> ScanPage {
         let (kind, Position { due, key, name, id }) = (&scan.kind, scan.from.clone());
         let at = |key| Address {
             kind: kind.clone(),
@@ -42,7 +42,7 @@ impl Rows {
             condition,
         };
         let rows: Box<dyn Iterator<Item = Entry>> = match scan.index {
-            Index::Tells => {
+            ScanIndex::Tells => {
                 let tells = self.tells.range((lane(&at(key), false, &name), i64::MIN)..);
                 Box::new(tells.map(|(_, tell)| {
                     let condition = match self.failures.get(&tell.id) {
@@ -52,7 +52,7 @@ impl Rows {
                     entry(&tell.lane, tell.id, tell.due, condition)
                 }))
             }
-            Index::Timers => {
+            ScanIndex::Timers => {
                 let timers = self.due.range((kind.clone(), due, key, name)..);
                 let timers = timers.take_while(|(of, ..)| of == kind);
                 Box::new(timers.map(|(_, _, key, name)| {
@@ -60,7 +60,7 @@ impl Rows {
                     entry(&timer.lane, timer.id, timer.due, Condition::Normal)
                 }))
             }
-            Index::Retries => {
+            ScanIndex::Retries => {
                 let retries = self.retries.range((kind.clone(), due, id)..);
                 Box::new(retries.map(|(_, due, id)| {
                     let lane = &self.failures[id].lane;
@@ -74,7 +74,7 @@ impl Rows {
         };
         let rows = rows.take_while(|entry| entry.lane.to.kind == *kind);
         let rows = rows.filter(|entry| scan.shards.contains(shard_of(&entry.lane.to.key)));
-        let Ok(page) = Page::of(scan, rows.map(Ok::<_, Infallible>));
+        let Ok(page) = ScanPage::of(scan, rows.map(Ok::<_, Infallible>));
         page
     }
 

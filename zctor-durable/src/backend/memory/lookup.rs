@@ -3,11 +3,11 @@
 use std::convert::Infallible;
 use std::sync::Arc;
 
-use super::rows::Rows;
+use super::records::Records;
 use crate::backend::lookup::{LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, Summary};
-use crate::backend::rows::{Address, Message, Slot};
+use crate::backend::records::{Address, Message, Slot};
 
-impl Rows {
+impl Records {
     pub(super) fn summary(&self, of: &Address) -> Summary {
         let state = self.states.get(of).map(|row| {
             let json = (row.json.len() <= SHOWN_STATE).then(|| row.json.to_string());

@@ -3,17 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::backend::records::Address;
 use crate::backend::roster::{
     Applicant, Change, Contact, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Timeline,
     Unreached,
 };
-use crate::backend::rows::Address;
 use crate::backend::{Fence, Session, Step, first_clock};
 use crate::error::StoreError;
-use crate::json::shard_of;
+use crate::format::json::shard_of;
 
 #[derive(Clone)]
-struct Row {
+struct NodeRow {
     member: Member,
     slot: u16,
     is_revoked: bool,
@@ -27,7 +27,7 @@ pub(super) struct Nodes {
     /// The ID of a shared store, after its first join.
     store_id: Option<String>,
     pub(super) timeline: i64,
-    rows: BTreeMap<i64, Row>,
+    rows: BTreeMap<i64, NodeRow>,
     shards: BTreeMap<Arc<str>, Vec<ShardRow>>,
 }
 
@@ -83,7 +83,7 @@ impl Nodes {
         if let Some(row) = self.rows.get_mut(&node) {
             row.unreached = unreached;
         }
-        let list = |row: &Row| (row.member.node, row.unreached.clone());
+        let list = |row: &NodeRow| (row.member.node, row.unreached.clone());
         self.live().map(list).collect()
     }
 
@@ -100,7 +100,7 @@ impl Nodes {
         let is_revoked = false;
         self.rows.insert(
             node,
-            Row {
+            NodeRow {
                 member,
                 slot,
                 is_revoked,
@@ -117,7 +117,7 @@ impl Nodes {
         }
     }
 
-    fn live(&self) -> impl Iterator<Item = &Row> {
+    fn live(&self) -> impl Iterator<Item = &NodeRow> {
         self.rows.values().filter(|row| !row.is_revoked)
     }
 
@@ -183,7 +183,7 @@ impl Nodes {
         }
     }
 
-    fn own(&mut self, step: Step) -> &mut Row {
+    fn own(&mut self, step: Step) -> &mut NodeRow {
         self.rows.get_mut(&step.node).expect("its fence was raised")
     }
 

@@ -5,12 +5,12 @@ use std::ops::Bound::{Excluded, Included, Unbounded};
 
 use super::nodes::Nodes;
 use crate::backend::roster::Shards;
-use crate::backend::tables::{MarkChange, TableBatch};
+use crate::backend::table::difference::{Existing, ExistingColumn, plan};
+use crate::backend::table::layout::{Cells, Column, KEY, SEQ, Table};
+use crate::backend::table::selection::{Segment, Selection};
+use crate::backend::table::value::Value;
+use crate::backend::table::writes::{MarkChange, TableBatch};
 use crate::error::StoreError;
-use crate::table::layout::{Cells, Column, KEY, SEQ, Table};
-use crate::table::migration::{Existing, ExistingColumn, plan};
-use crate::table::selection::{Segment, Selection};
-use crate::table::value::Value;
 
 /// Sorts after each value that a column holds.
 const LAST: Value = Value::Time(i64::MAX);

@@ -5,7 +5,7 @@
 
 use crate::backend::batch::Batch;
 use crate::backend::recent::Recent;
-use crate::backend::rows::Lane;
+use crate::backend::records::Lane;
 
 /// The milliseconds after which a purge begins with the oldest receipt again.
 const PURGE_ROUND: u64 = 10_000;

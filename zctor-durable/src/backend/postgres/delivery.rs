@@ -9,11 +9,11 @@ use super::errors::Fault;
 use super::reads::{SURVEY_TIMEOUT, attempts, bytes, count, text};
 use super::statement::{Scope, Statement, bigint, escape, unescape};
 use crate::backend::delivery::{
-    Condition, Entry, Index, LANE_BYTES, LanePage, LaneRead, Page, Position, READ_BYTES, Rest,
-    Scan, Waiting,
+    Condition, Entry, LANE_BYTES, LanePage, LaneRead, Position, READ_BYTES, Rest, Scan, ScanIndex,
+    ScanPage, Waiting,
 };
+use crate::backend::records::{Address, Failure, Lane, Message};
 use crate::backend::roster::SHARDS;
-use crate::backend::rows::{Address, Failure, Lane, Message};
 
 pub(super) async fn lanes(
     connection: &Connection,
@@ -76,20 +76,20 @@ pub(super) fn waiting(lane: &Lane, row: &Row) -> Result<Waiting, Error> {
 
 /// Returns true for a scan that may pass over many rows, deleted ones included.
 pub(super) fn is_long(scan: &Scan) -> bool {
-    scan.index == Index::Tells || scan.from == Position::start()
+    scan.index == ScanIndex::Tells || scan.from == Position::start()
 }
 
 pub(super) async fn scan(
     connection: &Connection,
     scope: Scope<'_>,
     scan: &Scan,
-) -> Result<Page, Fault> {
+) -> Result<ScanPage, Fault> {
     let mut shards = [0u8; SHARDS / 8];
     for shard in scan.shards.iter() {
         shards[usize::from(shard / 8)] |= 1 << (shard % 8);
     }
     let Position { due, key, name, id } = &scan.from;
-    let is_by_time = scan.index != Index::Tells;
+    let is_by_time = scan.index != ScanIndex::Tells;
     let function = if is_by_time {
         "zctor_scan_due_1"
     } else {
@@ -101,7 +101,7 @@ pub(super) async fn scan(
     }
     call.bind(&*scan.kind).bind(&shards[..]);
     if is_by_time {
-        call.bind(scan.index == Index::Timers).bind(*due);
+        call.bind(scan.index == ScanIndex::Timers).bind(*due);
         call.bind(&**key).bind(escape(name)).bind(*id);
         call.bind(scan.now).bind(scan.horizon);
     } else {
@@ -109,9 +109,9 @@ pub(super) async fn scan(
     }
     let mut rows = connection.query(call.bind(bigint(scan.limit))).await?;
     if is_by_time {
-        return Ok(Page::of(scan, rows.iter().map(|row| entry(scan, row)))?);
+        return Ok(ScanPage::of(scan, rows.iter().map(|row| entry(scan, row)))?);
     }
-    let mut page = Page::default();
+    let mut page = ScanPage::default();
     if let Some(last) = rows.pop() {
         page.next_due = last.try_get(4)?;
         if let Some(key) = last.try_get(0)? {

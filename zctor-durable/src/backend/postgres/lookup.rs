@@ -13,8 +13,8 @@ use crate::backend::delivery::Waiting;
 use crate::backend::lookup::{
     LetterSearch, Listed, Matches, SEARCHED, SHOWN_ERROR, SHOWN_STATE, Summary,
 };
-use crate::backend::rows::{Address, Dead, Lane, Slot};
-use crate::json::shard_of;
+use crate::backend::records::{Address, Dead, Lane, Slot};
+use crate::format::json::shard_of;
 
 pub(super) async fn summary(
     connection: &Connection,

@@ -41,19 +41,19 @@ use self::cursors::Cursors;
 pub(crate) use self::endpoint::{Password, Target, check_schema};
 use self::errors::Fault;
 use self::io_thread::IoThread;
-use self::pool::{Pool, Purpose};
+use self::pool::{ConnectionUse, Pool};
 use self::statement::Scope;
 use super::batch::Batch;
-use super::delivery::{Index, LanePage, LaneRead, Page, Scan};
+use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
 use super::diagnosis::Diagnosis;
 use super::erased::Erased;
+use super::records::{Address, Dead};
 use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
-use super::rows::{Address, Dead};
 use super::seen::Seen;
+use super::table::layout::{Cells, Table};
+use super::table::selection::Selection;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Step, Survey};
 use crate::error::StoreError;
-use crate::table::layout::{Cells, Table};
-use crate::table::selection::Selection;
 
 #[derive(Clone)]
 pub(crate) struct Postgres {
@@ -74,7 +74,7 @@ struct Shared {
 
 /// The connection that a call takes.
 enum Via {
-    Own(Purpose),
+    Own(ConnectionUse),
     /// Any that is free while a commit has its own.
     Spare,
     /// The connection of surveys, ahead of the calls that wait for it.
@@ -82,8 +82,8 @@ enum Via {
     Tables,
 }
 
-impl From<Purpose> for Via {
-    fn from(purpose: Purpose) -> Via {
+impl From<ConnectionUse> for Via {
+    fn from(purpose: ConnectionUse) -> Via {
         Via::Own(purpose)
     }
 }
@@ -123,11 +123,11 @@ impl Postgres {
     /// Connects, checks the database, and creates the store if the schema has none.
     pub(crate) async fn connect(system: &System, target: Target) -> Result<Postgres, StoreError> {
         let postgres = Postgres::new(system, target).await?;
-        let others = postgres.ask(Purpose::Write, "open", |connection, shared| {
+        let others = postgres.ask(ConnectionUse::Write, "open", |connection, shared| {
             naming::check(connection, &shared.pool.target).boxed()
         });
         let others = others.await?;
-        let prepared = postgres.ask(Purpose::Write, "open", |connection, shared| {
+        let prepared = postgres.ask(ConnectionUse::Write, "open", |connection, shared| {
             schema::prepare(connection, shared.pool.target.schema()).boxed()
         });
         for (setting, event) in prepared.await? {
@@ -224,7 +224,7 @@ impl Backend for Postgres {
         let work = erase::<(Commit, Heads)>(move |connection, shared| {
             shared.commit(connection, step, batch).boxed()
         });
-        let done = self.run(Via::Own(Purpose::Write), work);
+        let done = self.run(Via::Own(ConnectionUse::Write), work);
         Box::pin(async move {
             let result = done.await.map_err(Failed::Unknown)?;
             let result = result.map(Erased::restore::<(Commit, Heads)>);
@@ -239,27 +239,27 @@ impl Backend for Postgres {
     }
 
     fn fence(&self, node: i64) -> Answer<Fence> {
-        self.ask(Purpose::Write, "read", move |connection, shared| {
+        self.ask(ConnectionUse::Write, "read", move |connection, shared| {
             nodes::fence(connection, &shared.schema, node).boxed()
         })
     }
 
     fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>> {
-        let found = self.ask(Purpose::Load, "read", move |connection, shared| {
+        let found = self.ask(ConnectionUse::Load, "read", move |connection, shared| {
             Box::pin(async move { reads::read(connection, shared.scope(), &reads).await })
         });
         Box::pin(found.map_ok(|found| found.into_iter().map(Ok).collect()))
     }
 
-    fn scan(&self, scan: Scan) -> Answer<Page> {
+    fn scan(&self, scan: Scan) -> Answer<ScanPage> {
         // A node that gains shards scans three indexes for each enum. None of an enum's timers fires before
         // their scan has ended, whereas new tells need no scan.
         let via = if !delivery::is_long(&scan) {
-            Via::Own(Purpose::Load)
-        } else if scan.index == Index::Timers {
+            Via::Own(ConnectionUse::Load)
+        } else if scan.index == ScanIndex::Timers {
             Via::Urgent
         } else {
-            Via::Own(Purpose::Survey)
+            Via::Own(ConnectionUse::Survey)
         };
         self.ask(via, "read", move |connection, shared| {
             Box::pin(async move { delivery::scan(connection, shared.scope(), &scan).await })
@@ -267,25 +267,25 @@ impl Backend for Postgres {
     }
 
     fn lanes(&self, read: LaneRead) -> Answer<Vec<LanePage>> {
-        self.ask(Purpose::Load, "read", move |connection, shared| {
+        self.ask(ConnectionUse::Load, "read", move |connection, shared| {
             Box::pin(async move { delivery::lanes(connection, shared.scope(), &read).await })
         })
     }
 
     fn backlog(&self, to: Address) -> Answer<u64> {
-        self.ask(Purpose::Survey, "read", move |connection, shared| {
+        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
             Box::pin(async move { delivery::backlog(connection, shared.scope(), &to).await })
         })
     }
 
     fn survey(&self, now: i64, crowded: u64) -> Answer<Survey> {
-        self.ask(Purpose::Survey, "read", move |connection, shared| {
+        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
             reads::survey(connection, shared.scope(), now, crowded).boxed()
         })
     }
 
     fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>> {
-        self.ask(Purpose::Survey, "read", move |connection, shared| {
+        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
             Box::pin(async move {
                 reads::keys(connection, shared.scope(), &kind, after.as_deref(), limit).await
             })
@@ -293,7 +293,7 @@ impl Backend for Postgres {
     }
 
     fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>> {
-        self.ask(Purpose::Survey, "read", move |connection, shared| {
+        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
             reads::dead_letters(connection, shared.scope(), from, limit).boxed()
         })
     }
@@ -354,7 +354,7 @@ impl Backend for Postgres {
 
 impl Registry for Postgres {
     fn join(&self, applicant: Applicant) -> Answer<Option<Joined>> {
-        self.ask(Purpose::Write, "join", move |connection, shared| {
+        self.ask(ConnectionUse::Write, "join", move |connection, shared| {
             Box::pin(async move {
                 let joined = nodes::join(connection, &shared.schema, &applicant).await?;
                 if joined.is_some() {
@@ -368,9 +368,13 @@ impl Registry for Postgres {
     }
 
     fn exchange_links(&self, node: i64, unreached: Vec<i64>) -> Answer<Unreached> {
-        self.ask(Purpose::Write, "write to", move |connection, shared| {
-            nodes::links(connection, shared.scope(), node, unreached).boxed()
-        })
+        self.ask(
+            ConnectionUse::Write,
+            "write to",
+            move |connection, shared| {
+                nodes::links(connection, shared.scope(), node, unreached).boxed()
+            },
+        )
     }
 
     fn leave_server(&self) {
@@ -379,7 +383,7 @@ impl Registry for Postgres {
     }
 
     fn roster(&self, with_shards: bool) -> Answer<Roster> {
-        self.ask(Purpose::Load, "read", move |connection, shared| {
+        self.ask(ConnectionUse::Load, "read", move |connection, shared| {
             nodes::roster(connection, shared.scope(), with_shards).boxed()
         })
     }

@@ -14,11 +14,10 @@ use tokio::time::{Instant, sleep, timeout};
 use zctor::extend::LogEntry;
 use zctor::extend::guard::lock;
 
-use super::Target;
 use super::connection::Connection;
 use super::errors::Fault;
-use super::io_thread;
-use super::slots::{Open, PATIENCE, Slots};
+use super::slots::{OpenConnection, PATIENCE, Slots};
+use super::{Target, io_thread};
 use crate::error::StoreError;
 
 /// A call that waits for a connection looks again after this time, because a login may be due.
@@ -32,7 +31,7 @@ const SLOW_SURVEY: Duration = Duration::from_secs(1);
 
 /// The use of a connection. Calls with the same purpose take turns.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Purpose {
+pub(super) enum ConnectionUse {
     /// Commits, joins, and reads of the fence.
     Write,
     /// Loads of states and messages, and rosters, which must not wait for a sync.
@@ -58,12 +57,12 @@ struct Shared {
 }
 
 /// The exclusive use of a connection.
-pub(super) struct Turn<'a> {
+pub(super) struct Lease<'a> {
     shared: &'a Arc<Shared>,
-    purpose: Purpose,
+    purpose: ConnectionUse,
     last_duration: sync::MutexGuard<'a, Duration>,
     /// The connection, its slot, and the time at which it was taken.
-    taken: Option<(Open, usize, Instant)>,
+    taken: Option<(OpenConnection, usize, Instant)>,
 }
 
 impl Pool {
@@ -81,21 +80,21 @@ impl Pool {
         }
     }
 
-    pub(super) async fn turn(&self, purpose: Purpose) -> Turn<'_> {
+    pub(super) async fn turn(&self, purpose: ConnectionUse) -> Lease<'_> {
         let _gate = match purpose {
-            Purpose::Survey => Some(self.survey_gate.lock().await),
-            Purpose::Write | Purpose::Load => None,
+            ConnectionUse::Survey => Some(self.survey_gate.lock().await),
+            ConnectionUse::Write | ConnectionUse::Load => None,
         };
         self.enqueue(purpose).await
     }
 
     /// Returns the turn of surveys, ahead of all but one of the ordinary calls that wait for it.
-    pub(super) async fn urgent_turn(&self) -> Turn<'_> {
-        self.enqueue(Purpose::Survey).await
+    pub(super) async fn urgent_turn(&self) -> Lease<'_> {
+        self.enqueue(ConnectionUse::Survey).await
     }
 
-    async fn enqueue(&self, purpose: Purpose) -> Turn<'_> {
-        Turn {
+    async fn enqueue(&self, purpose: ConnectionUse) -> Lease<'_> {
+        Lease {
             shared: &self.shared,
             purpose,
             last_duration: self.turns[purpose as usize].lock().await,
@@ -104,8 +103,11 @@ impl Pool {
     }
 
     /// Returns the first turn that is free while a commit has its own.
-    pub(super) async fn spare_turn(&self) -> Turn<'_> {
-        let turns = (self.turn(Purpose::Load), self.turn(Purpose::Survey));
+    pub(super) async fn spare_turn(&self) -> Lease<'_> {
+        let turns = (
+            self.turn(ConnectionUse::Load),
+            self.turn(ConnectionUse::Survey),
+        );
         match select(pin!(turns.0), pin!(turns.1)).await {
             Either::Left((turn, _)) | Either::Right((turn, _)) => turn,
         }
@@ -128,7 +130,7 @@ impl Pool {
     /// Fails later calls. Waits for the commit that is under way, but not for a slow read.
     pub(super) async fn close(&self) {
         self.shared.change(Slots::close);
-        drop(self.turn(Purpose::Write).await);
+        drop(self.turn(ConnectionUse::Write).await);
     }
 }
 
@@ -159,7 +161,7 @@ impl Shared {
         }
     }
 
-    async fn check(self: Arc<Self>, at: usize, mut open: Open, generation: u64) {
+    async fn check(self: Arc<Self>, at: usize, mut open: OpenConnection, generation: u64) {
         // In a black hole the answer never comes, and the slot is needed for a new connection.
         let replaceable = async {
             sleep(PATIENCE).await;
@@ -190,10 +192,10 @@ impl Shared {
     }
 }
 
-impl Turn<'_> {
+impl Lease<'_> {
     pub(super) async fn connection(&mut self) -> Result<&Connection, Fault> {
         let (shared, own, begun) = (self.shared, self.purpose as usize, Instant::now());
-        let is_slow = self.purpose == Purpose::Survey && *self.last_duration > SLOW_SURVEY;
+        let is_slow = self.purpose == ConnectionUse::Survey && *self.last_duration > SLOW_SURVEY;
         let mut has_tried = false;
         loop {
             let changed = shared.changed.notified();
@@ -239,7 +241,7 @@ impl Turn<'_> {
     }
 }
 
-impl Drop for Turn<'_> {
+impl Drop for Lease<'_> {
     /// After a panic, the connection may be in the middle of a statement.
     fn drop(&mut self) {
         if let Some((open, at, _)) = self.taken.take() {

@@ -9,7 +9,7 @@ use tokio_postgres::{Error, Row};
 use super::connection::Connection;
 use super::errors::Fault;
 use super::statement::{Scope, Statement, bigint, escape, unescape};
-use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, StateRow};
+use crate::backend::records::{Address, Dead, Lane, Message, Receipt, StateRow};
 use crate::backend::{Found, KindSurvey, LATE, MAX_LATE, Read, Survey};
 
 /// A survey counts every waiting tell before it answers.

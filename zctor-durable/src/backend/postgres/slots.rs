@@ -6,16 +6,17 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::connection::Connection;
+use crate::backoff::Backoff;
 use crate::error::StoreError;
 
 /// The time for which a call waits for the login or the check of its own connection, before it takes
 /// another. It is also the first pause between two logins.
 pub(super) const PATIENCE: Duration = Duration::from_millis(300);
 
-/// Each failed login is a line in the server's log, so the pause doubles up to this time.
-const LONGEST_PAUSE: Duration = Duration::from_secs(5);
+/// Each failed login is a line in the server's log, so the pause grows.
+const BACKOFF: Backoff = Backoff::new(PATIENCE, Duration::from_secs(5));
 
-pub(super) struct Open {
+pub(super) struct OpenConnection {
     pub(super) connection: Connection,
     /// The generation in which it was opened or last checked.
     pub(super) generation: u64,
@@ -31,7 +32,7 @@ enum Slot {
     Empty,
     Opening(Instant),
     Checking(Instant),
-    Idle(Open),
+    Idle(OpenConnection),
     /// Has the generation of the connection that a call has taken.
     Busy(u64),
 }
@@ -94,7 +95,11 @@ impl Slots {
         (!mem::replace(&mut self.has_warned, true)).then_some(error)
     }
 
-    fn take_idle(&mut self, at: usize, is_wanted: impl Fn(&Open) -> bool) -> Option<Open> {
+    fn take_idle(
+        &mut self,
+        at: usize,
+        is_wanted: impl Fn(&OpenConnection) -> bool,
+    ) -> Option<OpenConnection> {
         match mem::replace(&mut self.slots[at], Slot::Empty) {
             Slot::Idle(open) if is_wanted(&open) => Some(open),
             other => {
@@ -114,7 +119,7 @@ impl Slots {
     }
 
     /// Returns the connections that need a check, each of which must be put back.
-    pub(super) fn begin_checks(&mut self) -> Vec<(usize, Open)> {
+    pub(super) fn begin_checks(&mut self) -> Vec<(usize, OpenConnection)> {
         let (generation, mut suspects) = (self.generation, Vec::new());
         for at in 0..self.slots.len() {
             if let Some(open) = self.take_idle(at, |open| open.generation < generation) {
@@ -131,7 +136,7 @@ impl Slots {
             self.slots[own] = Slot::Empty;
         }
         let has_working = self.slots.iter().any(|slot| match slot {
-            Slot::Idle(Open { generation, .. }) | Slot::Busy(generation) => {
+            Slot::Idle(OpenConnection { generation, .. }) | Slot::Busy(generation) => {
                 *generation == self.generation
             }
             _ => false,
@@ -161,11 +166,11 @@ impl Slots {
         let connection = match opened {
             Ok(connection) => connection,
             Err(error) => {
-                let doubled = self.failed.as_ref().map(|failed| 2 * failed.pause);
+                let last = self.failed.as_ref().map(|failed| failed.pause);
                 self.failed = Some(FailedLogin {
                     error,
                     time: Instant::now(),
-                    pause: doubled.unwrap_or(PATIENCE).min(LONGEST_PAUSE),
+                    pause: BACKOFF.after(last),
                 });
                 self.slots[at] = Slot::Empty;
                 return false;
@@ -175,7 +180,7 @@ impl Slots {
         if generation >= self.oldest {
             self.last_login = Some((generation, connection.host()));
         }
-        let open = Open {
+        let open = OpenConnection {
             connection,
             generation,
             first_generation: generation,
@@ -187,7 +192,7 @@ impl Slots {
 
     /// Returns the connection of the slot `own`, or another if that one is not expected soon. The
     /// checks must have begun, and the connection must be put back into the returned slot.
-    pub(super) fn take(&mut self, own: usize) -> Option<(Open, usize)> {
+    pub(super) fn take(&mut self, own: usize) -> Option<(OpenConnection, usize)> {
         if let Slot::Opening(since) | Slot::Checking(since) = self.slots[own]
             && self.failed.is_none()
             && since.elapsed() < PATIENCE
@@ -201,7 +206,7 @@ impl Slots {
         Some((open, at))
     }
 
-    pub(super) fn put_back(&mut self, at: usize, open: Open, works: bool) {
+    pub(super) fn put_back(&mut self, at: usize, open: OpenConnection, works: bool) {
         if !works {
             self.generation = self.generation.max(open.generation + 1);
         }

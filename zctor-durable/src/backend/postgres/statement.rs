@@ -21,14 +21,14 @@ pub(super) fn is_writable() -> Statement<'static> {
 }
 
 /// A Rust type that has one type in SQL.
-pub(super) trait Value: ToSql + Send + Sync {
+pub(super) trait Parameter: ToSql + Send + Sync {
     const TYPE: Type;
     const ARRAY: Type;
 }
 
 macro_rules! values {
     ($($rust:ty => $single:ident, $array:ident;)*) => {$(
-        impl Value for $rust {
+        impl Parameter for $rust {
             const TYPE: Type = Type::$single;
             const ARRAY: Type = Type::$array;
         }
@@ -45,7 +45,7 @@ values! {
     &[u8] => BYTEA, BYTEA_ARRAY;
 }
 
-impl<T: Value> Value for Option<T> {
+impl<T: Parameter> Parameter for Option<T> {
     const TYPE: Type = T::TYPE;
     const ARRAY: Type = T::ARRAY;
 }
@@ -148,13 +148,13 @@ impl<'a> Statement<'a> {
         self
     }
 
-    pub(super) fn bind<T: Value + 'a>(&mut self, value: T) -> &mut Self {
+    pub(super) fn bind<T: Parameter + 'a>(&mut self, value: T) -> &mut Self {
         self.push(value, T::TYPE)
     }
 
     /// A null in the SQL costs the server less than a parameter. Plain SQL numbers its parameters itself,
     /// and the first argument needs a type for the checks around it.
-    pub(super) fn bind_array<T: Value + 'a>(&mut self, values: Option<Vec<T>>) -> &mut Self {
+    pub(super) fn bind_array<T: Parameter + 'a>(&mut self, values: Option<Vec<T>>) -> &mut Self {
         if values.is_some() || self.checks.is_empty() || self.arguments.is_empty() {
             return self.push(values, T::ARRAY);
         }
@@ -163,7 +163,7 @@ impl<'a> Statement<'a> {
     }
 
     /// Binds one column of the rows as an array, or null if there are no rows.
-    pub(super) fn column<R, T: Value + 'a>(
+    pub(super) fn column<R, T: Parameter + 'a>(
         &mut self,
         rows: &[R],
         value: impl FnMut(&R) -> T,

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use futures_util::FutureExt;
 use zctor::System;
 
-use super::pool::Purpose;
+use super::pool::ConnectionUse;
 use super::{Postgres, Target, Via, diagnosis, lookup, schema};
 use crate::backend::Answer;
 use crate::backend::diagnosis::{Cause, Diagnosis};
 use crate::backend::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
-use crate::backend::rows::{Address, Slot};
+use crate::backend::records::{Address, Slot};
 use crate::error::StoreError;
 
 impl Postgres {
@@ -20,7 +20,7 @@ impl Postgres {
         target: Target,
     ) -> Result<Postgres, StoreError> {
         let postgres = Postgres::new(system, target).await?;
-        let checked = postgres.ask(Purpose::Survey, "read", |connection, shared| {
+        let checked = postgres.ask(ConnectionUse::Survey, "read", |connection, shared| {
             schema::require_current(connection, shared.pool.target.schema()).boxed()
         });
         checked.await.map(|()| postgres)
@@ -29,25 +29,25 @@ impl Postgres {
 
 impl Lookup for Postgres {
     fn summary(&self, of: Address) -> Answer<Summary> {
-        self.ask(Purpose::Survey, "read", move |connection, shared| {
+        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
             lookup::summary(connection, shared.scope(), of).boxed()
         })
     }
 
     fn messages(&self, from: Vec<Slot>, limit: usize, max_body: usize) -> Answer<Vec<Listed>> {
-        self.ask(Purpose::Survey, "read", move |connection, shared| {
+        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
             lookup::messages(connection, shared.scope(), from, limit, max_body).boxed()
         })
     }
 
     fn sent(&self, sender: Arc<str>, from: Slot, limit: usize) -> Answer<Matches<Slot, Slot>> {
-        self.ask(Purpose::Survey, "read", move |connection, shared| {
+        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
             lookup::sent(connection, shared.scope(), sender, from, limit).boxed()
         })
     }
 
     fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, i64>> {
-        self.ask(Purpose::Survey, "read", move |connection, shared| {
+        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
             lookup::letters(connection, shared.scope(), search).boxed()
         })
     }
@@ -65,8 +65,12 @@ impl Diagnosis for Postgres {
     }
 
     fn record_loss(&self, at: Option<i64>) -> Answer<()> {
-        self.ask(Purpose::Survey, "write to", move |connection, shared| {
-            diagnosis::record_loss(connection, &shared.schema, at).boxed()
-        })
+        self.ask(
+            ConnectionUse::Survey,
+            "write to",
+            move |connection, shared| {
+                diagnosis::record_loss(connection, &shared.schema, at).boxed()
+            },
+        )
     }
 }

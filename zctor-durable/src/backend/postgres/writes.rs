@@ -16,10 +16,10 @@ use super::errors::{Fault, LOCK_REMEDY};
 use super::statement::{Scope, Statement, bigint, escape};
 use super::tables::statements::{add_to_commit, blame_in};
 use crate::backend::batch::Batch;
+use crate::backend::records::Lane;
 use crate::backend::roster::Change;
-use crate::backend::rows::Lane;
 use crate::backend::{Commit, Fence, Head, Heads, Step};
-use crate::json::shard_of;
+use crate::format::json::shard_of;
 
 pub(super) async fn commit(
     connection: &Connection,

@@ -7,9 +7,9 @@ use rusqlite::{Connection, Result, Row, ToSql};
 
 use super::reads::{blob, count, lossy};
 use crate::backend::delivery::{
-    Condition, Entry, Index, LanePage, LaneRead, Page, Position, Scan, Waiting,
+    Condition, Entry, LanePage, LaneRead, Position, Scan, ScanIndex, ScanPage, Waiting,
 };
-use crate::backend::rows::{Address, Failure, Lane, Message};
+use crate::backend::records::{Address, Failure, Lane, Message};
 
 pub(super) fn lanes(connection: &Connection, read: &LaneRead) -> Result<Vec<LanePage>> {
     // One transaction takes the file's locks once.
@@ -62,11 +62,11 @@ pub(super) fn waiting(lane: &Lane, row: &Row<'_>) -> Result<Waiting> {
     Ok(Waiting { message, failure })
 }
 
-pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<Page> {
+pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<ScanPage> {
     let (kind, Position { due, key, name, id }) = (&scan.kind, &scan.from);
     // The last column is true if the row has this condition.
     let (sql, parameters, condition): (_, &[&dyn ToSql], _) = match scan.index {
-        Index::Tells => (
+        ScanIndex::Tells => (
             "SELECT key, lane, timer, id, due, CASE WHEN due <= ? THEN 0 ELSE EXISTS
              (SELECT 1 FROM zctor_failures f WHERE f.id = m.id AND f.due = m.due) END
              FROM zctor_messages m WHERE kind = ? AND timer = 0 AND (key, lane) >= (?, ?)
@@ -74,13 +74,13 @@ pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<Page> {
             &[&scan.now, kind, key, name],
             Condition::Indexed,
         ),
-        Index::Timers => (
+        ScanIndex::Timers => (
             "SELECT key, lane, timer, id, due, 0 FROM zctor_messages INDEXED BY zctor_timers
              WHERE kind = ? AND timer = 1 AND (due, key, lane) >= (?, ?, ?) ORDER BY due, key, lane",
             &[kind, due, key, name],
             Condition::Normal,
         ),
-        Index::Retries => (
+        ScanIndex::Retries => (
             "SELECT key, lane, timer, id, due, NOT EXISTS (SELECT 1 FROM zctor_messages m
              WHERE m.kind = f.kind AND m.timer = f.timer AND m.key = f.key AND m.lane = f.lane
              AND m.position = iif(f.timer, 0, f.id) AND m.id = f.id)
@@ -106,5 +106,5 @@ pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<Page> {
             },
         })
     })?;
-    Page::of(scan, rows)
+    ScanPage::of(scan, rows)
 }

@@ -6,7 +6,7 @@ use super::delivery::waiting;
 use super::reads::{count, dead_letter, kinds, lossy};
 use crate::backend::delivery::Waiting;
 use crate::backend::lookup::{LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, Summary};
-use crate::backend::rows::{Address, Dead, Lane, Slot};
+use crate::backend::records::{Address, Dead, Lane, Slot};
 
 pub(super) fn summary(connection: &Connection, of: &Address) -> Result<Summary> {
     let mut select = connection

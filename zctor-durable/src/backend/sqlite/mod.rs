@@ -32,16 +32,16 @@ use zctor::extend::guard::{lock, plain};
 use self::file::explain;
 use self::mistakes::OpenFiles;
 use super::batch::Batch;
-use super::delivery::{Index, LanePage, LaneRead, Page, Scan};
+use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
 use super::erased::Erased;
 use super::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
+use super::records::{Address, Dead, Slot};
 use super::roster::Shards;
-use super::rows::{Address, Dead, Slot};
-use super::tables::altered;
+use super::table::layout::{Cells, Table};
+use super::table::selection::Selection;
+use super::table::writes::altered;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
 use crate::error::StoreError;
-use crate::table::layout::{Cells, Table};
-use crate::table::selection::Selection;
 
 /// None after the store is closed.
 type Shared = Arc<Mutex<Option<Connection>>>;
@@ -258,10 +258,10 @@ impl Backend for Sqlite {
         })
     }
 
-    fn scan(&self, scan: Scan) -> Answer<Page> {
+    fn scan(&self, scan: Scan) -> Answer<ScanPage> {
         let connection = match scan.index {
-            Index::Tells => &self.surveyor,
-            Index::Timers | Index::Retries => &self.reader,
+            ScanIndex::Tells => &self.surveyor,
+            ScanIndex::Timers | ScanIndex::Retries => &self.reader,
         };
         self.query(connection, move |connection, _| {
             delivery::scan(connection, &scan)

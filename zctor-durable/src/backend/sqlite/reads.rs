@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rusqlite::{Connection, OptionalExtension, Result, Row};
 
-use crate::backend::rows::{Address, Dead, Lane, Message, Receipt, StateRow};
+use crate::backend::records::{Address, Dead, Lane, Message, Receipt, StateRow};
 use crate::backend::{Found, KindSurvey, LATE, MAX_LATE, Read, Survey};
 
 pub(super) fn read(connection: &Connection, read: &Read) -> Result<Found> {

@@ -9,8 +9,8 @@ use rusqlite::{Connection, OpenFlags, Row};
 use super::file::{beside, check_version, explain, is_new, open_lock_file};
 use super::mistakes::check_owner_of_log;
 use super::tables::schema;
+use crate::backend::table::layout::Table;
 use crate::error::StoreError;
-use crate::table::layout::Table;
 
 /// One moment of a store. No service can open the file while this exists.
 pub(crate) struct Source {

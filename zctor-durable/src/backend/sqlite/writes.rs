@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use rusqlite::{Connection, OptionalExtension, Result, params};
 
 use crate::backend::batch::Batch;
+use crate::backend::records::{Address, Dead, Failure, Lane, Message, Slot};
 use crate::backend::roster::Change;
-use crate::backend::rows::{Address, Dead, Failure, Lane, Message, Slot};
 use crate::backend::{Commit, Fence, Head, Heads, Step};
-use crate::json::shard_of;
+use crate::format::json::shard_of;
 
 /// Writes a batch in the open transaction, unless the fence is not where `step` begins.
 pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Result<(Commit, Heads)> {

@@ -2,9 +2,9 @@
 
 use super::rig::{Join, at, failed, failure, ids, lane_read, put, scan, tell, timer};
 use crate::backend::delivery::{
-    Condition, Index, LANE_BYTES, LanePage, LaneRead, Position, READ_BYTES, Rest, Scan, Waiting,
+    Condition, LANE_BYTES, LanePage, LaneRead, Position, READ_BYTES, Rest, Scan, ScanIndex, Waiting,
 };
-use crate::backend::rows::{Message, Write};
+use crate::backend::records::{Message, Write};
 
 suite!(on_memory_and_sqlite, on_postgres:
     sweep_finds_the_first_tell_of_each_lane_and_jumps_over_the_rest,
@@ -72,13 +72,13 @@ fn sweep_finds_the_first_tell_of_each_lane_and_jumps_over_the_rest(join: Join) {
         ]
         .map(put),
     );
-    assert_eq!(node.messages(scan(Index::Tells, 0)), tells);
+    assert_eq!(node.messages(scan(ScanIndex::Tells, 0)), tells);
     let (mut from, mut pages) = (Some(Position::start()), Vec::new());
     while let Some(next) = from {
         let page = node.scan(Scan {
             from: next,
             limit: 2,
-            ..scan(Index::Tells, 0)
+            ..scan(ScanIndex::Tells, 0)
         });
         pages.push(ids(&page));
         from = page.next;
@@ -100,7 +100,7 @@ fn sweep_names_the_next_retry_that_no_index_has(join: Join) {
         ]
         .map(put),
     );
-    let page = node.scan(scan(Index::Tells, 10));
+    let page = node.scan(scan(ScanIndex::Tells, 10));
     assert_eq!((ids(&page), page.next_due), (vec![5], Some(30)));
 }
 
@@ -127,7 +127,7 @@ fn scan_of_timers_is_in_the_order_of_time_and_names_the_next_one(join: Join) {
             from,
             horizon,
             limit: 2,
-            ..scan(Index::Timers, now)
+            ..scan(ScanIndex::Timers, now)
         })
     };
     assert_eq!(page(9, Position::start(), 10).next_due, Some(10));
@@ -139,7 +139,7 @@ fn scan_of_timers_is_in_the_order_of_time_and_names_the_next_one(join: Join) {
         (ids(&second), second.next, second.next_due),
         (vec![3], None, Some(21))
     );
-    assert_eq!(node.messages(scan(Index::Timers, 21)), timers);
+    assert_eq!(node.messages(scan(ScanIndex::Timers, 21)), timers);
 }
 
 fn scan_of_retries_is_in_the_order_of_time_and_marks_orphans(join: Join) {
@@ -160,7 +160,7 @@ fn scan_of_retries_is_in_the_order_of_time_and_marks_orphans(join: Join) {
     ]);
     let first = node.scan(Scan {
         limit: 4,
-        ..scan(Index::Retries, 20)
+        ..scan(ScanIndex::Retries, 20)
     });
     let found = first
         .entries
@@ -173,7 +173,7 @@ fn scan_of_retries_is_in_the_order_of_time_and_marks_orphans(join: Join) {
     let from = first.next.unwrap();
     let second = node.scan(Scan {
         from,
-        ..scan(Index::Retries, 20)
+        ..scan(ScanIndex::Retries, 20)
     });
     assert_eq!((ids(&second), second.next_due), (vec![2], Some(21)));
     node.write(&[
@@ -181,7 +181,7 @@ fn scan_of_retries_is_in_the_order_of_time_and_marks_orphans(join: Join) {
         Write::Failure(3, None),
         failed(&retry("b", 1, 22)),
     ]);
-    assert_eq!(ids(&node.scan(scan(Index::Retries, 99))), [6, 2, 4, 1]);
+    assert_eq!(ids(&node.scan(scan(ScanIndex::Retries, 99))), [6, 2, 4, 1]);
 }
 
 fn lane_is_read_behind_an_id_up_to_a_limit_or_a_later_time(join: Join) {

@@ -2,7 +2,7 @@
 
 use super::rig::{Join, at, dead, failed, failure, put, receipt, state, tell, timer};
 use crate::backend::lookup::{LetterSearch, Listed, Lookup, SHOWN_STATE, start_of, start_of_kind};
-use crate::backend::rows::{Message, Write};
+use crate::backend::records::{Message, Write};
 
 suite! {
     on_memory_and_sqlite, on_postgres:

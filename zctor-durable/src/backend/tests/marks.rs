@@ -5,10 +5,10 @@ use std::sync::Arc;
 use super::orders::{filling, order, orders};
 use super::rig::{Join, JoinAs, claim, on_memory_and_sqlite};
 use crate::backend::Commit;
+use crate::backend::records::Write;
 use crate::backend::roster::Change;
-use crate::backend::rows::Write;
-use crate::backend::tables::MarkChange;
-use crate::table::selection::{Segment, Selection};
+use crate::backend::table::selection::{Segment, Selection};
+use crate::backend::table::writes::MarkChange;
 
 suite! { on_memory_and_sqlite, on_postgres:
     missing_table_has_no_marks_and_is_named_by_a_read,

@@ -26,7 +26,7 @@ mod marks;
 mod orders;
 #[cfg(all(unix, feature = "postgres"))]
 mod postgres;
+mod records;
 mod rig;
-mod rows;
 mod shared;
 pub(super) mod tables;

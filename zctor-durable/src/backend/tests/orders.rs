@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use super::rig::Node;
 use crate::backend::Backend;
-use crate::backend::rows::Write;
-use crate::backend::tables::{MarkChange, TableWrite, ViewRows};
-use crate::table::layout::{Column, FIRST_FIELD, KEY, SEQ, Table};
-use crate::table::value::{Type, Value};
+use crate::backend::records::Write;
+use crate::backend::table::layout::{Column, FIRST_FIELD, KEY, SEQ, Table};
+use crate::backend::table::value::{Type, Value};
+use crate::backend::table::writes::{MarkChange, TableWrite, ViewRows};
 
 /// Returns the view `orders`. Each field is an optional number, and has an index.
 pub(super) fn orders(fields: &[&str]) -> Arc<Table> {

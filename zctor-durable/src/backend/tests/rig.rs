@@ -14,10 +14,12 @@ use zctor::extend::guard::lock;
 use zctor::sim::Sim;
 
 use crate::backend::batch::Batch;
-use crate::backend::delivery::{Index, LanePage, LaneRange, LaneRead, Page, Position, Scan};
-use crate::backend::memory::{Memory, Tables};
+use crate::backend::delivery::{
+    LanePage, LaneRange, LaneRead, Position, Scan, ScanIndex, ScanPage,
+};
+use crate::backend::memory::{Memory, MemoryDatabase};
+use crate::backend::records::{Address, Dead, Failure, Lane, Message, Receipt, StateRow, Write};
 use crate::backend::roster::{Applicant, Change, Contact, Registry, Roster, ShardRow, Shards};
-use crate::backend::rows::{Address, Dead, Failure, Lane, Message, Receipt, StateRow, Write};
 use crate::backend::sqlite::Sqlite;
 use crate::backend::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step};
 
@@ -116,7 +118,7 @@ impl<B: Backend + ?Sized> Node<'_, B> {
             .join(",")
     }
 
-    pub(super) fn scan(&self, scan: Scan) -> Page {
+    pub(super) fn scan(&self, scan: Scan) -> ScanPage {
         self.wait(self.backend.scan(scan))
     }
 
@@ -145,7 +147,7 @@ impl<B: Backend + ?Sized> Node<'_, B> {
 
     /// Returns the IDs of the tells to the kind `K`.
     pub(super) fn tells(&self) -> Vec<i64> {
-        let tells = self.messages(scan(Index::Tells, 0)).into_iter();
+        let tells = self.messages(scan(ScanIndex::Tells, 0)).into_iter();
         tells.map(|tell| tell.id).collect()
     }
 }
@@ -154,7 +156,7 @@ pub(super) fn on_memory_and_sqlite(case: fn(Join)) {
     static NEXT: AtomicU32 = AtomicU32::new(0);
     let simulation = Sim::new(0);
     let (sim, system) = (Some(&simulation), || simulation.system().for_services());
-    let tables = Arc::<Mutex<Tables>>::default();
+    let tables = Arc::<Mutex<MemoryDatabase>>::default();
     case(&|| {
         let (system, tables) = (system(), Arc::clone(&tables));
         let session = lock(&tables).join(0);
@@ -217,7 +219,7 @@ pub(super) fn put(message: Message) -> Write {
 }
 
 /// Returns a scan of the kind `K` from the start.
-pub(super) fn scan(index: Index, now: i64) -> Scan {
+pub(super) fn scan(index: ScanIndex, now: i64) -> Scan {
     Scan {
         kind: "K".into(),
         shards: Shards::ALL,
@@ -243,7 +245,7 @@ pub(super) fn lane_read(lanes: &[&Lane], after: i64, limit: usize, now: i64) -> 
     }
 }
 
-pub(super) fn ids(page: &Page) -> Vec<i64> {
+pub(super) fn ids(page: &ScanPage) -> Vec<i64> {
     page.entries.iter().map(|entry| entry.id).collect()
 }
 
@@ -346,7 +348,7 @@ pub(super) fn claim(shard: u8, epoch: i64) -> Change {
 }
 
 pub(super) fn on_memory(case: fn(JoinAs)) {
-    let (sim, tables) = (Sim::new(0), Arc::<Mutex<Tables>>::default());
+    let (sim, tables) = (Sim::new(0), Arc::<Mutex<MemoryDatabase>>::default());
     case(&|process| {
         let backend = Box::new(Memory::new(
             sim.system().for_services(),

@@ -6,12 +6,12 @@ use super::rig::{
     JoinAs, applicant, claim, contact, failed, ids, new_node, put, scan, state, tell, timer,
 };
 use crate::backend::batch::Batch;
-use crate::backend::delivery::{Index, Position, Scan};
+use crate::backend::delivery::{Position, Scan, ScanIndex};
+use crate::backend::records::Write;
 use crate::backend::roster::{Applicant, Change, Member, SHARDS, ShardRow, Shards, Timeline};
-use crate::backend::rows::Write;
 use crate::backend::seen::Mark;
 use crate::backend::{Commit, Fence, Step, first_clock};
-use crate::json::shard_of;
+use crate::format::json::shard_of;
 
 suite!(on_memory, shared_on_postgres:
     join_takes_the_lowest_free_slot_and_revokes_only_its_own_process,
@@ -240,7 +240,7 @@ fn scan_passes_over_other_shards(join: JoinAs) {
             shards: Shards::from_iter(["b", "d"].map(shard_of)),
             from: next,
             limit: 1,
-            ..scan(Index::Tells, 0)
+            ..scan(ScanIndex::Tells, 0)
         });
         assert!(page.entries.len() <= 1);
         found.extend(ids(&page));
@@ -255,8 +255,8 @@ fn scan_passes_over_other_shards(join: JoinAs) {
         });
         (ids(&page), page.next_due)
     };
-    assert_eq!(scan(&["b", "d"], Index::Tells, 0), (vec![2, 4], None));
-    for index in [Index::Timers, Index::Retries] {
+    assert_eq!(scan(&["b", "d"], ScanIndex::Tells, 0), (vec![2, 4], None));
+    for index in [ScanIndex::Timers, ScanIndex::Retries] {
         assert_eq!(scan(&["b", "d"], index, 2), (vec![12], Some(4)));
         assert_eq!(scan(&["b", "d"], index, 4), (vec![12, 14], None));
         assert_eq!(scan(&[], index, 4), (vec![], None));
@@ -306,5 +306,5 @@ fn heartbeats_move_the_fence_only_within_the_slack_of_a_commit(join: JoinAs) {
             is_revoked: true
         })
     );
-    assert_eq!(ids(&other.scan(scan(Index::Retries, 0))), [1]);
+    assert_eq!(ids(&other.scan(scan(ScanIndex::Retries, 0))), [1]);
 }

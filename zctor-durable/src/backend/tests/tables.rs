@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use super::rig::{Join, Node};
 use crate::backend::Commit;
-use crate::backend::rows::Write;
-use crate::backend::tables::{TableWrite, ViewRows};
-use crate::table::layout::{Cells, Column, KEY, SEQ, Table};
-use crate::table::selection::{Segment, Selection};
-use crate::table::text::DAY;
-use crate::table::value::{Float, Type, Value};
+use crate::backend::records::Write;
+use crate::backend::table::layout::{Cells, Column, KEY, SEQ, Table};
+use crate::backend::table::selection::{Segment, Selection};
+use crate::backend::table::text::DAY;
+use crate::backend::table::value::{Float, Type, Value};
+use crate::backend::table::writes::{TableWrite, ViewRows};
 
 suite! { on_memory_and_sqlite, on_postgres:
     each_type_comes_back_and_sorts_after_null,

@@ -7,9 +7,10 @@ use std::time::Duration;
 use zctor::extend::guard::{lock, plain};
 use zctor_health::{Check, Problem, Registration, Series};
 
-use super::registry::Registry;
-use crate::body::Body;
+use super::registry::Feeds;
+use crate::call::traffic::AllTraffic;
 use crate::engine::shared::Engine;
+use crate::format::body::Body;
 
 /// A refusal is reported for this time.
 const RECENT: Duration = Duration::from_secs(10);
@@ -21,10 +22,14 @@ const CHECK: Check = Check::new(
 );
 const WATCHES: Series = Series::gauge("zctor_durable_watches", "The open watches of this node.");
 
-pub(super) fn register(engine: Arc<Engine>, registry: Arc<Registry>) -> Registration {
+pub(super) fn register(
+    engine: Arc<Engine>,
+    traffic: Arc<AllTraffic>,
+    registry: Arc<Feeds>,
+) -> Registration {
     zctor_health::register(&engine.system.clone(), move |report| {
         let counts = registry.counts();
-        for (kind, traffic) in engine.traffic.all() {
+        for (kind, traffic) in traffic.all() {
             traffic
                 .watches
                 .store(counts.by_kind.get(&kind).copied().unwrap_or(0), Relaxed);

@@ -6,7 +6,7 @@ use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use crate::watch::owner::publisher::Publisher;
-use crate::watch::peers::{Broken, Call};
+use crate::watch::peers::{Broken, PeerFuture};
 use crate::watch::protocol::{
     BATCH, Content, Exchange, HEARTBEAT, OVERHEAD, Query, Request, Update, Updates,
 };
@@ -19,7 +19,7 @@ const SILENCE: Duration = HEARTBEAT.saturating_mul(3);
 const MAX_QUERIES: usize = 64;
 const QUERY_PAUSE: Duration = Duration::from_millis(20);
 
-type Exchanging = Call<Result<Updates, Broken>>;
+type Exchanging = PeerFuture<Result<Updates, Broken>>;
 
 enum Mode {
     Opening(Exchanging),
@@ -28,11 +28,11 @@ enum Mode {
         poll: Exchanging,
     },
     /// The owner's release has no watches, so each read is an ordinary query.
-    Querying(Vec<Call<Update>>),
+    Querying(Vec<PeerFuture<Update>>),
 }
 
 pub(super) struct Link {
-    session: Session,
+    session: ClientSession,
     mode: Mode,
     unsent: Unsent,
     /// The parts of a large reply that have arrived, by the ID of its feed.
@@ -42,13 +42,13 @@ pub(super) struct Link {
     pub(super) doubt: Option<Arc<str>>,
 }
 
-struct Session {
+struct ClientSession {
     publisher: Arc<Publisher>,
     node: i64,
     number: u64,
 }
 
-impl Session {
+impl ClientSession {
     fn exchange(&self, exchange: Exchange) -> Exchanging {
         let peers = &self.publisher.peers;
         if peers.term().node != self.node {
@@ -60,7 +60,7 @@ impl Session {
         Box::pin(async { answered.await.map_err(|_| Broken::unknown_session()) })
     }
 
-    fn query(&self, id: u64, (serial, query): Read) -> Call<Update> {
+    fn query(&self, id: u64, (serial, query): Read) -> PeerFuture<Update> {
         let pause = self.publisher.engine.system.sleep(QUERY_PAUSE);
         let reply = self.publisher.peers.query(&query);
         Box::pin(async move {
@@ -84,7 +84,7 @@ type Unsent = RoundRobin<Option<Read>>;
 impl Link {
     pub(super) fn open(publisher: Arc<Publisher>, node: i64, now: Instant) -> Link {
         let number = publisher.engine.system.random();
-        let session = Session {
+        let session = ClientSession {
             publisher,
             node,
             number,

@@ -1,4 +1,4 @@
-//! [`Registry`]: the feeds of this process, and the limit on its watches.
+//! [`Feeds`]: the feeds of this process, and the limit on its watches.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicUsize;
@@ -15,7 +15,7 @@ use crate::watch::protocol::Query;
 const MAX_WATCHES: usize = 250_000;
 
 /// The input of the subscriber's task.
-pub(super) enum Event {
+pub(super) enum ClientEvent {
     /// A watcher waits for its first value.
     Joined(Arc<Feed>),
     /// The feed with this ID has lost its last watcher.
@@ -23,8 +23,8 @@ pub(super) enum Event {
 }
 
 #[derive(Default)]
-pub(super) struct Registry {
-    pub(super) events: Queue<Event>,
+pub(super) struct Feeds {
+    pub(super) events: Queue<ClientEvent>,
     /// The feeds whose watchers have got an error, by their IDs.
     pub(super) failing: Mutex<BTreeMap<u64, Arc<Feed>>>,
     memory: Arc<AtomicUsize>,
@@ -36,17 +36,17 @@ struct State {
     /// With the number of watchers of each.
     feeds: BTreeMap<Arc<Query>, (Arc<Feed>, usize)>,
     last_id: u64,
-    counts: Counts,
+    counts: WatchCounts,
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Counts {
+pub(super) struct WatchCounts {
     pub(super) by_kind: BTreeMap<Arc<str>, usize>,
     pub(super) watches: usize,
     pub(super) refused_at: Option<Instant>,
 }
 
-impl Registry {
+impl Feeds {
     /// Adds a watcher, and returns its feed and its number.
     ///
     /// # Errors
@@ -85,7 +85,7 @@ impl Registry {
         if needs_read
             && self
                 .events
-                .push(Event::Joined(Arc::clone(&feed)), 0)
+                .push(ClientEvent::Joined(Arc::clone(&feed)), 0)
                 .is_err()
         {
             feed.end();
@@ -107,10 +107,10 @@ impl Registry {
         }
         state.feeds.remove(&feed.query);
         drop(state);
-        let _ = self.events.push(Event::Closed(feed.id), 0);
+        let _ = self.events.push(ClientEvent::Closed(feed.id), 0);
     }
 
-    pub(super) fn counts(&self) -> Counts {
+    pub(super) fn counts(&self) -> WatchCounts {
         lock(&self.state).counts.clone()
     }
 

@@ -12,7 +12,9 @@ use zctor::extend::guard::lock;
 use super::feed::Feed;
 use super::health;
 use super::link::Link;
-use super::registry::{Event, Registry};
+use super::registry::{ClientEvent, Feeds};
+use crate::backoff::Backoff;
+use crate::call::traffic::AllTraffic;
 use crate::watch::owner::publisher::Publisher;
 use crate::watch::protocol::{Content, Update};
 use crate::watch::task::{Alarm, SLICE, next_slice};
@@ -57,15 +59,15 @@ struct Entry {
     doubt_at: Option<Instant>,
     /// The reason why the last attempt has failed.
     cause: Option<Arc<str>>,
-    pause: Duration,
+    pause: Option<Duration>,
     subscribe_at: Option<Instant>,
     wake_at: Instant,
 }
 
 struct Subscriber {
-    registry: Arc<Registry>,
+    registry: Arc<Feeds>,
     publisher: Arc<Publisher>,
-    backlog: VecDeque<Event>,
+    backlog: VecDeque<ClientEvent>,
     /// By the IDs of their feeds. An entry is boxed, because the nodes of the tree are half empty.
     entries: BTreeMap<u64, Box<Entry>>,
     links: BTreeMap<i64, Link>,
@@ -74,9 +76,13 @@ struct Subscriber {
     now: Instant,
 }
 
-pub(super) fn spawn(registry: Arc<Registry>, publisher: Arc<Publisher>) {
+pub(super) fn spawn(registry: Arc<Feeds>, publisher: Arc<Publisher>, traffic: Arc<AllTraffic>) {
     let system = publisher.engine.system.clone();
-    let health = health::register(Arc::clone(&publisher.engine), Arc::clone(&registry));
+    let health = health::register(
+        Arc::clone(&publisher.engine),
+        traffic,
+        Arc::clone(&registry),
+    );
     // The first phase, because a handler may be waiting for a watch.
     let mut shutdown = system.shutdown_hook(ShutdownPhase::Actors, "watches".to_owned());
     let mut subscriber = Subscriber {
@@ -101,14 +107,14 @@ pub(super) fn spawn(registry: Arc<Registry>, publisher: Arc<Publisher>) {
 
 impl Subscriber {
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        if self.publisher.engine.ended.get().is_some() {
+        if self.publisher.engine.failure().is_some() {
             return Poll::Ready(());
         }
         self.now = self.publisher.engine.system.now();
         for event in next_slice(&self.registry.events, &mut self.backlog, cx) {
             match event {
-                Event::Joined(feed) => self.joined(feed),
-                Event::Closed(id) => self.closed(id),
+                ClientEvent::Joined(feed) => self.joined(feed),
+                ClientEvent::Closed(id) => self.closed(id),
             }
         }
         let due = ..=(self.now, u64::MAX, Timer::Wake);
@@ -146,7 +152,7 @@ impl Subscriber {
             is_reading: false,
             doubt_at: None,
             cause: None,
-            pause: MIN_PAUSE,
+            pause: None,
             subscribe_at: None,
             wake_at: self.now,
         };
@@ -251,8 +257,8 @@ impl Subscriber {
     fn subscribe_later(&mut self, id: u64, longest: Duration) {
         self.unsubscribe(id);
         if let Some(entry) = self.entries.get_mut(&id) {
-            let pause = entry.pause.min(longest);
-            entry.pause = 2 * pause;
+            let pause = Backoff::new(MIN_PAUSE, longest).after(entry.pause);
+            entry.pause = Some(pause);
             self.subscribe_in(id, Some(pause));
         }
     }
@@ -326,7 +332,7 @@ impl Subscriber {
         }
         let has_changed = entry.feed.publish(content, answers_read);
         if has_changed || pushes {
-            entry.pause = MIN_PAUSE;
+            entry.pause = None;
         }
         let has_newcomers = entry.feed.needs_read();
         self.show(id, has_changed);
@@ -373,8 +379,7 @@ impl Drop for Subscriber {
         let error = self
             .publisher
             .engine
-            .ended
-            .get()
+            .failure()
             .map(|error| error.to_string().into());
         self.registry.close(error.as_ref());
     }

@@ -8,8 +8,9 @@ use std::task::{Context, Poll};
 use zctor::extend::RouteError;
 
 use super::feed::Feed;
-use super::registry::Registry;
+use super::registry::Feeds;
 use super::subscriber;
+use crate::call::traffic::AllTraffic;
 use crate::watch::owner::publisher::Publisher;
 use crate::watch::protocol::{Content, Query};
 
@@ -19,15 +20,17 @@ const MAX_QUERY: usize = 32 << 10;
 /// The watches of one store in this process.
 pub(crate) struct Watches {
     pub(crate) publisher: Arc<Publisher>,
-    registry: Arc<Registry>,
+    traffic: Arc<AllTraffic>,
+    registry: Arc<Feeds>,
     has_started: AtomicBool,
 }
 
 impl Watches {
-    pub(crate) fn new(publisher: Arc<Publisher>) -> Arc<Watches> {
+    pub(crate) fn new(publisher: Arc<Publisher>, traffic: Arc<AllTraffic>) -> Arc<Watches> {
         let (registry, has_started) = Default::default();
         Arc::new(Watches {
             publisher,
+            traffic,
             registry,
             has_started,
         })
@@ -35,7 +38,7 @@ impl Watches {
 
     pub(crate) fn watch(&self, query: Query) -> Result<Watcher, RouteError> {
         let (engine, registry) = (&self.publisher.engine, Arc::clone(&self.registry));
-        if let Some(error) = engine.ended.get() {
+        if let Some(error) = engine.failure() {
             return Err(RouteError::Unavailable(error.to_string()));
         }
         if query.body.len() > MAX_QUERY {
@@ -45,7 +48,11 @@ impl Watches {
             )));
         }
         if !self.has_started.swap(true, Relaxed) {
-            subscriber::spawn(Arc::clone(&registry), Arc::clone(&self.publisher));
+            subscriber::spawn(
+                Arc::clone(&registry),
+                Arc::clone(&self.publisher),
+                Arc::clone(&self.traffic),
+            );
         }
         let (feed, number) = registry
             .join(query, engine.system.now())
@@ -61,7 +68,7 @@ impl Watches {
 
 /// One reader of a feed.
 pub(crate) struct Watcher {
-    registry: Arc<Registry>,
+    registry: Arc<Feeds>,
     feed: Arc<Feed>,
     number: u64,
     /// The digest of its last item.

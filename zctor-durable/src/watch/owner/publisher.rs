@@ -11,14 +11,15 @@ use std::time::Instant;
 use zctor::extend::guard::lock;
 use zctor_health::Series;
 
-use super::run::{Event, Run, Runner};
-use super::sessions::{Answer, Session};
-use super::table::{Due, Table};
-use crate::backend::rows::Address;
+use super::changes::ChangedKeys;
+use super::run::{OwnerEvent, QueryRunner, Run};
+use super::sessions::{OwnerSession, PollAnswer};
+use super::table::{Due, WatchedQueries};
+use crate::backend::records::Address;
 use crate::engine::queue::Queue;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::{Claim, Tenure};
-use crate::json::shard_of;
+use crate::format::json::shard_of;
 use crate::watch::peers::Peers;
 use crate::watch::protocol::{Exchange, Query, Request, Updates};
 use crate::watch::task::{Alarm, SLICE, next_slice};
@@ -35,18 +36,20 @@ const RUNS: Series = Series::counter(
 pub(crate) struct Publisher {
     pub(crate) engine: Arc<Engine>,
     pub(crate) peers: Arc<dyn Peers>,
-    events: Arc<Queue<Event>>,
+    changes: Arc<ChangedKeys>,
+    events: Arc<Queue<OwnerEvent>>,
     /// Weak, because the resources of an enum may hold the store.
-    runners: Mutex<BTreeMap<Arc<str>, Weak<dyn Runner>>>,
+    runners: Mutex<BTreeMap<Arc<str>, Weak<dyn QueryRunner>>>,
     has_started: AtomicBool,
     runs: AtomicU64,
 }
 
 impl Publisher {
-    pub(crate) fn new(engine: Arc<Engine>, peers: Arc<dyn Peers>) -> Arc<Publisher> {
+    pub(crate) fn new(changes: &Arc<ChangedKeys>, peers: Arc<dyn Peers>) -> Arc<Publisher> {
         Arc::new(Publisher {
-            engine,
+            engine: Arc::clone(&changes.engine),
             peers,
+            changes: Arc::clone(changes),
             events: Arc::default(),
             runners: Mutex::default(),
             has_started: AtomicBool::new(false),
@@ -54,29 +57,29 @@ impl Publisher {
         })
     }
 
-    pub(crate) fn host(&self, kind: Arc<str>, runner: Weak<dyn Runner>) {
+    pub(crate) fn host(&self, kind: Arc<str>, runner: Weak<dyn QueryRunner>) {
         lock(&self.runners).insert(kind, runner);
     }
 
-    pub(crate) fn exchange(self: &Arc<Self>, session: u64, exchange: Exchange, answer: Answer) {
+    pub(crate) fn exchange(self: &Arc<Self>, session: u64, exchange: Exchange, answer: PollAnswer) {
         if !self.has_started.swap(true, Relaxed) {
             self.start();
         }
         let _ = self
             .events
-            .push(Event::Exchange(session, exchange, answer), 0);
+            .push(OwnerEvent::Exchange(session, exchange, answer), 0);
     }
 
     fn start(self: &Arc<Self>) {
         let (system, reported) = (&self.engine.system, Arc::clone(self));
         let health = zctor_health::register(system, move |report| {
-            report.sample(QUERIES, &[], reported.engine.watched.load(Relaxed) as f64);
+            report.sample(QUERIES, &[], reported.changes.watched.load(Relaxed) as f64);
             report.sample(RUNS, &[], reported.runs.load(Relaxed) as f64);
         });
         let mut task = Task {
             shared: Arc::clone(self),
             backlog: VecDeque::new(),
-            table: Table::default(),
+            table: WatchedQueries::default(),
             sessions: BTreeMap::new(),
             tenures: BTreeMap::new(),
             alarm: Alarm::new(&self.engine),
@@ -90,9 +93,9 @@ impl Publisher {
 
 struct Task {
     shared: Arc<Publisher>,
-    backlog: VecDeque<Event>,
-    table: Table,
-    sessions: BTreeMap<u64, Session>,
+    backlog: VecDeque<OwnerEvent>,
+    table: WatchedQueries,
+    sessions: BTreeMap<u64, OwnerSession>,
     /// The tenures that have had a watch, by kind and shard.
     tenures: BTreeMap<(Arc<str>, u8, Claim), Arc<Tenure>>,
     alarm: Alarm,
@@ -101,8 +104,8 @@ struct Task {
 impl Task {
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let shared = Arc::clone(&self.shared);
-        let (engine, now) = (&shared.engine, shared.engine.system.now());
-        while let Poll::Ready(commits) = engine.changes.poll_all(cx) {
+        let now = shared.engine.system.now();
+        while let Poll::Ready(commits) = shared.changes.poll(cx) {
             if commits.is_empty() {
                 return Poll::Ready(());
             }
@@ -113,11 +116,11 @@ impl Task {
         }
         for event in next_slice(&shared.events, &mut self.backlog, cx) {
             match event {
-                Event::Exchange(session, exchange, answer) => {
+                OwnerEvent::Exchange(session, exchange, answer) => {
                     self.exchange(session, exchange, answer, now)
                 }
-                Event::Ran(to, took) => self.table.turns.ran(to, took, now),
-                Event::Settled(query, number, result) => {
+                OwnerEvent::Ran(to, took) => self.table.turns.ran(to, took, now),
+                OwnerEvent::Settled(query, number, result) => {
                     self.table.settled(&query, number, &result, now)
                 }
             }
@@ -130,7 +133,7 @@ impl Task {
         }
         self.flush(is_tick, now);
         // Before the runs, so that the writer reports each commit that a run has not seen.
-        engine.watched.store(self.table.len(), SeqCst);
+        shared.changes.watched.store(self.table.len(), SeqCst);
         let turns = std::iter::from_fn(|| self.table.next(now)).take(SLICE);
         if turns.flatten().map(|due| run(&shared, due)).count() >= SLICE {
             cx.waker().wake_by_ref();
@@ -139,12 +142,12 @@ impl Task {
         Poll::Pending
     }
 
-    fn exchange(&mut self, number: u64, exchange: Exchange, answer: Answer, now: Instant) {
+    fn exchange(&mut self, number: u64, exchange: Exchange, answer: PollAnswer, now: Instant) {
         match (exchange, self.sessions.get_mut(&number)) {
             (Exchange::Open { node }, _) => {
                 let term = self.shared.peers.term();
                 if term.node == node && term.end.get().is_none() {
-                    self.sessions.insert(number, Session::new(term, now));
+                    self.sessions.insert(number, OwnerSession::new(term, now));
                     answer(Updates::default());
                 }
             }

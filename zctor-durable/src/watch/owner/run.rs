@@ -3,21 +3,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::sessions::Answer;
+use super::sessions::PollAnswer;
 use super::table::Due;
-use crate::backend::rows::Address;
-use crate::engine::call::Miss;
+use crate::backend::records::Address;
+use crate::call::route::Miss;
 use crate::engine::queue::Queue;
 use crate::watch::protocol::{Content, Exchange, Query};
 
 /// The actors of one kind.
-pub(crate) trait Runner: Send + Sync {
+pub(crate) trait QueryRunner: Send + Sync {
     fn run(self: Arc<Self>, run: Run);
 }
 
 /// The input of the owner's task.
-pub(super) enum Event {
-    Exchange(u64, Exchange, Answer),
+pub(super) enum OwnerEvent {
+    Exchange(u64, Exchange, PollAnswer),
     /// A query has left its actor, which it has occupied for this time.
     Ran(Address, Duration),
     /// The run with this number has a result from a committed state.
@@ -26,13 +26,13 @@ pub(super) enum Event {
 
 pub(crate) struct Run {
     pub(crate) due: Due,
-    events: Arc<Queue<Event>>,
+    events: Arc<Queue<OwnerEvent>>,
     took: Option<Duration>,
     result: Option<Content>,
 }
 
 impl Run {
-    pub(super) fn new(due: Due, events: Arc<Queue<Event>>) -> Run {
+    pub(super) fn new(due: Due, events: Arc<Queue<OwnerEvent>>) -> Run {
         Run {
             due,
             events,
@@ -47,7 +47,7 @@ impl Run {
             self.took = Some(took);
             let _ = self
                 .events
-                .push(Event::Ran(self.due.query.to.clone(), took), 0);
+                .push(OwnerEvent::Ran(self.due.query.to.clone(), took), 0);
         }
     }
 
@@ -61,7 +61,7 @@ impl Drop for Run {
         self.ran(Duration::ZERO);
         let result = self.result.take().unwrap_or_else(|| Miss::dropped().into());
         let result = (result, self.took.unwrap_or_default());
-        let settled = Event::Settled(Arc::clone(&self.due.query), self.due.number, result);
+        let settled = OwnerEvent::Settled(Arc::clone(&self.due.query), self.due.number, result);
         let _ = self.events.push(settled, 0);
     }
 }

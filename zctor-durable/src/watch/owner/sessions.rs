@@ -1,4 +1,4 @@
-//! [`Session`]: the updates that wait for the poll of one client.
+//! [`OwnerSession`]: the updates that wait for the poll of one client.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -17,11 +17,11 @@ const SMALL: usize = 4 << 10;
 const MAX_UNSENT: usize = 128 << 20;
 
 /// Answers an exchange. Dropping it tells the client that its session has ended.
-pub(crate) type Answer = Box<dyn FnOnce(Updates) + Send>;
+pub(crate) type PollAnswer = Box<dyn FnOnce(Updates) + Send>;
 
-pub(super) struct Session {
+pub(super) struct OwnerSession {
     term: Arc<Term>,
-    poll: Option<Answer>,
+    poll: Option<PollAnswer>,
     polled_at: Instant,
     /// The latest update of each subscription, so a slow client holds one value.
     small: RoundRobin<Update>,
@@ -31,9 +31,9 @@ pub(super) struct Session {
     rest: Option<Update>,
 }
 
-impl Session {
-    pub(super) fn new(term: Arc<Term>, now: Instant) -> Session {
-        Session {
+impl OwnerSession {
+    pub(super) fn new(term: Arc<Term>, now: Instant) -> OwnerSession {
+        OwnerSession {
             term,
             poll: None,
             polled_at: now,
@@ -44,7 +44,7 @@ impl Session {
         }
     }
 
-    pub(super) fn park(&mut self, poll: Answer, now: Instant) {
+    pub(super) fn park(&mut self, poll: PollAnswer, now: Instant) {
         (self.poll, self.polled_at) = (Some(poll), now);
     }
 

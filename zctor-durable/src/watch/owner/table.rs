@@ -1,4 +1,4 @@
-//! [`Table`]: the watched queries of this node's keys, and the decisions when each runs and who gets it.
+//! [`WatchedQueries`]: the watched queries of this node's keys, and the decisions when each runs and who gets it.
 //!
 //! A query enters `current` *before* it runs, and each commit of its key removes it. So a change that
 //! falls between the run and its result causes another run.
@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 
 use super::turns::Turns;
-use crate::backend::rows::Address;
+use crate::backend::records::Address;
 use crate::engine::tenure::{MOVING, Tenure};
 use crate::watch::protocol::{Content, Query, Update};
 
@@ -69,7 +69,7 @@ pub(crate) struct Due {
 }
 
 #[derive(Default)]
-pub(super) struct Table {
+pub(super) struct WatchedQueries {
     entries: BTreeMap<Arc<Query>, Entry>,
     subscribed: BTreeMap<SubscriptionId, Arc<Query>>,
     bytes: usize,
@@ -81,7 +81,7 @@ pub(super) struct Table {
     pub(super) updates: Vec<(u64, Update)>,
 }
 
-impl Table {
+impl WatchedQueries {
     pub(super) fn len(&self) -> usize {
         self.entries.len()
     }
@@ -321,7 +321,7 @@ impl Table {
         self.schedule(query);
     }
 
-    /// Returns the time at which [`next`](Table::next) may have another query.
+    /// Returns the time at which [`next`](WatchedQueries::next) may have another query.
     pub(super) fn wake_at(&self) -> Option<Instant> {
         let rested = self.resting.front().map(|(end, ..)| *end);
         rested.into_iter().chain(self.turns.wake_at()).min()

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
-use crate::backend::rows::Address;
+use crate::backend::records::Address;
 
 /// A key pauses for so many times the duration of a query, so its watches get a fifth of its time.
 const PAUSE_FACTOR: u32 = 4;

@@ -44,9 +44,9 @@ const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED;
     WHERE current_setting('synchronous_commit') = 'off'";
 
 /// The name of each table, and its number of rows.
-pub(crate) type Counts = Vec<(&'static str, u64)>;
+pub(crate) type CopiedCounts = Vec<(&'static str, u64)>;
 
-pub(crate) async fn copy(path: PathBuf, target: Target) -> Result<Counts, StoreError> {
+pub(crate) async fn copy(path: PathBuf, target: Target) -> Result<CopiedCounts, StoreError> {
     let thread = IoThread::start().await?;
     let copied = thread.run(async move {
         let source = spawn_blocking(move || Source::open(&path)).await;
@@ -90,7 +90,7 @@ struct Transfer {
 }
 
 impl Transfer {
-    async fn run(&self, mut source: Source, name: &str) -> Result<Counts, Fault> {
+    async fn run(&self, mut source: Source, name: &str) -> Result<CopiedCounts, Fault> {
         self.client.batch_execute(BEGIN).await?;
         self.create_and_lock(name).await?;
         self.revoke_dead_nodes().await?;
@@ -105,7 +105,7 @@ impl Transfer {
         let mut names = Vec::from_iter(TABLES.iter().map(|table| table.name));
         names.extend(user_tables.iter().map(Copied::name));
         self.check_empty(&source.store_id, names).await?;
-        let mut counts = Counts::new();
+        let mut counts = CopiedCounts::new();
         for table in TABLES {
             let rows;
             (source, rows) = self.fill(table, source).await?;

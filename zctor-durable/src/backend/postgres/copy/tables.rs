@@ -14,9 +14,9 @@ use crate::backend::postgres::statement::escape;
 use crate::backend::postgres::tables::cells::Cell;
 use crate::backend::sqlite::source::Source;
 use crate::backend::sqlite::tables::cells::cells;
+use crate::backend::table::layout;
+use crate::backend::table::sql::list;
 use crate::error::StoreError;
-use crate::table::layout;
-use crate::table::sql::list;
 
 /// The signature, no flags, and no extension.
 const HEADER: &[u8] = b"PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0";
@@ -36,18 +36,18 @@ enum Type {
 }
 
 /// A table and its columns, which have the same names in both databases.
-pub(super) struct Table {
+pub(super) struct CopiedTable {
     pub(super) name: &'static str,
     columns: &'static [(&'static str, Type)],
 }
 
 #[rustfmt::skip] // Formatting would put each column on a line of its own.
-pub(super) const TABLES: &[Table] = &[
-    Table {
+pub(super) const TABLES: &[CopiedTable] = &[
+    CopiedTable {
         name: "zctor_states",
         columns: &[("kind", Text), ("key", Text), ("version", Bigint), ("state", Text)],
     },
-    Table {
+    CopiedTable {
         name: "zctor_messages",
         columns: &[
             ("kind", Text), ("key", Text), ("timer", Boolean), ("lane", Escaped), ("position", Bigint),
@@ -55,14 +55,14 @@ pub(super) const TABLES: &[Table] = &[
             ("attempts", Bigint), ("body", Bytea),
         ],
     },
-    Table {
+    CopiedTable {
         name: "zctor_receipts",
         columns: &[
             ("kind", Text), ("key", Text), ("id", Escaped), ("digest", Bigint), ("expires", Bigint),
             ("reply", Bytea),
         ],
     },
-    Table {
+    CopiedTable {
         name: "zctor_dead_letters",
         columns: &[
             ("kind", Text), ("key", Text), ("id", Bigint), ("timer", Boolean), ("lane", Escaped),
@@ -73,7 +73,7 @@ pub(super) const TABLES: &[Table] = &[
 
 /// It only adds details to the messages, and a file of an earlier release lacks it.
 #[rustfmt::skip] // Formatting would put each column on a line of its own.
-pub(super) const FAILURES: Table = Table {
+pub(super) const FAILURES: CopiedTable = CopiedTable {
     name: "zctor_failures",
     columns: &[
         ("kind", Text), ("key", Text), ("id", Bigint), ("timer", Boolean), ("lane", Escaped),
@@ -144,7 +144,7 @@ impl Copied for layout::Table {
     }
 }
 
-impl Copied for &'static Table {
+impl Copied for &'static CopiedTable {
     fn name(&self) -> &str {
         self.name
     }
@@ -165,7 +165,7 @@ impl Copied for &'static Table {
     }
 }
 
-impl Table {
+impl CopiedTable {
     fn bad_value(&self, row: &Row<'_>, column: &str) -> StoreError {
         let text = |at| {
             let bytes = row.get_ref(at).ok().and_then(|value| value.as_bytes().ok());

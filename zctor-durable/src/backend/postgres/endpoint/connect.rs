@@ -18,7 +18,7 @@ use tokio_postgres::tls::MakeTlsConnect;
 use tokio_postgres::{AsyncMessage, Client, Config, Connection, Socket};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
-use super::failure::{Failure, Failures};
+use super::failure::{LoginFailure, LoginFailures};
 use super::server::Server;
 use super::tls::{Mode, Tls};
 use crate::backend::postgres::io_thread;
@@ -30,7 +30,7 @@ pub(super) struct Login {
     client: Client,
     connection: Connection<Socket, Stream>,
     /// Why `sslmode=prefer` has fallen back to plain text.
-    pub(super) failure_with_tls: Option<Failure>,
+    pub(super) failure_with_tls: Option<LoginFailure>,
 }
 
 pub(super) struct Route {
@@ -65,8 +65,11 @@ impl Login {
 
 impl Route {
     /// Returns the login, and the position of its server. `config` is the route's, with the password.
-    pub(super) async fn first_writable(&self, config: &Config) -> Result<(Login, usize), Failures> {
-        let tls = self.connector().await.map_err(Failures::Files)?;
+    pub(super) async fn first_writable(
+        &self,
+        config: &Config,
+    ) -> Result<(Login, usize), LoginFailures> {
+        let tls = self.connector().await.map_err(LoginFailures::Files)?;
         let (count, latest) = (self.servers.len(), self.latest.load(Relaxed));
         let mut failures = Vec::new();
         for at in (latest..count).chain(0..latest) {
@@ -79,7 +82,7 @@ impl Route {
                 Err(failure) => failures.push((self.servers[at].to_string(), failure)),
             }
         }
-        Err(Failures::Servers(failures))
+        Err(LoginFailures::Servers(failures))
     }
 
     /// Reads the certificates again, so that renewed ones need no restart.
@@ -98,7 +101,7 @@ impl Route {
         server: &Server,
         mut config: Config,
         tls: &MakeRustlsConnect,
-    ) -> Result<Login, Failure> {
+    ) -> Result<Login, LoginFailure> {
         config.host(&server.host).port(server.port);
         if server.is_socket() {
             // The server offers no TLS on a socket, so libpq ignores `sslmode` there.
@@ -114,23 +117,27 @@ impl Route {
                 Err(new) => failure = Some(new),
             }
         }
-        Err(failure.unwrap_or_else(|| Failure::Lookup(std::io::Error::other("it has no address"))))
+        Err(failure
+            .unwrap_or_else(|| LoginFailure::Lookup(std::io::Error::other("it has no address"))))
     }
 
-    async fn addresses(&self, server: &Server) -> Result<Vec<IpAddr>, Failure> {
+    async fn addresses(&self, server: &Server) -> Result<Vec<IpAddr>, LoginFailure> {
         if let Some(address) = server.address {
             return Ok(vec![address]);
         }
         let found = timeout(self.timeout, lookup_host((&*server.host, server.port))).await;
         let found = found.unwrap_or_else(|elapsed| Err(elapsed.into()));
-        Ok(found.map_err(Failure::Lookup)?.map(|a| a.ip()).collect())
+        Ok(found
+            .map_err(LoginFailure::Lookup)?
+            .map(|a| a.ip())
+            .collect())
     }
 
     async fn negotiate(
         &self,
         config: &mut Config,
         tls: &MakeRustlsConnect,
-    ) -> Result<Login, Failure> {
+    ) -> Result<Login, LoginFailure> {
         let (first, second) = match self.tls.mode {
             Mode::Disable => (SslMode::Disable, None),
             Mode::Allow => (SslMode::Disable, Some(SslMode::Require)),
@@ -157,7 +164,7 @@ impl Route {
         config: &mut Config,
         mode: SslMode,
         tls: &MakeRustlsConnect,
-    ) -> Result<Login, Failure> {
+    ) -> Result<Login, LoginFailure> {
         let log_in = async {
             let (client, mut connection) = config.ssl_mode(mode).connect(tls.clone()).await?;
             let is_writable = check_writable(&client, &mut connection).await?;
@@ -169,9 +176,9 @@ impl Route {
         };
         // In a box, because the drop of the driver's futures is long, and each caller would get a copy.
         match timeout(self.timeout, log_in.boxed()).await {
-            Ok(Ok(login)) => login.ok_or(Failure::ReadOnly),
-            Ok(Err(error)) => Err(Failure::Driver(error)),
-            Err(_) => Err(Failure::Timeout(self.timeout)),
+            Ok(Ok(login)) => login.ok_or(LoginFailure::ReadOnly),
+            Ok(Err(error)) => Err(LoginFailure::Driver(error)),
+            Err(_) => Err(LoginFailure::Timeout(self.timeout)),
         }
     }
 }

@@ -17,27 +17,27 @@ const KEYS: &str =
     "have an RSA, P-256, P-384 or Ed25519 key, because P-521 and Ed448 are not supported";
 
 #[derive(Debug)]
-pub(super) enum Failures {
+pub(super) enum LoginFailures {
     /// A certificate or key could not be loaded.
     Files(String),
     Password(NoPassword),
-    Servers(Vec<(String, Failure)>),
+    Servers(Vec<(String, LoginFailure)>),
 }
 
 #[derive(Debug)]
-pub(super) enum Failure {
+pub(super) enum LoginFailure {
     Lookup(io::Error),
     Timeout(Duration),
     ReadOnly,
     Driver(tokio_postgres::Error),
 }
 
-impl Failure {
+impl LoginFailure {
     pub(super) fn is_unreachable(&self) -> bool {
         match self {
-            Failure::Lookup(_) | Failure::Timeout(_) => true,
-            Failure::ReadOnly => false,
-            Failure::Driver(error) => io_error(error).is_some_and(|error| {
+            LoginFailure::Lookup(_) | LoginFailure::Timeout(_) => true,
+            LoginFailure::ReadOnly => false,
+            LoginFailure::Driver(error) => io_error(error).is_some_and(|error| {
                 use ErrorKind::*;
                 let kinds = [ConnectionRefused, AddrNotAvailable, NetworkUnreachable];
                 kinds.contains(&error.kind())
@@ -47,7 +47,7 @@ impl Failure {
 
     /// Returns true if the handshake has failed, or if `pg_hba.conf` has refused the connection.
     pub(super) fn may_depend_on_tls(&self) -> bool {
-        let Failure::Driver(error) = self else {
+        let LoginFailure::Driver(error) = self else {
             return false;
         };
         error.code() == Some(&SqlState::INVALID_AUTHORIZATION_SPECIFICATION)
@@ -59,7 +59,7 @@ impl Failure {
     /// Returns the cause and the remedy of a failure after which plain text has worked.
     pub(super) fn explain_fallback(&self) -> String {
         match self {
-            Failure::Driver(error) if error.as_db_error().is_some() => {
+            LoginFailure::Driver(error) if error.as_db_error().is_some() => {
                 format!("it has refused the encrypted login: {self}")
             }
             _ => self.to_string(),
@@ -188,33 +188,33 @@ fn explain(error: &tokio_postgres::Error) -> String {
     text.to_owned()
 }
 
-impl fmt::Display for Failure {
+impl fmt::Display for LoginFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Failure::Lookup(error) => write!(
+            LoginFailure::Lookup(error) => write!(
                 f,
                 "the host was not found ({error}); check its name, and this machine's DNS"
             ),
-            Failure::Timeout(limit) => write!(
+            LoginFailure::Timeout(limit) => write!(
                 f,
                 "the server did not answer within {limit:?}; check the host, the port and \
                  firewalls, or raise `connect_timeout`"
             ),
-            Failure::ReadOnly => f.write_str(
+            LoginFailure::ReadOnly => f.write_str(
                 "the server is read-only; connect to the primary instead of a standby, or turn off \
                  `default_transaction_read_only`",
             ),
-            Failure::Driver(error) => f.write_str(&explain(error)),
+            LoginFailure::Driver(error) => f.write_str(&explain(error)),
         }
     }
 }
 
-impl fmt::Display for Failures {
+impl fmt::Display for LoginFailures {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Failures::Files(text) => f.write_str(text),
-            Failures::Password(why) => why.fmt(f),
-            Failures::Servers(all) => match &all[..] {
+            LoginFailures::Files(text) => f.write_str(text),
+            LoginFailures::Password(why) => why.fmt(f),
+            LoginFailures::Servers(all) => match &all[..] {
                 [(_, only)] => only.fmt(f),
                 _ => {
                     f.write_str("no server accepts writes")?;
@@ -225,17 +225,17 @@ impl fmt::Display for Failures {
     }
 }
 
-impl Error for Failures {
+impl Error for LoginFailures {
     fn source(&self) -> Option<&(dyn Error + 'static)> {
         let all = match self {
-            Failures::Servers(all) => all,
-            Failures::Password(NoPassword::Failed(cause)) => return Some(&**cause),
-            Failures::Files(_) | Failures::Password(_) => return None,
+            LoginFailures::Servers(all) => all,
+            LoginFailures::Password(NoPassword::Failed(cause)) => return Some(&**cause),
+            LoginFailures::Files(_) | LoginFailures::Password(_) => return None,
         };
         match &all.first()?.1 {
-            Failure::Lookup(error) => Some(error),
-            Failure::Timeout(_) | Failure::ReadOnly => None,
-            Failure::Driver(error) => Some(error),
+            LoginFailure::Lookup(error) => Some(error),
+            LoginFailure::Timeout(_) | LoginFailure::ReadOnly => None,
+            LoginFailure::Driver(error) => Some(error),
         }
     }
 }

@@ -31,7 +31,7 @@ use zctor::extend::LogEntry;
 use zctor::extend::guard::plain;
 
 use self::connect::Route;
-use self::failure::Failures;
+use self::failure::LoginFailures;
 use self::parameters::{Environment, Pairs, Parameters};
 pub(crate) use self::password::Password;
 use self::server::Server;
@@ -175,7 +175,7 @@ impl Target {
         let mut config = self.route.config.clone();
         if let Some(password) = &self.password {
             let fetched = password.fetch(self.route.timeout).await;
-            config.password(fetched.map_err(Failures::Password).map_err(failed)?);
+            config.password(fetched.map_err(LoginFailures::Password).map_err(failed)?);
         }
         let (login, host) = self.route.first_writable(&config).await.map_err(failed)?;
         if let Some(failure) = &login.failure_with_tls

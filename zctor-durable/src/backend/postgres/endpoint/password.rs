@@ -14,18 +14,18 @@ use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 use zctor::extend::guard::{catch, plain};
 
-type Cause = Box<dyn Error + Send + Sync>;
+type PasswordCause = Box<dyn Error + Send + Sync>;
 
 #[derive(Clone)]
 pub(crate) struct Password {
-    fetch: Arc<dyn Fn() -> BoxFuture<'static, Result<String, Cause>> + Send + Sync>,
+    fetch: Arc<dyn Fn() -> BoxFuture<'static, Result<String, PasswordCause>> + Send + Sync>,
     /// The user's runtime, whose clients and timers the function may use.
     runtime: Option<Handle>,
 }
 
 #[derive(Debug)]
 pub(super) enum NoPassword {
-    Failed(Cause),
+    Failed(PasswordCause),
     Panicked(String),
     Timeout(Duration),
     Empty,
@@ -35,7 +35,7 @@ impl Password {
     pub(crate) fn new<F, E>(fetch: impl Fn() -> F + Send + Sync + 'static) -> Password
     where
         F: Future<Output = Result<String, E>> + Send + 'static,
-        E: Into<Cause> + 'static,
+        E: Into<PasswordCause> + 'static,
     {
         Password {
             fetch: Arc::new(move || fetch().map_err(E::into).boxed()),

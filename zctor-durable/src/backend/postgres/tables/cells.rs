@@ -5,8 +5,8 @@ use std::error::Error;
 use bytes::{BufMut, BytesMut};
 use tokio_postgres::types::{FromSql, IsNull, ToSql, Type as Sql, to_sql_checked};
 
-use crate::table::text::{DAY, format_time, format_uuid, hex};
-use crate::table::value::{Float, Type, Value};
+use crate::backend::table::text::{DAY, format_time, format_uuid, hex};
+use crate::backend::table::value::{Float, Type, Value};
 
 /// The server counts from this time.
 const YEAR_2000: i64 = 10_957 * DAY;

@@ -3,10 +3,10 @@
 use std::fmt::Write;
 
 use crate::backend::postgres::schema::{PLAN_SETTINGS, fill_in, has, identifier, literal};
-use crate::json::fnv;
-use crate::table::layout::{Column, KEY, Table};
-use crate::table::sql::list;
-use crate::table::value::Type;
+use crate::backend::table::layout::{Column, KEY, Table};
+use crate::backend::table::sql::list;
+use crate::backend::table::value::Type;
+use crate::format::json::fnv;
 
 /// The last function of `sql/catalogue.sql`.
 pub(super) const LATEST_FUNCTION: &str = "zctor_select_1";

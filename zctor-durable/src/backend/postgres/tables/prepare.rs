@@ -16,8 +16,8 @@ use crate::backend::postgres::connection::Connection;
 use crate::backend::postgres::errors::Fault;
 use crate::backend::postgres::schema::{CREATION, has, identifier};
 use crate::backend::postgres::statement::Statement;
-use crate::table::layout::Table;
-use crate::table::migration::{Existing, ExistingColumn, plan};
+use crate::backend::table::difference::{Existing, ExistingColumn, plan};
+use crate::backend::table::layout::Table;
 
 /// A statement that has met a lock is tried again this many times, with this pause, in which the running nodes continue.
 const ATTEMPTS: u32 = 5;

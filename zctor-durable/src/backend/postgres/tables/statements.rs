@@ -10,11 +10,11 @@ use crate::backend::postgres::diagnosis::session;
 use crate::backend::postgres::errors::Fault;
 use crate::backend::postgres::statement::{Scope, Statement, bigint};
 use crate::backend::roster::Shards;
-use crate::backend::tables::{MarkChange, altered};
-use crate::table::layout::{Cells, KEY, Table};
-use crate::table::selection::Selection;
-use crate::table::sql::list;
-use crate::table::value::{Type, Value};
+use crate::backend::table::layout::{Cells, KEY, Table};
+use crate::backend::table::selection::Selection;
+use crate::backend::table::sql::list;
+use crate::backend::table::value::{Type, Value};
+use crate::backend::table::writes::{MarkChange, altered};
 
 /// Lets the batch's rows and marks follow the call of a commit, if its result `c` meets `is_applied`.
 pub(in crate::backend::postgres) fn add_to_commit<'a>(

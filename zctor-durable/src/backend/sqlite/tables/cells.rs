@@ -3,9 +3,9 @@
 use rusqlite::types::{Value as Stored, ValueRef};
 use rusqlite::{Error, Result, Row};
 
-use crate::table::layout::{Cells, Column};
-use crate::table::text::{format_time, format_uuid, parse_time, parse_uuid};
-use crate::table::value::{Float, Type, Value};
+use crate::backend::table::layout::{Cells, Column};
+use crate::backend::table::text::{format_time, format_uuid, parse_time, parse_uuid};
+use crate::backend::table::value::{Float, Type, Value};
 
 pub(super) fn storage_class(of: Type) -> &'static str {
     match of {

@@ -1,10 +1,10 @@
-//! The marks of views: see `backend/tables.rs`.
+//! The marks of views: see `backend/table/writes.rs`.
 
 use rusqlite::{Connection, Result};
 
 use crate::backend::roster::Shards;
-use crate::backend::tables::MarkChange;
-use crate::table::layout::Table;
+use crate::backend::table::layout::Table;
+use crate::backend::table::writes::MarkChange;
 
 pub(crate) fn change(
     connection: &Connection,

@@ -3,11 +3,11 @@
 use rusqlite::{Connection, Error, ErrorCode, Result, ffi, params_from_iter};
 
 use super::cells::{cells, parameter};
-use crate::backend::tables::TableBatch;
-use crate::table::layout::{Cells, Column, KEY};
-use crate::table::selection::{Segment, Selection};
-use crate::table::sql::list;
-use crate::table::value::{Type, Value};
+use crate::backend::table::layout::{Cells, Column, KEY};
+use crate::backend::table::selection::{Segment, Selection};
+use crate::backend::table::sql::list;
+use crate::backend::table::value::{Type, Value};
+use crate::backend::table::writes::TableBatch;
 
 pub(crate) fn write(connection: &Connection, batch: &TableBatch) -> Result<()> {
     let (table, name) = (&batch.table, &batch.table.name);

@@ -5,11 +5,11 @@ use zctor::extend::guard::plain;
 
 use super::cells::storage_class;
 use super::marks;
-use crate::backend::tables::MarkChange;
-use crate::table::layout::{Column, Table};
-use crate::table::migration::{Additions, Existing, ExistingColumn, plan};
-use crate::table::sql::list;
-use crate::table::value::Type;
+use crate::backend::table::difference::{Additions, Existing, ExistingColumn, plan};
+use crate::backend::table::layout::{Column, Table};
+use crate::backend::table::sql::list;
+use crate::backend::table::value::Type;
+use crate::backend::table::writes::MarkChange;
 
 /// The inner error is the reason why the table cannot be used. The file is then unchanged.
 pub(crate) fn prepare(

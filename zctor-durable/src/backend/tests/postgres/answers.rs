@@ -6,7 +6,7 @@ use super::rig::{
     Frozen, SERVER, assert_says, eventually, grant, join, new_schema, new_store, refusal,
     url_of_new_role,
 };
-use crate::backend::delivery::Index;
+use crate::backend::delivery::ScanIndex;
 use crate::backend::postgres::{Postgres, schema};
 use crate::backend::roster::Registry;
 use crate::backend::tests::rig::{Node, applicant, at, block_on, lane_read, scan, state, tell};
@@ -19,8 +19,8 @@ fn errors_of_reads(node: &Node<'_, Postgres>) -> Vec<Option<StoreError>> {
     let backend = &node.backend;
     vec![
         block_on(backend.read(vec![Read::Actor(at("K", "a"))])).err(),
-        block_on(backend.scan(scan(Index::Tells, 0))).err(),
-        block_on(backend.scan(scan(Index::Retries, 0))).err(),
+        block_on(backend.scan(scan(ScanIndex::Tells, 0))).err(),
+        block_on(backend.scan(scan(ScanIndex::Retries, 0))).err(),
         block_on(backend.lanes(lane_read(&[&lane], 0, 9, 0))).err(),
         block_on(backend.backlog(at("K", "a"))).err(),
         block_on(backend.roster(true)).err(),

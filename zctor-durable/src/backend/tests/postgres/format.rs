@@ -5,12 +5,12 @@ use std::process::Command;
 
 use super::rig::{SERVER, join};
 use super::support::program;
-use crate::backend::delivery::{Index, Scan};
+use crate::backend::delivery::{Scan, ScanIndex};
+use crate::backend::records::{Message, Write};
 use crate::backend::roster::Change;
-use crate::backend::rows::{Message, Write};
 use crate::backend::tests::rig::{at, claim, dead, put, receipt, scan, state, tell, timer};
 use crate::backend::{Backend, Found, Read};
-use crate::json::shard_of;
+use crate::format::json::shard_of;
 
 const FORMAT_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/postgres/format-1.sql");
 
@@ -68,11 +68,11 @@ fn dump_of_format_1_keeps_opening() {
     assert_eq!(
         node.messages(Scan {
             shards,
-            ..scan(Index::Tells, 0)
+            ..scan(ScanIndex::Tells, 0)
         }),
         [pending]
     );
-    assert_eq!(node.messages(scan(Index::Timers, 20)), [timer]);
+    assert_eq!(node.messages(scan(ScanIndex::Timers, 20)), [timer]);
     assert_eq!(
         node.wait(node.backend.dead_letters(0, 9))[0].message,
         failed

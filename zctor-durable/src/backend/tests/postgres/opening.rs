@@ -8,8 +8,8 @@ use super::rig::{
 };
 use super::support::{Bouncer, Server};
 use crate::backend::postgres::schema;
+use crate::backend::records::Write;
 use crate::backend::roster::{Change, Registry};
-use crate::backend::rows::Write;
 use crate::backend::tests::rig::{applicant, block_on, claim, put, receipt, state, tell};
 use crate::backend::{Backend, Failed};
 

@@ -1,10 +1,10 @@
 //! The work of the server, counted in rows so that the machine's speed does not matter.
 
 use super::rig::{SERVER, eventually, join, new_store};
-use crate::backend::delivery::{Index, Position, Scan};
+use crate::backend::delivery::{Position, Scan, ScanIndex};
 use crate::backend::lookup::{LetterSearch, Lookup, start_of};
 use crate::backend::postgres::Postgres;
-use crate::backend::rows::Write;
+use crate::backend::records::Write;
 use crate::backend::tests::rig::{Node, at, dead, failed, put, receipt, scan, state, tell, timer};
 use crate::backend::{Backend, Read};
 
@@ -24,7 +24,7 @@ fn use_each_statement(node: &Node<'_, Postgres>) {
         let (of, from, limit) = (at("K", "5"), "".into(), 2);
         node.read(Read::ReceiptIds { of, from, limit });
         node.write(&messages.each_ref().map(failed));
-        for index in [Index::Tells, Index::Timers, Index::Retries] {
+        for index in [ScanIndex::Tells, ScanIndex::Timers, ScanIndex::Retries] {
             for now in [9, 2_000] {
                 let from = Position {
                     key: "5".into(),

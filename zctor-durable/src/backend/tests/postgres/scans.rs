@@ -2,7 +2,7 @@
 
 use super::rig::{Frozen, SERVER, join, new_store};
 use crate::backend::Backend;
-use crate::backend::delivery::Index;
+use crate::backend::delivery::ScanIndex;
 use crate::backend::tests::rig::{block_on, scan};
 
 #[test]
@@ -23,7 +23,7 @@ fn scan_of_timers_overtakes_waiting_sweeps() {
          AS $$ BEGIN INSERT INTO {schema}.scans (name) VALUES ('timers'); END $$"
     ));
     let gate = Frozen::after(&SERVER, &format!("LOCK TABLE {schema}.scans"));
-    let indexes = [Index::Tells; 4].into_iter().chain([Index::Timers]);
+    let indexes = [ScanIndex::Tells; 4].into_iter().chain([ScanIndex::Timers]);
     let answers = Vec::from_iter(indexes.map(|index| node.backend.scan(scan(index, 0))));
     // The backend's thread begins its calls in order, so all scans are queued after this one.
     node.fence();

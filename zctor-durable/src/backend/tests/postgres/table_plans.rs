@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use super::rig::{SERVER, eventually, join, new_store};
 use crate::backend::Backend;
+use crate::backend::table::selection::{Segment, Selection};
+use crate::backend::table::value::Value::{Integer, Null};
 use crate::backend::tests::orders::{order, orders};
-use crate::table::selection::{Segment, Selection};
-use crate::table::value::Value::{Integer, Null};
 
 /// Most orders have one status, and the first and last keys lack it. The primary key with a filter then looks
 /// cheap to the planner, and is not.

@@ -6,10 +6,10 @@ use super::rig::{
     SERVER, assert_says, eventually, grant, join, new_schema, new_store, url_of_new_role,
 };
 use super::support::{Pgpool, Replication, Server};
+use crate::backend::table::selection::{Segment, Selection};
 use crate::backend::tests::orders::{filling, order, orders};
 use crate::backend::tests::rig::{block_on, claim};
 use crate::backend::{Backend, Failed};
-use crate::table::selection::{Segment, Selection};
 
 #[test]
 #[ignore = "needs PostgreSQL"]

@@ -1,0 +1,292 @@
+//! The writes that follow from a stored message: it is gone, comes again, gives up, or is a dead letter.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::extend::guard::plain;
+
+use super::staged::{Origin, Staged};
+use crate::backend::records::{Address, Dead, Failure, Message, Write};
+use crate::backoff::Backoff;
+use crate::backports::prefix;
+use crate::delivery::retries::{Retries, Setback};
+use crate::delivery::turn::{Disposition, Ticket};
+use crate::engine::clock::millis;
+use crate::engine::shared::Engine;
+use crate::engine::tenure::Tenure;
+use crate::format::body::Body;
+use crate::format::limits::check_size;
+use crate::format::messages::TakeReply;
+use crate::parts::Parts;
+use crate::poison::crashes;
+
+/// The delays before a message whose handler has failed is tried again.
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(200), Duration::from_secs(5 * 60));
+
+/// The delay of a message whose receiver has too many tells.
+const BACKLOG_DELAY: i64 = 1_000;
+
+/// A waiting message keeps so many bytes of its error, which may quote a whole response.
+const MAX_ERROR: usize = 2_000;
+
+/// The reply `()`, as a `ReplyCodec` writes it.
+const UNIT_REPLY: &[u8] = &[0, 0xc0];
+
+/// One attempt of a stored message.
+pub(crate) struct StoredAttempt<'a> {
+    engine: &'a Engine,
+    retries: &'a Retries,
+    tenure: &'a Arc<Tenure>,
+    message: &'a Message,
+    pub(crate) body: Body<'a>,
+    earlier: Option<&'a Failure>,
+    pub(super) begun: i64,
+}
+
+/// An attempt without a reply. It is displayed as the end of a sentence for the log.
+pub(crate) struct FailedAttempt {
+    pub(crate) disposition: Disposition,
+    /// Blames the handler only if it has run.
+    pub(crate) verb: &'static str,
+    consequence: &'static str,
+    pub(super) error: String,
+}
+
+impl fmt::Display for FailedAttempt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.consequence, self.error)
+    }
+}
+
+impl StoredAttempt<'_> {
+    pub(crate) fn of<'a>(ticket: &'a Ticket, parts: &'a Parts) -> StoredAttempt<'a> {
+        StoredAttempt {
+            engine: &parts.engine,
+            retries: &parts.delivery.retries,
+            tenure: ticket.tenure(),
+            message: &ticket.message,
+            body: Body::parse(&ticket.message.body),
+            earlier: ticket.failure.as_deref(),
+            begun: parts.engine.now(),
+        }
+    }
+
+    /// Returns true if its deadline allows no attempt at this time.
+    pub(crate) fn is_overdue(&self, now: i64) -> bool {
+        self.body.header.deadline.is_some_and(|end| end <= now)
+    }
+
+    /// Returns the answer with the handler's reply, if the message wants one.
+    pub(crate) fn answer(
+        &self,
+        take_reply: Option<TakeReply>,
+    ) -> Result<Option<Arc<[u8]>>, String> {
+        if self.body.header.asker.is_none() {
+            return Ok(None);
+        }
+        // A variant that has become `#[internal]` since has no port.
+        let reply = take_reply.map_or_else(|| Ok(UNIT_REPLY.to_vec()), |take| take())?;
+        let filled = self
+            .body
+            .fill(Ok(&reply))
+            .ok_or("its continuation is damaged")?;
+        check_size("the message with its outcome", filled.len())?;
+        Ok(Some(self.wrap(filled)))
+    }
+
+    fn wrap(&self, mut filled: Vec<u8>) -> Arc<[u8]> {
+        let traces = &self.engine.traces;
+        traces.stamp(&mut filled, traces.hops(self.body.message));
+        Body::answer(self.message.id, &filled)
+    }
+
+    pub(crate) fn origin(&self) -> Origin {
+        Origin::of(self.message, self.engine.traces.hops(self.body.message))
+    }
+
+    /// Records the attempt's result for the health report.
+    pub(crate) fn record(&self, variant: &'static str, failed: Option<&FailedAttempt>) {
+        let Some(FailedAttempt {
+            error, disposition, ..
+        }) = failed
+        else {
+            return self.retries.succeeded(self.message, variant);
+        };
+        let now = self.engine.now();
+        let setback = Setback {
+            tenure: self.tenure,
+            error,
+            age: now - self.earlier.map_or(self.begun, |row| row.first_attempt),
+            next: (*disposition == Disposition::Waits).then(|| self.delay() + now - self.begun),
+        };
+        self.retries
+            .failed(self.message, variant, &setback, self.engine.uptime());
+    }
+
+    /// Stores the answer. No `max_backlog` refuses it, because its asker has limited the open asks.
+    pub(crate) fn send(&self, staged: &mut Staged, answer: Option<Arc<[u8]>>) {
+        if let Some((asker, answer)) = self.body.header.asker.as_ref().zip(answer) {
+            let (kind, key) = (asker.kind.as_str().into(), asker.key.as_str().into());
+            let tell = staged.new_tell(Address { kind, key }, self.engine.tell_id(), answer);
+            // Like a receipt, it passes the limit of the transaction, which nothing checks any more.
+            staged.changes.writes.push(tell);
+        }
+    }
+
+    fn put(&self, staged: &mut Staged, new: Option<Message>) {
+        let old = self.message;
+        if old.lane.is_timer {
+            staged.put_timer(old.lane.name.clone(), new);
+        } else {
+            staged.write(Write::Handled(old.slot()));
+            staged.write(Write::Message(old.slot(), new));
+        }
+    }
+
+    /// Deletes the record of its attempts.
+    pub(super) fn forget(&self, staged: &mut Staged) {
+        if self.earlier.is_some() {
+            staged.write(Write::Failure(self.message.id, None));
+        }
+    }
+
+    /// Deletes the message, or sets a periodic timer to its next tick. Called before the handler, which
+    /// may then replace or cancel that timer.
+    pub(crate) fn consume(&self, staged: &mut Staged) {
+        let next = self.next_tick(staged, 0);
+        self.put(staged, next);
+        self.forget(staged);
+    }
+
+    /// Returns the first tick of a periodic timer that is more than `pause` away.
+    fn next_tick(&self, staged: &Staged, pause: i64) -> Option<Message> {
+        let (engine, message) = (&staged.kind.engine, self.message);
+        message.period.map(|period| {
+            // A retry has moved `due`. Ticks that were missed are skipped.
+            let scheduled = self.earlier.map_or(message.due, |row| row.scheduled);
+            let late = (engine.now() + pause).saturating_sub(scheduled).max(0);
+            let period = period.max(1);
+            Message {
+                id: engine.ids.next(),
+                due: scheduled.saturating_add((late / period + 1).saturating_mul(period)),
+                attempts: 0,
+                ..message.clone()
+            }
+        })
+    }
+
+    /// Lets the message wait, without counting an attempt.
+    pub(super) fn postpone(&self, staged: &mut Staged, reason: &str) {
+        self.wait(staged, BACKLOG_DELAY, self.message.attempts, reason);
+    }
+
+    /// Returns the pause that follows if this attempt fails.
+    fn delay(&self) -> i64 {
+        millis(BACKOFF.nth(self.message.attempts))
+    }
+
+    /// Counts a failed attempt. The message is gone if no further attempt may follow.
+    pub(crate) fn fail(&self, staged: &mut Staged, error: &str) -> FailedAttempt {
+        let (before, delay) = (self.message.attempts, self.delay());
+        if before.saturating_add(1) >= staged.kind.settings.max_attempts
+            || self.is_overdue(staged.kind.engine.now() + delay)
+        {
+            self.consume(staged);
+            return self.give_up(staged, 1, error.to_owned());
+        }
+        self.wait(staged, delay, before + 1, error);
+        FailedAttempt {
+            disposition: Disposition::Waits,
+            verb: "failed in",
+            consequence: "will be tried again",
+            error: error.to_owned(),
+        }
+    }
+
+    /// Gives up a request that is overdue, without an attempt.
+    pub(crate) fn expire(&self, staged: &mut Staged) -> FailedAttempt {
+        let mut error = "its deadline has passed".to_owned();
+        if let Some(last) = self.earlier.filter(|row| !row.error.is_empty()) {
+            error += &format!(", and its last error was: {}", last.error);
+        }
+        self.consume(staged);
+        self.give_up(staged, 0, error)
+    }
+
+    fn wait(&self, staged: &mut Staged, delay: i64, attempts: u32, error: &str) {
+        let (message, due) = (self.message, staged.kind.engine.now() + delay);
+        let earlier = self.earlier.cloned();
+        let failure = Failure {
+            due,
+            crashes: 0,
+            running_on: 0,
+            uptime: 0,
+            error: prefix(error, MAX_ERROR).into(),
+            ..earlier.unwrap_or_else(|| Failure::first(message, self.begun))
+        };
+        let waiting = Message {
+            due,
+            attempts,
+            ..message.clone()
+        };
+        self.put(staged, Some(waiting));
+        staged.write(Write::Failure(message.id, Some(failure)));
+    }
+
+    /// Gives up a message that has ended its process so many times. The next tick of a
+    /// periodic timer would do the same, so it comes after a pause.
+    pub(crate) fn give_up_poison(&self, staged: &mut Staged, crashes: u32) -> FailedAttempt {
+        let (attempts, mut error) = crashes::summary(self.earlier, crashes);
+        let next = self.next_tick(staged, crashes::tick_pause(self.earlier, self.begun));
+        if let (Some(next), Some(poison)) = (&next, self.earlier) {
+            let row = crashes::next_tick(poison, next.due);
+            staged.write(Write::Failure(next.id, Some(row)));
+            let seconds = next.due.saturating_sub(self.begun) / 1_000;
+            error += &format!("; the timer's next tick comes in {seconds} s");
+        }
+        self.put(staged, next);
+        self.forget(staged);
+        self.give_up(staged, attempts, error)
+    }
+
+    /// Stores the answer `GaveUp` or else a dead letter, after so many further `attempts`. A request is
+    /// never both, or an operator could repeat a step that its workflow has undone.
+    fn give_up(&self, staged: &mut Staged, attempts: u32, error: String) -> FailedAttempt {
+        let mut message = self.message.clone();
+        message.attempts = message.attempts.saturating_add(attempts);
+        let after = match message.attempts {
+            0 => "before its first attempt".to_owned(),
+            1 => "after 1 failed attempt".to_owned(),
+            attempts => format!("after {attempts} failed attempts"),
+        };
+        let text = format!(
+            "`{}` of {} has given up {after}: {}",
+            plain(self.body.variant()),
+            message.lane.to,
+            prefix(&error, MAX_ERROR),
+        );
+        let consequence = if let Some(filled) = self.body.fill(Err(&text)) {
+            self.send(staged, Some(self.wrap(filled)));
+            "gives up"
+        } else {
+            if self.body.header.deadline.is_some() {
+                // A retry would miss it again.
+                message.body = self.body.message.into();
+            }
+            let (error, at) = (error.clone(), staged.kind.engine.now());
+            staged.write(Write::Dead(message.id, Some(Dead { message, error, at })));
+            "is a dead letter now"
+        };
+        FailedAttempt {
+            disposition: Disposition::Gone,
+            verb: if attempts == 0 {
+                "has not begun"
+            } else {
+                "failed in"
+            },
+            consequence,
+            error,
+        }
+    }
+}

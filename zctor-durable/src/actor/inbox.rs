@@ -1,0 +1,186 @@
+//! Puts stored messages, the attempts of calls and the queries of watches into the mailboxes of their actors.
+
+use std::sync::Arc;
+use std::task::{Context, Waker};
+
+use zctor::extend::RouteError;
+use zctor::extend::guard::catch;
+
+use super::input::Input;
+use super::mailbox::{Mailbox, Mailboxes};
+use super::queued::QueuedIds;
+use crate::call::route::{Attempt, CallId, Inbox, Miss};
+use crate::delivery::turn::{Disposition, Ticket, TicketSink};
+use crate::engine::tenure::MOVING;
+use crate::format::body::Body;
+use crate::format::messages;
+use crate::parts::Parts;
+use crate::watch::owner::run::{QueryRunner, Run};
+use crate::watch::protocol::{Content, Query};
+
+pub(super) struct KeyedInbox {
+    pub(super) protocol: &'static str,
+    pub(super) mailboxes: Box<dyn Mailboxes>,
+    pub(super) parts: Arc<Parts>,
+    pub(super) queued: Arc<QueuedIds>,
+}
+
+impl KeyedInbox {
+    fn find(&self, key: &str) -> Result<Box<dyn Mailbox>, String> {
+        let found = catch(|| self.mailboxes.find(key)).flatten();
+        found.map_err(|error| format!("its key cannot be decoded: {error}"))
+    }
+
+    fn set_aside(&self, ticket: &Ticket, error: &str) {
+        ticket.end(Disposition::Unreadable);
+        self.parts
+            .delivery
+            .report_unreadable(&ticket.message.lane, error);
+    }
+
+    /// Calls `queue` when the mailbox has a free slot.
+    fn with_capacity(
+        self: Arc<Self>,
+        mut mailbox: Box<dyn Mailbox>,
+        queue: impl FnOnce(&Self, &mut dyn Mailbox) + Send + 'static,
+    ) {
+        let mut capacity = mailbox.capacity();
+        let cx = &mut Context::from_waker(Waker::noop());
+        if capacity.as_mut().poll(cx).is_ready() {
+            return queue(&self, &mut *mailbox);
+        }
+        // It waits in line with the callers, or they could keep the mailbox full for ever.
+        let system = self.parts.engine.system.clone();
+        system.spawn(async move {
+            capacity.await;
+            queue(&self, &mut *mailbox);
+        });
+    }
+
+    fn queue(&self, mailbox: &mut dyn Mailbox, tickets: Vec<Ticket>) {
+        for ticket in tickets.into_iter().filter(Ticket::is_untouched) {
+            let (bytes, is_timer) = (
+                Arc::clone(&ticket.message.body),
+                ticket.message.lane.is_timer,
+            );
+            let body = Body::parse(&bytes);
+            let actor = body.header.asker.is_some().then(|| mailbox.actor());
+            match mailbox.decode(body.message, actor, true) {
+                Ok(reply) => {
+                    let input = Input::Stored(ticket, reply.map(messages::take_readable));
+                    let deliver = || mailbox.deliver(input);
+                    // A message that is refused is dropped here, which is the user's code.
+                    if catch(|| {
+                        self.parts.engine.traces.receive(
+                            self.protocol,
+                            body.message,
+                            is_timer,
+                            deliver,
+                        )
+                    }) != Ok(true)
+                    {
+                        return;
+                    }
+                }
+                Err(error) => self.set_aside(&ticket, &error),
+            }
+        }
+    }
+}
+
+impl TicketSink for KeyedInbox {
+    fn deliver(self: Arc<Self>, tickets: Vec<Ticket>) {
+        let Some(first) = tickets.first() else {
+            return;
+        };
+        let mailbox = match self.find(&first.message.lane.to.key) {
+            Ok(mailbox) => mailbox,
+            Err(error) => {
+                return tickets
+                    .iter()
+                    .for_each(|ticket| self.set_aside(ticket, &error));
+            }
+        };
+        self.with_capacity(mailbox, |inbox, mailbox| inbox.queue(mailbox, tickets));
+    }
+}
+
+impl Inbox for KeyedInbox {
+    fn attempt(&self, key: &str, attempt: Attempt, receiver: Option<&str>) {
+        let decoded = self.find(key).and_then(|mut mailbox| {
+            let target = mailbox.actor();
+            if let Some(caller) = &attempt.caller {
+                caller.waits_for(&target);
+            }
+            // Only a call from another node has a limit on its memory.
+            let reply = mailbox.decode(&attempt.body, Some(target), receiver.is_none())?;
+            Ok((mailbox, reply.map(messages::take_later)))
+        });
+        match decoded {
+            // The actor would refuse it too, but only after an activation or a handler that runs.
+            Ok((mailbox, _)) if attempt.tenure.is_closed() => {
+                drop(mailbox);
+                if let Some(caller) = attempt.caller {
+                    caller.settle(Err(Miss::Retryable(MOVING.to_owned())));
+                }
+            }
+            Ok((mut mailbox, take_reply)) => {
+                let queued = match &attempt.id {
+                    Some(CallId::Given(id)) => Some(self.queued.add(key, id)),
+                    _ => None,
+                };
+                let body = Arc::clone(&attempt.body);
+                let input = Input::Routed(attempt, take_reply, queued);
+                // If the message is refused, the drop of the attempt tells its caller.
+                let deliver = || mailbox.deliver(input);
+                let _ = catch(|| {
+                    self.parts
+                        .engine
+                        .traces
+                        .receive(self.protocol, &body, false, deliver)
+                });
+            }
+            Err(error) => {
+                if let Some(caller) = attempt.caller {
+                    caller.settle(Err(unreadable(&error, receiver)));
+                }
+            }
+        }
+    }
+}
+
+impl QueryRunner for KeyedInbox {
+    fn run(self: Arc<Self>, run: Run) {
+        let Query { to, body } = &*run.due.query;
+        let is_local = !self.parts.engine.is_shared();
+        let decoded = self.find(&to.key).and_then(|mut mailbox| {
+            match mailbox.decode(body, Some(mailbox.actor()), is_local)? {
+                Some(reply) if mailbox.has_query() => Ok((mailbox, reply)),
+                _ => Err("it is not a `#[query]` there".to_owned()),
+            }
+        });
+        match decoded {
+            Ok((mailbox, reply)) => {
+                let input = Input::Watched(run, messages::take_later(reply));
+                // If the message is refused, the drop of the run tells its watchers.
+                self.with_capacity(mailbox, |_, mailbox| _ = catch(|| mailbox.deliver(input)));
+            }
+            // After an upgrade, the next owner can read it.
+            Err(error) => run.settle(Content::Lost(format!(
+                "the node of its key has a version that cannot read it: {error}"
+            ))),
+        }
+    }
+}
+
+fn unreadable(error: &str, receiver: Option<&str>) -> Miss {
+    match receiver {
+        // After an upgrade, the next owner can read it.
+        Some(name) => Miss::Retryable(format!(
+            "its key is on the node `{name}`, whose version cannot read it: {error}"
+        )),
+        None => Miss::Final(RouteError::MessageEncoding(format!(
+            "the message cannot be decoded: {error}"
+        ))),
+    }
+}

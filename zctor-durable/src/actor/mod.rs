@@ -1,0 +1,28 @@
+//! The actors of one enum: their mailboxes, and the transaction around each handler.
+//!
+//! A durable actor is a keyed actor whose messages go to an `Entity`. Begin with `entity.rs`. A message is a
+//! call (`calls.rs`), a stored message (`stored.rs`) or a watched query (`watched.rs`). `staged.rs` collects
+//! what its handler does through the context.
+
+pub(crate) mod attempts;
+mod calls;
+pub(crate) mod context;
+mod entity;
+pub(crate) mod guarded;
+pub(crate) mod handler;
+mod inbox;
+pub(crate) mod input;
+mod mailbox;
+mod message;
+pub(crate) mod outgoing;
+mod queued;
+mod receipts;
+pub(crate) mod request_id;
+pub(crate) mod route;
+pub(crate) mod shared;
+pub(crate) mod staged;
+pub(crate) mod start;
+mod stored;
+pub(crate) mod traits;
+pub(crate) mod typed;
+mod watched;

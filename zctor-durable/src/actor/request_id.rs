@@ -1,0 +1,40 @@
+//! `.id(…)` on an ask.
+
+use std::fmt::Display;
+
+use zctor::{Ask, Protocol, extend};
+
+use super::input::Input;
+use super::traits::DurableActor;
+
+/// The method that the asks of a durable actor gain.
+pub trait DurableAsk<P>: Sized {
+    /// Gives the request an ID, so that it is applied at most once, however often it is repeated.
+    ///
+    /// A repetition, from any process, gets the first reply for 24 hours
+    /// ([`keep_receipts`](crate::DurableBuilder::keep_receipts)), even if the key was deleted
+    /// meanwhile. So after a timeout, or any other error, it is safe to send the request again. A
+    /// declared error is a reply too, and is repeated. A request whose handler failed leaves no
+    /// receipt, and is handled again.
+    ///
+    /// An ID is a text of 1 to 255 bytes, such as a UUID or the `Idempotency-Key` of an HTTP
+    /// request. Each key has its own IDs. The same ID with another message fails with
+    /// `AskError::Rejected`. A query ignores its ID.
+    #[doc(alias = "idempotency_key")]
+    #[must_use = "it does nothing unless it is awaited"]
+    fn id(self, id: impl Display) -> Self
+    where
+        P: DurableActor;
+}
+
+impl<P: Protocol, T, E> DurableAsk<P> for Ask<P, T, E> {
+    fn id(mut self, id: impl Display) -> Self
+    where
+        P: DurableActor,
+    {
+        if let Some(envelope) = extend::unsent(&mut self) {
+            Input::Direct(Some(id.to_string().into())).attach::<P>(envelope);
+        }
+        self
+    }
+}

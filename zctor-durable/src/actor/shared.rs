@@ -1,0 +1,176 @@
+//! The settings and the state that all actors of one enum share.
+
+use std::any::Any;
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::time::Duration;
+
+use serde_json::Value;
+use zctor::extend::RouteError;
+use zctor::extend::guard::{catch, plain};
+
+use zctor::{Failure, System};
+
+use super::queued::QueuedIds;
+use super::receipts;
+use crate::backend::records::{Address, StateRow};
+use crate::call::route::Access;
+use crate::call::traffic::Traffic;
+use crate::delivery::dispatcher::{self, Limits};
+use crate::delivery::turn::TicketSink;
+use crate::engine::shared::Engine;
+use crate::error::StoreError;
+use crate::format::bounds::{DurableKey, DurableState};
+use crate::format::json;
+use crate::format::limits::check_size;
+use crate::parts::Parts;
+use crate::rows::tables::Tables;
+use crate::store::Store;
+
+pub(super) type Upgrade = Box<dyn Fn(u32, Value) -> Result<Value, Failure> + Send + Sync>;
+
+pub(crate) struct Settings {
+    pub(crate) handler_timeout: Duration,
+    pub(crate) keep_receipts: Duration,
+    pub(crate) max_attempts: u32,
+    pub(crate) max_backlog: u64,
+    pub(crate) version: u32,
+    pub(crate) upgrade: Option<Upgrade>,
+    pub(crate) resources: Vec<Arc<dyn Any + Send + Sync>>,
+}
+
+impl Default for Settings {
+    fn default() -> Settings {
+        Settings {
+            handler_timeout: Duration::from_secs(20),
+            keep_receipts: Duration::from_secs(24 * 60 * 60),
+            max_attempts: 12,
+            max_backlog: 100_000,
+            version: 1,
+            upgrade: None,
+            resources: Vec::new(),
+        }
+    }
+}
+
+pub(crate) struct KindState {
+    pub(super) access: Access,
+    pub(crate) engine: Arc<Engine>,
+    pub(crate) parts: Arc<Parts>,
+    pub(crate) name: Arc<str>,
+    pub(crate) traffic: Arc<Traffic>,
+    pub(crate) settings: Settings,
+    pub(crate) tables: Arc<Tables>,
+    /// The number of activations that have ended while a transaction of theirs was open.
+    pub(super) orphans: AtomicUsize,
+    pub(super) queued: Arc<QueuedIds>,
+    pub(super) hashes: receipts::Used,
+}
+
+impl KindState {
+    /// Claims a stored name in this process.
+    pub(crate) fn claim(
+        store: &Store,
+        name: &str,
+        protocol: &'static str,
+        is_worker: bool,
+        settings: Settings,
+        tables: Arc<Tables>,
+    ) -> Result<Arc<KindState>, StoreError> {
+        let parts = Arc::clone(&store.parts);
+        let engine = Arc::clone(&store.engine);
+        let name = Arc::from(name);
+        if !parts.surveyor.kinds.claim(&name, settings.max_backlog) {
+            return Err(StoreError::new(format_args!(
+                "the store already has actors of the kind `{name}`; clone their `Durable`, or give \
+                 another enum of that name a `#[tag(\"…\")]`"
+            )));
+        }
+        parts.tables.open(&tables);
+        Ok(Arc::new(KindState {
+            access: store.access.clone(),
+            traffic: parts
+                .traffic
+                .add(&name, protocol, is_worker, &engine.system),
+            engine,
+            parts,
+            name,
+            settings,
+            tables,
+            orphans: AtomicUsize::new(0),
+            queued: Arc::default(),
+            hashes: Arc::default(),
+        }))
+    }
+
+    /// Starts the delivery of the kind's stored messages.
+    pub(crate) fn dispatch(
+        &self,
+        actors: System,
+        inbox: Arc<dyn TicketSink>,
+        limits: Limits,
+    ) -> Result<(), StoreError> {
+        if self.engine.is_closed() {
+            return Err(self.engine.end());
+        }
+        dispatcher::spawn(&self.parts.delivery, &self.name, actors, inbox, limits);
+        self.parts.surveyor.request();
+        Ok(())
+    }
+
+    pub(super) fn encode<S: DurableState>(&self, state: &S) -> Result<StateRow, String> {
+        self.row_of(&|| json::encode_state(state))
+    }
+
+    fn row_of(&self, encode: &dyn Fn() -> Result<String, String>) -> Result<StateRow, String> {
+        let json = catch(encode).flatten();
+        let json = json.map_err(|error| format!("its new state cannot be stored: {error}"))?;
+        check_size("its new state", json.len())?;
+        Ok(StateRow {
+            version: self.settings.version,
+            json: json.into(),
+        })
+    }
+
+    pub(super) fn decode<S: DurableState>(&self, row: &StateRow) -> Result<S, String> {
+        let mut state = None;
+        self.read(row, &mut |json| {
+            state = Some(json::load_state(json)?);
+            Ok(())
+        })?;
+        Ok(state.expect("`read` has loaded it"))
+    }
+
+    /// Calls `load` with the JSON of a row in the current version.
+    fn read(
+        &self,
+        row: &StateRow,
+        load: &mut dyn FnMut(&str) -> Result<(), String>,
+    ) -> Result<(), String> {
+        let stored = row.version;
+        let known = self.settings.version;
+        let decode = || match &self.settings.upgrade {
+            _ if stored == known => load(&row.json),
+            Some(upgrade) if stored < known => {
+                let change = |value| {
+                    catch(|| upgrade(stored, value).map_err(|error| plain(&error))).flatten()
+                };
+                json::upgrade_text(&row.json, &change, load).map_err(|error| {
+                    format!("its upgrade from version {stored} has failed: {error}")
+                })
+            }
+            _ => Err(format!(
+                "it has version {stored}, and this program has version {known}; run the newer program"
+            )),
+        };
+        catch(decode).flatten()
+    }
+}
+
+pub(crate) fn address<K: DurableKey + Eq>(kind: &Arc<str>, key: &K) -> Result<Address, RouteError> {
+    let refuse = |error| RouteError::MessageEncoding(format!("the key cannot be stored: {error}"));
+    Ok(Address {
+        kind: Arc::clone(kind),
+        key: catch(|| json::encode_key(key)).flatten().map_err(refuse)?,
+    })
+}

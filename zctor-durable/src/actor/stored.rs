@@ -1,0 +1,115 @@
+//! The handling of a stored message: its position in its key's turn, and the count of its attempts.
+
+use std::sync::Arc;
+
+use super::attempts::StoredAttempt;
+use super::entity::Entity;
+use super::staged::Refusal;
+use super::typed::Typed;
+use crate::call::route::Miss;
+use crate::delivery::turn::{Disposition, Ticket, UncountedFailure};
+use crate::format::body::marker;
+use crate::format::messages::TakeReply;
+
+impl Entity {
+    /// A ticket that is dropped without a disposition comes again, after a shutdown in the next process.
+    pub(super) async fn handle_stored(
+        &mut self,
+        ticket: Ticket,
+        take_reply: Option<TakeReply>,
+        typed: &mut dyn Typed,
+    ) {
+        let variant = typed.variant();
+        let parts = Arc::clone(&self.kind.parts);
+        let engine = &parts.engine;
+        let tenure = Arc::clone(ticket.tenure());
+        // Stored messages do not use up the time that the shutdown has for the queued calls.
+        if engine.system.is_shutting_down() || !ticket.prepare(engine.system.now()) {
+            return;
+        }
+        let Ok(_permit) = tenure.enter() else {
+            return;
+        };
+        let mut attempt = StoredAttempt::of(&ticket, &parts);
+        // It may be the state's `Deserialize` or its upgrade that ends the process.
+        let mut needs_no_state = matches!(ticket.uncounted, Some(UncountedFailure::Poison(_)));
+        let mut prepared = Ok(());
+        if !needs_no_state {
+            prepared = self.prepare(variant, &tenure, None, typed).await;
+            // A request must give up even if the state cannot be read. That is the last resort, because
+            // it takes a read and a commit for each request, so later ones would expire behind them.
+            needs_no_state =
+                matches!(prepared, Err(Miss::Final(_))) && attempt.is_overdue(engine.now());
+        }
+        if needs_no_state {
+            prepared = Box::pin(self.prepare_without_state(&tenure, typed)).await;
+        }
+        if prepared.is_err()
+            || ticket.is_outdated(&engine.holds)
+            || !ticket.begin(engine.system.now())
+        {
+            return;
+        }
+        attempt.begun = engine.now();
+        let (timer, marker) = (&ticket.message, attempt.body.header.answers.map(marker));
+        let failure = match &ticket.uncounted {
+            _ if timer.lane.is_timer && !typed.staged().has_timer(timer) => {
+                attempt.forget(typed.staged());
+                None
+            }
+            // The key was deleted after its ask.
+            _ if marker.as_ref().is_some_and(|it| !typed.staged().is_set(it)) => {
+                attempt.consume(typed.staged());
+                None
+            }
+            Some(UncountedFailure::Poison(crashes)) => {
+                Some(attempt.give_up_poison(typed.staged(), *crashes))
+            }
+            Some(UncountedFailure::Refused(error)) => Some(attempt.fail(typed.staged(), error)),
+            None if needs_no_state || attempt.is_overdue(attempt.begun) => {
+                Some(attempt.expire(typed.staged()))
+            }
+            None if timer.lane.is_timer && typed.staged().has_timer_before(timer.due) => {
+                return ticket.end(Disposition::Deferred);
+            }
+            None => {
+                typed.staged().origin = Some(attempt.origin());
+                attempt.consume(typed.staged());
+                if let Some(marker) = marker {
+                    typed.staged().put_timer(marker, None);
+                }
+                let answer = || attempt.answer(take_reply);
+                match self.transact(typed, answer).await {
+                    Ok(answer) => {
+                        attempt.send(typed.staged(), answer);
+                        None
+                    }
+                    Err(Refusal::Invalid(error)) => Some(attempt.fail(typed.staged(), &error)),
+                    Err(Refusal::Backlog(reason)) => {
+                        attempt.postpone(typed.staged(), &reason);
+                        return self.end_stored(ticket, Disposition::Waits, typed);
+                    }
+                }
+            }
+        };
+        attempt.record(variant.name(), failure.as_ref());
+        self.kind.traffic.attempted(failure.is_some());
+        if let Some(failure) = &failure {
+            let (name, verb) = (variant.name(), failure.verb);
+            self.report(
+                typed,
+                format_args!("{verb} the stored `{name}`, which {failure}"),
+            );
+        }
+        self.end_stored(
+            ticket,
+            failure.map_or(Disposition::Gone, |it| it.disposition),
+            typed,
+        );
+    }
+
+    fn end_stored(&mut self, ticket: Ticket, disposition: Disposition, typed: &mut dyn Typed) {
+        ticket.end(disposition);
+        self.submit(typed, move |stored| ticket.settle(stored));
+    }
+}

@@ -1,0 +1,131 @@
+//! [`Edit`]: the commits of one repair.
+
+use std::sync::atomic::Ordering::SeqCst;
+
+use zctor::extend::guard::plain;
+
+use crate::admin::report::Locator;
+use crate::backend::lookup::Listed;
+use crate::backend::records::{Address, Message, Write};
+use crate::delivery::event::{Event, NewMessages, NewTells};
+use crate::delivery::unreadable::Record;
+use crate::engine::holds::Hold;
+use crate::engine::shared::Engine;
+use crate::engine::tenure::Tenure;
+use crate::engine::transaction::Chain;
+use crate::error::StoreError;
+use crate::format::body::Body;
+use crate::parts::Parts;
+
+pub(super) struct Edit<'a> {
+    pub(super) parts: &'a Parts,
+    pub(super) engine: &'a Engine,
+    tenure: &'a Tenure,
+    pub(super) key: &'a Address,
+    pub(super) hold: Hold<'a>,
+    /// For the next commit.
+    pub(super) writes: Vec<Write>,
+}
+
+impl<'a> Edit<'a> {
+    /// Waits until a read sees all that the key's handlers have done.
+    pub(super) async fn begin(
+        parts: &'a Parts,
+        tenure: &'a Tenure,
+        key: &'a Address,
+        hold: Hold<'a>,
+    ) -> Edit<'a> {
+        parts.engine.barrier().await;
+        Edit {
+            parts,
+            engine: &parts.engine,
+            tenure,
+            key,
+            hold,
+            writes: Vec::new(),
+        }
+    }
+
+    pub(super) fn remove(
+        &mut self,
+        Listed {
+            message, failure, ..
+        }: &Listed,
+    ) {
+        if !message.lane.is_timer {
+            self.engine.holds.last_removed.fetch_max(message.id, SeqCst);
+            self.writes.push(Write::Handled(message.slot()));
+        }
+        self.writes.push(Write::Message(message.slot(), None));
+        self.writes
+            .extend(failure.as_ref().map(|_| Write::Failure(message.id, None)));
+        self.parts.delivery.retries.forget(message);
+        self.parts
+            .delivery
+            .unreadable
+            .clear(self.key, Record::Message);
+    }
+
+    /// Answers a request with `GaveUp`. Does nothing for a message that wants no answer.
+    pub(super) async fn give_up(&mut self, row: &Listed, reason: &str) -> Result<(), StoreError> {
+        let Some(asker) = Body::parse(&row.message.body).header.asker else {
+            return Ok(());
+        };
+        let whole = match row.is_whole() {
+            true => None,
+            false => Locator::of(row).find(&*self.engine.backend).await?,
+        };
+        let request = &whole.as_ref().unwrap_or(row).message;
+        let body = Body::parse(&request.body);
+        let error = format!(
+            "`{}` of {} has given up: {reason}",
+            plain(body.variant()),
+            self.key
+        );
+        if let Some(mut filled) = body.fill(Err(&error)) {
+            self.engine.traces.pass_on(body.message, &mut filled);
+            let to = Address {
+                kind: asker.kind.into(),
+                key: asker.key.into(),
+            };
+            let answer = Message::tell(
+                self.key,
+                to,
+                self.engine.tell_id(),
+                Body::answer(request.id, &filled),
+            );
+            self.writes
+                .push(Write::Message(answer.slot(), Some(answer)));
+        }
+        Ok(())
+    }
+
+    /// Fails if the shard is leaving, so a long purge does not delay a rolling update.
+    pub(super) async fn commit(&mut self) -> Result<(), StoreError> {
+        let permit = self.tenure.enter().map_err(StoreError::new)?;
+        let stored = self.engine.commit(
+            Some(&Chain::of(&self.tenure.term)),
+            std::mem::take(&mut self.writes),
+        );
+        drop(permit);
+        Ok(stored.await?)
+    }
+
+    /// Has the dispatcher read the lane of a tell, in which later ones may have waited behind it.
+    pub(super) fn wake(&self, Message { lane, id, .. }: &Message) {
+        if !lane.is_timer {
+            let tells = vec![NewTells {
+                lane: lane.clone(),
+                first: *id,
+                offer: None,
+            }];
+            self.parts.delivery.notify(
+                &lane.to.kind,
+                Event::Stored(NewMessages {
+                    tells,
+                    ..NewMessages::default()
+                }),
+            );
+        }
+    }
+}

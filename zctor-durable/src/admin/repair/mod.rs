@@ -1,0 +1,119 @@
+//! The changes that an operator makes to one key. They run on the key's owner, under a hold (`engine/holds.rs`).
+//!
+//! Each can be repeated, so its caller simply tries again after any failure.
+
+mod edit;
+pub(crate) mod order;
+mod purge;
+
+use std::sync::Arc;
+
+use self::edit::Edit;
+use self::order::{Repair, Repaired};
+use super::report::Purged;
+use crate::backend::Answer;
+use crate::backend::lookup::Listed;
+use crate::backend::records::{Address, Failure, Message, Write};
+use crate::engine::tenure::Tenure;
+use crate::error::StoreError;
+use crate::parts::Parts;
+
+/// Makes one attempt of a repair on the owner of its key.
+pub(crate) type OnOwner = Arc<dyn Fn(Address, Repair) -> Answer<Repaired> + Send + Sync>;
+
+/// The one process of a store owns all keys.
+pub(crate) fn on_this_node(parts: Arc<Parts>, tenure: Arc<Tenure>) -> OnOwner {
+    Arc::new(move |key, repair| Box::pin(start(&parts, Arc::clone(&tenure), key, repair)))
+}
+
+/// Runs a repair in its own task, because a hold must outlast its commit even if the caller goes away.
+pub(crate) fn start(
+    parts: &Arc<Parts>,
+    tenure: Arc<Tenure>,
+    key: Address,
+    repair: Repair,
+) -> impl Future<Output = Result<Repaired, StoreError>> + use<> {
+    let (done, result) = oneshot::async_channel();
+    let engine = Arc::clone(&parts.engine);
+    let parts = Arc::clone(parts);
+    engine
+        .system
+        .spawn(async move { drop(done.send(run(&parts, &tenure, &key, repair).await)) });
+    async move { result.await.map_err(|_| engine.end())? }
+}
+
+async fn run(
+    parts: &Parts,
+    tenure: &Tenure,
+    key: &Address,
+    repair: Repair,
+) -> Result<Repaired, StoreError> {
+    let engine = &parts.engine;
+    tenure.enter().map_err(StoreError::new)?;
+    let spares_job = matches!(repair, Repair::Retry(_) | Repair::Withdraw(_));
+    let Some(hold) = engine.holds.hold(key, spares_job, &engine.system).await else {
+        return Ok(Repaired {
+            is_done: true,
+            is_running: true,
+            ..Repaired::default()
+        });
+    };
+    let mut edit = Edit::begin(parts, tenure, key, hold).await;
+    let (Repair::Retry(locator)
+    | Repair::Discard(locator)
+    | Repair::Withdraw(locator)
+    | Repair::Abandon(locator)) = &repair
+    else {
+        let (mut purged, last_id) = (Purged::default(), engine.ids.next());
+        let keeps_state = matches!(repair, Repair::Purge { keeps_state: true });
+        let interruption = purge::purge(edit, keeps_state, last_id, &mut purged)
+            .await
+            .err()
+            .map(|error| error.to_string());
+        return Ok(Repaired {
+            last_id,
+            purged,
+            interruption,
+            ..Repaired::default()
+        });
+    };
+    let found = locator.find(&*engine.backend).await?;
+    let Some(row) = found.filter(|row| row.message.lane.to == *key) else {
+        return Ok(Repaired::default());
+    };
+    match repair {
+        Repair::Retry(_) => edit.writes.extend(due_now(&row, engine.now())),
+        Repair::Discard(_) => {
+            edit.give_up(&row, "an operator has discarded it").await?;
+            edit.remove(&row);
+            edit.hold.cancel_job();
+        }
+        Repair::Withdraw(_) | Repair::Abandon(_) | Repair::Purge { .. } => edit.remove(&row),
+    }
+    edit.commit().await?;
+    edit.wake(&row.message);
+    Ok(Repaired {
+        is_done: true,
+        ..Repaired::default()
+    })
+}
+
+fn due_now(
+    Listed {
+        message, failure, ..
+    }: &Listed,
+    now: i64,
+) -> Vec<Write> {
+    let due = message.due.min(now);
+    let failure = failure.clone().map(|failure| Failure { due, ..failure });
+    vec![
+        Write::Message(
+            message.slot(),
+            Some(Message {
+                due,
+                ..message.clone()
+            }),
+        ),
+        Write::Failure(message.id, failure),
+    ]
+}

@@ -1,0 +1,307 @@
+//! The ways to make a [`Durable`].
+
+use std::any::Any;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde_json::Value;
+use zctor::{Failure, HandledBy, Protocol};
+use zctor_keyed::{KeyedActor, KeyedBuilder, SpawnKeyed};
+
+use super::durable::{Durable, Handles};
+use super::if_durable::{IfDurable, IsDurable};
+use crate::actor::handler::KeyHandler;
+use crate::actor::route::{self, Proxies};
+use crate::actor::shared::Settings;
+use crate::actor::start;
+use crate::actor::traits::{DurableActor, tables_of};
+use crate::actor::typed::{Factory, view_computer};
+use crate::call::route::Access;
+use crate::delivery::dispatcher::Limits;
+use crate::error::{Pending, StoreError};
+use crate::format::bounds::DurableState;
+use crate::format::json;
+use crate::rows::fill;
+use crate::store::Store;
+
+/// The functions of an enum with `#[actor(durable)]` that make its [`Durable`].
+///
+/// Read `IfDurable<Self>` as `Self`. A generic caller needs the bounds `P: DurableActor + HandledBy<S>` and
+/// `S: DurableState`.
+pub trait SpawnDurable: Protocol {
+    /// Starts the actors of this enum on a store. `factory` returns the state of a key that has no
+    /// stored state. It must not block.
+    ///
+    /// From now on, the stored tells and timers of this enum are handled, including those that an
+    /// earlier process has left. The [crate](crate) has an example.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store already has actors with this enum's stored name, or is closed. Also fails if one of
+    /// the enum's [tables](crate::guide::rows) cannot be created, or differs from its type.
+    fn durable<S>(
+        store: &Store,
+        factory: impl Fn(<IfDurable<Self> as KeyedActor>::Key) -> S + Send + Sync + 'static,
+    ) -> Pending<Durable<IfDurable<Self>>>
+    where
+        (): IsDurable<Self>,
+        IfDurable<Self>: HasState<S>,
+    {
+        Self::durable_builder().build(store, factory)
+    }
+
+    /// Returns the handles of this enum's actors, without running any of them in this process. Each
+    /// call is forwarded to a node that has started the enum with [`durable`](SpawnDurable::durable).
+    ///
+    /// Use it for a web tier or a short job, which needs only the enum, and should not take keys over.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is a SQLite file or in memory, because such a store has no other nodes.
+    #[doc(alias = "caller")]
+    #[doc(alias = "proxy")]
+    fn durable_client(store: &Store) -> Pending<Durable<IfDurable<Self>>>
+    where
+        (): IsDurable<Self>,
+        IfDurable<Self>: DurableActor,
+    {
+        client(store)
+    }
+
+    /// Returns a builder, for resources, the version of the state, and limits.
+    fn durable_builder() -> DurableBuilder<IfDurable<Self>>
+    where
+        (): IsDurable<Self>,
+        IfDurable<Self>: DurableActor,
+    {
+        DurableBuilder {
+            keyed: IfDurable::<Self>::keyed_builder(),
+            timer_rate: 10_000,
+            max_active: IfDurable::<Self>::MAX_ACTIVE.unwrap_or(usize::MAX),
+            settings: Settings::default(),
+        }
+    }
+}
+
+impl<P: Protocol> SpawnDurable for P {}
+
+fn client<P: DurableActor>(store: &Store) -> Pending<Durable<P>> {
+    let (owned, call) = (store.clone(), format!("the client of `{}`", P::NAME));
+    Pending::named(&store.system, call, async move {
+        let Access::Shared(router) = owned.access.clone() else {
+            return Err(StoreError::new(format_args!(
+                "this store has one process, so no other runs the actors of `{0}`; start them \
+                 with `{0}::durable`, or open a `postgres://` URL",
+                P::NAME
+            )));
+        };
+        let tables = Arc::new(tables_of::<P>()?);
+        router.prepare(P::KIND.into()).await;
+        let proxies = Proxies {
+            _health: route::register(&owned.system, P::NAME),
+            system: owned.system.clone(),
+            router,
+            name: P::KIND.into(),
+            actors: None,
+            engine: Arc::clone(&owned.engine),
+            traffic: owned
+                .parts
+                .traffic
+                .add(P::KIND, P::NAME, false, &owned.engine.system),
+        };
+        Ok(Durable::new(
+            owned,
+            tables,
+            Handles::Proxies(Arc::new(proxies)),
+        ))
+    })
+}
+
+/// Joins the bounds of a state, because a future or a `Result` would fail each of them with a separate error.
+#[diagnostic::on_unimplemented(
+    message = "the factory returns `{S}`, which cannot be the state of the durable actor `{Self}`",
+    label = "a state needs `#[derive(Serialize, Deserialize)]`, fields that are `Send`, and the `#[handlers]` of `{Self}`",
+    note = "the factory cannot be async or fail: start with an empty state, and fill it in a handler or with a job",
+    note = "store the keys of other actors, not their handles; give a client or a handle to `.resource(…)` of the builder, and read it with `ctx.resource()`"
+)]
+pub trait HasState<S>: DurableActor {
+    /// Starts the actors.
+    fn start(
+        builder: DurableBuilder<Self>,
+        store: &Store,
+        factory: impl Fn(Self::Key) -> S + Send + Sync + 'static,
+    ) -> Pending<Durable<Self>>;
+}
+
+#[diagnostic::do_not_recommend]
+impl<P: DurableActor + HandledBy<S>, S: DurableState> HasState<S> for P {
+    fn start(
+        builder: DurableBuilder<P>,
+        store: &Store,
+        factory: impl Fn(P::Key) -> S + Send + Sync + 'static,
+    ) -> Pending<Durable<P>> {
+        builder.start(store, factory)
+    }
+}
+
+/// The settings of the actors of one enum. [`durable_builder`](SpawnDurable::durable_builder)
+/// returns it.
+#[must_use = "it does nothing until it is built"]
+pub struct DurableBuilder<P> {
+    keyed: KeyedBuilder<P>,
+    timer_rate: u32,
+    max_active: usize,
+    settings: Settings,
+}
+
+impl<P: DurableActor> DurableBuilder<P> {
+    /// Gives the handlers a value that is not stored, such as an HTTP client or the handle of an
+    /// ordinary actor. They get it by its type, with
+    /// [`ctx.resource()`](crate::DurableContext::resource).
+    #[doc(alias = "dependency")]
+    #[doc(alias = "inject")]
+    pub fn resource(mut self, value: impl Any + Send + Sync) -> Self {
+        self.settings.resources.push(Arc::new(value));
+        self
+    }
+
+    /// Sets the version of the state, which is 1 by default. Raise it for a change that serde's
+    /// defaults cannot express.
+    ///
+    /// `upgrade` gets the version and the JSON of an older row, and returns the JSON of the current
+    /// version. It runs when the key is loaded, and the row is rewritten by the key's next command.
+    /// A program with a lower version refuses to load such a row.
+    ///
+    /// What `upgrade` keeps, moves or renames is loaded as it was stored, including the order of an
+    /// object's keys. A `Value` shows an integer beyond 64 bits as a float close to it, and the
+    /// digits are restored afterwards. Do not compute with that float: most results that depend on
+    /// the missing digits fail the load, but not all. To find them, `upgrade` is called several times
+    /// for such a row, with made-up floats, so it must have no side effects.
+    #[doc(alias = "migrate")]
+    pub fn version(
+        mut self,
+        version: u32,
+        upgrade: impl Fn(u32, Value) -> Result<Value, Failure> + Send + Sync + 'static,
+    ) -> Self {
+        self.settings.version = version;
+        self.settings.upgrade = Some(Box::new(upgrade));
+        self
+    }
+
+    /// Drops a state from memory after this long without a message. The default is the attribute's
+    /// `idle`, or else 2 minutes.
+    pub fn idle(mut self, limit: Duration) -> Self {
+        self.keyed = self.keyed.idle(limit);
+        self
+    }
+
+    /// Limits the number of states in memory: see [`KeyedBuilder::max_active`]. The default is the
+    /// attribute's `max_active`, or else 100,000.
+    pub fn max_active(mut self, limit: usize) -> Self {
+        self.keyed = self.keyed.max_active(limit);
+        self.max_active = limit;
+        self
+    }
+
+    /// Limits the time of an `async fn` handler, 20 s by default. When the timeout expires, the
+    /// handler is cancelled, and its transaction fails.
+    pub fn handler_timeout(mut self, limit: Duration) -> Self {
+        self.settings.handler_timeout = limit;
+        self
+    }
+
+    /// Sets for how long a call with [`.id(…)`](crate::DurableAsk::id) is remembered, 24 hours by
+    /// default. A later repetition is handled again.
+    pub fn keep_receipts(mut self, duration: Duration) -> Self {
+        self.settings.keep_receipts = duration;
+        self
+    }
+
+    /// Sets how often a handler may fail before a stored tell or timer becomes a
+    /// [dead letter](Store::dead_letters), or a stored ask gives up. The delay between attempts doubles
+    /// from 200 ms to 5 minutes, so the default of 12 attempts takes about 7 minutes. 0 counts as 1.
+    ///
+    /// A commit whose own rows the database refuses is a failed attempt too. A message that ends its
+    /// process is a dead letter after five to seven exits, whatever this setting is.
+    pub fn max_attempts(mut self, attempts: u32) -> Self {
+        self.settings.max_attempts = attempts;
+        self
+    }
+
+    /// Limits the stored tells that wait for one key, to about 100,000 by default. Beyond that, a
+    /// handler that tells the key fails as a whole: its caller gets `AskError::Unavailable`, and a
+    /// stored message waits. This is the backpressure for a receiver that is too slow.
+    pub fn max_backlog(mut self, tells: u64) -> Self {
+        self.settings.max_backlog = tells.clamp(1, u64::MAX >> 1);
+        self
+    }
+
+    /// Limits how many timers fire in a second, to 10,000 by default. After an outage, this keeps
+    /// the overdue timers from crowding out requests. The lowest rate is 10.
+    pub fn timer_rate(mut self, per_second: u32) -> Self {
+        self.timer_rate = per_second;
+        self
+    }
+
+    /// Like [`SpawnDurable::durable`], with these settings. `HasState` means `P: HandledBy<S>, S: DurableState`.
+    pub fn build<S>(
+        self,
+        store: &Store,
+        factory: impl Fn(P::Key) -> S + Send + Sync + 'static,
+    ) -> Pending<Durable<P>>
+    where
+        P: HasState<S>,
+    {
+        P::start(self, store, factory)
+    }
+
+    fn start<S>(
+        self,
+        store: &Store,
+        factory: impl Fn(P::Key) -> S + Send + Sync + 'static,
+    ) -> Pending<Durable<P>>
+    where
+        P: HandledBy<S>,
+        S: DurableState,
+    {
+        let (store, limits) = (
+            store.clone(),
+            Limits::of_actors(self.timer_rate, self.max_active),
+        );
+        let factory: Factory<P::Key, S> = Arc::new(factory);
+        let (keyed, settings) = (self.keyed, self.settings);
+        let (system, call) = (store.system.clone(), format!("starting `{}`", P::NAME));
+        Pending::named(&system, call, async move {
+            let kind = start::claim(&store, P::KIND, P::NAME, settings, tables_of::<P>).await?;
+            let shared = Arc::clone(&kind);
+            let handler =
+                move |key| KeyHandler::new(Arc::clone(&shared), key, Arc::clone(&factory));
+            let actors = keyed.build_spelled(&store.system, json::spelling(), handler);
+            start::host(&store, &kind, P::NAME, Box::new(actors.clone()), limits).await?;
+            let handles = match &store.access {
+                Access::Sole(_) => Handles::Direct(actors),
+                Access::Shared(router) => Handles::Proxies(Arc::new(Proxies {
+                    _health: route::register(&store.system, P::NAME),
+                    system: store.system.clone(),
+                    router: Arc::clone(router),
+                    name: Arc::clone(&kind.name),
+                    engine: Arc::clone(&kind.engine),
+                    traffic: Arc::clone(&kind.traffic),
+                    actors: Some(actors),
+                })),
+            };
+            let computer = |at| view_computer::<P, S>(&store.system, Arc::clone(&kind), at);
+            fill::spawn(&store.system, &kind.engine, &kind.tables, &computer);
+            Ok(Durable::new(store, Arc::clone(&kind.tables), handles))
+        })
+    }
+}
+
+impl<P> fmt::Debug for DurableBuilder<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("DurableBuilder")
+            .field("version", &self.settings.version)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,200 @@
+//! [`Durable`]: the stored actors of one enum, by key.
+
+use std::fmt;
+use std::sync::Arc;
+
+use zctor::extend::guard::{catch, lock, plain};
+use zctor::{ActorLabel, Handle, System};
+use zctor_keyed::{AsKey, Keyed};
+
+use crate::actor::route::Proxies;
+use crate::actor::shared::address;
+use crate::actor::traits::DurableActor;
+use crate::admin::report::{KeyReport, Purged};
+use crate::error::{Pending, StoreError};
+use crate::format::json;
+use crate::rows::convert::row::Row;
+use crate::rows::declared::HasTable;
+use crate::rows::read::Rows;
+use crate::rows::tables::Tables;
+use crate::store::Store;
+use crate::watch::client::watcher::Watches;
+use crate::watch::stream::{WatchSource, WatchedKey};
+use crate::workflow::ask::Askable;
+
+/// The durable actors of the enum `P`, one for each key. [`durable`](crate::SpawnDurable::durable)
+/// returns it.
+///
+/// Cloning is cheap, so put a clone into the state of your web server. The actors keep handling
+/// their stored tells and timers until the system shuts down, even if you drop this value.
+pub struct Durable<P: DurableActor>(Arc<Shared<P>>);
+
+struct Shared<P: DurableActor> {
+    store: Store,
+    kind: Arc<str>,
+    tables: Arc<Tables>,
+    handles: Handles<P>,
+}
+
+pub(super) enum Handles<P: DurableActor> {
+    Direct(Keyed<P>),
+    Proxies(Arc<Proxies<P>>),
+}
+
+impl<P: DurableActor> Durable<P> {
+    pub(super) fn new(store: Store, tables: Arc<Tables>, handles: Handles<P>) -> Self {
+        let kind = P::KIND.into();
+        lock(&store.admin.key_checks).insert(Arc::clone(&kind), |text| {
+            json::decode_key::<P::Key>(text).map(drop)
+        });
+        Durable(Arc::new(Shared {
+            store,
+            kind,
+            tables,
+            handles,
+        }))
+    }
+
+    /// Returns the handle of a key's actor. This reads and writes nothing: the first message loads
+    /// the state. The handle never goes stale. On PostgreSQL it follows its key from node to node.
+    ///
+    /// Each method of the handle is an ask, which returns when the handler's changes are stored.
+    /// The untyped `tell`, recipients and topics only queue a message in memory.
+    ///
+    /// On PostgreSQL, calls that are under way at the same time can be reordered when their key moves,
+    /// so await each call if the order matters. `stop` and `kill` act only on an actor in this node.
+    ///
+    /// A key is identified by its stored text. Keys that are `Eq` but are serialized differently, such
+    /// as two spellings of a case-insensitive name, have separate actors, so normalize them first.
+    ///
+    /// A key may have 512 bytes when it is encoded. Messages to a longer one fail.
+    #[must_use = "the actor starts with its first message"]
+    pub fn get(&self, key: impl AsKey<P::Key>) -> P::Handle {
+        match &self.0.handles {
+            Handles::Direct(actors) => actors.get(key),
+            Handles::Proxies(proxies) => proxies.get(key.into_key()),
+        }
+    }
+
+    /// Begins a [`Watch`](crate::Watch) of a key, on whichever node its actor runs. Call the method of a
+    /// `#[query]` on the result: `events.watch(1).free()` is a stream of that query's replies, and
+    /// `orders.watch(7).status().until(|status| *status != Status::Open).await` waits for one of them.
+    ///
+    /// The [guide](crate::guide::watches) has examples with server-sent events and a WebSocket.
+    #[doc(alias = "subscribe")]
+    #[doc(alias = "observe")]
+    pub fn watch(&self, key: impl AsKey<P::Key>) -> P::Watches
+    where
+        P: Askable,
+    {
+        let key = key.into_key();
+        let to = address(&self.0.kind, &key);
+        let source = Box::new((self.clone(), key));
+        P::watches(WatchedKey { to, source })
+    }
+
+    /// Begins a read of one of this enum's tables: `orders.rows::<Step>().of(7).page(20).await?`.
+    ///
+    /// It works on each store. For joins, sums and other searches, read the table with SQL.
+    #[doc(alias = "list")]
+    #[doc(alias = "select")]
+    pub fn rows<R: Row>(&self) -> Rows<P, R>
+    where
+        P: HasTable<R>,
+    {
+        Rows::new(Arc::clone(&self.0.store.engine), self.0.tables.get::<R>())
+    }
+
+    /// Returns the owner, the state and the waiting work of a key, for an admin page. It reads the database, and
+    /// starts no actor, so it also works for a key that is stuck. The [guide](crate::guide::durable_support) has an
+    /// example.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key cannot be encoded, or the store cannot be read.
+    pub fn inspect(&self, key: impl AsKey<P::Key>) -> Pending<KeyReport> {
+        let key = address(&self.0.kind, &key.into_key()).map_err(StoreError::invalid_input);
+        self.0.store.administer("reading a key", async |admin| {
+            admin.inspect(&key?, true).await
+        })
+    }
+
+    /// Erases a key: its state, timers, receipts, dead letters, rows, open asks and jobs. Stored asks to the key
+    /// give up, and tells to it are discarded and reported. No handler runs.
+    ///
+    /// The [guide](crate::guide::durable_support#erasing-a-key) lists what this cannot reach, such as tells that the
+    /// key has sent. A later message finds a new key. It waits for a running handler of the key, so do not await it
+    /// in one.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store or the key's node stays unavailable, or if that node runs an earlier release. The purge
+    /// takes several commits, so call it again after an error, or after you have dropped its future.
+    #[doc(alias = "erase", alias = "gdpr", alias = "forget")]
+    pub fn purge(&self, key: impl AsKey<P::Key>) -> Pending<Purged> {
+        let key = address(&self.0.kind, &key.into_key()).map_err(StoreError::invalid_input);
+        self.0
+            .store
+            .administer("the purge", async |admin| admin.purge(&key?).await)
+    }
+
+    /// Returns a page of the keys that have a stored state: at most `limit`, beginning after the
+    /// key `after`. Pass the last key of a page to get the next one, until a page is empty.
+    ///
+    /// Keys are in the order of their stored text, so 10 comes before 9.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read, or has a key that is not of this enum's key type.
+    pub fn keys(&self, after: Option<&P::Key>, limit: usize) -> Pending<Vec<P::Key>> {
+        let (engine, after) = (
+            Arc::clone(&self.0.store.engine),
+            after.map(json::encode_key),
+        );
+        let call = format!("listing the keys of `{}`", P::NAME);
+        Pending::named(&self.0.store.engine.system, call, async move {
+            let after = after.transpose().map_err(StoreError::new)?;
+            let keys = engine.backend.keys(P::KIND.into(), after, limit).await?;
+            let decode = |key: &Arc<str>| {
+                catch(|| json::decode_key(key)).flatten().map_err(|error| {
+                    let (key, name) = (plain(key), P::NAME);
+                    StoreError::new(format_args!(
+                        "the stored key {key} of `{name}` cannot be decoded: {error}"
+                    ))
+                })
+            };
+            keys.iter().map(decode).collect()
+        })
+    }
+}
+
+impl<P: DurableActor> Clone for Durable<P> {
+    fn clone(&self) -> Self {
+        Durable(Arc::clone(&self.0))
+    }
+}
+
+impl<P: DurableActor> WatchSource for (Durable<P>, P::Key) {
+    fn watches(&self) -> &Watches {
+        &self.0.0.store.watches
+    }
+
+    fn system(&self) -> &System {
+        &self.0.0.store.system
+    }
+
+    fn label(&self) -> ActorLabel {
+        Handle::label(&self.0.get(&self.1))
+    }
+}
+
+impl<P: DurableActor> fmt::Debug for Durable<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let actors = match &self.0.handles {
+            Handles::Direct(actors) => Some(actors),
+            Handles::Proxies(proxies) => proxies.actors.as_ref(),
+        };
+        let active = actors.map_or(0, Keyed::active_count);
+        write!(f, "Durable({}, {active} active)", P::NAME)
+    }
+}

@@ -1,0 +1,70 @@
+//! The stored effects of a handler that a test has called directly.
+
+use zctor::extend::DirectCall;
+use zctor::extend::guard::lock;
+use zctor_codec::Remote;
+
+use crate::actor::outgoing::{Deleted, Outgoing, Purpose};
+use crate::actor::traits::DurableActor;
+use crate::format::{json, messages};
+use crate::rows::convert::row::Row;
+use crate::workflow::ask::DurableWorker;
+
+/// The methods that `zctor::test::Handled` gains for the handler of a durable actor.
+///
+/// `Order::handle(&mut state, message)` calls one handler without a store. Nothing is sent, so look at
+/// the messages here, and at the timers with `Handled::timers`. A failed handler is not rolled back, and
+/// the callbacks of `ctx.after_commit` do not run. The [guide](crate::guide::durable_testing) has an
+/// example.
+pub trait DurableHandled: AsRef<DirectCall> {
+    /// Takes the keys and the messages of the tells to the enum `Q`, in order. Those of `ctx.send` are in
+    /// `Handled::sent`.
+    fn take_tells<Q: DurableActor>(&mut self) -> Vec<(Q::Key, Q)> {
+        with_keys(take(self.as_ref(), Purpose::Tell, Q::KIND))
+    }
+
+    /// Takes the keys and the messages of the asks to the enum `Q`, in order.
+    fn take_asks<Q: DurableActor>(&mut self) -> Vec<(Q::Key, Q)> {
+        with_keys(take(self.as_ref(), Purpose::Ask, Q::KIND))
+    }
+
+    /// Takes the jobs for the worker `W`, in order.
+    fn take_jobs<W: DurableWorker>(&mut self) -> Vec<W> {
+        let jobs = take(self.as_ref(), Purpose::Job, W::KIND);
+        jobs.iter().map(message).collect()
+    }
+
+    /// Takes the rows of this type that the handler has appended, in order.
+    fn take_rows<R: Row>(&mut self) -> Vec<R> {
+        let mut records = lock(&self.as_ref().records);
+        let taken = records.extract_if(.., |record| record.is::<R>());
+        taken
+            .filter_map(|row| Some(*row.downcast().ok()?))
+            .collect()
+    }
+
+    /// Returns true if the handler has called `ctx.delete()`.
+    fn is_deleted(&self) -> bool {
+        let records = lock(&self.as_ref().records);
+        records.iter().any(|record| record.is::<Deleted>())
+    }
+}
+
+impl<H: AsRef<DirectCall>> DurableHandled for H {}
+
+fn take(call: &DirectCall, purpose: Purpose, kind: &str) -> Vec<Outgoing> {
+    let is_wanted = |sent: &Outgoing| sent.purpose == purpose && *sent.kind == *kind;
+    let mut records = lock(&call.records);
+    let taken = records.extract_if(.., |it| it.downcast_ref().is_some_and(is_wanted));
+    taken.filter_map(|it| Some(*it.downcast().ok()?)).collect()
+}
+
+fn with_keys<Q: DurableActor>(sent: Vec<Outgoing>) -> Vec<(Q::Key, Q)> {
+    let key = |sent: &Outgoing| json::decode_key(&sent.key).expect("a key was read back before");
+    sent.iter().map(|sent| (key(sent), message(sent))).collect()
+}
+
+fn message<Q: Remote>(sent: &Outgoing) -> Q {
+    let decoded = messages::decode::<Q>(&sent.message, None);
+    Q::open(decoded.expect("a message was read back before").0)
+}

@@ -1,0 +1,381 @@
+//! A database in memory, which can fail on purpose.
+
+mod audit;
+mod delivery;
+mod lookup;
+mod nodes;
+mod records;
+mod tables;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::future::ready;
+use std::path::PathBuf;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use zctor::System;
+use zctor::extend::guard::lock;
+
+use self::audit::Audit;
+use self::records::Records;
+use super::batch::Batch;
+use super::delivery::{LanePage, LaneRead, Scan, ScanPage};
+use super::erased::Erased;
+use super::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
+use super::records::{Address, Dead, Slot};
+use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
+use super::seen::Seen;
+use super::table::layout::{Cells, Table};
+use super::table::selection::Selection;
+use super::table::writes::MarkChange;
+use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
+use crate::error::StoreError;
+
+/// The rows and the faults, which outlive the processes of a simulation.
+#[derive(Default)]
+pub(crate) struct MemoryDatabase {
+    pub(crate) rows: Records,
+    /// An earlier moment of a shared store, as a standby or a former primary has it.
+    standby: Option<Records>,
+    /// Commits that were given up by their senders, and may still land.
+    strays: Vec<(Step, Arc<Batch>)>,
+    /// The share of calls that meet a fault.
+    pub(crate) fault_rate: f64,
+    pub(crate) is_down: bool,
+    pub(crate) lane_reads: u64,
+    /// The names of the nodes whose calls all fail.
+    pub(crate) cut_off: BTreeSet<String>,
+    /// The names of the nodes whose calls reach another database.
+    pub(crate) redirected: BTreeMap<String, Arc<Mutex<MemoryDatabase>>>,
+}
+
+impl MemoryDatabase {
+    /// Joins as the one process of the store.
+    pub(crate) fn join(&mut self, now: i64) -> Session {
+        self.rows.nodes.take_over(now)
+    }
+}
+
+/// The connection of one process.
+#[derive(Clone)]
+pub(crate) struct Memory {
+    pub(crate) system: System,
+    pub(crate) tables: Arc<Mutex<MemoryDatabase>>,
+    /// The name of its node in a shared store, and else empty.
+    name: String,
+    /// Set for a node of a shared store.
+    audit: Option<Arc<Audit>>,
+    seen: Arc<Seen>,
+}
+
+/// A read that meets one of the last three goes to the standby.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fault {
+    None,
+    Fails,
+    /// A commit is refused as if one of its rows were bad.
+    Refuses,
+    /// It is carried out, and the answer is lost.
+    Unanswered,
+    /// The caller gives up, and the commit may land later.
+    Strays,
+}
+
+type Call = Box<dyn FnOnce(&mut MemoryDatabase, Fault) -> Erased + Send>;
+
+impl Memory {
+    pub(crate) fn new(system: System, tables: Arc<Mutex<MemoryDatabase>>) -> Memory {
+        Memory {
+            system,
+            tables,
+            name: String::new(),
+            audit: None,
+            seen: Arc::default(),
+        }
+    }
+
+    /// Makes it the connection of the node with this name in a shared store.
+    #[cfg(feature = "postgres")]
+    pub(crate) fn of_node(self, name: String) -> Memory {
+        let audit = Some(Arc::default());
+        Memory {
+            name,
+            audit,
+            ..self
+        }
+    }
+
+    /// Waits for some time, or much longer by a fault. Without faults, time stands still.
+    async fn travel(&self) {
+        let rate = lock(&self.tables).fault_rate;
+        if rate > 0.0 {
+            let longest = if self.chance(rate / 4.0) {
+                3_000_000
+            } else {
+                2_000
+            };
+            let delay = Duration::from_micros(self.system.random() % longest);
+            self.system.sleep(delay).await;
+        }
+    }
+
+    fn chance(&self, rate: f64) -> bool {
+        rate > 0.0 && (self.system.random() as f64) < rate * u64::MAX as f64
+    }
+
+    /// Carries out `call` between two delays.
+    fn call<T, E>(
+        &self,
+        call: impl FnOnce(&mut MemoryDatabase, Fault) -> Result<T, E> + Send + 'static,
+    ) -> Answer<T, E>
+    where
+        T: Send + 'static,
+        E: Send + 'static,
+    {
+        let done = self.carry_out(Box::new(|tables, fault| Erased::new(call(tables, fault))));
+        Box::pin(async { done.await.restore() })
+    }
+
+    fn carry_out(&self, call: Call) -> Pin<Box<dyn Future<Output = Erased> + Send>> {
+        let memory = self.clone();
+        Box::pin(async move {
+            memory.travel().await;
+            let result = {
+                let other = lock(&memory.tables).redirected.get(&memory.name).cloned();
+                let tables = &mut *lock(other.as_ref().unwrap_or(&memory.tables));
+                if !memory.name.is_empty() && memory.chance(tables.fault_rate / 4.0) {
+                    tables.standby = Some(tables.rows.clone());
+                }
+                if !tables.strays.is_empty() && memory.chance(0.3) {
+                    let (step, batch) = tables.strays.remove(0);
+                    let _ = tables.rows.commit(step, &batch);
+                }
+                let faults = [
+                    Fault::Fails,
+                    Fault::Refuses,
+                    Fault::Unanswered,
+                    Fault::Strays,
+                ];
+                let fault = if tables.is_down || tables.cut_off.contains(&memory.name) {
+                    Fault::Fails
+                } else if memory.chance(tables.fault_rate) {
+                    faults[memory.system.random() as usize % faults.len()]
+                } else {
+                    Fault::None
+                };
+                call(tables, fault)
+            };
+            memory.travel().await;
+            result
+        })
+    }
+
+    /// Reads from the primary or, by a fault, from the standby. Like PostgreSQL's `zctor_check_1`, it
+    /// fails there unless the node's last commit has arrived.
+    fn query<T: Send + 'static>(
+        &self,
+        query: impl FnOnce(&Records) -> T + Send + 'static,
+    ) -> Answer<T> {
+        self.query_on(true, query)
+    }
+
+    fn query_on<T: Send + 'static>(
+        &self,
+        may_use_standby: bool,
+        query: impl FnOnce(&Records) -> T + Send + 'static,
+    ) -> Answer<T> {
+        let mark = self.seen.mark();
+        self.call(move |tables, fault| {
+            let rows = match (fault, &tables.standby) {
+                (Fault::Fails, _) => return Err(on_purpose()),
+                (Fault::Refuses | Fault::Unanswered | Fault::Strays, Some(standby))
+                    if may_use_standby =>
+                {
+                    standby
+                }
+                _ => &tables.rows,
+            };
+            if mark.is_some_and(|mark| rows.nodes.fence(mark.node).number < mark.number) {
+                let behind = "the simulated database lacks the last commit of this node";
+                return Err(StoreError::new(behind));
+            }
+            Ok(query(rows))
+        })
+    }
+
+    /// Carries out a call that a standby would refuse.
+    fn on_primary<T: Send + 'static>(
+        &self,
+        call: impl FnOnce(&mut Records) -> T + Send + 'static,
+    ) -> Answer<T> {
+        self.call(|tables, fault| match fault {
+            Fault::Fails => Err(on_purpose()),
+            _ => Ok(call(&mut tables.rows)),
+        })
+    }
+}
+
+fn on_purpose() -> StoreError {
+    StoreError::new("the simulated database has failed on purpose")
+}
+
+impl Backend for Memory {
+    fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<(Commit, Heads), Failed> {
+        let audit = self.audit.clone();
+        let seen = Arc::clone(&self.seen);
+        let answer = self.call(move |tables, fault| match fault {
+            Fault::None => {
+                audit.inspect(|audit| audit.commit(&tables.rows, step, &batch));
+                let commit = tables.rows.commit(step, &batch)?;
+                Ok((commit, tables.rows.heads(&batch)))
+            }
+            Fault::Fails => Err(Failed::Unavailable(on_purpose())),
+            Fault::Refuses => Err(Failed::Refused(on_purpose())),
+            Fault::Unanswered => {
+                let _ = tables.rows.commit(step, &batch);
+                Err(Failed::Unknown(on_purpose()))
+            }
+            Fault::Strays => {
+                tables.strays.push((step, batch));
+                Err(Failed::Unknown(on_purpose()))
+            }
+        });
+        Box::pin(async move {
+            answer
+                .await
+                .inspect(|(commit, _)| seen.answered(step, *commit))
+        })
+    }
+
+    fn beat(&self, step: Step) -> Answer<bool> {
+        self.on_primary(move |rows| rows.nodes.beat(step))
+    }
+
+    fn fence(&self, node: i64) -> Answer<Fence> {
+        self.on_primary(move |rows| rows.nodes.fence(node))
+    }
+
+    fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>> {
+        let audit = self.audit.clone();
+        self.query(move |rows| {
+            if let Some(audit) = audit {
+                reads.iter().for_each(|read| audit.read(rows, read));
+            }
+            reads.into_iter().map(|read| Ok(rows.read(read))).collect()
+        })
+    }
+
+    fn scan(&self, scan: Scan) -> Answer<ScanPage> {
+        self.query_on(false, move |rows| rows.scan(&scan))
+    }
+
+    fn lanes(&self, read: LaneRead) -> Answer<Vec<LanePage>> {
+        lock(&self.tables).lane_reads += 1;
+        self.query_on(false, move |rows| rows.lanes(&read))
+    }
+
+    fn backlog(&self, to: Address) -> Answer<u64> {
+        self.query(move |rows| rows.backlog(&to))
+    }
+
+    fn survey(&self, now: i64, crowded: u64) -> Answer<Survey> {
+        self.query(move |rows| rows.survey(now, crowded))
+    }
+
+    fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>> {
+        self.query(move |rows| rows.keys(&kind, after, limit))
+    }
+
+    fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>> {
+        self.query(move |rows| rows.dead_letters(from, limit))
+    }
+
+    /// This meets no fault, because simulations expect the start of an enum to succeed.
+    fn prepare_table(&self, table: Arc<Table>, node: i64) -> Answer<()> {
+        let Records { tables, nodes, .. } = &mut lock(&self.tables).rows;
+        let prepared = tables.prepare(&table);
+        if prepared.is_ok() && !nodes.is_shared() {
+            tables.change_marks(nodes, node, &table, &MarkChange::Carry);
+        }
+        Box::pin(ready(prepared))
+    }
+
+    fn select(&self, selection: Selection) -> Answer<Vec<Cells>> {
+        let rows = self.query_on(false, move |rows| rows.tables.select(&selection));
+        Box::pin(async { rows.await? })
+    }
+
+    fn filled_shards(&self, view: Arc<Table>) -> Answer<Shards> {
+        self.query_on(false, move |rows| {
+            rows.tables.filled_shards(&rows.nodes, &view)
+        })
+    }
+
+    fn backup(&self, _: PathBuf) -> Answer<()> {
+        Box::pin(ready(Err(StoreError::new(
+            "a store in memory cannot be backed up",
+        ))))
+    }
+
+    fn close(&self) -> Answer<()> {
+        Box::pin(ready(Ok(())))
+    }
+
+    fn name(&self) -> String {
+        "in memory".to_owned()
+    }
+
+    /// A test that skips a year must not pay for each second of it.
+    fn longest_sleep(&self) -> Duration {
+        Duration::MAX
+    }
+}
+
+impl Registry for Memory {
+    fn join(&self, applicant: Applicant) -> Answer<Option<Joined>> {
+        let seen = Arc::clone(&self.seen);
+        self.call(move |tables, fault| {
+            if fault == Fault::Fails {
+                return Err(on_purpose());
+            }
+            let joined = tables.rows.nodes.join(applicant)?;
+            if fault == Fault::Unanswered {
+                return Err(on_purpose());
+            }
+            Ok(joined.inspect(|joined| seen.joined(joined.session.node)))
+        })
+    }
+
+    fn exchange_links(&self, node: i64, unreached: Vec<i64>) -> Answer<Unreached> {
+        self.on_primary(move |rows| rows.nodes.exchange_links(node, unreached))
+    }
+
+    fn leave_server(&self) {}
+
+    fn roster(&self, with_shards: bool) -> Answer<Roster> {
+        self.query(move |rows| rows.nodes.roster(with_shards))
+    }
+}
+
+impl Lookup for Memory {
+    fn summary(&self, of: Address) -> Answer<Summary> {
+        self.query_on(false, move |rows| rows.summary(&of))
+    }
+
+    fn messages(&self, from: Vec<Slot>, limit: usize, max_body: usize) -> Answer<Vec<Listed>> {
+        self.query_on(false, move |rows| {
+            from.iter()
+                .flat_map(|slot| rows.messages(slot, limit, max_body))
+                .collect()
+        })
+    }
+
+    fn sent(&self, sender: Arc<str>, from: Slot, limit: usize) -> Answer<Matches<Slot, Slot>> {
+        self.query_on(false, move |rows| rows.sent(&sender, &from, limit))
+    }
+
+    fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, i64>> {
+        self.query_on(false, move |rows| rows.letters(&search))
+    }
+}

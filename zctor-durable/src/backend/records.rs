@@ -1,0 +1,203 @@
+//! The store's own records: states, messages and receipts. Times are milliseconds since 1970.
+
+use std::fmt;
+use std::sync::Arc;
+
+use zctor::extend::guard::plain;
+
+use super::roster::Change;
+use super::table::layout::Table;
+use super::table::writes::{self, MarkChange, TableWrite, ViewRows};
+
+/// One actor: the stored name of its enum, and its encoded key.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Address {
+    pub(crate) kind: Arc<str>,
+    pub(crate) key: Arc<str>,
+}
+
+impl Address {
+    /// Returns the name of the lanes of its tells.
+    pub(crate) fn as_sender(&self) -> Arc<str> {
+        format!("{}/{}", self.kind, self.key).into()
+    }
+
+    /// Reverses [`as_sender`](Address::as_sender).
+    pub(crate) fn of_sender(name: &str) -> Option<Address> {
+        let (kind, key) = name.split_once('/').filter(|(kind, _)| !kind.is_empty())?;
+        Some(Address {
+            kind: kind.into(),
+            key: key.into(),
+        })
+    }
+}
+
+/// A string has quotes, as in the label of its actor. `{:#}` has the key as it is stored, for the texts that
+/// released programs match.
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let key = match serde_json::from_str::<serde::de::IgnoredAny>(&self.key) {
+            Err(_) if !f.alternate() => zctor_keyed::key_text(&self.key),
+            _ => plain(&self.key),
+        };
+        write!(f, "{}[{key}]", plain(&self.kind))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct StateRow {
+    pub(crate) version: u32,
+    pub(crate) json: Arc<str>,
+}
+
+/// Stored messages that are handled in order: the tells from one sender to one actor, or one timer.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Lane {
+    pub(crate) to: Address,
+    pub(crate) is_timer: bool,
+    /// The sender of a tell as `kind/key`, or the name of a timer.
+    pub(crate) name: Arc<str>,
+}
+
+impl fmt::Display for Lane {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let what = if self.is_timer { "timer" } else { "tell from" };
+        write!(f, "the {what} {:?}", self.name)
+    }
+}
+
+/// The primary key of a stored message: its lane, and its ID if it is a tell. A timer has 0, so that
+/// setting it again replaces its row.
+pub(crate) type Slot = (Lane, i64);
+
+/// A tell or a timer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Message {
+    pub(crate) lane: Lane,
+    /// Unique in the store, and rising for each sender.
+    pub(crate) id: i64,
+    /// 0 for a tell, until its handler has failed.
+    pub(crate) due: i64,
+    pub(crate) period: Option<i64>,
+    pub(crate) attempts: u32,
+    pub(crate) body: Arc<[u8]>,
+}
+
+impl Message {
+    pub(crate) fn tell(from: &Address, to: Address, id: i64, body: Arc<[u8]>) -> Message {
+        let (is_timer, name) = (false, from.as_sender());
+        Message {
+            lane: Lane { to, is_timer, name },
+            id,
+            due: 0,
+            period: None,
+            attempts: 0,
+            body,
+        }
+    }
+
+    pub(crate) fn slot(&self) -> Slot {
+        (self.lane.clone(), self.position())
+    }
+
+    /// Returns its position in its lane.
+    pub(super) fn position(&self) -> i64 {
+        if self.lane.is_timer { 0 } else { self.id }
+    }
+}
+
+/// The record of the attempts of a stored message that still waits. Its key is the message's ID.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Failure {
+    pub(crate) lane: Lane,
+    /// The time of the next attempt. The message has the same one, which earlier releases read.
+    pub(crate) due: i64,
+    /// The time at which the message was first due. A periodic timer counts its ticks from there.
+    pub(crate) scheduled: i64,
+    pub(crate) first_attempt: i64,
+    /// The attempts in a row during which the process has ended: see `poison/crashes.rs`.
+    pub(crate) crashes: u32,
+    /// The node that has recorded an attempt in advance, or 0. It is negated while the message waits
+    /// there for its probe.
+    pub(crate) running_on: i64,
+    /// The most milliseconds for which a node had owned the key during a recorded attempt.
+    pub(crate) uptime: i64,
+    /// The error of the last attempt that has failed, if there is one.
+    pub(crate) error: Arc<str>,
+}
+
+impl Failure {
+    /// Returns the row of a message whose first attempt has begun at this time, without an outcome.
+    pub(crate) fn first(message: &Message, begun: i64) -> Failure {
+        Failure {
+            lane: message.lane.clone(),
+            due: message.due,
+            scheduled: message.due,
+            first_attempt: begun,
+            crashes: 0,
+            running_on: 0,
+            uptime: 0,
+            error: "".into(),
+        }
+    }
+}
+
+/// The record of a call with an ID.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Receipt {
+    /// The digest of the message.
+    pub(crate) digest: i64,
+    pub(crate) reply: Arc<[u8]>,
+    pub(crate) expires: i64,
+}
+
+/// A message whose handler has failed too often.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Dead {
+    pub(crate) message: Message,
+    pub(crate) error: String,
+    pub(crate) at: i64,
+}
+
+/// A change of one row. `None` deletes the row.
+#[derive(Clone, Debug)]
+pub(crate) enum Write {
+    State(Address, Option<StateRow>),
+    Message(Slot, Option<Message>),
+    /// Changes nothing, but fails the transaction unless this tell is still stored. So a tell counts
+    /// once, whatever a scan has found.
+    Handled(Slot),
+    Receipt(Address, Arc<str>, Receipt),
+    /// Only a purge deletes a receipt, and its key writes none meanwhile.
+    DeleteReceipt(Address, Arc<str>),
+    Failure(i64, Option<Failure>),
+    Dead(i64, Option<Dead>),
+    /// Deletes the dead letter with this message's ID, and stores the message if there was one. So a
+    /// letter that two nodes retry at once is handled once.
+    Revive(Message),
+    Change(Change),
+    Table(Arc<Table>, TableWrite),
+    /// A view's rows for a state that was read beside its actor: see `rows/filling.rs`.
+    Fill(Address, Arc<Table>, ViewRows),
+    Marks(Arc<Table>, MarkChange),
+}
+
+/// The bytes that each row is assumed to have beside its value.
+pub(super) const KEYS_OF_A_ROW: usize = 256;
+
+impl Write {
+    /// Returns roughly how much memory it takes, and how large it is in a statement.
+    pub(crate) fn bytes(&self) -> usize {
+        let value = match self {
+            Write::State(_, Some(state)) => state.json.len(),
+            Write::Message(_, Some(message)) | Write::Revive(message) => message.body.len(),
+            Write::Receipt(_, _, receipt) => receipt.reply.len(),
+            Write::Dead(_, Some(dead)) => dead.message.body.len() + dead.error.len(),
+            Write::Failure(_, Some(failure)) => failure.error.len(),
+            Write::Table(_, write) => write.bytes(),
+            Write::Fill(.., view) => view.rows.iter().map(writes::bytes).sum(),
+            _ => 0,
+        };
+        KEYS_OF_A_ROW + value
+    }
+}

@@ -1,0 +1,12 @@
+//! A user's table as a database sees it, without Rust types. `rows/` has the rest of that feature.
+//!
+//! `layout.rs` has the description of a table, and `value.rs` its cells. `difference.rs` compares a table with
+//! the one that a database has. `selection.rs` is a read, and `writes.rs` a part of a batch.
+
+pub(crate) mod difference;
+pub(crate) mod layout;
+pub(crate) mod selection;
+pub(crate) mod sql;
+pub(crate) mod text;
+pub(crate) mod value;
+pub(crate) mod writes;

@@ -1,0 +1,80 @@
+//! Tells the dispatchers what a commit has stored.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::event::{NewMessages, NewTells};
+use super::offers::Offer;
+use crate::backend::Head;
+use crate::backend::batch::Batch;
+use crate::backend::records::Message;
+use crate::engine::shared::Engine;
+use crate::engine::tenure::{Claim, KindShards};
+use crate::format::body::NEVER;
+use crate::format::json::shard_of;
+
+/// Calls `notify` for each kind with new messages. Returns the tells to the shards of other nodes.
+pub(super) fn announce(
+    engine: &Engine,
+    batch: &Batch,
+    heads: &[Head],
+    notify: impl Fn(&str, NewMessages),
+) -> Vec<NewTells> {
+    let mut heads = heads.iter().peekable();
+    let mut kinds = BTreeMap::<&Arc<str>, (KindShards, NewMessages)>::new();
+    let (now, mut elsewhere) = (engine.now(), Vec::new());
+    let lower = |time: &mut Option<i64>, due: i64| *time = Some(time.unwrap_or(due).min(due));
+    for message @ Message { lane, id, due, .. } in batch.new_messages() {
+        if *due == NEVER {
+            continue;
+        }
+        let first = || (engine.owned.of(&lane.to.kind), NewMessages::default());
+        let (owned, stored) = kinds.entry(&lane.to.kind).or_insert_with(first);
+        match (lane.is_timer, *due) {
+            (true, due) if due <= now => stored.due_timers.push((lane.clone(), due)),
+            (true, due) => lower(&mut stored.next_timer, due),
+            (false, 0) => {
+                let head = heads.next_if(|head| head.id == *id).copied();
+                match owned.tenure(shard_of(&lane.to.key)) {
+                    // A claim is a commit of this node too, so it has preceded this one.
+                    Some(tenure) => add_tell(&mut stored.tells, message, head, tenure.claim()),
+                    None => add_tell(&mut elsewhere, message, head, Claim::default()),
+                }
+            }
+            (false, _) => {}
+        }
+    }
+    // A timer's row is among them, so that it is deleted if the timer is cancelled.
+    for failure in batch.failures.values().flatten() {
+        if let Some((_, stored)) = kinds.get_mut(&failure.lane.to.kind)
+            && failure.running_on == 0
+        {
+            lower(&mut stored.next_retry, failure.due);
+        }
+    }
+    for (kind, (_, stored)) in kinds {
+        notify(kind, stored);
+    }
+    elsewhere
+}
+
+/// The tells of a lane are next to one another in a batch.
+fn add_tell(tells: &mut Vec<NewTells>, tell: &Message, head: Option<Head>, claim: Claim) {
+    if tells.last().is_none_or(|last| last.lane != tell.lane) {
+        tells.push(NewTells {
+            lane: tell.lane.clone(),
+            first: tell.id,
+            offer: head.map(|head| Offer {
+                claim,
+                after: head.after,
+                tells: Vec::new(),
+            }),
+        });
+    }
+    if let Some(new) = tells.last_mut() {
+        // A dead letter that is retried comes after the others, with a lower ID.
+        let is_in_order = new.first <= tell.id;
+        new.first = tell.id.min(new.first);
+        new.offer.take_if(|offer| !is_in_order || !offer.add(tell));
+    }
+}

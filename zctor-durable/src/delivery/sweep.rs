@@ -1,0 +1,76 @@
+//! [`Sweep`]: a pass over all tells of a kind, a page at a time.
+//!
+//! A healthy store sweeps at the start, when shards move, and every five minutes while other nodes
+//! store tells. Beside nodes of an earlier release, which announce no lanes, it sweeps for each of
+//! their tells.
+
+use std::sync::Arc;
+
+use crate::backend::delivery::{Position, ScanPage};
+
+/// A sweep may take so many milliseconds and be repeated immediately. For the time beyond that, it
+/// pauses four times as long.
+const FREE_TIME: i64 = 20;
+
+pub(super) struct Sweep {
+    /// The next page of the sweep that is under way.
+    next: Option<Position>,
+    /// The key at which its last page has ended.
+    passed: Option<Arc<str>>,
+    /// The time of the next sweep.
+    due: Option<i64>,
+    /// The milliseconds that its scans have taken.
+    spent: i64,
+}
+
+impl Default for Sweep {
+    fn default() -> Sweep {
+        Sweep {
+            next: None,
+            passed: None,
+            due: Some(i64::MIN),
+            spent: 0,
+        }
+    }
+}
+
+impl Sweep {
+    /// Plans a sweep that begins at this time, or immediately after the present one.
+    pub(super) fn plan(&mut self, at: i64) {
+        self.due = Some(self.due.unwrap_or(at).min(at));
+    }
+
+    /// Returns true if the sweep that is under way will not find a new tell to this key.
+    pub(super) fn has_passed(&self, key: &str) -> bool {
+        self.passed.as_deref().is_some_and(|passed| key < passed)
+    }
+
+    pub(super) fn wake_at(&self) -> Option<i64> {
+        self.next.as_ref().map(|_| i64::MIN).or(self.due)
+    }
+
+    pub(super) fn begin(&mut self) -> Position {
+        self.next.take().unwrap_or_else(|| {
+            (self.due, self.spent) = (None, 0);
+            Position::start()
+        })
+    }
+
+    /// Takes the result of a scan, or None if it has failed. Returns the pause before the next one.
+    pub(super) fn end(&mut self, page: Option<&ScanPage>, took: i64) -> i64 {
+        self.spent += took;
+        match page {
+            // From the start, so that a damaged page blocks only the keys behind it.
+            None => self.plan(i64::MIN),
+            Some(page) => {
+                page.next_due.into_iter().for_each(|due| self.plan(due));
+                self.next.clone_from(&page.next);
+            }
+        }
+        self.passed = self.next.as_ref().map(|next| Arc::clone(&next.key));
+        match self.next {
+            Some(_) => 0,
+            None => (4 * (self.spent - FREE_TIME)).clamp(0, 10_000),
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! [`Body`]: the bytes of a stored message. This is a stored format.
+//!
+//! Asks, jobs and answers are rows of the table of tells, so they share its order, retries and commits:
+//!
+//! 1. The asker's commit stores the *request*, which includes the continuation. It also sets a *marker*,
+//!    a timer that is never due. Any release deletes the marker with the key's other timers.
+//! 2. The receiver's commit replaces the request with the *answer*: the continuation, with the outcome.
+//! 3. The asker's commit deletes the answer and the marker. Without a marker, no handler is called.
+//!
+//! A tell or a timer is the encoded message alone. A request or an answer begins with a tag that is not
+//! UTF-8, so a release without asks takes it for an unknown variant, and leaves it waiting. Then follow a
+//! header and the continuation, each behind its length (`u32`, little-endian), and the message.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use zctor_codec::{decode_value, encode_value};
+
+use super::continuation;
+
+/// The name of a marker is this, and the ID of its request.
+pub(crate) const MARKER: &str = "#ask-";
+
+const TAG: &[u8] = b"\x0b\xffstored ask";
+
+/// A marker's due time. A timer with the longest delay has the same one.
+pub(crate) const NEVER: i64 = 1 << 60;
+
+/// Unknown fields are skipped, so a field that a reader must obey needs another tag.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Header {
+    /// Set in a request that wants an answer.
+    pub(crate) asker: Option<Asker>,
+    /// No attempt of a request begins from this time on.
+    pub(crate) deadline: Option<i64>,
+    /// Set in an answer, to the ID of its request.
+    pub(crate) answers: Option<i64>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Asker {
+    pub(crate) kind: String,
+    pub(crate) key: String,
+    /// The number in the continuation's empty outcome.
+    pub(crate) mark: u64,
+}
+
+#[derive(Default)]
+pub(crate) struct Body<'a> {
+    pub(crate) header: Header,
+    pub(crate) continuation: &'a [u8],
+    /// The message for the handler.
+    pub(crate) message: &'a [u8],
+}
+
+impl<'a> Body<'a> {
+    /// Damaged bytes are considered a message, which then cannot be decoded. A body that a list has cut
+    /// keeps its header.
+    pub(crate) fn parse(bytes: &'a [u8]) -> Body<'a> {
+        let parts = || {
+            let (header, rest) = split_part(bytes.strip_prefix(TAG)?)?;
+            let (continuation, message) = split_part(rest).unwrap_or_default();
+            Some(Body {
+                header: decode_value(header).ok()?,
+                continuation,
+                message,
+            })
+        };
+        parts().unwrap_or(Body {
+            message: bytes,
+            ..Body::default()
+        })
+    }
+
+    /// Returns the bytes of a request or an answer.
+    pub(crate) fn encode(&self) -> Arc<[u8]> {
+        let (mut header, mut bytes) = (Vec::new(), TAG.to_vec());
+        encode_value(&self.header, &mut header).expect("a header has only strings and numbers");
+        for part in [&header, self.continuation] {
+            // A message has at most 16 MiB.
+            bytes.extend((part.len() as u32).to_le_bytes());
+            bytes.extend_from_slice(part);
+        }
+        bytes.extend_from_slice(self.message);
+        bytes.into()
+    }
+
+    /// Returns the continuation of a request with its outcome, or None if it has none or is damaged.
+    pub(crate) fn fill(&self, result: Result<&[u8], &str>) -> Option<Vec<u8>> {
+        continuation::fill(self.continuation, self.header.asker.as_ref()?.mark, result)
+    }
+
+    /// Returns the bytes of the answer to the request with this ID.
+    pub(crate) fn answer(request: i64, message: &[u8]) -> Arc<[u8]> {
+        let header = Header {
+            answers: Some(request),
+            ..Header::default()
+        };
+        Body {
+            header,
+            continuation: &[],
+            message,
+        }
+        .encode()
+    }
+
+    /// Returns the name or the tag of the message's variant.
+    pub(crate) fn variant(&self) -> &'a str {
+        zctor_codec::tag_of(self.message).unwrap_or("?")
+    }
+}
+
+fn split_part(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (length, rest) = bytes.split_first_chunk()?;
+    rest.split_at_checked(u32::from_le_bytes(*length).try_into().ok()?)
+}
+
+/// Returns the name of the marker of the request with this ID. A user's timer with such a name is stored
+/// with a second `#`.
+pub(crate) fn marker(request: i64) -> Arc<str> {
+    format!("{MARKER}{request}").into()
+}
+
+/// Returns the key under which a job is stored. Each job has its own, so jobs spread over the worker's
+/// shards, and none waits for another. The keys sort by time, so a sweep finds the oldest jobs first.
+pub(crate) fn job_key(now: i64, id: i64) -> Arc<str> {
+    format!("{now:013}-{id:016x}").into()
+}
+
+/// Returns true if this is the key of the job with this ID.
+pub(crate) fn is_job_key(key: &str, id: i64) -> bool {
+    key.split_once('-')
+        .is_some_and(|(_, own)| own.len() == 16 && i64::from_str_radix(own, 16) == Ok(id))
+}

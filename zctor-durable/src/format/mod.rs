@@ -1,0 +1,11 @@
+//! The bytes and the JSON of users' values, as they are stored and sent. Later releases must read all of it.
+//!
+//! `json/` has keys and states, and `messages.rs` messages and replies. `body.rs` wraps a message that is a
+//! request or an answer.
+
+pub(crate) mod body;
+pub(crate) mod bounds;
+pub(crate) mod continuation;
+pub(crate) mod json;
+pub(crate) mod limits;
+pub(crate) mod messages;

@@ -1,0 +1,70 @@
+//! [`Parts`]: the engine of one store, and the state that each feature keeps beside it.
+//!
+//! A feature that acts on commits gets a field here, and a line among the hooks.
+
+use std::sync::Arc;
+
+use zctor::System;
+use zctor::extend::ShutdownPhase;
+use zctor_health::Registration;
+
+use crate::call::traffic::AllTraffic;
+use crate::delivery::shared::Delivery;
+use crate::engine::hook::CommitHook;
+use crate::engine::shared::Engine;
+use crate::engine::tenure::Term;
+use crate::engine::{reader, writer};
+use crate::rows::open::OpenTables;
+use crate::survey::backlog::Backlogs;
+use crate::survey::surveyor::Surveyor;
+use crate::watch::owner::changes::ChangedKeys;
+
+pub(crate) struct Parts {
+    pub(crate) engine: Arc<Engine>,
+    pub(crate) delivery: Arc<Delivery>,
+    pub(crate) surveyor: Arc<Surveyor>,
+    pub(crate) backlogs: Arc<Backlogs>,
+    pub(crate) tables: Arc<OpenTables>,
+    pub(crate) changes: Arc<ChangedKeys>,
+    pub(crate) traffic: Arc<AllTraffic>,
+}
+
+impl Parts {
+    pub(crate) fn new(engine: Engine) -> Arc<Parts> {
+        let engine = Arc::new(engine);
+        let surveyor = Surveyor::new(&engine);
+        Arc::new(Parts {
+            delivery: Delivery::new(&engine),
+            backlogs: Backlogs::new(&engine, &surveyor),
+            tables: OpenTables::new(&engine),
+            changes: ChangedKeys::new(&engine),
+            traffic: Arc::default(),
+            surveyor,
+            engine,
+        })
+    }
+
+    /// Starts the tasks. The store's `health` is reported until its last commit.
+    pub(crate) fn start(&self, system: &System, term: &Arc<Term>, health: Registration) {
+        let hooks: [Arc<dyn CommitHook>; 5] = [
+            self.tables.clone(),
+            self.surveyor.clone(),
+            self.delivery.clone(),
+            self.backlogs.clone(),
+            self.changes.clone(),
+        ];
+        let work = "the commits of a durable store".to_owned();
+        let shutdown = system.shutdown_hook(ShutdownPhase::Replicas, work);
+        let engine = Arc::clone(&self.engine);
+        let term = Arc::clone(term);
+        let services = &self.engine.system;
+        services.spawn(async move {
+            let _health = health;
+            writer::run(engine, term, &hooks, shutdown).await;
+        });
+        services.spawn(Arc::clone(&self.backlogs).run());
+        services.spawn(reader::run(Arc::clone(&self.engine)));
+        services.spawn(Arc::clone(&self.surveyor).run());
+        services.spawn(Arc::clone(&self.surveyor).request_after_start());
+    }
+}

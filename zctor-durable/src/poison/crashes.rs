@@ -1,0 +1,172 @@
+//! Counts the attempts that end the whole process, for example by a stack overflow.
+//!
+//! Such an attempt cannot record itself afterwards, and recording each attempt in advance would cost a
+//! commit. So attempts are recorded in advance only for the messages that a node has *inherited* from
+//! one that ended uncleanly. A record that the next node finds is a *crash* of that message, which is
+//! then a *suspect*. Most suspects are harmless, so a suspect gets further attempts, its *probes*,
+//! each under stricter isolation:
+//!
+//! | crashes | its probe begins | beside it |
+//! |---|---|---|
+//! | 1 | immediately | few such probes that began in the last second: the root of the number that wait |
+//! | 2 | after a cooldown of at least 1 s | no such probe that began in the last second |
+//! | 3 | after a cooldown of at least 3 s | no other probe at all |
+//! | 4 | never: it is a dead letter | |
+//!
+//! So of n slow suspects, the first probes take about √n seconds, and about √n suspects get a second one.
+//!
+//! The *cooldown* tells a poison message from a process that is killed again and again. The node must
+//! first live twice as long without the message as the last node lived with it. Random kills can fit
+//! that pattern by chance, so two rules ask for more:
+//!
+//! - If a node dies during a cooldown, the message was not the cause. Its cooldowns then last 8 s.
+//! - A poison message mostly ends its process immediately. If the last probe has run for a while, its
+//!   crash counts only once the cooldowns have grown to 15 s.
+
+use crate::backend::delivery::Waiting;
+use crate::backend::records::Failure;
+use crate::engine::tenure::Tenure;
+
+/// The crashes that make a dead letter. The first exit of a process is not recorded.
+pub(super) const MAX_CRASHES: u32 = 4;
+
+/// The milliseconds after which a probe's record gets the node's present uptime.
+pub(crate) const REFRESH: i64 = 250;
+
+/// The uptime that a suspect is given if its node has died during its cooldown.
+const UPTIME_AFTER_UNRELATED_EXIT: i64 = 3_750;
+
+/// The uptime from which a last probe counts, however long it has run.
+const CONCLUSIVE_UPTIME: i64 = 15_000;
+
+const MAX_COOLDOWN: i64 = 5 * 60 * 1_000;
+
+/// The limits of a periodic timer's pause after a tick that has kept ending the process.
+const MIN_PAUSE: i64 = 60 * 1_000;
+const MAX_PAUSE: i64 = 24 * 60 * 60 * 1_000;
+
+/// The `error` of a suspect.
+const CRASHED: &str = "its process has ended during the attempt";
+
+/// What the exits of earlier processes say about a stored message.
+#[derive(Clone, Copy)]
+pub(crate) enum Assessment {
+    Clear,
+    /// Its attempt must be recorded in advance.
+    Inherited,
+    /// It has so many crashes, and needs a probe.
+    Suspect(u32),
+    /// It has so many crashes, and gets no further attempt.
+    Poison(u32),
+}
+
+pub(crate) fn assess(waiting: &Waiting, tenure: &Tenure) -> Assessment {
+    match crashes(waiting, tenure) {
+        0 if is_inherited(waiting, tenure) => Assessment::Inherited,
+        0 => Assessment::Clear,
+        crashes @ 1..MAX_CRASHES => Assessment::Suspect(crashes),
+        crashes => Assessment::Poison(crashes),
+    }
+}
+
+/// Returns the number of crashes of a message, including one that is not stored as such yet.
+fn crashes(waiting: &Waiting, tenure: &Tenure) -> u32 {
+    waiting.failure.as_ref().map_or(0, |failure| {
+        // After a clean handover, a record is from an attempt that has not begun or was cancelled.
+        let is_foreign = failure.running_on > 0 && failure.running_on != tenure.term.node;
+        let has_crashed = is_foreign && tenure.inheritance.is_some();
+        failure.crashes.saturating_add(has_crashed.into())
+    })
+}
+
+/// Returns true if the node before may have been handling this message when it ended.
+fn is_inherited(waiting: &Waiting, tenure: &Tenure) -> bool {
+    let Waiting { message, .. } = waiting;
+    (tenure.inheritance).is_some_and(|left| message.id <= left.last_id && message.due <= left.at)
+}
+
+/// Returns the milliseconds for which a node must have owned a suspect's key before its probe.
+pub(super) fn cooldown(crashes: u32, last_uptime: i64) -> i64 {
+    let least = match crashes {
+        ..=1 => return 0,
+        2 => 1_000,
+        _ => 3_000,
+    };
+    // The record can be one refresh behind.
+    let lived = last_uptime.saturating_add(REFRESH);
+    lived.saturating_mul(2).clamp(least, MAX_COOLDOWN)
+}
+
+/// Returns the row of a message that waits on this node, after so many crashes.
+pub(super) fn record(waiting: &Waiting, crashes: u32, tenure: &Tenure, now: i64) -> Failure {
+    let Waiting { message, failure } = waiting;
+    let mut row = failure
+        .clone()
+        .unwrap_or_else(|| Failure::first(message, now));
+    let parked_here = -tenure.term.node;
+    if row.running_on < 0 && row.running_on != parked_here && tenure.inheritance.is_some() {
+        row.uptime = row.uptime.max(UPTIME_AFTER_UNRELATED_EXIT);
+    }
+    if crashes > 0 {
+        row.error = CRASHED.into();
+    }
+    Failure {
+        due: message.due,
+        crashes,
+        running_on: parked_here,
+        ..row
+    }
+}
+
+/// Returns the row of an attempt that begins, from its row in waiting.
+pub(super) fn begun(row: &Failure, uptime: i64) -> Failure {
+    Failure {
+        running_on: -row.running_on,
+        uptime: uptime.max(row.uptime),
+        ..row.clone()
+    }
+}
+
+/// Like [`begun`], for a probe that has been running for a while.
+pub(crate) fn refreshed(row: &Failure, uptime: i64) -> Failure {
+    let is_inconclusive = row.crashes + 1 == MAX_CRASHES && uptime < CONCLUSIVE_UPTIME;
+    Failure {
+        crashes: row.crashes - u32::from(is_inconclusive),
+        ..begun(row, uptime)
+    }
+}
+
+/// Returns the row of a periodic timer's next tick, after `poison` has become a dead letter. The tick
+/// runs the same handler with the same message, so one more crash is proof enough.
+pub(crate) fn next_tick(poison: &Failure, due: i64) -> Failure {
+    Failure {
+        due,
+        scheduled: due,
+        crashes: MAX_CRASHES - 1,
+        running_on: 0,
+        uptime: CONCLUSIVE_UPTIME / 2,
+        error: "the timer pauses, because its last tick has ended the process".into(),
+        ..poison.clone()
+    }
+}
+
+/// Returns the pause before the next tick of a poison timer. It grows with each such tick.
+pub(crate) fn tick_pause(row: Option<&Failure>, now: i64) -> i64 {
+    let first = row.map_or(now, |row| row.first_attempt);
+    let pause = now.saturating_sub(first).saturating_mul(3);
+    pause.clamp(MIN_PAUSE, MAX_PAUSE)
+}
+
+/// Returns the attempts that a poison message has really had, and the error of its dead letter.
+pub(crate) fn summary(row: Option<&Failure>, crashes: u32) -> (u32, String) {
+    // Only `next_tick` makes such a row.
+    let (attempts, during) = if row.is_some_and(|row| row.first_attempt < row.scheduled) {
+        (1, "this tick, as during the one before".to_owned())
+    } else {
+        (crashes, format!("each of its last {crashes} attempts"))
+    };
+    let error = format!(
+        "the process has ended during {during}, for example by a stack overflow or for lack of memory"
+    );
+    (attempts, error)
+}

@@ -1,0 +1,14 @@
+//! Converts the types of `#[derive(Row)]` to tables, and their values to cells and back.
+//!
+//! Begin with `row.rs`. For each of a row's `fields.rs`, `probe.rs` finds the column, and `encode.rs` and
+//! `decode.rs` convert the value.
+
+mod decode;
+mod encode;
+pub(crate) mod fields;
+mod json;
+mod key;
+mod probe;
+pub(crate) mod row;
+#[cfg(test)]
+mod tests;

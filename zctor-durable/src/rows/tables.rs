@@ -1,0 +1,65 @@
+//! [`Tables`]: the tables of one enum.
+
+use std::sync::Arc;
+
+use zctor::extend::guard::catch;
+
+use super::convert::row::Row;
+use super::declared::Declarations;
+use super::filling::Filling;
+use super::view::View;
+use crate::backend::table::layout::Table;
+use crate::error::StoreError;
+
+#[derive(Default)]
+pub(crate) struct Tables {
+    appended: Vec<Arc<Table>>,
+    pub(crate) views: Vec<View>,
+}
+
+impl Tables {
+    pub(crate) fn declared_by(
+        name: &str,
+        declare: fn() -> Declarations,
+    ) -> Result<Tables, StoreError> {
+        let tables = catch(|| Tables::new(declare())).flatten();
+        tables.map_err(|error| {
+            StoreError::new(format_args!("the tables of `{name}` are invalid: {error}"))
+        })
+    }
+
+    fn new(declared: Declarations) -> Result<Tables, String> {
+        let mut tables = Tables::default();
+        for table in declared.appended {
+            tables.appended.push(Arc::new(table?));
+        }
+        for (table, query, take_rows) in declared.views {
+            let filling = Filling::new(table?);
+            let query = query.map_err(|error| error.to_string())?;
+            tables.views.push(View::new(filling, query, take_rows));
+        }
+        let is_repeated =
+            |name: &&String| tables.all().filter(|table| table.name == **name).count() > 1;
+        if let Some(name) = tables.all().map(|table| &table.name).find(is_repeated) {
+            return Err(format!(
+                "two types of rows have the table `{name}`; give one another name in `#[row(table = …)]`"
+            ));
+        }
+        Ok(tables)
+    }
+
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Arc<Table>> {
+        self.appended
+            .iter()
+            .chain(self.views.iter().map(|view| &view.filling.table))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.all().next().is_none()
+    }
+
+    pub(crate) fn get<R: Row>(&self) -> Arc<Table> {
+        let table = self.all().find(|table| table.name == R::TABLE);
+        Arc::clone(table.expect("the compiler has checked that the enum declares it"))
+    }
+}

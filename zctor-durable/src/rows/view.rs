@@ -1,0 +1,120 @@
+//! [`View`]: computes the rows of a state, and decides whether a transaction has to write them.
+
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::{self, Poll, Waker};
+
+use zctor::extend::guard::{catch, plain};
+use zctor::extend::remote::Actor;
+use zctor::{Context, HandledBy, extend};
+use zctor_codec::{HeldReply, Remote};
+
+use super::declared::TakeRows;
+use super::filling::Filling;
+use crate::backend::records::Write;
+use crate::backend::table::layout::Cells;
+use crate::backend::table::value::Value;
+use crate::backend::table::writes::{TableWrite, ViewRows, bytes};
+use crate::format::limits::check_size;
+
+/// Calls [`ask`] on one state, with an encoded query.
+pub(crate) type AskView<'a> = &'a mut dyn FnMut(&[u8]) -> Result<Option<HeldReply>, String>;
+
+pub(crate) struct View {
+    pub(crate) filling: Arc<Filling>,
+    /// Encoded, because only decoding gives a message another port.
+    query: Vec<u8>,
+    take_rows: TakeRows,
+}
+
+/// The hash and the number of the rows that one view has for a key.
+#[derive(PartialEq)]
+pub(crate) struct Digest(u64, usize);
+
+impl View {
+    pub(super) fn new(filling: Arc<Filling>, query: Vec<u8>, take_rows: TakeRows) -> View {
+        View {
+            filling,
+            query,
+            take_rows,
+        }
+    }
+
+    /// Calls the view's handler. `key` is the value of the column `key`.
+    pub(crate) fn rows(
+        &self,
+        key: &Result<Value, String>,
+        ask: AskView<'_>,
+    ) -> Result<Vec<Cells>, String> {
+        let table = &self.filling.table;
+        let compute = || {
+            let mut reply = ask(&self.query)?.ok_or("it has not replied")?;
+            let rows = (self.take_rows)(reply.pending(), table, key)?;
+            check_size("it", rows.iter().map(bytes).sum()).map(|()| rows)
+        };
+        let rows = catch(compute)
+            .map_err(|panic| format!("it {panic}"))
+            .flatten();
+        rows.map_err(|error| {
+            format!(
+                "its view for the table `{}` has failed: {error}",
+                table.name
+            )
+        })
+    }
+
+    /// Returns the write for a key's new state, and the new digest. After a deletion, `ask` is None.
+    ///
+    /// Without a `known` digest all rows are written. So the first change after each load mends the rows of
+    /// a key, whatever an earlier owner has left.
+    pub(crate) fn update(
+        &self,
+        key: &str,
+        ask: Option<AskView<'_>>,
+        known: Option<&Digest>,
+    ) -> Result<(Option<Write>, Digest), String> {
+        let known = known.filter(|_| !self.filling.is_listed(key));
+        let key = self.filling.table.key_value(key);
+        let rows = ask.map(|ask| self.rows(&key, ask));
+        Ok(self.compare(key.ok(), rows.transpose()?.unwrap_or_default(), known))
+    }
+
+    fn compare(
+        &self,
+        key: Option<Value>,
+        rows: Vec<Cells>,
+        known: Option<&Digest>,
+    ) -> (Option<Write>, Digest) {
+        let hasher = BuildHasherDefault::<DefaultHasher>::default();
+        let digest = Digest(hasher.hash_one(&rows), rows.len());
+        // The database gets all rows, and skips the equal ones. It may have them in another order than this
+        // actor, because a filling has its own copy of each `HashMap`.
+        let write = key.filter(|_| known != Some(&digest)).map(|key| {
+            let may_shrink = known.is_none_or(|known| known.1 > rows.len());
+            let rows = ViewRows {
+                key,
+                rows,
+                may_shrink,
+            };
+            Write::Table(Arc::clone(&self.filling.table), TableWrite::View(rows))
+        });
+        (write, digest)
+    }
+}
+
+/// Calls the handler of an encoded query, and returns its reply.
+pub(crate) fn ask<P: Remote + HandledBy<S>, S>(
+    state: &mut S,
+    query: &[u8],
+    actor: Actor,
+    ctx: &mut Context<P>,
+) -> Result<Option<HeldReply>, String> {
+    let (query, reply) = HeldReply::decode_message::<P>(query, Some(actor), false)?;
+    let handler = pin!(extend::call_handler(state, query, ctx));
+    match handler.poll(&mut task::Context::from_waker(Waker::noop())) {
+        Poll::Ready(Ok(())) => Ok(reply),
+        Poll::Ready(Err(failure)) => Err(plain(&failure)),
+        Poll::Pending => Err("it awaits; make it a plain `fn`".to_owned()),
+    }
+}

@@ -1,0 +1,225 @@
+//! [`Store`]: the database of durable actors.
+
+#[cfg(feature = "postgres")]
+mod builder;
+#[cfg(feature = "postgres")]
+mod joining;
+mod support;
+
+use std::ffi::OsStr;
+use std::fmt;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+
+use zctor::System;
+use zctor::extend::guard::lock;
+
+#[cfg(feature = "postgres")]
+pub use self::builder::StoreBuilder;
+use crate::admin::actions::Admin;
+use crate::admin::inspector;
+use crate::admin::letters::Letters;
+use crate::admin::repair::{self, OnOwner};
+use crate::backend::location::Location;
+use crate::backend::memory::{Memory, MemoryDatabase};
+use crate::backend::sqlite::Sqlite;
+use crate::backend::sqlite::location::check_new_name;
+use crate::backend::table::layout::Table;
+use crate::backend::{Backend, Session};
+use crate::call::route::Access;
+use crate::engine::clock::{Clock, wall_time};
+use crate::engine::ids::Ids;
+use crate::engine::shared::Engine;
+use crate::engine::tenure::{Inheritance, OwnedShards, Tenure, Term};
+use crate::error::{Pending, StoreError};
+use crate::health;
+use crate::parts::Parts;
+use crate::watch::client::watcher::Watches;
+use crate::watch::owner::publisher::Publisher;
+use crate::watch::peers::Alone;
+
+/// The database in which durable actors keep their states, tells, timers and receipts.
+///
+/// A program normally opens one store, and starts all of its durable enums on it, because
+/// [`ctx.tell`](crate::DurableContext::tell) reaches only actors of the same store. Cloning is cheap.
+///
+/// The store stays open until its system shuts down. The shutdown lets the actors handle their queued
+/// messages, commits their changes, and closes the file. On PostgreSQL it hands its keys over to the
+/// other nodes.
+#[derive(Clone)]
+pub struct Store {
+    /// The system of the actors. It does not keep them running.
+    pub(crate) system: System,
+    pub(crate) engine: Arc<Engine>,
+    pub(crate) parts: Arc<Parts>,
+    pub(crate) access: Access,
+    pub(crate) watches: Arc<Watches>,
+    pub(crate) admin: Admin,
+}
+
+impl Store {
+    /// Opens a store, and creates it if it does not exist. `location` is one of these:
+    ///
+    /// | location | store |
+    /// |---|---|
+    /// | a path, or `sqlite://data/wallets.db` | a SQLite file on a local disk, for one process |
+    /// | `postgres://user:password@host/database` | PostgreSQL, for any number of processes. It needs the feature `postgres` |
+    ///
+    /// With PostgreSQL, the process listens on a free port of loopback, so that the other processes of
+    /// this machine can forward calls to it. On several machines or pods, call `Store::join` instead.
+    /// For a password that changes, such as an IAM token, use `Store::builder`.
+    ///
+    /// # Errors
+    ///
+    /// Fails, and leaves the database as it is, if it is not a store or has a newer format. A file must
+    /// not be open in another process, and its folder must exist. A server must be up and writable, and
+    /// the store must have no live node on another machine. No error shows the password.
+    ///
+    /// Also fails instead of creating a store under a name that looks like a mistake, such as one with
+    /// a comment or an unreplaced variable in it, or one that differs from another store's only by case.
+    pub fn open(system: &System, location: impl AsRef<OsStr>) -> Pending<Store> {
+        Store::open_parsed(system, Location::parse(location.as_ref()))
+    }
+
+    /// Not generic, because the caller's crate would then compile all the futures of a store again.
+    fn open_parsed(system: &System, location: Result<Location, StoreError>) -> Pending<Store> {
+        let owned = system.unowned();
+        Pending::named(system, "opening the store".to_owned(), async move {
+            Store::at(&owned, location?).await
+        })
+    }
+
+    async fn at(system: &System, location: Location) -> Result<Store, StoreError> {
+        match location {
+            Location::File(path) => Store::on_file(system, path).await,
+            #[cfg(feature = "postgres")]
+            Location::Postgres(target) => Store::on_loopback(system, target).await,
+        }
+    }
+
+    async fn on_file(system: &System, path: PathBuf) -> Result<Store, StoreError> {
+        let (services, now) = (system.for_services(), wall_time(system));
+        let opened = services.clone().spawn_blocking(move || {
+            check_new_name(&path)?;
+            Sqlite::open(services, &path, now)
+        });
+        let opened = opened
+            .await
+            .map_err(|error| StoreError::caused("the store was not opened", error))?;
+        opened.map(|(sqlite, session)| Store::on(system, Box::new(sqlite), &session))
+    }
+
+    /// Returns an empty store in memory, for tests. It behaves like a file, but is lost with the
+    /// process. It follows tokio's paused clock in a system on tokio. To test restarts and failing
+    /// commits, use a [`Database`](crate::sim::Database).
+    #[must_use]
+    pub fn memory(system: &System) -> Store {
+        Store::on_tables(system, Arc::default())
+    }
+
+    pub(crate) fn on_tables(system: &System, tables: Arc<Mutex<MemoryDatabase>>) -> Store {
+        let session = lock(&tables).join(wall_time(system));
+        // A paused clock of tokio would not wait for a store on another thread.
+        let services = system.for_test_services();
+        let memory = Memory::new(services.clone(), tables);
+        Store {
+            system: system.unowned(),
+            ..Store::on(&services, Box::new(memory), &session)
+        }
+    }
+
+    /// Starts the one process of a store.
+    fn on(system: &System, backend: Box<dyn Backend>, session: &Session) -> Store {
+        let term = Term::new(session.node);
+        let inheritance = session.follows_crash.then(|| Inheritance {
+            last_id: Ids::highest(session.clock),
+            at: wall_time(system),
+        });
+        let tenure = Tenure::new(&term, 0, 0, inheritance);
+        let owned = OwnedShards::all(&tenure);
+        let parts = Parts::new(Engine::new(system, backend, session, owned, Clock::Wall));
+        parts.start(system, &term, health::register(system, &parts));
+        let publisher = Publisher::new(&parts.changes, Arc::new(Alone(term)));
+        let repairs = repair::on_this_node(Arc::clone(&parts), Arc::clone(&tenure));
+        Store::new(system, parts, publisher, Access::Sole(tenure), repairs)
+    }
+
+    fn new(
+        system: &System,
+        parts: Arc<Parts>,
+        publisher: Arc<Publisher>,
+        access: Access,
+        repairs: OnOwner,
+    ) -> Store {
+        let admin = Admin {
+            engine: Arc::clone(&parts.engine),
+            parts: Arc::clone(&parts),
+            attempt: repairs,
+            letters: Letters::default(),
+            key_checks: Arc::default(),
+        };
+        inspector::register(&admin);
+        Store {
+            system: system.unowned(),
+            engine: Arc::clone(&parts.engine),
+            access,
+            watches: Watches::new(publisher, Arc::clone(&parts.traffic)),
+            parts,
+            admin,
+        }
+    }
+
+    /// Creates the tables of an enum that is about to start, or checks them.
+    pub(crate) async fn prepare_tables(
+        &self,
+        kind: &str,
+        tables: Vec<Arc<Table>>,
+    ) -> Result<(), StoreError> {
+        // A second start of a kind fails later. It must not carry the marks of a view that the first lacks.
+        if self.parts.surveyor.kinds.runs_here(kind) {
+            return Ok(());
+        }
+        let node = self
+            .engine
+            .owned
+            .sole
+            .as_ref()
+            .map_or(0, |tenure| tenure.term.node);
+        for table in tables {
+            self.engine.backend.prepare_table(table, node).await?;
+        }
+        Ok(())
+    }
+
+    /// Lets traces continue through forwarded calls, stored tells, asks and jobs, across nodes and restarts. The
+    /// message of a timer begins a new trace, with a link. It needs the feature `tracing`.
+    ///
+    /// Call it on each node, before you start the enums. A second call has no effect.
+    #[cfg(feature = "tracing")]
+    pub fn propagate_traces(&self, propagator: impl crate::engine::traces::TracePropagator) {
+        self.engine.traces.0.get_or_init(|| Box::new(propagator));
+    }
+
+    /// Writes a copy of the store to a new file, while the actors go on. The copy has one moment of
+    /// all keys, with the tells and timers that were pending then. To restore it, open it as the
+    /// store.
+    ///
+    /// Do not copy the file of an open store in another way, because its latest commits are in a
+    /// second file beside it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the file exists or cannot be written, and for a store in memory. Also fails on
+    /// PostgreSQL, which has its own backups.
+    pub fn backup(&self, path: impl Into<PathBuf>) -> Pending<()> {
+        let (engine, path) = (Arc::clone(&self.engine), path.into());
+        let backup = async move { engine.backend.backup(path).await };
+        Pending::named(&self.system, "the backup".to_owned(), backup)
+    }
+}
+
+impl fmt::Debug for Store {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Store({})", self.engine.store_id)
+    }
+}

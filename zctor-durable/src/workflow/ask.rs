@@ -1,0 +1,312 @@
+//! `ctx.ask` and `ctx.job`: requests that are stored, and whose outcomes come back as messages.
+
+use std::fmt;
+use std::marker::PhantomData;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{self, Poll};
+use std::time::Duration;
+
+use zctor::{Context, Protocol};
+use zctor_keyed::{AsKey, KeyedActor};
+
+use super::outcome::{NoError, Outcome};
+use crate::actor::context::send;
+use crate::actor::outgoing::{Encoded, Outgoing, Purpose};
+use crate::actor::traits::{DurableActor, Stored};
+use crate::watch::stream::WatchedKey;
+
+/// The methods by which the handler of a durable actor takes a step of a workflow.
+///
+/// The request is committed with the handler's changes, and the handler does not wait for it. The
+/// [guide](crate::guide::workflows) has an example and the guarantees.
+///
+/// The returned value borrows the context. So read `ctx.key()` or `ctx.time()` into a variable first, if
+/// the message needs it.
+pub trait WorkflowContext<P: Protocol> {
+    /// Begins an ask to the durable actor with this key. Call the method of a message on the result, and
+    /// then [`then`](StoredAsk::then): `ctx.ask::<Event>(7).hold(2).then(Order::Held)`.
+    ///
+    /// Asks and tells from one key to another are handled in order.
+    fn ask<Q: Askable>(&mut self, key: impl AsKey<Q::Key>) -> Q::Methods<'_, P>
+    where
+        P: DurableActor;
+
+    /// Begins a job for a worker. Call the method of a message on the result, and then
+    /// [`then`](Job::then) or [`detach`](Job::detach):
+    /// `ctx.job::<Payments>().charge(450).then(Order::Charged)`.
+    ///
+    /// A job runs at least once, on any node that has started the worker. Jobs have no order.
+    #[doc(alias = "activity")]
+    #[doc(alias = "task")]
+    #[doc(alias = "enqueue")]
+    fn job<W: DurableWorker>(&mut self) -> W::Methods<'_, P>
+    where
+        P: DurableActor;
+}
+
+impl<P: Protocol> WorkflowContext<P> for Context<P> {
+    fn ask<Q: Askable>(&mut self, key: impl AsKey<Q::Key>) -> Q::Methods<'_, P>
+    where
+        P: DurableActor,
+    {
+        let key = Q::ENCODE_KEY(&key.into_key());
+        Q::methods(Receiver::new(self, key))
+    }
+
+    fn job<W: DurableWorker>(&mut self) -> W::Methods<'_, P>
+    where
+        P: DurableActor,
+    {
+        let key = Ok(Arc::default());
+        W::methods(Receiver::new(self, key))
+    }
+}
+
+/// The enum of a durable actor, with the types that have a method for each of its messages.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a durable actor with a key",
+    label = "only such an actor can get a stored ask",
+    note = "for a worker, write `ctx.job::<{Self}>()`",
+    note = "for an ordinary actor, get its handle from `ctx.resource()`, and await the ask in an `async fn` handler or in a job"
+)]
+pub trait Askable: KeyedActor {
+    /// Is [`key_of_ask`]. With `DurableActor` as a supertrait, a field without serde would be reported twice.
+    const ENCODE_KEY: EncodeKey<Self>;
+
+    /// Has a method for each message that is not `#[internal]`.
+    type Methods<'a, P: Protocol>;
+
+    /// Wraps the receiver.
+    fn methods<P: Protocol>(to: Receiver<'_, P>) -> Self::Methods<'_, P>;
+
+    /// Has a method for each query, which returns its watch.
+    type Watches;
+
+    /// Wraps the key.
+    fn watches(key: WatchedKey) -> Self::Watches;
+}
+
+/// The enum of a worker. `#[actor(durable, worker)]` implements this trait, so use it only as a bound.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a worker",
+    label = "this needs an enum whose messages are jobs",
+    note = "write `#[actor(durable, worker)]` on the enum",
+    note = "for a durable actor with a key, use `ctx.ask::<{Self}>(key)`, and start it with `durable`"
+)]
+pub trait DurableWorker: Stored {
+    /// The name under which its jobs are stored: the enum's name, or its `#[tag]`.
+    const KIND: &'static str;
+
+    #[doc(hidden)]
+    type Methods<'a, P: Protocol>;
+
+    #[doc(hidden)]
+    fn methods<P: Protocol>(to: Receiver<'_, P>) -> Self::Methods<'_, P>;
+}
+
+/// The type of [`key_of_ask`].
+pub type EncodeKey<Q> = fn(&<Q as KeyedActor>::Key) -> Result<Arc<str>, String>;
+
+/// Encodes the key of an ask.
+///
+/// # Errors
+///
+/// Returns the reason why the key cannot be stored.
+pub fn key_of_ask<Q: DurableActor>(key: &Q::Key) -> Result<Arc<str>, String> {
+    Purpose::Ask.encode_key::<Q>(key)
+}
+
+/// The receiver of a request that has no message yet.
+pub struct Receiver<'a, P: Protocol> {
+    asker: AskingContext<'a, P>,
+    key: Encoded<Arc<str>>,
+}
+
+/// The context of a durable actor. With these functions `then` and `detach` need no bound, so an actor
+/// that is not durable gets one error, at `ctx.ask`.
+struct AskingContext<'a, P: Protocol> {
+    ctx: &'a mut Context<P>,
+    send: fn(&mut Context<P>, Encoded<Outgoing>),
+    continued_by: fn(Outgoing, u64, P) -> Encoded<Outgoing>,
+}
+
+impl<'a, P: Protocol> Receiver<'a, P> {
+    fn new(ctx: &'a mut Context<P>, key: Encoded<Arc<str>>) -> Self
+    where
+        P: DurableActor,
+    {
+        let asker = AskingContext {
+            ctx,
+            send,
+            continued_by: Outgoing::continued_by,
+        };
+        Receiver { asker, key }
+    }
+
+    /// Encodes the message of an ask.
+    pub fn ask<Q: DurableActor, T, E>(self, message: Q) -> StoredAsk<'a, P, T, E> {
+        let outgoing = Outgoing::new(Purpose::Ask, Q::KIND.into(), self.key, message);
+        StoredAsk(Request(self.asker, outgoing), PhantomData)
+    }
+
+    /// Encodes the message of a job.
+    pub fn job<W: DurableWorker, T, E>(self, message: W) -> Job<'a, P, T, E> {
+        let outgoing = Outgoing::new(Purpose::Job, W::KIND.into(), self.key, message);
+        Job(Request(self.asker, outgoing), PhantomData)
+    }
+}
+
+struct Request<'a, P: Protocol>(AskingContext<'a, P>, Encoded<Outgoing>);
+
+impl<P: Protocol> Request<'_, P> {
+    fn within(mut self, limit: Duration) -> Self {
+        if let Ok(outgoing) = &mut self.1 {
+            outgoing.within = Some(limit);
+        }
+        self
+    }
+
+    fn then<T, E>(self, continuation: impl FnOnce(Outcome<T, E>) -> P) {
+        let Request(asker, outgoing) = self;
+        let mark = asker.ctx.random();
+        let message = continuation(Outcome::empty(mark));
+        let outgoing = outgoing.and_then(|it| (asker.continued_by)(it, mark, message));
+        (asker.send)(asker.ctx, outgoing);
+    }
+}
+
+/// An ask from one durable actor to another. [`ctx.ask`](WorkflowContext::ask) begins it, and
+/// [`then`](StoredAsk::then) stores it.
+#[must_use = "nothing is sent without `.then(…)`; to discard the reply, use `ctx.tell`"]
+pub struct StoredAsk<'a, P: Protocol, T, E = NoError>(Request<'a, P>, PhantomData<fn() -> (T, E)>);
+
+impl<P: Protocol, T, E> StoredAsk<'_, P, T, E> {
+    /// Lets no attempt begin later than `limit` from now. The outcome is then
+    /// [`GaveUp`](crate::OutcomeError::GaveUp).
+    ///
+    /// Only the receiver decides that, so this does not limit when the outcome arrives. To stop waiting
+    /// at a certain time, set a timer.
+    #[doc(alias = "deadline")]
+    #[doc(alias = "timeout")]
+    pub fn within(self, limit: Duration) -> Self {
+        StoredAsk(self.0.within(limit), PhantomData)
+    }
+
+    /// Stores the ask with this handler's changes. Later this actor gets exactly one message with the
+    /// outcome, unless it calls `ctx.delete()` before.
+    ///
+    /// `continuation` is any `FnOnce(Outcome<T, E>) -> P`: a variant such as `Order::Held`, or a closure
+    /// that adds further fields. It is called now, with an outcome that is still empty, and its message is
+    /// stored.
+    ///
+    /// If the key or one of the messages cannot be encoded, or if the receiver has reached its
+    /// [`max_backlog`](crate::DurableBuilder::max_backlog), this handler's transaction fails when the
+    /// handler returns.
+    pub fn then(self, continuation: impl Continuation<P, T, E>) {
+        self.0.then(continuation);
+    }
+
+    #[doc(hidden)]
+    pub fn detach(self)
+    where
+        P: DetachesAsks,
+    {
+    }
+}
+
+/// A job for a worker. [`ctx.job`](WorkflowContext::job) begins it, and [`then`](Job::then) or
+/// [`detach`](Job::detach) stores it.
+#[must_use = "nothing is sent without `.then(…)` or `.detach()`"]
+pub struct Job<'a, P: Protocol, T, E = NoError>(Request<'a, P>, PhantomData<fn() -> (T, E)>);
+
+impl<P: Protocol, T, E> Job<'_, P, T, E> {
+    /// Lets no attempt begin later than `limit` from now, like [`StoredAsk::within`]. An attempt that has
+    /// begun runs to its end.
+    #[doc(alias = "deadline")]
+    #[doc(alias = "timeout")]
+    pub fn within(self, limit: Duration) -> Self {
+        Job(self.0.within(limit), PhantomData)
+    }
+
+    /// Stores the job with this handler's changes, and sends its outcome to this actor, like
+    /// [`StoredAsk::then`].
+    pub fn then(self, continuation: impl Continuation<P, T, E>) {
+        self.0.then(continuation);
+    }
+
+    /// Stores the job with this handler's changes, and discards its reply or declared error. If it gives
+    /// up, it becomes a [dead letter](crate::Store::dead_letters), whose retry has no deadline.
+    pub fn detach(self) {
+        let Request(asker, outgoing) = self.0;
+        (asker.send)(asker.ctx, outgoing);
+    }
+}
+
+/// A function that puts an outcome into a message of `P`.
+#[diagnostic::on_unimplemented(
+    message = "`then` needs a variant of `{P}` whose only field is an `Outcome<{T}, {E}>`",
+    label = "this does not turn that outcome into a message of `{P}`",
+    note = "add `#[internal] Done(Outcome<{T}, {E}>)` to `{P}`, and write `.then({P}::Done)`",
+    note = "the two types are those in the `#[reply]` of the request; `NoError` can be left out",
+    note = "for a variant with more fields, write a closure: `.then(|outcome| {P}::Done(item, outcome))`"
+)]
+pub trait Continuation<P, T, E>: FnOnce(Outcome<T, E>) -> P {}
+
+#[diagnostic::do_not_recommend]
+impl<F: FnOnce(Outcome<T, E>) -> P, P, T, E> Continuation<P, T, E> for F {}
+
+/// No type implements it.
+pub trait Never {}
+
+// This impl never applies. With only one impl, the compiler would report a wrong signature in its own
+// words, and advise a closure. `?Sized` keeps the two apart while the compiler checks this one.
+#[diagnostic::do_not_recommend]
+impl<F: ?Sized + FnOnce(Outcome<T, E>) -> P, P, T, E> Continuation<P, T, E> for F where
+    Outcome<T, E>: Never
+{
+}
+
+/// No type implements it. It only gives `.detach()` on an ask a message.
+#[diagnostic::on_unimplemented(
+    message = "a stored ask cannot be detached",
+    label = "only a job has `detach`",
+    note = "to discard the reply, write `ctx.tell(key, message)` in place of `ctx.ask`",
+    note = "to get it, write `.then({Self}::Variant)`"
+)]
+pub trait DetachesAsks {}
+
+/// No type implements it. It only gives `.await` on a request a message.
+#[diagnostic::on_unimplemented(
+    message = "a stored ask or a job cannot be awaited",
+    label = "the request is only sent after this handler has returned",
+    note = "write `.then({Self}::Variant)`, and continue in the handler of that variant, which has an `Outcome` as its field"
+)]
+pub trait AwaitsStoredRequests {}
+
+macro_rules! common_traits {
+    ($($name:ident),*) => {$(
+        // With `IntoFuture`, the compiler would not name the bound that is missing.
+        #[doc(hidden)]
+        impl<P: Protocol + AwaitsStoredRequests, T, E> Future for $name<'_, P, T, E> {
+            type Output = Result<T, E>;
+
+            fn poll(self: Pin<&mut Self>, _: &mut task::Context<'_>) -> Poll<Self::Output> {
+                unreachable!("no enum implements the bound")
+            }
+        }
+
+        impl<P: Protocol, T, E> fmt::Debug for $name<'_, P, T, E> {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.debug_struct(stringify!($name)).finish_non_exhaustive()
+            }
+        }
+    )*};
+}
+common_traits!(StoredAsk, Job);
+
+impl<P: Protocol> fmt::Debug for Receiver<'_, P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Receiver").finish_non_exhaustive()
+    }
+}
