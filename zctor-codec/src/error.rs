@@ -1,11 +1,16 @@
 //! The error of encoding and decoding.
 
+use std::cell::Cell;
 use std::fmt::{self, Display};
 
 use serde::de::{Expected, Unexpected};
 use zctor::extend::guard::plain;
 
-use crate::stream;
+thread_local! {
+    /// The number of times that a `Deserialize` has refused a string or bytes that it cannot
+    /// borrow. It is a thread-local, because serde creates errors without a context.
+    pub(crate) static REFUSED_COPIES: Cell<u64> = const { Cell::new(0) };
+}
 
 /// The reason for which a value cannot be encoded or decoded.
 ///
@@ -58,7 +63,12 @@ impl serde::de::Error for CodecError {
 
     #[cold]
     fn invalid_type(found: Unexpected<'_>, expected: &dyn Expected) -> Self {
-        stream::note_invalid_type(found, expected);
+        // Only `&str`, `&[u8]` and `&Path` expect that, and serde shows an expectation only as text.
+        if matches!(found, Unexpected::Str(_) | Unexpected::Bytes(_))
+            && expected.to_string().starts_with("a borrowed")
+        {
+            REFUSED_COPIES.set(REFUSED_COPIES.get() + 1);
+        }
         Self::new(format_args!("invalid type: {found}, expected {expected}"))
     }
 }

@@ -2,25 +2,18 @@
 //!
 //! The format is the same as for [`encode_value`](crate::encode_value) and [`decode_stored`].
 
-use std::cell::Cell;
 use std::io::{self, BufReader, BufWriter, Read, Seek, SeekFrom, Write};
 use std::marker::PhantomData;
 
 use serde::Serialize;
-use serde::de::{DeserializeOwned, Expected, Unexpected};
+use serde::de::DeserializeOwned;
 use zctor::extend::guard::{catch, dispose};
 
 use crate::bounded::{self, Dialect};
 use crate::budget::Budget;
-use crate::error::CodecError;
+use crate::error::{CodecError, REFUSED_COPIES};
 use crate::format::decode_stored;
 use crate::lossless::{Lossless, Refusal};
-
-thread_local! {
-    /// The number of times that a `Deserialize` has refused a string or bytes that it cannot
-    /// borrow. It is a thread-local, because serde creates errors without a context.
-    static REFUSED_COPIES: Cell<u64> = const { Cell::new(0) };
-}
 
 /// Like [`encode_value`](crate::encode_value), but writes the bytes as they are encoded.
 ///
@@ -76,15 +69,6 @@ fn decode_stream<T: DeserializeOwned>(input: &mut dyn Read) -> io::Result<Option
             dispose(decoded);
             error.map_or(Ok(None), Err)
         }
-    }
-}
-
-/// Counts an error of serde if it comes from `&str`, `&[u8]` or `&Path`, which must borrow.
-pub(crate) fn note_invalid_type(found: Unexpected<'_>, expected: &dyn Expected) {
-    if matches!(found, Unexpected::Str(_) | Unexpected::Bytes(_))
-        && expected.to_string().starts_with("a borrowed")
-    {
-        REFUSED_COPIES.set(REFUSED_COPIES.get() + 1);
     }
 }
 
