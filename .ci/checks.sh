@@ -28,6 +28,19 @@ only_the_executors_use_threads() {
   [ "$found" = 0 ]
 }
 
+durable_imports_run_one_way() {
+  local module lower='[A-Z_]\w*' status=0
+  for module in $(sed -n '/^| module of zctor-durable /,/^$/p' ARCHITECTURE.md | cut -d '|' -f 2 | grep -oP '`\K\w+'); do
+    lower+="|$module"
+    # Doc comments may link upwards. A group, as in `crate::{a, b}`, would hide its modules, so it fails too.
+    git grep -nP "^(?!\s*//).*\bcrate::(?!($lower)\b)" -- "zctor-durable/src/$module.rs" "zctor-durable/src/$module/*.rs" \
+      ':!*/tests/*' ':!*/tests.rs' && status=1
+  done
+  # The modules that the map lacks.
+  grep -P "^(pub )?mod (?!($lower|guide);)\w+;" zctor-durable/src/lib.rs && status=1
+  return "$status"
+}
+
 only_generated_code_names_private() {
   # Hand-written code uses `zctor::extend`, so that other crates can do what ours do. Exempt are the
   # macros, their expected outputs in ui-tests, the re-exports for generated code, and comments.
